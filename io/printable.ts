@@ -6,6 +6,7 @@ import { escapeControls } from '../core/lib/json.ts';
 
 /** Control and format (including bidi) characters, line separators and lone surrogates. */
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu;
+const OMITTED = /^and (at least )?(\d+) more$/;
 
 /** Replaces each unprintable character with `sign`. */
 export function printable(text: string, sign: string = '\uFFFD'): string {
@@ -35,15 +36,25 @@ export function shellWord(text: string): string {
   return /^[\w@%+:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
-/** At most `max` entries of a list, followed by a note of how many were left out. */
+/**
+ * The first `max` entries of a list, followed by a note of how many were left out. If the list
+ * already ends in such a note, the new one includes its count.
+ */
 export function truncateList(entries: readonly string[], max: number): readonly string[] {
-  if (entries.length <= max) return entries;
-  return [...entries.slice(0, max), `and ${entries.length - max} more`];
+  const [note, atLeast = '', earlier = 0] = OMITTED.exec(entries.at(-1) ?? '') ?? [];
+  const omitted = entries.length - (note === undefined ? 0 : 1) - max;
+  if (omitted <= 0) return entries;
+  return [...entries.slice(0, max), `and ${atLeast}${omitted + Number(earlier)} more`];
 }
 
 /** The UTC date, such as `2026-01-31`. */
 export function formatDate(ms: number): string {
   return new Date(ms).toISOString().slice(0, 10);
+}
+
+/** The UTC time, such as `2026-01-31 14:05:09 UTC`. */
+export function formatSecond(ms: number): string {
+  return `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }
 
 /** Breaks text into lines at spaces. */

@@ -2,7 +2,7 @@
 // belongs. Invariant: it never suggests removing the key, which may be meant to restrict access.
 
 import { nearest } from '../../core/lib/suggest.ts';
-import { quote } from '../../io/printable.ts';
+import { quote, truncateList } from '../../io/printable.ts';
 import { isTable } from './check.ts';
 import { isSection, type SettingTable } from './setting/setting.ts';
 
@@ -50,6 +50,6 @@ function sectionsWith(key: string, table: SettingTable, label: string): readonly
 }
 
 function list(names: readonly string[]): string {
-  const shown = names.slice(0, MAX_LISTED).join(', ');
-  return names.length > MAX_LISTED ? `${shown}, … (akamu init --full lists them all)` : shown;
+  const shown = truncateList(names, MAX_LISTED).join(', ');
+  return names.length > MAX_LISTED ? `${shown} (akamu init --full lists them all)` : shown;
 }

@@ -35,6 +35,7 @@ export interface Finding<Code extends string = string> {
   readonly subject?: string;
   /** One sentence, without a final period. Text that clients chose belongs in `details`. */
   readonly message: string;
+  /** The most urgent first: views show only the first few, and the log only one. */
   readonly details?: readonly string[];
   /** The next step, in lower case and without final punctuation. `command` follows it after a colon. */
   readonly fix: string;

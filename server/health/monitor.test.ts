@@ -16,7 +16,7 @@ function fixture(type: Partial<FindingType> = {}, more: Partial<Check> = {}) {
   const finds = { x: { severity: 'error', scope: 'node', doc: '', ...type } } as const;
   const monitor = new HealthMonitor({
     checks: [{ finds, run: (...args) => state.run(...args), ...more }],
-    context: () => checkContext({}),
+    context: () => checkContext({ nowMs: state.monoMs }),
     log: createProcessLog({ level: 'info', format: 'text' }, false, (line) => lines.push(line)),
     monoMs: () => state.monoMs,
   });
@@ -70,6 +70,35 @@ test('a costly check pauses after a slow run', async () => {
   assert.equal(await codesAfter(() => []), ['x']);
   state.monoMs += 200_000;
   assert.equal(await codesAfter(() => []), []);
+});
+
+test('the result of a paused check keeps its date', async () => {
+  const { state, monitor, codesAfter } = fixture({}, { isCostly: true });
+  state.monoMs = 1_000;
+  await codesAfter(() => {
+    state.monoMs += 2_000;
+    return FOUND;
+  });
+  await codesAfter(() => FOUND);
+  assert.equal([monitor.findings[0]!.asOfMs, monitor.coverage.asOfMs], [1_000, 1_000]);
+  state.monoMs = 200_000;
+  await codesAfter(() => FOUND);
+  assert.is(monitor.findings[0]!.asOfMs, 200_000);
+  assert.equal(monitor.coverage, { asOfMs: undefined, unfinished: 0 });
+});
+
+test('a check that is still running does not count as passed', async () => {
+  const { state, monitor } = fixture();
+  for (const coverage of [
+    { asOfMs: undefined, unfinished: 1 },
+    { asOfMs: 0, unfinished: 0 },
+  ]) {
+    state.run = async () => [];
+    const refreshed = monitor.refresh();
+    assert.equal(monitor.coverage, coverage);
+    await refreshed;
+    state.monoMs += 30_000;
+  }
 });
 
 test.run();

@@ -26,6 +26,16 @@ export interface OpenFinding extends Finding, FindingType {
   readonly lastedMs: number;
   /** The wall-clock time at which this process first found it. */
   readonly openedMs: number;
+  /** The wall-clock time of the latest run that found it. */
+  readonly asOfMs: number;
+}
+
+/** How current the list of errors and warnings is. */
+export interface Coverage {
+  /** When the oldest result was established that a paused or running check has yet to replace. */
+  readonly asOfMs: number | undefined;
+  /** The checks that are running, and have never had a result. */
+  readonly unfinished: number;
 }
 
 export interface MonitorOptions {
@@ -42,6 +52,8 @@ interface CheckState {
   checkedMs?: number | undefined;
   /** When `findings` was last set, by the monotonic clock. */
   foundMs: number;
+  /** The wall-clock time at which that run started. */
+  asOfMs?: number;
   error?: string | undefined;
   running?: Promise<void> | undefined;
   /** When the last run started, by the monotonic clock, and how long until the next may. */
@@ -103,6 +115,16 @@ export class HealthMonitor {
     return [...this.#tracked.values()]
       .map(({ finding }) => finding)
       .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
+  }
+
+  get coverage(): Coverage {
+    const monoMs = this.#options.monoMs();
+    const behind = this.#states.filter(({ check, running, startedMs, pauseMs }) => {
+      return !isAdvice(check) && (running !== undefined || monoMs < startedMs + pauseMs);
+    });
+    const times = behind.flatMap(({ asOfMs }) => asOfMs ?? []);
+    const asOfMs = times.length === 0 ? undefined : Math.min(...times);
+    return { asOfMs, unfinished: behind.length - times.length };
   }
 
   get self(): CheckContext['self'] {
@@ -173,6 +195,7 @@ export class HealthMonitor {
       if (outcome !== 'unknown') {
         state.findings = outcome;
         state.foundMs = monoMs();
+        state.asOfMs = context.nowMs;
       }
       state.checkedMs = outcome === 'unknown' ? undefined : context.nowMs;
       state.error = undefined;
@@ -189,9 +212,9 @@ export class HealthMonitor {
   #publish(nowMs: number): void {
     const { log, monoMs } = this.#options;
     const before = this.#tracked;
-    const failures = { findings: this.#failures(), foundMs: monoMs() };
+    const failures = { findings: this.#failures(), foundMs: monoMs(), asOfMs: nowMs };
     this.#tracked = new Map();
-    for (const { findings, foundMs } of [...this.#states, failures]) {
+    for (const { findings, foundMs, asOfMs = nowMs } of [...this.#states, failures]) {
       for (const found of findings) {
         const key = `${found.code}/${found.subject}`;
         const { finding: previous, sinceMs = foundMs } = before.get(key) ?? {};
@@ -200,6 +223,7 @@ export class HealthMonitor {
           ...found,
           lastedMs: foundMs - sinceMs,
           openedMs: previous?.openedMs ?? nowMs,
+          asOfMs,
         };
         if (isLogged(finding) && !isLogged(previous)) logFinding(log, finding);
         this.#tracked.set(key, { finding, sinceMs });

@@ -9,6 +9,7 @@ import {
   type ServerResponse,
 } from 'node:http';
 import { createServer as createTlsServer, type ServerOptions } from 'node:https';
+import { errorMessage } from '../../core/lib/errors.ts';
 import type { BodyError, WebResponse } from '../../core/lib/web.ts';
 import type { Log } from '../../io/log.ts';
 import { PeerLog } from '../../io/peer/peer-log.ts';
@@ -31,10 +32,22 @@ export const HTTP_LIMITS = {
   connections: 10_000,
 } as const;
 
+export interface ObservedRequest {
+  readonly message: IncomingMessage;
+  readonly target: string;
+  /** Of an ACME request. */
+  readonly body?: string | BodyError;
+}
+
+export interface ObservedResponse extends WebResponse {
+  /** Why the request failed, for operators, if the body does not say. */
+  readonly reason?: string;
+}
+
 /** Called for every answered request. */
 export type Observer = (
-  request: { readonly method: string; readonly target: string },
-  response: WebResponse,
+  request: ObservedRequest,
+  response: ObservedResponse,
   seconds: number,
 ) => void;
 
@@ -80,6 +93,19 @@ function guarded(listener: RequestListener, log: Log | undefined): RequestListen
       notices?.log('error', 'request failed with an internal error', undefined, { path, reason });
       if (reply.headersSent) reply.destroy();
       else send(message, reply, FAILED);
+    }
+  };
+}
+
+/** Lets `observe` see the requests that end in an exception, which the server answers with 500. */
+export function observeExceptions(observe: Observer, listener: RequestListener): RequestListener {
+  return (message, reply) => {
+    try {
+      listener(message, reply);
+    } catch (error) {
+      const request = { message, target: message.url ?? '/' };
+      observe(request, { ...FAILED, reason: errorMessage(error) }, 0);
+      throw error;
     }
   };
 }

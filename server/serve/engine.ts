@@ -2,6 +2,7 @@
 // supervisor (node/supervisor.ts) asks for, and tells from all of them whether the node is ready.
 
 import { randomBytes } from 'node:crypto';
+import type { StoredRecord } from '../../core/crdt/record.ts';
 import type { Policy } from '../../core/features/acme/policy.ts';
 import { respondWithoutNode } from '../../core/features/acme/routes.ts';
 import type { GossipOptions } from '../../core/gossip/gossip.ts';
@@ -66,6 +67,8 @@ export interface EngineOptions extends Pick<SupervisorOptions<Running>, 'open' |
   readonly validator: Validator;
   readonly audited: Ports['audited'];
   readonly watch: Watch;
+  /** Sees each record that is stored, whichever node wrote it. `self` is this node's ID. */
+  readonly onStored: (record: StoredRecord, self: string) => void;
   /** Undefined in single-node mode. */
   readonly cluster: ClusterOptions | undefined;
   /** Where the flight recorder writes; undefined: nothing is recorded. */
@@ -290,7 +293,7 @@ export class ServerEngine implements Engine {
     if (budget !== undefined) await saveStartBudget(store, budget);
     await boot.beforeRun();
     const { node, stepper } = this.#createNode(bootId, identity, membership?.gossip);
-    const driver = new Driver(stepper, this.#ports(boot, membership));
+    const driver = new Driver(stepper, this.#ports(boot, identity, membership));
     void marker.catchUp(store);
     const rotation = membership && createRotation(driver, membership.rotation);
     const rekey = new SecretRotation({ secret, driver, store, membership, log });
@@ -319,8 +322,12 @@ export class ServerEngine implements Engine {
     return recordedNode(options, { dir, name: toHex(boot), log: warn }, hostNow().wallMs);
   }
 
-  #ports({ store, ports }: Boot, membership: ClusterConnection | undefined): Ports {
-    const { authorities, validator, marker, log, audited, watch } = this.#options;
+  #ports(
+    { store, ports }: Boot,
+    identity: NodeIdentity,
+    membership: ClusterConnection | undefined,
+  ): Ports {
+    const { authorities, validator, marker, log, audited, watch, onStored } = this.#options;
     const { logSigner } = this;
     const notices = new PeerLog(log);
     return {
@@ -328,7 +335,10 @@ export class ServerEngine implements Engine {
       now: hostNow,
       entropy,
       store,
-      onCommit: (batch) => marker.noteCommit(batch),
+      onCommit: (batch) => {
+        marker.noteCommit(batch);
+        for (const record of batch.records) onStored(record, identity.node);
+      },
       ...(membership && { peers: membership.calls }),
       validate: (request) => validator.validate(request),
       permit: (questions) => validator.permit(questions),

@@ -35,7 +35,7 @@ import { thisMachine } from '../host/machine.ts';
 import { acceptProxyProtocol } from '../http/client-address.ts';
 import { acceptTlsOnSamePort } from '../http/dual-protocol.ts';
 import { type Listeners, openListeners } from '../http/listeners.ts';
-import { createServer } from '../http/server.ts';
+import { createServer, type Observer, observeExceptions } from '../http/server.ts';
 import { ListenerTls } from '../http/tls.ts';
 import { PAGES, ROUTES } from '../routes.ts';
 import { type AdminHandler, adminHandler, adminServer, peerServer } from './admin.ts';
@@ -147,7 +147,11 @@ export class NodeListeners {
 function publicRoutes(node: ServerNode): Routes {
   const { config, live, authorities, engine, issuanceLog, log } = node;
   const client = (message: IncomingMessage) => describeClient(message, live.current);
-  const observe = observeRequests(node.metrics, log);
+  const count = observeRequests(node.metrics, log);
+  const observe: Observer = (request, response, seconds) => {
+    count(request, response, seconds);
+    node.requestOutcomes.noteResponse(request, response, Date.now());
+  };
   const ocsp = new OcspResponses({
     authorities,
     validityMs: (id) =>
@@ -159,7 +163,8 @@ function publicRoutes(node: ServerNode): Routes {
   });
   const answer = node.refusedClients.watch(engine.answer);
   const acme = edge({ maxBodyBytes: config.server.maxBodyBytes, client }, answer, observe);
-  return withLog(() => issuanceLog.opened?.view(), observe, withOcsp(ocsp, observe, log, acme));
+  const logView = () => issuanceLog.opened?.view();
+  return observeExceptions(observe, withLog(logView, observe, withOcsp(ocsp, observe, log, acme)));
 }
 
 function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefined): Server {

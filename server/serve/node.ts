@@ -28,8 +28,11 @@ import {
   attestationPolicy,
   loadAttestation,
 } from '../features/acme/attestation.ts';
+import { clientKey } from '../features/acme/http/client.ts';
 import { RefusedClients } from '../features/acme/http/refused-clients.ts';
 import { createMailTransport } from '../features/acme/mail.ts';
+import { RequestOutcomes } from '../features/acme/outcomes/requests.ts';
+import { ValidationOutcomes } from '../features/acme/outcomes/validations.ts';
 import { OutboundTls } from '../features/acme/own-certificates/outbound-tls.ts';
 import { buildPolicy } from '../features/acme/policy.ts';
 import { hasIssued } from '../features/acme/queries/issued.ts';
@@ -115,6 +118,11 @@ export class ServerNode {
   readonly reader: Reader;
   readonly statistics: StatisticsService;
   readonly refusedClients: RefusedClients;
+  readonly requestOutcomes: RequestOutcomes = new RequestOutcomes(
+    () => this.engine.unreadyReason === undefined,
+    ({ message }) => clientKey(message, this.live.current),
+  );
+  readonly validationOutcomes: ValidationOutcomes = new ValidationOutcomes();
   readonly health: HealthMonitor;
   /** Called after the node has applied a configuration. */
   onConfigure: (config: Config) => void = () => {};
@@ -308,6 +316,8 @@ export class ServerNode {
       authorities,
       caWatch,
       refusedClients,
+      requestOutcomes: this.requestOutcomes,
+      validationOutcomes: this.validationOutcomes,
       marker,
       metrics,
     });
@@ -351,6 +361,10 @@ export class ServerNode {
         log,
         audited: this.audit.audited,
         watch: watchCore(this.metrics),
+        onStored: (record, self) => {
+          this.requestOutcomes.noteRecord(record, self, Date.now());
+          this.validationOutcomes.noteRecord(record, self, Date.now());
+        },
         cluster: this.#clusterOptions(),
         recordDir: config.debug.recordDir,
         unlimitedStarts: config.debug.unlimitedStarts,

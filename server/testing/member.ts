@@ -4,6 +4,7 @@
 // Invariant: all members of one directory share a CA; what was logged is kept line by line.
 
 import { copyFileSync, mkdirSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { createResolver } from '../../io/dns/resolver.ts';
 import { createLog } from '../../io/log.ts';
@@ -136,6 +137,12 @@ export class Member {
     const view = this.engine.operator();
     if (view === 'stopped') throw new Error(view);
     return view.cluster!.descriptor.node;
+  }
+
+  /** The ACME listener. `url` is that of the admin listener. */
+  get acmeUrl(): string {
+    const { port } = this.#server.listeners.servers.acme.address() as AddressInfo;
+    return `http://${this.#options.host}:${port}`;
   }
 
   /** The header with which the command line proves that it can read the cluster secret. */

@@ -9,6 +9,7 @@ export const acmeFeature: Feature = {
   checks: async () => [
     (await import('./checks/certificates.ts')).CERTIFICATE_CHECK,
     (await import('./checks/clients.ts')).CLIENT_CHECK,
+    (await import('./checks/failures.ts')).FAILURE_CHECK,
     (await import('./checks/listener.ts')).LISTENER_CHECK,
     (await import('./checks/untrusted.ts')).UNTRUSTED_CHECK,
   ],

@@ -31,7 +31,7 @@ export function withLog(
     }
     const startedMs = performance.now();
     const answer = (response: WebResponse): void => {
-      observe({ method, target: url }, response, (performance.now() - startedMs) / 1000);
+      observe({ message, target: url }, response, (performance.now() - startedMs) / 1000);
       send(message, reply, response);
     };
     if (method !== 'GET' && method !== 'HEAD') answer(USE_GET);

@@ -11,6 +11,7 @@ import {
   type Reading,
 } from '../../../core/features/notifications/due.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
+import { formatSecond } from '../../../io/printable.ts';
 import { type FindingType, nextStep } from '../../health/check.ts';
 import type { OpenFinding } from '../../health/monitor.ts';
 import type { OperatorView } from '../../node/engine.ts';
@@ -135,10 +136,12 @@ export class Notifier {
     const { host, name } = this.#options.health.self;
     const parts = [code, scope === 'node' ? host : undefined, subject];
     const source = this.#options.config().gossip ? [`Reported by ${name}`] : [];
+    const isOld = Date.now() - finding.asOfMs > MINUTE_MS;
+    const date = isOld ? [`As of ${formatSecond(finding.asOfMs)}.`] : [];
     return {
       id: alertId ?? parts.filter((part) => part !== undefined).join('/'),
       title: message,
-      lines: [...details, `To fix: ${nextStep(finding)}`, ...source],
+      lines: [...details, ...date, `To fix: ${nextStep(finding)}`, ...source],
     };
   }
 

@@ -3,7 +3,7 @@
 
 import { badge, capitalized } from '../../console/format.ts';
 import { type Html, html } from '../../console/html.ts';
-import { firstDetails, summarize } from './findings-text.ts';
+import { coverageText, detailLines, summarize } from './findings-text.ts';
 import type { FindingList, ShownFinding } from './schemas.ts';
 
 const TONES = { error: 'bad', warning: 'warn', advice: 'plain' } as const;
@@ -13,7 +13,9 @@ export function findingsCard(list: FindingList | undefined): Html {
   const worst = findings[0]?.severity ?? 'advice';
   const tone = worst === 'advice' ? 'good' : TONES[worst];
   const verdict = list ? badge(summarize(findings), tone) : badge('status unavailable', 'bad');
+  const coverage = list && coverageText(list);
   return html`<section class="card findings"><h2>Health ${verdict}</h2>
+${coverage && html`<p class="note">${capitalized(coverage)}.</p>`}
 ${findings.length === 0 ? undefined : html`<ul>${findings.map(renderFinding)}</ul>`}
 </section>`;
 }
@@ -22,7 +24,7 @@ function renderFinding(finding: ShownFinding): Html {
   const { code, severity, message, fix, command, page } = finding;
   return html`<li><span>${badge(severity, TONES[severity])}</span><div>
 <b>${page === null ? message : html`<a href="${page}">${message}</a>`}</b> <span class="note">${code}</span>
-${firstDetails(finding).map((line) => html`<span class="detail">${line}</span>`)}
+${detailLines(finding).map((line) => html`<span class="detail">${line}</span>`)}
 <p>${capitalized(fix)}${command === null ? '.' : html`: <code class="token">${command}</code>`}</p>
 </div></li>`;
 }

@@ -2,9 +2,9 @@
 // be copied.
 
 import { pluralize } from '../../../core/lib/time.ts';
-import { wrap } from '../../../io/printable.ts';
+import { formatSecond, truncateList, wrap } from '../../../io/printable.ts';
 import { WIDTH } from '../../cli/layout.ts';
-import type { ShownFinding } from './schemas.ts';
+import type { FindingList, ShownFinding } from './schemas.ts';
 
 const MAX_DETAILS = 5;
 
@@ -16,9 +16,17 @@ export function summarize(findings: readonly ShownFinding[]): string {
   return counts.join(', ') || 'no errors or warnings';
 }
 
-/** The API and notifications have all of them. */
-export function firstDetails({ details }: ShownFinding): readonly string[] {
-  return details.length <= MAX_DETAILS + 1 ? details : [...details.slice(0, MAX_DETAILS), '…'];
+/** Why the list may be missing something, if it may. */
+export function coverageText(list: Omit<FindingList, 'findings'>): string | undefined {
+  const { asOfMs, unfinishedChecks } = list;
+  if (unfinishedChecks) return `still waiting for ${pluralize(unfinishedChecks, 'slow check')}`;
+  return asOfMs ? `slow checks as of ${formatSecond(asOfMs)}` : undefined;
+}
+
+/** The first details, and their date if they are not current. The API has all of them. */
+export function detailLines({ details, asOfMs }: ShownFinding): readonly string[] {
+  const shown = details.length <= MAX_DETAILS + 1 ? details : truncateList(details, MAX_DETAILS);
+  return asOfMs ? [...shown, `As of ${formatSecond(asOfMs)}.`] : shown;
 }
 
 /** Starts with a blank line. */
@@ -27,7 +35,7 @@ export function findingText(finding: ShownFinding): string {
   const hanging = (text: string): string => wrap(text, WIDTH - 4).join('\n    ');
   const lines = [
     wrap(`${severity}: ${message} [${code}]`, WIDTH - 2).join('\n  '),
-    ...firstDetails(finding).map(hanging),
+    ...detailLines(finding).map(hanging),
     command === null ? hanging(`fix: ${fix}`) : `${hanging(`fix: ${fix}:`)}\n    ${command}`,
   ];
   return `\n${lines.join('\n  ')}\n`;

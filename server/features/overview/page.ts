@@ -2,7 +2,7 @@
 // Invariant: a figure that is a link leads to what it counts.
 // Never here: counting (server/features/acme/queries/statistics.ts).
 
-import { formatDate } from '../../../io/printable.ts';
+import { formatDate, formatSecond } from '../../../io/printable.ts';
 import { capitalized, number } from '../../console/format.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
@@ -46,6 +46,7 @@ function overview(
 ${findingsCard(findings)}
 ${clusterSummary(status)}
 ${tiles(statistics)}
+<p class="note">Counted at ${formatSecond(countedMs)}, without the certificates that Akamu issues to itself.${slow}</p>
 <div class="columns">${expiryPlot(statistics)}${issuancePlot(statistics)}</div>
 <div class="columns"><section>
 <h2>Failures in the last 30 days</h2>
@@ -55,7 +56,6 @@ ${reasonsOf(statistics)}
 <h2>Certificate authorities</h2>
 ${cas && caExpiries(cas, nowMs)}
 </section></div>
-<p class="note">Counted at ${new Date(countedMs).toISOString().slice(11, 19)} UTC, without the certificates that Akamu issues to itself.${slow}</p>
 </div>`;
 }
 

@@ -16,6 +16,9 @@ declare module '../../api/route.ts' {
   }
 }
 
+/** A request shares the run of a check that started just before it. */
+const SHARED_RUN_MS = 1_000;
+
 export const OVERVIEW_ROUTES = [
   route({
     method: 'GET',
@@ -26,8 +29,15 @@ export const OVERVIEW_ROUTES = [
     description: 'List what is wrong, with the next step for each finding.',
     returns: FINDINGS,
     run: async ({ server: { health }, caller }) => {
+      const startedMs = Date.now();
       await health.refresh();
-      return done({ findings: health.findings.filter((each) => maySee(caller, each)).map(shown) });
+      const { asOfMs, unfinished } = health.coverage;
+      const visible = health.findings.filter((each) => maySee(caller, each));
+      return done({
+        findings: visible.map((each) => shown(each, startedMs)),
+        asOfMs: unlessCurrent(asOfMs, startedMs),
+        unfinishedChecks: unfinished,
+      });
     },
   }),
   route({
@@ -45,8 +55,13 @@ function maySee({ role, cas }: Caller, { minRole = 'auditor', ca }: OpenFinding)
   return mayAct(role, minRole) && (cas === undefined || (ca !== undefined && isWithin(cas, ca)));
 }
 
-function shown(finding: OpenFinding): ShownFinding {
+function shown(finding: OpenFinding, startedMs: number): ShownFinding {
   const { code, severity, subject = null, message, details = [], fix, command = null } = finding;
   const page = finding.page === undefined ? null : UI + finding.page;
-  return { code, severity, subject, message, details, fix, command, page };
+  const asOfMs = unlessCurrent(finding.asOfMs, startedMs);
+  return { code, severity, subject, message, details, fix, command, page, asOfMs };
+}
+
+function unlessCurrent(asOfMs: number | undefined, startedMs: number): number | null {
+  return asOfMs === undefined || asOfMs > startedMs - SHARED_RUN_MS ? null : asOfMs;
 }

@@ -8,13 +8,14 @@ import { AdminFailure, type AdminServer, callAdmin, callRoute } from '../../cli/
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../cli/command.ts';
 import { formatDetails } from '../../cli/search-results.ts';
 import { findServer, show } from '../../cli/server-command.ts';
+import { countedAt } from '../acme/cli/statistics.ts';
 import { expiryText } from '../ca/cli/show.ts';
 import type { CaDetails } from '../ca/queries.ts';
 import { problemRows } from '../cluster/cli/status.ts';
 import { type Health, healthOf } from '../cluster/console/health.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
-import { findingText, summarize } from './findings-text.ts';
-import type { ShownFinding } from './schemas.ts';
+import { coverageText, findingText, summarize } from './findings-text.ts';
+import type { FindingList, ShownFinding } from './schemas.ts';
 
 /** What --json prints. */
 export interface ServerStatus {
@@ -30,6 +31,9 @@ export interface ServerStatus {
   readonly cluster: ClusterHealth | null;
   /** Null from a server of an earlier release, or one that cannot check the caller's token. */
   readonly findings: readonly ShownFinding[] | null;
+  /** As in `GET /admin/findings`. Both are absent if the server does not say. */
+  readonly findingsAsOfMs?: FindingList['asOfMs'];
+  readonly unfinishedChecks?: FindingList['unfinishedChecks'];
 }
 
 type CaStatus = Pick<
@@ -47,6 +51,7 @@ interface CertificateCounts {
   /** Since midnight UTC. */
   readonly issuedToday: number;
   readonly failedToday: number;
+  readonly countedMs: number;
 }
 
 interface ClusterHealth {
@@ -78,8 +83,9 @@ const SINGLE_NODE: ClusterHealth = {
 
 export async function showServerStatus(values: OptionValues, context: Context): Promise<ExitCode> {
   const server = await findServer(values, context);
+  const startedMs = Date.now();
   const status = await fetchStatus(server);
-  show(values, context, status, (shown) => statusText(shown, Date.now()));
+  show(values, context, status, (shown) => statusText(shown, startedMs));
   return status.healthy ? EXIT.ok : EXIT.failure;
 }
 
@@ -115,6 +121,8 @@ async function fetchStatus(server: AdminServer): Promise<ServerStatus> {
     certificates,
     cluster,
     findings,
+    findingsAsOfMs: found?.asOfMs,
+    unfinishedChecks: found?.unfinishedChecks,
   };
 }
 
@@ -127,10 +135,10 @@ function looksBroken(cas: readonly CaStatus[], cluster: ClusterHealth | null): b
 
 async function fetchCounts(server: AdminServer): Promise<CertificateCounts> {
   const statistics = await callRoute(server, 'GET /admin/stats', {}, 'weeks');
-  const { valid, overdue = null, missed = null, weeks, days } = statistics;
+  const { valid, overdue = null, missed = null, weeks, days, countedMs } = statistics;
   const { issued = 0, failed = 0 } = days.at(-1) ?? {};
   const expiring = weeks[0]?.overdue ?? weeks[0]?.due ?? 0;
-  return { valid, expiring, overdue, missed, issuedToday: issued, failedToday: failed };
+  return { valid, expiring, overdue, missed, issuedToday: issued, failedToday: failed, countedMs };
 }
 
 async function fetchCluster(server: AdminServer): Promise<ClusterHealth> {
@@ -162,7 +170,7 @@ export function clusterHealthOf(status: ClusterStatus): ClusterHealth {
 
 export function statusText(status: ServerStatus, nowMs: number): string {
   const { ready, reason, version, directoryUrl, cas, certificates: counts, cluster } = status;
-  const { findings } = status;
+  const { findings, findingsAsOfMs: asOfMs = null, unfinishedChecks = 0 } = status;
   const summary = formatDetails([
     ['node', ready ? 'ready' : `not ready: ${reason}`],
     ['name', cluster?.name ?? null],
@@ -172,9 +180,11 @@ export function statusText(status: ServerStatus, nowMs: number): string {
     ['certificates', counts && `${counts.valid} valid`],
     ['expiring', counts && expiringText(counts)],
     ['today (UTC)', counts && `${counts.issuedToday} issued, ${counts.failedToday} failed`],
+    ['counted', (counts && countedAt(counts.countedMs, nowMs)) ?? null],
     ['cluster', cluster && clusterText(cluster)],
     // An operator who is restricted to some CAs gets no counts, and only some findings.
     ['health', findings && `${summarize(findings)}${counts || !ready ? '' : ' that you can see'}`],
+    ['checks', coverageText({ asOfMs, unfinishedChecks }) ?? null],
     ...(findings === null ? problemRows(cluster?.problems ?? []) : []),
   ]);
   return summary + (findings ?? []).map(findingText).join('');

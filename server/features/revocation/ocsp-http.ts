@@ -4,6 +4,7 @@
 import { hash } from 'node:crypto';
 import type { IncomingMessage, RequestListener } from 'node:http';
 import { CA_PATHS } from '../../../core/features/ca/paths.ts';
+import { errorMessage } from '../../../core/lib/errors.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
 import type { Log } from '../../../io/log.ts';
 import { Intake } from '../../../io/peer/intake.ts';
@@ -18,6 +19,7 @@ const PATH = `/${CA_PATHS.ocsp}`;
 const MAX_BYTES = 16_384;
 /** The longest that an HTTP cache may hide a revocation. */
 const MAX_AGE_SECS = 300;
+const TRY_LATER = "tryLater: the node is too busy, or cannot use the CA's key or look up a status";
 
 /** Puts the responder in front of another listener. */
 export function withOcsp(
@@ -36,9 +38,12 @@ export function withOcsp(
       return;
     }
     const startedMs = performance.now();
-    const conclude = (answer: OcspAnswer | OcspFailure): void => {
+    const conclude = (answer: OcspAnswer | OcspFailure, error?: unknown): void => {
       const response = render(answer, Date.now());
-      observe({ method, target }, response, (performance.now() - startedMs) / 1000);
+      const seconds = (performance.now() - startedMs) / 1000;
+      const reason = error === undefined ? TRY_LATER : `internalError: ${errorMessage(error)}`;
+      const observed = response.status === 200 ? response : { ...response, reason };
+      observe({ message, target }, observed, seconds);
       send(message, reply, response);
     };
     const answered =
@@ -47,7 +52,7 @@ export function withOcsp(
       (answer) => answer !== 'disconnected' && conclude(answer),
       (error: unknown) => {
         log.error('ca', 'OCSP request failed', { reason: String(error) });
-        conclude('internalError');
+        conclude('internalError', error);
       },
     );
   };

@@ -208,7 +208,7 @@ test('an error lists only the first few of many profiles', () => {
   const names = Array.from({ length: 12 }, (_, at) => `p${10 + at}`);
   const client = offering(Object.fromEntries(names.map((name) => [name, profile()])));
   const order = client.order(['a.example.com'], { profile: 'other' });
-  refused(order, 'invalidProfile', /offers p10, p11, .*, p19, …$/);
+  refused(order, 'invalidProfile', /offers p10, p11, .*, p19 and \d+ more$/);
 });
 
 const NAMES = ['a.example.com'];

@@ -142,7 +142,7 @@ export function eabProfileError(
 
 function namesOf(choices: readonly Choice[]): string {
   const names = choices.map(({ name }) => name).sort(compareText);
-  const more = names.length > MAX_LISTED ? ', …' : '';
+  const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : '';
   return names.length === 0 ? 'none' : names.slice(0, MAX_LISTED).join(', ') + more;
 }
 

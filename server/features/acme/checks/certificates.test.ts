@@ -38,7 +38,7 @@ async function reportedNames(reader: Reader): Promise<string[][]> {
   for (const { details, command, page } of await run(reader)) {
     const names = details!.map((line) => line.split('  ')[1]!).sort();
     const renewal = command!.endsWith('--renewal missed') ? 'missed' : 'overdue';
-    assert.is(page, `/certificates?renewal=${renewal}`);
+    assert.is(page!.replace('&soonest=true', ''), `/certificates?renewal=${renewal}`);
     const { items } = await findCertificates(reader, { renewal, limit: 50 }, NOW);
     assert.equal(items.map((item) => item.names.join(', ')).sort(), names);
     assert.is((await countCertificates(reader, { renewal, limit: 1 }, NOW)).count, names.length);
@@ -155,6 +155,15 @@ onEachDatabase('certificate check', {
     assert.equal(await Promise.all([0.5, 2, 4.5, 9].map(staleAt)), [-0.5, 0, 3.5, 4]);
     await write(certificateOf(2, { names: ['b'], from: -0.5, to: 2.5 }));
     assert.is(await staleAt(2), 2);
+  },
+
+  'the next certificate to expire is listed first, whatever its lifetime': async (database) => {
+    const { reader, write } = database;
+    const later = Array.from({ length: 55 }, (_, at) => ({ names: [`h${at}`], from: -900, to: 9 }));
+    await write(...certificates(...later, { names: ['next'], from: -2000, to: 2 }));
+    const { details, page } = (await run(reader))[0]!;
+    assert.match(details![0]!, 'next');
+    assert.match(page!, 'soonest=true');
   },
 
   'a week of short-lived certificates is read once, and 50 are listed': async (database) => {

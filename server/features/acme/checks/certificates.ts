@@ -1,6 +1,7 @@
 // Warns of certificates that are about to expire unrenewed, or recently did.
 // Invariant: a finding's command and page list exactly the certificates that it counts.
 
+import { compareText } from '../../../../core/crdt/canonical.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, truncateList } from '../../../../io/printable.ts';
 import { check, type Finding } from '../../../health/check.ts';
@@ -68,12 +69,16 @@ function expiredFinding(
 }
 
 function describe(found: readonly Unrenewed[], state: RenewalState, nowMs: number) {
-  const newestFirst = found.toSorted((a, b) => b.sinceMs - a.sinceMs);
+  // The next to expire, or the latest outage. Every node must list them in the same order.
+  const distanceMs = ({ notAfterMs }: Unrenewed): number => Math.abs(notAfterMs - nowMs);
+  const sorted = found.toSorted(
+    (a, b) => distanceMs(a) - distanceMs(b) || compareText(a.serial, b.serial),
+  );
   return {
-    details: truncateList(newestFirst.map(lineOf), MAX_LISTED),
+    details: truncateList(sorted.map(lineOf), MAX_LISTED),
     fix: 'renew each one, or revoke it if its host is retired. List them',
     command: `akamu cert list --renewal ${state}`,
-    page: `/certificates?renewal=${state}`,
+    page: `/certificates?renewal=${state}${state === 'overdue' ? '&soonest=true' : ''}`,
     staleBeforeMs: found.reduce((max, each) => Math.max(max, staleBeforeMs(each, nowMs)), 0),
   };
 }

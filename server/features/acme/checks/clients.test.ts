@@ -81,6 +81,17 @@ test('a flood of anonymous requests is bounded, and hides no authenticated one',
   assert.is(events.at(-1)?.fields['names'], 'last.test');
 });
 
+test('a long list keeps the authenticated clients, and counts the rest', async () => {
+  const { refusedClients, order } = fixture();
+  const details = async () => (await runChecks([CLIENT_CHECK], { refusedClients }))[0]!.details!;
+  order('signed.test', 'rejectedIdentifier');
+  for (let at = 0; at < 7; at++) order(`${at}.test`, 'unauthorized');
+  assert.match((await details())[0]!, 'signed.test');
+  assert.is((await details()).at(-1), 'and 3 more');
+  for (let at = 0; at < 50; at++) order(`${at}.test`, 'unauthorized');
+  assert.is((await details()).at(-1), 'and at least 16 more');
+});
+
 onEachDatabase('refused clients', {
   'a later certificate from any node ends the finding': async ({ reader, write }) => {
     const { refusedClients, order } = fixture();

@@ -27,7 +27,9 @@ const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
 export const PREVIEW = 20;
 
 export async function listCertificates(values: OptionValues, context: Context): Promise<void> {
-  const query = queryOf(values);
+  const search = queryOf(values);
+  // The list can be cut short, and must then keep those that expire first.
+  const query = search.renewal === 'overdue' ? { ...search, soonest: true } : search;
   const limit = limitOption(values);
   const server = await findServer(values, context);
   const found = await fetchFound(server, 'GET /admin/certs', query, limit);

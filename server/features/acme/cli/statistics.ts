@@ -1,7 +1,7 @@
 // `akamu stats`: the running server's statistics. Never here: counting (../queries/statistics.ts).
 
 import { pluralize } from '../../../../core/lib/time.ts';
-import { formatDate } from '../../../../io/printable.ts';
+import { formatDate, formatSecond } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
 import type { Context, OptionValues } from '../../../cli/command.ts';
 import { columns } from '../../../cli/layout.ts';
@@ -10,11 +10,22 @@ import { MISSED_DAYS } from '../queries/states.ts';
 import type { Statistics } from '../queries/statistics.ts';
 
 const BAR = 30;
+/** A later time may come from a server whose clock is ahead. */
+const REQUEST_MS = 5_000;
 
 export async function showStatistics(values: OptionValues, context: Context): Promise<void> {
   const server = await findServer(values, context);
+  const startedMs = Date.now();
   const response = await callRoute(server, 'GET /admin/stats', {}, 'weeks');
-  show(values, context, response, statisticsPage);
+  const at = countedAt(response.countedMs, startedMs);
+  const date = at === undefined ? '' : `counted at ${at}\n`;
+  show(values, context, response, (statistics) => date + statisticsPage(statistics));
+}
+
+/** When the server counted, unless it did so for the command that started at `startedMs`. */
+export function countedAt(countedMs: number, startedMs: number): string | undefined {
+  const isCurrent = countedMs >= startedMs && countedMs < startedMs + REQUEST_MS;
+  return isCurrent ? undefined : formatSecond(countedMs);
 }
 
 export function statisticsPage(statistics: Statistics): string {

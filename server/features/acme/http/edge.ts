@@ -28,7 +28,8 @@ export function edge(
       let isOpen = true;
       const abandon = answerer(web, (answer = STOPPED) => {
         isOpen = false;
-        observe(web, answer, (performance.now() - startedMs) / 1000);
+        const request = { message, target: web.target, body };
+        observe(request, answer, (performance.now() - startedMs) / 1000);
         send(message, reply, negotiateChainFormat(message.headers.accept, answer));
       });
       if (isOpen) reply.once('close', abandon);

@@ -4,13 +4,14 @@
 // requests cannot use up the entries of orders that policy has denied.
 
 import { clientEvent, defineEvents, type Report } from '../../../../core/lib/event.ts';
-import { isJsonObject, type Json, parseJson } from '../../../../core/lib/json.ts';
+import type { Json } from '../../../../core/lib/json.ts';
 import type { Sender } from '../../../../core/lib/sender.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import { type LogRate, RateLimitedLog } from '../../../../io/peer/rate-limited-log.ts';
 import { sanitizeLine } from '../../../../io/printable.ts';
 import type { RequestHandler } from '../../../node/engine.ts';
+import { jwsPart, member, problemDetail } from './unverified.ts';
 
 declare module '../../../health/check.ts' {
   interface CheckContext {
@@ -154,18 +155,17 @@ function keyOf({ problem, account, from, names }: RefusedRequest): string {
 }
 
 function describe(web: WebRequest, { route, problem = '', body }: WebResponse): RefusedRequest {
-  const jws = typeof web.body === 'string' ? parseJson(web.body) : undefined;
-  const account = text(member(decode(member(jws, 'protected')), 'kid'))
+  const account = text(member(jwsPart(web.body, 'protected'), 'kid'))
     ?.split('/')
     .at(-1);
-  const payload = decode(member(jws, 'payload'));
+  const payload = jwsPart(web.body, 'payload');
   const identifiers = member(payload, 'identifiers');
   const wanted = Array.isArray(identifiers) ? identifiers : [member(payload, 'identifier')];
   const atMs = Date.now();
   return {
     route,
     problem,
-    detail: text(member(parseJson(Buffer.from(body).toString()), 'detail')) ?? problem,
+    detail: text(problemDetail(body)) ?? problem,
     account,
     isAuthenticated: account !== undefined && POLICY_PROBLEMS.has(problem),
     names: wanted.slice(0, MAX_NAMES).flatMap((each) => text(member(each, 'value')) ?? []),
@@ -173,15 +173,6 @@ function describe(web: WebRequest, { route, problem = '', body }: WebResponse): 
     atMs,
     ...web.sender,
   };
-}
-
-function member(object: Json | undefined, name: string): Json | undefined {
-  return isJsonObject(object) ? object[name] : undefined;
-}
-
-function decode(part: Json | undefined): Json | undefined {
-  if (typeof part !== 'string') return undefined;
-  return parseJson(Buffer.from(part, 'base64url').toString());
 }
 
 function text(value: Json | undefined): string | undefined {

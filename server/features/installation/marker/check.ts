@@ -1,8 +1,8 @@
 // The check that the database has everything in the node's marker.
 
-import { shellWord } from '../../../../io/printable.ts';
+import { shellWord, truncateList } from '../../../../io/printable.ts';
 import { type Check, check } from '../../../health/check.ts';
-import { entryText, type MarkerEntry, summarize } from './entries.ts';
+import { byUrgency, entryText, type MarkerEntry, summarize } from './entries.ts';
 import type { Marker } from './marker.ts';
 
 declare module '../../../health/check.ts' {
@@ -31,7 +31,7 @@ export const DATA_LOSS_CHECK: Check = check({
       {
         code: 'data-loss',
         message: `The database lacks ${summarize(missing)} that this node had before`,
-        details: missing.slice(0, MAX_DETAILS).map(entryText),
+        details: truncateList(byUrgency(missing).map(entryText), MAX_DETAILS),
         ...nextStep(missing, crls),
       },
     ];

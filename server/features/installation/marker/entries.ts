@@ -81,6 +81,16 @@ const TYPES = {
 
 type TypeName = keyof typeof TYPES;
 const TYPE_NAMES = Object.keys(TYPES) as TypeName[];
+const URGENCY: { readonly [type in TypeName]: number } = {
+  'ca-revocation': 0,
+  'ca-key-withdrawal': 0,
+  'ca-key': 1,
+  'operator-removal': 2,
+  'disabled-sso-operator': 2,
+  revocation: 3,
+  'ca-chain': 4,
+  operator: 5,
+};
 
 /** `id` is that of the record, and `label` is how an operator knows it. */
 export const isEntry = object({
@@ -99,6 +109,12 @@ export function entryFor(record: Draft): MarkerEntry | undefined {
     return TYPES[name].kind === kind && TYPES[name].holds(record);
   });
   return type && { type, id: record.id, ...TYPES[type].describe(record) };
+}
+
+/** The losses that do the most harm first, and of those the newest. */
+export function byUrgency(entries: readonly MarkerEntry[]): readonly MarkerEntry[] {
+  const rank = ({ type }: MarkerEntry): number => URGENCY[type];
+  return entries.toSorted((a, b) => rank(a) - rank(b) || (b.atMs ?? 0) - (a.atMs ?? 0));
 }
 
 export function recordKey({ type, id }: MarkerEntry): RecordKey {

@@ -1,0 +1,42 @@
+// How `akamu status` and the console shorten and date what they show.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { truncateList } from '../../../io/printable.ts';
+import { countedAt } from '../acme/cli/statistics.ts';
+import { findingsCard } from './findings-card.ts';
+import { coverageText, detailLines } from './findings-text.ts';
+import type { ShownFinding } from './schemas.ts';
+
+const NOON = Date.UTC(2027, 0, 31, 12);
+
+function findingWith(parts: Partial<ShownFinding>): ShownFinding {
+  const absent = { subject: null, command: null, page: null, details: [] };
+  return { code: 'x', severity: 'warning', message: 'X', fix: 'fix it', ...absent, ...parts };
+}
+
+test('a shortened list says how many are left out, including those that the check left out', () => {
+  const lines = Array.from({ length: 60 }, (_, at) => `host${at}`);
+  const rest = (details: readonly string[]) => detailLines(findingWith({ details })).slice(4);
+  assert.equal(rest(lines.slice(0, 6)), ['host4', 'host5']);
+  assert.equal(rest(lines.slice(0, 8)), ['host4', 'and 3 more']);
+  assert.equal(rest(truncateList(lines, 50)), ['host4', 'and 55 more']);
+  assert.equal(rest([...lines, 'and at least 2 more']), ['host4', 'and at least 57 more']);
+});
+
+test('a finding from an earlier run is dated, and so is the absence of findings', () => {
+  assert.equal(detailLines(findingWith({ asOfMs: null })), []);
+  assert.equal(detailLines(findingWith({ asOfMs: NOON })), ['As of 2027-01-31 12:00:00 UTC.']);
+  assert.is(coverageText({}), undefined);
+  assert.is(coverageText({ unfinishedChecks: 1 }), 'still waiting for 1 slow check');
+  const card = findingsCard({ findings: [], asOfMs: NOON, unfinishedChecks: 0 });
+  assert.match(JSON.stringify(card), 'Slow checks as of 2027-01-31 12:00:00 UTC.');
+});
+
+test('counts are dated unless the server made them for this command', () => {
+  assert.is(countedAt(NOON, NOON - 20), undefined);
+  assert.is(countedAt(NOON, NOON + 1), '2027-01-31 12:00:00 UTC');
+  assert.is(countedAt(NOON, NOON - 60_000), '2027-01-31 12:00:00 UTC');
+});
+
+test.run();
