@@ -36,8 +36,8 @@ const stalled = check({
         message: 'The issuance log is stalled',
         details: [
           stopped,
-          'Other certificates are still issued; orders with the mtc profile are on hold.',
           ...(cluster?.ok ? truncateList(reasons, MAX_VOTERS) : []),
+          'Other certificates are still issued; orders with the mtc profile are on hold.',
         ],
         fix: stallFix(voters, node.cluster?.descriptor.node),
         page: '/log',
