@@ -13,6 +13,9 @@ import type { Prompt } from './terminal.ts';
 export const EXIT = { ok: 0, failure: 1, usage: 2 } as const;
 export type ExitCode = number;
 
+/** The value names a file that the command writes, so `-` and /dev/stdout are refused (run.ts). */
+type Writes = 'always' | 'if-missing';
+
 export interface Option {
   readonly name: string;
   readonly short?: string;
@@ -22,6 +25,7 @@ export interface Option {
   readonly choices?: readonly string[];
   /** It may be repeated. Read it with `listOption`. */
   readonly isList?: true;
+  readonly writes?: Writes;
   readonly doc: string;
 }
 
@@ -33,6 +37,7 @@ export interface Argument {
   readonly choices?: readonly string[];
   /** It may be repeated. Read it with `listOption`. */
   readonly isList?: true;
+  readonly writes?: Writes;
   readonly doc: string;
 }
 

@@ -68,5 +68,6 @@ export const NEW_CONFIG: Option = {
   name: 'config',
   short: 'c',
   value: 'FILE',
+  writes: 'always',
   doc: 'Config file to create. Default: ./akamu.toml.',
 };

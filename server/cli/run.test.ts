@@ -42,6 +42,26 @@ function calledAs({ words, argument }: (typeof COMMANDS)[number]): string {
   return ['akamu', ...words, ...(argument?.isOptional ? [`[${about}]`] : about)].join(' ');
 }
 
+test('a command that writes a file refuses a stream, and creates nothing', async () => {
+  const writers = [
+    ...['backup', 'audit export', 'cert export', 'init --yes --force --config'],
+    ...['cert sign a.csr --out', 'cert create a.test --key-out', 'cluster invite --output'],
+    ...['ca renew --output', 'ca import a.pem --output', 'log watch a.test --seen'],
+  ];
+  const streams = ['-', '/dev/stdout', '/dev/fd/1'];
+  const lines = [
+    ...writers.flatMap((writer) => streams.map((stream) => `${writer} ${stream}`)),
+    ...['init --yes --key-password-file -', 'ca new-root --new-root-key -'],
+  ];
+  for (const line of lines) {
+    const { code, err } = await akamu(line.split(' '));
+    assert.is(code, 1, `${line}: ${err}`);
+    assert.match(err, 'cannot be a pipe or device', line);
+  }
+  assert.match((await akamu(['restore', '-'])).err, 'cannot be read from a pipe');
+  assert.equal(readdirSync('.'), []);
+});
+
 test('errors are wrapped on a terminal only, and a command to copy stays on one line', async () => {
   const missing = ['cert', 'sign', 'a rather long name of a file that does not exist.csr'];
   for (const args of [missing, ['revoke', 'xyz'], ['cert', 'list', 'ab'.repeat(16)]]) {

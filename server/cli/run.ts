@@ -2,20 +2,25 @@
 // Invariant: it never throws or calls exit. Every outcome is an exit code, and every failure also
 // prints a reason.
 
-import { readFileSync } from 'node:fs';
-import { describeError } from '../../io/operator-error.ts';
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { describeError, OperatorError } from '../../io/operator-error.ts';
 import {
   type Command,
   type Context,
   EXIT,
   type ExitCode,
   InvalidConfig,
+  type OptionValues,
+  textOption,
   UsageError,
 } from './command.ts';
 import { type CommandLine, findCommand, parseCommandLine } from './command-line.ts';
 import { helpText, usageOf } from './help.ts';
 import { messageText, painter } from './layout.ts';
 import { SERVER_CONFIG } from './options.ts';
+
+/** These look like regular files when the shell redirects to one. */
+const DESCRIPTOR = /^(?:\/dev\/std(?:in|out|err)|\/(?:dev|proc\/self)\/fd\/\d+)$/;
 
 /** `args` without the interpreter and the program. */
 export async function runCommandLine(
@@ -58,6 +63,7 @@ async function runCommand(
   context: Context,
 ): Promise<ExitCode> {
   try {
+    refuseStreams(command, values);
     const given = { command, values, context };
     const needsNode = command.options.includes(SERVER_CONFIG);
     const found = needsNode && context.findNode ? await context.findNode(given) : given;
@@ -67,6 +73,27 @@ async function runCommand(
     reportFailure(command.words, error, context);
     return error instanceof UsageError ? EXIT.usage : EXIT.failure;
   }
+}
+
+/** The command would otherwise create a file named `-`, or replace a device or a link in /dev. */
+function refuseStreams({ argument, options }: Command, values: OptionValues): void {
+  for (const { name, writes } of [...(argument ? [argument] : []), ...options]) {
+    const file = textOption(values, name);
+    if (writes === undefined || file === undefined) continue;
+    // A file that exists is only read with `if-missing`, so it may be a pipe.
+    if (file !== '-' && (writes === 'if-missing' || !isStream(file))) continue;
+    const label = name === argument?.name ? name : `--${name}`;
+    throw new OperatorError(
+      `"${file}" is not a regular file, and ${label} cannot be a pipe or device; specify a file name`,
+    );
+  }
+}
+
+function isStream(file: string): boolean {
+  if (DESCRIPTOR.test(file)) return true;
+  if (!existsSync(file)) return false;
+  const stats = statSync(file);
+  return !stats.isFile() && !stats.isDirectory();
 }
 
 export function reportFailure(words: readonly string[], error: unknown, context: Context): void {

@@ -115,6 +115,10 @@ export async function copySqlite(from: string, to: string, progress?: Progress):
 /** Verifies a backup, and calls `use` with it. Rejects with an OperatorError if it is unusable. */
 export async function readBackup<T>(file: string, use: (backup: Backup) => Promise<T>): Promise<T> {
   const existing = statSync(file, { throwIfNoEntry: false });
+  // SQLite needs random access.
+  if (file === '-' || existing?.isFIFO() || existing?.isSocket()) {
+    throw new OperatorError('a backup cannot be read from a pipe; save it to a file first');
+  }
   if (existing === undefined) throw new OperatorError(`${file} does not exist`);
   if (!existing.isFile() || fileType(file) === 'other') {
     throw new StoreError('foreign', `${file} is not an Akamu backup`);

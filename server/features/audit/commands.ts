@@ -48,7 +48,11 @@ export const AUDIT_COMMANDS: readonly Command[] = [
       'Writes every stored entry as a line of JSON with its hash, chain by chain, oldest first.',
       'Check the file with `akamu audit verify --file`.',
     ],
-    argument: { name: 'FILE', doc: 'File to create. It is compressed if its name ends in .gz.' },
+    argument: {
+      name: 'FILE',
+      writes: 'always',
+      doc: 'File to create. It is compressed if its name ends in .gz.',
+    },
     options: [...SERVER_OPTIONS, ...RANGE],
     run: lazy(async () => (await import('./export.ts')).exportAudit),
   },

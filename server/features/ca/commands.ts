@@ -27,6 +27,7 @@ const DELAY: Option = {
 const OUTPUT: Option = {
   name: 'output',
   value: 'FILE',
+  writes: 'always',
   doc: 'Only write the new chain to FILE, for use as cert_file.',
 };
 
@@ -128,6 +129,7 @@ export const CA_COMMANDS: readonly Command[] = [
       {
         name: 'new-root-key',
         value: 'FILE',
+        writes: 'if-missing',
         doc: 'Required. File or pkcs11: URI of the new root key, which is generated if missing.',
       },
       DELAY,

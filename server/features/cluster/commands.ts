@@ -28,7 +28,12 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     ],
     options: [
       SERVER_CONFIG,
-      { name: 'output', value: 'FILE', doc: 'File to create. Default: ./akamu.invite.' },
+      {
+        name: 'output',
+        value: 'FILE',
+        writes: 'always',
+        doc: 'File to create. Default: ./akamu.invite.',
+      },
       {
         name: 'valid-for',
         value: 'TIME',

@@ -50,6 +50,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
       {
         name: 'key-password-file',
         value: 'FILE',
+        writes: 'if-missing',
         doc: 'Encrypt the CA keys with the password in FILE, which is created if it is missing.',
       },
       { name: 'forbid-key-replication', doc: 'Never send a new CA key to other nodes.' },
@@ -130,7 +131,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
       'The backup is a consistent snapshot in an SQLite file, whichever database the node uses.',
       "Run this on the node's host, as root or as the user that runs the server.",
     ],
-    argument: { name: 'FILE', doc: 'Backup file to create.' },
+    argument: { name: 'FILE', writes: 'always', doc: 'Backup file to create.' },
     options: [
       ...LOCAL_OPTIONS,
       {

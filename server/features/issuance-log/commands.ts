@@ -43,6 +43,7 @@ export const LOG_COMMANDS: readonly Command[] = [
       {
         name: 'seen',
         value: 'FILE',
+        writes: 'always',
         doc: 'State file that tracks progress. Default: ./log-watch.json.',
       },
       { name: 'whole', doc: 'Start from the first entry instead of resuming.' },

@@ -19,7 +19,11 @@ export const retentionFeature: Feature = {
         'its account and any revocation. There is no limit on their number. A period without',
         'certificates gives an empty file, but an unknown CA, name, account or key is an error.',
       ],
-      argument: { name: 'FILE', doc: 'File to create. It is compressed if its name ends in .gz.' },
+      argument: {
+        name: 'FILE',
+        writes: 'always',
+        doc: 'File to create. It is compressed if its name ends in .gz.',
+      },
       options: [...LIST_FILTERS, ...SERVER_OPTIONS],
       run: lazy(async () => (await import('./export.ts')).exportToFile),
     },

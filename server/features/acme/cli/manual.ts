@@ -160,7 +160,7 @@ function requireFittingName(path: string, format: string): void {
 }
 
 function requireWritable(path: string, values: OptionValues): void {
-  const isFile = path !== '-' && (!existsSync(path) || statSync(path).isFile());
+  const isFile = !existsSync(path) || statSync(path).isFile();
   if (!isFile) throw new FileError(path, 'is not a regular file', 'specify a file name');
   if (existsSync(path) && !values.has('force')) {
     throw new FileError(path, 'already exists', 'choose another name, or pass --force');
