@@ -24,6 +24,8 @@ export interface RecorderOptions {
   /** Recording stops when the file reaches this size. */
   readonly maxBytes?: number;
   readonly log: (message: string, fields: { readonly [name: string]: string }) => void;
+  /** Called if an error ends the recording, or prevents it. */
+  readonly onError?: (reason: string) => void;
 }
 
 const MAX_BYTES = 256 * 1024 * 1024;
@@ -126,19 +128,22 @@ function withoutSecrets<P extends RecordedOptions['policy']>(policy: P): P {
 }
 
 function open(options: RecorderOptions, nowMs: number): RecordingFile | undefined {
-  const { dir, name, log, maxBytes = MAX_BYTES } = options;
+  const { dir, name, log, onError, maxBytes = MAX_BYTES } = options;
   const moment = new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, '');
   const path = join(dir, `${moment}-${name}.capsule`);
   try {
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     for (const old of recordingsIn(dir).slice(0, 1 - MAX_RECORDINGS)) unlinkSync(join(dir, old));
-    const file = new RecordingFile(openSync(path, 'wx', 0o600), maxBytes, (reason) => {
+    const file = new RecordingFile(openSync(path, 'wx', 0o600), maxBytes, (error) => {
+      const reason = error ?? 'the recording reached its maximum size';
       log('recording ended', { file: path, reason });
+      if (error !== undefined) onError?.(error);
     });
     log('recording', { file: path });
     return file;
   } catch (error) {
     log('cannot record', { file: path, reason: String(error) });
+    onError?.(String(error));
     return undefined;
   }
 }
@@ -152,11 +157,11 @@ function recordingsIn(dir: string): string[] {
 
 class RecordingFile {
   readonly #maxBytes: number;
-  readonly #ended: (reason: string) => void;
+  readonly #ended: (error?: string) => void;
   #descriptor: number | undefined;
   #bytes = 0;
 
-  constructor(descriptor: number, maxBytes: number, ended: (reason: string) => void) {
+  constructor(descriptor: number, maxBytes: number, ended: (error?: string) => void) {
     this.#descriptor = descriptor;
     this.#maxBytes = maxBytes;
     this.#ended = ended;
@@ -172,15 +177,15 @@ class RecordingFile {
       this.#bytes += writeSync(this.#descriptor, recordingText(line));
       if (this.#bytes < this.#maxBytes || line.line === 'input') return;
       writeSync(this.#descriptor, recordingText({ line: 'full' }));
-      this.#end('the recording reached its maximum size');
+      this.#end();
     } catch (error) {
       this.#end(String(error));
     }
   }
 
-  #end(reason: string): void {
+  #end(error?: string): void {
     closeSync(this.#descriptor!);
     this.#descriptor = undefined;
-    this.#ended(reason);
+    this.#ended(error);
   }
 }

@@ -15,9 +15,10 @@ test('a burst of rejected connections causes one scan for idle ones and one log 
     looks += 1;
   };
   const log = createProcessLog({ level: 'info', format: 'text' }, false, write);
-  const stop = watchConnectionLimits([server], log);
+  const limits = watchConnectionLimits([server], log);
   for (let client = 0; client < 1_000; client += 1) server.emit('drop');
-  stop();
+  limits.stop();
+  assert.is(limits.failures.length, 1);
   assert.is(looks, 1);
   assert.is(lines.length, 1);
   assert.match(lines[0]!, 'rejecting new connections');

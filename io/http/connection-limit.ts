@@ -4,6 +4,7 @@
 
 import { close, open } from 'node:fs';
 import type { Server } from 'node:http';
+import type { Fallible } from '../failure.ts';
 import type { Log } from '../log.ts';
 
 const CHECK_MS = 2_000;
@@ -13,19 +14,24 @@ const PAUSE_MS = 500;
 const REMIND_MS = 60_000;
 const SHORTAGES = {
   connections: {
+    action: 'accept more connections',
     message: 'connection limit reached; rejecting new connections',
     fix: 'add nodes behind a load balancer, or lower [server] keep_alive_secs',
   },
   descriptors: {
+    action: 'open more files or connections',
     message: 'out of file descriptors; rejecting new connections',
     fix: 'raise LimitNOFILE in the unit, or ulimit -n in the shell',
   },
 } as const;
 
-/** Watches these servers. Returns a function that stops watching. */
-export function watchConnectionLimits(servers: readonly Server[], log: Log): () => void {
+/** Watches these servers. A shortage counts as a failure until a minute has passed without it. */
+export function watchConnectionLimits(
+  servers: readonly Server[],
+  log: Log,
+): Fallible & { readonly stop: () => void } {
   const lastLoggedMs = new Map<string, number>();
-  const lastEvictionMs = new Map<string, number>();
+  const lastEvictionMs = new Map<keyof typeof SHORTAGES, number>();
   const freeConnections = (what: keyof typeof SHORTAGES): void => {
     const nowMs = performance.now();
     if (nowMs - (lastEvictionMs.get(what) ?? -PAUSE_MS) < PAUSE_MS) return;
@@ -44,5 +50,13 @@ export function watchConnectionLimits(servers: readonly Server[], log: Log): () 
       else if (error.code === 'EMFILE' || error.code === 'ENFILE') freeConnections('descriptors');
     });
   }, CHECK_MS).unref();
-  return () => clearInterval(timer);
+  return {
+    get failures() {
+      return [...lastEvictionMs].flatMap(([what, atMs]) => {
+        const { action, message: reason, fix } = SHORTAGES[what];
+        return performance.now() - atMs < REMIND_MS ? { action, reason, fix } : [];
+      });
+    },
+    stop: () => clearInterval(timer),
+  };
 }

@@ -6,7 +6,7 @@ import { isAbsolute, join } from 'node:path';
 import type { Log } from '../../io/log.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { Config, Schema } from '../config/config.ts';
-import type { LoadedConfig, LoadResult } from '../config/load.ts';
+import type { LoadedConfig, RereadConfig } from '../config/load.ts';
 import type { Prompt } from './terminal.ts';
 
 /** Exit codes that scripts can rely on. The simulator has its own. */
@@ -113,7 +113,7 @@ export interface Context {
   /** Loads the settings of all features. */
   readonly schema: () => Promise<Schema>;
   /** Runs the server until it is told to stop. `reload` reads the configuration again. */
-  readonly serve: (config: Config, log: Log, reload: () => LoadResult) => Promise<void>;
+  readonly serve: (config: Config, log: Log, reload: RereadConfig) => Promise<void>;
   readonly simulator: () => Promise<Simulator>;
   /** An Authorization header for the local server; undefined if this user cannot read its secret. */
   readonly hostProof: (config: Config, request: SignedRequest) => Promise<string | undefined>;

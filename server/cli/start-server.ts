@@ -29,9 +29,9 @@ export async function startServer(values: OptionValues, context: Context): Promi
   log.info('node', 'starting', { version: context.version, config: file ?? 'built-in defaults' });
   logWarnings(loaded, log);
   try {
-    await context.serve(config, log, () => {
+    await context.serve(config, log, ({ isQuiet } = {}) => {
       const again = load();
-      if (again.ok) logWarnings(again, log);
+      if (again.ok && !isQuiet) logWarnings(again, log);
       return again;
     });
   } catch (error) {

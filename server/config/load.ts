@@ -29,6 +29,10 @@ export interface LoadedConfig {
   /** The source text. It may contain secrets. */
   readonly text: string;
 }
+
+/** Reads the config file of a running server again, and logs its warnings unless `isQuiet`. */
+export type RereadConfig = (options?: { readonly isQuiet?: boolean }) => LoadResult;
+
 export type LoadResult =
   LoadedConfig | { readonly ok: false; readonly errors: readonly ConfigError[] };
 

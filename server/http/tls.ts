@@ -6,6 +6,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { ServerOptions, Server as TlsServer } from 'node:https';
 import { isIP } from 'node:net';
 import { createSecureContext } from 'node:tls';
+import type { Failure } from '../../io/failure.ts';
 import type { Log, LogFields } from '../../io/log.ts';
 import { describeError, OperatorError } from '../../io/operator-error.ts';
 import { readCertificates, readPrivateKey } from '../../io/pki/credentials.ts';
@@ -31,6 +32,7 @@ export type Withdrawn = (serial: string) => Promise<boolean>;
 
 type OwnUrls = Pick<Config, 'baseUrl' | 'formerBaseUrls'>;
 
+export const RENEWAL_FIX = 'fix the error shown; the node retries every minute';
 const EXPIRES_SOON = 'expires soon';
 const CHECK_MS = 60_000;
 /** With less than this fraction of its lifetime left, a certificate is long overdue. */
@@ -46,6 +48,8 @@ export class ListenerTls {
   #clientAuth: ServerOptions;
   /** Messages already logged about the current certificate, so that they are not repeated. */
   readonly #logged = new Set<string>();
+  /** Those of the last refresh. */
+  #failures: Failure[] = [];
   #identity: TlsIdentity;
   #server: TlsServer | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -73,6 +77,10 @@ export class ListenerTls {
   /** The certificate in use, in PEM. */
   get certificate(): string {
     return this.#identity.cert;
+  }
+
+  get failures(): readonly Failure[] {
+    return this.#failures;
   }
 
   get options(): ServerOptions {
@@ -104,6 +112,7 @@ export class ListenerTls {
   /** Switches to a new certificate if there is one. */
   refresh(nowMs: number = Date.now(), isWithdrawn: boolean = false): void {
     this.#refreshedMs = nowMs;
+    this.#failures = [];
     const isTrustNew = this.#reloadTrust();
     try {
       const next = this.#source(nowMs, isWithdrawn);
@@ -118,8 +127,7 @@ export class ListenerTls {
         });
       }
     } catch (error) {
-      const reason = describeError(error);
-      this.#logOnce('error', 'cannot renew the server certificate', { reason });
+      this.#fail('renew the server certificate', error);
     }
     this.#warnIfRejectable(nowMs);
   }
@@ -131,8 +139,7 @@ export class ListenerTls {
       this.#clientAuth = this.#trust();
       return this.#clientAuth.ca !== before;
     } catch (error) {
-      const reason = describeError(error);
-      this.#logOnce('error', 'cannot read the client CA certificates', { reason });
+      this.#fail('read the client CA certificates', error);
       return false;
     }
   }
@@ -143,6 +150,12 @@ export class ListenerTls {
     for (const [warning, fields] of warningsFor(certificate, this.#config, nowMs)) {
       this.#logOnce('warn', `the server certificate ${warning}`, { file, ...fields });
     }
+  }
+
+  #fail(action: string, error: unknown): void {
+    const reason = describeError(error);
+    this.#failures.push({ action, reason, fix: RENEWAL_FIX });
+    this.#logOnce('error', `cannot ${action}`, { reason });
   }
 
   #logOnce(level: 'error' | 'warn', message: string, fields: LogFields): void {
@@ -179,17 +192,21 @@ export function certificateWarnings(
   });
 }
 
-/** Yields the operator's certificate files whenever their contents change. */
+/** Yields the operator's certificate files whenever they change. Throws while they are unusable. */
 export function fromFiles(certFile: string, keyFile: string, section = 'tls'): IdentitySource {
   let seen = '';
   return () => {
     const identity = { cert: readCertificates(certFile), key: readPrivateKey(keyFile) };
-    // Rejected files are not retried until one of them changes.
     const content = identity.cert + identity.key;
     if (content === seen) return undefined;
-    seen = content;
     const files = `[${section}] cert_file ${certFile} and key_file ${keyFile}`;
-    return requireUsable(inOrder(identity), files, 'use a certificate and its matching key');
+    const usable = requireUsable(
+      inOrder(identity),
+      files,
+      'use a certificate and its matching key',
+    );
+    seen = content;
+    return usable;
   };
 }
 

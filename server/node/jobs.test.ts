@@ -22,7 +22,7 @@ test('only the lease holder runs cluster-wide jobs, and a failing job does not b
   const done: string[] = [];
   let isOurs = false;
   const isWanted = async (): Promise<boolean> => true;
-  const stop = runSingletonJobs(
+  const { stop } = runSingletonJobs(
     () => nodeOf(() => ({ isOurs })),
     holdsJobsLease,
     [
@@ -66,7 +66,7 @@ test('a slow job is started once, and does not block others', async () => {
     { what: 'take long', isWanted, run: long },
     { what: 'be quick', isWanted, run: async () => void done.push('quick') },
   ];
-  const stop = runSingletonJobs(
+  const { stop } = runSingletonJobs(
     () => nodeOf(() => ({ isOurs: true })),
     holdsJobsLease,
     tasks,
@@ -100,7 +100,7 @@ test('a stopping server does not reclaim the lease that it just released', async
     write: assert.unreachable,
   });
   const before = found;
-  const stop = runSingletonJobs(
+  const { stop } = runSingletonJobs(
     () => node,
     holdsJobsLease,
     [{ what: 'try', isWanted, run: async () => {} }],
@@ -127,7 +127,7 @@ test('a job aborted by shutdown is not a failure', async () => {
     write: (line) => lines.push(line),
   });
   const task = { what: 'take long', isWanted: async () => true, run };
-  const stop = runSingletonJobs(
+  const { stop } = runSingletonJobs(
     () => nodeOf(() => ({ isOurs: true })),
     holdsJobsLease,
     [task],
@@ -160,7 +160,7 @@ test('the jobs lease is not requested while there is nothing to do', async () =>
       write: assert.unreachable,
     },
   });
-  const stop = runSingletonJobs(
+  const { stop } = runSingletonJobs(
     () => node,
     holdsJobsLease,
     [{ what: 'do it', isWanted, run }],
@@ -176,6 +176,39 @@ test('a node whose clock is outvoted does not renew the jobs lease', async () =>
   const node = nodeOf(() => assert.unreachable() as never);
   const cluster = { calls: { clockError: "this node's clock is wrong" } };
   assert.not(await holdsJobsLease({ ...node, cluster } as OperatorSide));
+});
+
+test('a job that keeps failing is a failure until it succeeds or moves to another node', async () => {
+  let isOurs = true;
+  let isBroken = true;
+  const run = async (): Promise<void> => {
+    if (isBroken) throw new Error('no luck');
+  };
+  const jobs = runSingletonJobs(
+    () => nodeOf(() => ({ isOurs })),
+    holdsJobsLease,
+    [
+      { what: 'prune', isWanted: async () => true, run },
+      { what: 'check', runsOnEveryNode: true, run },
+    ],
+    createLog({ level: 'error', format: 'text', timestamps: false, now: Date.now, write() {} }),
+    5,
+  );
+  const failing = () => jobs.failures.map(({ action, reason }) => `${action}: ${reason}`).sort();
+  const becomes = (text: string) =>
+    until(
+      () => failing().join() === text,
+      () => failing().join(),
+    );
+  try {
+    await becomes('check: no luck,prune: no luck');
+    isOurs = false;
+    await becomes('check: no luck');
+    isBroken = false;
+    await becomes('');
+  } finally {
+    jobs.stop();
+  }
 });
 
 test.run();

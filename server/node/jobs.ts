@@ -4,6 +4,7 @@
 // election (core/features/cluster/jobs-lease.ts), the jobs themselves.
 
 import { errorMessage } from '../../core/lib/errors.ts';
+import type { Failure, Fallible } from '../../io/failure.ts';
 import type { Log } from '../../io/log.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Config } from '../config/config.ts';
@@ -27,7 +28,7 @@ export interface ClusterTask {
 }
 
 /** It needs no lease, and also runs while the database is unavailable. */
-interface NodeTask {
+export interface NodeTask {
   readonly what: string;
   readonly runsOnEveryNode: true;
   readonly run: (node: OperatorView) => Promise<void>;
@@ -35,29 +36,39 @@ interface NodeTask {
 
 export type Task = ClusterTask | NodeTask;
 
-const EVERY_MS = 30_000;
+export interface RunningJobs extends Fallible {
+  readonly stop: () => void;
+}
 
-/** Starts running the jobs. Returns a function that stops them. */
+const EVERY_MS = 30_000;
+/** A single failure is usually that of a peer or a database that was restarting. */
+const MIN_FAILED_RUNS = 2;
+
+/** Starts running the jobs. A job counts as failing until it succeeds, or is no longer this node's to run. */
 export function runSingletonJobs(
   view: () => OperatorView,
   holdsLease: (node: OperatorSide) => Promise<boolean>,
   tasks: readonly Task[],
   log: Log,
   everyMs: number = EVERY_MS,
-): () => void {
+): RunningJobs {
   let isPolling = false;
   let isStopped = false;
   const running = new Set<Task>();
+  const failed = new Map<Task, { readonly runs: number; readonly reason: string }>();
   const nodeTasks = tasks.filter((task) => 'runsOnEveryNode' in task);
   const clusterTasks = tasks.filter((task) => 'isWanted' in task);
   const start = (task: Task, run: () => Promise<void>): void => {
     if (isStopped || running.has(task)) return;
     running.add(task);
     void run()
+      .then(() => failed.delete(task))
       .catch((error: unknown) => {
         // Shutdown closes the database under jobs that are still running.
-        if (!isStopped)
-          log.warn('node', `cannot ${task.what}; retrying`, { reason: errorMessage(error) });
+        if (isStopped) return;
+        const reason = errorMessage(error);
+        failed.set(task, { runs: (failed.get(task)?.runs ?? 0) + 1, reason });
+        log.warn('node', `cannot ${task.what}; retrying`, { reason });
       })
       .finally(() => running.delete(task));
   };
@@ -68,17 +79,31 @@ export function runSingletonJobs(
     isPolling = true;
     try {
       const wanted = await wantedOf(clusterTasks);
-      if (isStopped || wanted.length === 0 || !(await holdsLease(node))) return;
-      for (const task of wanted) start(task, () => task.run(node));
+      const isOurs = !isStopped && wanted.length > 0 && (await holdsLease(node));
+      for (const task of clusterTasks) {
+        if (isOurs && wanted.includes(task)) start(task, () => task.run(node));
+        else failed.delete(task);
+      }
     } finally {
       isPolling = false;
     }
   };
   const timer = setInterval(() => void poll(), everyMs).unref();
-  return () => {
-    isStopped = true;
-    clearInterval(timer);
+  return {
+    get failures() {
+      return [...failed]
+        .filter(([, { runs }]) => runs >= MIN_FAILED_RUNS)
+        .map(([task, { reason }]) => failureOf(task, reason));
+    },
+    stop: () => {
+      isStopped = true;
+      clearInterval(timer);
+    },
   };
+}
+
+function failureOf({ what }: Task, reason: string): Failure {
+  return { action: what, reason, fix: 'fix the error shown; the node retries by itself' };
 }
 
 /** Ignores database errors, which the node reports itself. */

@@ -8,8 +8,8 @@ import type { Log } from '../../io/log.ts';
 import type { Config } from '../config/config.ts';
 import { effectiveConfig } from '../config/effective.ts';
 import { type ConfigError, renderErrors } from '../config/error.ts';
-import type { LoadResult } from '../config/load.ts';
-import { reloadChanges, reloadErrors } from '../config/reload.ts';
+import type { LoadResult, RereadConfig } from '../config/load.ts';
+import { type ReloadChanges, reloadChanges, reloadErrors } from '../config/reload.ts';
 import { nodeEvent } from './events.ts';
 
 /** The result of a reload. Settings are named as in the file: `section.key`. */
@@ -30,8 +30,20 @@ export type Reloaded =
 /** Reasons to reject a reload that depend on the running node, and not only on the file. */
 export type ReloadCheck = typeof reloadErrors;
 
+/** How the config file differs from the active configuration. */
+export interface Unapplied {
+  /** Why a reload would fail. */
+  readonly errors: readonly ConfigError[];
+  readonly needReload: readonly string[];
+  readonly needRestart: readonly string[];
+}
+
+type ReloadPlan =
+  | (ReloadChanges & { readonly ok: true; readonly file: string | undefined })
+  | Extract<Reloaded, { ok: false }>;
+
 interface ReloadPorts {
-  readonly read: () => LoadResult;
+  readonly read: RereadConfig;
   readonly check: ReloadCheck;
   readonly apply: (config: Config) => void;
   readonly log: Log;
@@ -42,6 +54,10 @@ export class LiveConfig {
   #current: Config;
   readonly #started: Config;
   readonly #ports: ReloadPorts;
+  /** The last reload left something unapplied, and the file has differed ever since. */
+  #isBehind = false;
+  /** As of the last time that the file was valid. */
+  #needRestart: readonly string[] = [];
 
   constructor(current: Config, ports: ReloadPorts) {
     this.#current = current;
@@ -55,19 +71,16 @@ export class LiveConfig {
 
   /** `by` is the operator who requested the reload; absent for a signal. */
   readonly reload = (by?: string): Reloaded => {
-    const { read, check, apply, log, report } = this.#ports;
-    const loaded = read();
-    const errors = loaded.ok
-      ? [...reloadErrors(this.#current, loaded), ...check(this.#current, loaded)]
-      : loaded.errors;
-    if (!loaded.ok || errors.length > 0) {
-      const reason = renderErrors(errors);
+    const { read, apply, log, report } = this.#ports;
+    const plan = this.#plan(read());
+    this.#isBehind = !plan.ok || plan.needRestart.length > 0;
+    if (!plan.ok) {
+      const reason = renderErrors(plan.errors);
       log.error('config', 'reload failed; keeping the previous configuration', { reason });
-      return { ok: false, errors };
+      return plan;
     }
-    // Moving a secret to another source is not a change of its setting.
-    const current = { ...this.#current, externalSecrets: loaded.config.externalSecrets };
-    const { next, changed, needRestart } = reloadChanges(current, loaded.config, this.#started);
+    const { file, next, changed, needRestart } = plan;
+    this.#needRestart = needRestart;
     apply(next);
     this.#current = next;
     log.setLevel(next.log.level);
@@ -79,11 +92,37 @@ export class LiveConfig {
     const values = changed.map((key) => [key, valueAt(shown, key)] as const);
     return {
       ok: true,
-      file: loaded.file ?? null,
+      file: file ?? null,
       changed: Object.fromEntries(values),
       needRestart,
     };
   };
+
+  /**
+   * What remains after a reload that failed or needs a restart. It rereads the file only then, so
+   * undoing the edit is noticed, but an edit that was never reloaded is not.
+   */
+  unapplied(): Unapplied | undefined {
+    if (!this.#isBehind) return undefined;
+    const plan = this.#plan(this.#ports.read({ isQuiet: true }));
+    if (!plan.ok) return { errors: plan.errors, needReload: [], needRestart: this.#needRestart };
+    const { changed: needReload, needRestart } = plan;
+    this.#needRestart = needRestart;
+    this.#isBehind = needReload.length + needRestart.length > 0;
+    return this.#isBehind ? { errors: [], needReload, needRestart } : undefined;
+  }
+
+  #plan(loaded: LoadResult): ReloadPlan {
+    if (!loaded.ok) return { ok: false, errors: loaded.errors };
+    const errors = [
+      ...reloadErrors(this.#current, loaded),
+      ...this.#ports.check(this.#current, loaded),
+    ];
+    if (errors.length > 0) return { ok: false, errors };
+    // Moving a secret to another source is not a change of its setting.
+    const current = { ...this.#current, externalSecrets: loaded.config.externalSecrets };
+    return { ok: true, file: loaded.file, ...reloadChanges(current, loaded.config, this.#started) };
+  }
 }
 
 /** Null for a setting that was removed from the file. */

@@ -14,6 +14,7 @@ import type { Sender } from '../../core/lib/sender.ts';
 import { type NodeOptions, SCHEMA } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
 import { clockDoubt, ownClock } from '../../core/runtime/clock-guard.ts';
+import type { Failure } from '../../io/failure.ts';
 import { entropy, hostNow } from '../../io/host.ts';
 import type { LogFields } from '../../io/log.ts';
 import { Handover } from '../../io/peer/handover.ts';
@@ -88,6 +89,8 @@ interface Running extends Run {
 export class ServerEngine implements Engine {
   readonly logSigner: LogSigner = new LogSigner();
   readonly refusedCrls: RefusedCrls = new RefusedCrls();
+  /** The flight recorder starts again with each core. */
+  readonly recorder: { failures: readonly Failure[] } = { failures: [] };
   readonly #options: EngineOptions;
   readonly #supervisor: Supervisor<Running>;
   readonly #handover = new Handover();
@@ -319,7 +322,12 @@ export class ServerEngine implements Engine {
       return { node, stepper: node };
     }
     const warn = (message: string, fields: LogFields): void => log.warn('debug', message, fields);
-    return recordedNode(options, { dir, name: toHex(boot), log: warn }, hostNow().wallMs);
+    const onError = (reason: string): void => {
+      const fix = 'make [debug] record_dir writable or remove that setting, then restart the node';
+      this.recorder.failures = [{ action: 'write the flight recording', reason, fix }];
+    };
+    this.recorder.failures = [];
+    return recordedNode(options, { dir, name: toHex(boot), log: warn, onError }, hostNow().wallMs);
   }
 
   #ports(

@@ -69,6 +69,7 @@ export class NodeListeners {
     const names = ownNames(config, hostname());
     const admin = this.#adminRoutes(names);
     this.#adminTls = adminTls(node, names);
+    node.components.push(this.#adminTls, ...(this.#acmeTls ? [this.#acmeTls] : []));
     this.scrape = exposition(metrics, engine, node.health);
     const peerMetrics = config.gossip?.serveMetrics ? this.scrape : undefined;
     this.servers = {

@@ -7,6 +7,7 @@ import { activeIssuer } from '../../core/features/ca/rollover.ts';
 import { nodeNames } from '../../core/features/cluster/names.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { parseDatabaseUrl } from '../../io/address.ts';
+import type { Fallible } from '../../io/failure.ts';
 import { allowedBy } from '../../io/http/address-policy.ts';
 import { proxyAt } from '../../io/http/proxy.ts';
 import type { Log } from '../../io/log.ts';
@@ -21,7 +22,7 @@ import type { Reader } from '../../io/store/reader.ts';
 import type { Store } from '../../io/store/store.ts';
 import { programVersion } from '../cli/run.ts';
 import type { Config } from '../config/config.ts';
-import type { LoadResult } from '../config/load.ts';
+import type { RereadConfig } from '../config/load.ts';
 import { callsPeers } from '../config/node/gossip.ts';
 import {
   type Attestation,
@@ -83,7 +84,7 @@ const VERSION = programVersion();
 
 export interface NodeOptions {
   readonly config: Config;
-  readonly readConfig: () => LoadResult;
+  readonly readConfig: RereadConfig;
   readonly store: Store;
   readonly log: Log;
   /** Default: validates over the network, as configured. */
@@ -124,6 +125,8 @@ export class ServerNode {
   );
   readonly validationOutcomes: ValidationOutcomes = new ValidationOutcomes();
   readonly health: HealthMonitor;
+  /** Their failures are findings. The listeners and the jobs add themselves. */
+  readonly components: Fallible[];
   /** Called after the node has applied a configuration. */
   onConfigure: (config: Config) => void = () => {};
   /** Set once the ACME listener has TLS. */
@@ -202,6 +205,7 @@ export class ServerNode {
     audit.read = (chain, page) => auditChain(this.reader, chain, page);
     this.statistics = new StatisticsService(openReader(config.database));
     this.refusedClients = new RefusedClients(audit.report);
+    this.components = [marker, secret, this.#outbound, this.issuanceLog, this.engine.recorder];
     this.health = this.#createMonitor(options.checks ?? CHECKS);
   }
 
@@ -267,6 +271,7 @@ export class ServerNode {
   /** Rereads the configuration file. `by` names the operator who asked. */
   reload(by?: string): Reloaded {
     const reloaded = this.serviceManager.whileReloading(() => this.live.reload(by));
+    void this.health.refreshUrgent();
     const settingsDrift = this.config.gossip && this.engine.running?.node.settingsDrift;
     return reloaded.ok && settingsDrift ? { ...reloaded, settingsDrift } : reloaded;
   }
@@ -313,6 +318,9 @@ export class ServerNode {
       tlsFor: this.tlsFor,
       secret: this.secret.current,
       refusedCrls: engine.refusedCrls,
+      components: this.components,
+      auditSinks: this.audit.sinks,
+      live: this.live,
       authorities,
       caWatch,
       refusedClients,

@@ -6,7 +6,7 @@ import { watchConnectionLimits } from '../../io/http/connection-limit.ts';
 import type { Log } from '../../io/log.ts';
 import { preloadNoble } from '../../io/pki/crypto/noble.ts';
 import type { Config } from '../config/config.ts';
-import type { LoadResult } from '../config/load.ts';
+import type { RereadConfig } from '../config/load.ts';
 import { operatorIssuer } from '../features/acme/own-certificates/operator-certificate.ts';
 import { greeting } from '../features/acme/welcome/greeting.ts';
 import { welcomeFirstOperator } from '../features/operators/first-operator.ts';
@@ -32,7 +32,7 @@ export async function serve(
   signals: Signals,
   config: Config,
   log: Log,
-  readConfig: () => LoadResult,
+  readConfig: RereadConfig,
 ): Promise<void> {
   setFlagsFromString(HEAP_GROWTH);
   // Startup is crash-safe, so a signal during startup can exit at once.
@@ -49,13 +49,14 @@ export async function serve(
 async function run(server: Server, signals: Signals): Promise<void> {
   const { node, listeners } = server;
   const tasks = new BackgroundTasks(node);
-  const stopWatchingShortage = watchConnectionLimits(Object.values(listeners.servers), node.log);
+  const limits = watchConnectionLimits(Object.values(listeners.servers), node.log);
+  node.components.push(limits);
   try {
     await serveUntilStopped(server, tasks, signals);
   } finally {
     // Also after a failed start: anything left open would keep the process alive.
     signals.onHangUp = () => {};
-    stopWatchingShortage();
+    limits.stop();
     tasks.stop();
     await server.close();
   }

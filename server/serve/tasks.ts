@@ -24,12 +24,14 @@ export class BackgroundTasks {
     auditPendingExports(config(), engine, this.#node.audit).catch((error: unknown) => {
       log.warn('ca', 'cannot audit earlier key exports', { reason: errorMessage(error) });
     });
-    const { reader, tlsFor, health } = this.#node;
+    const { reader, tlsFor, health, secret } = this.#node;
     const context = { config, reader, tlsFor, health, log };
     const jobs = await Promise.all(FEATURES.map((feature) => feature.jobs?.(context) ?? []));
     // The checks start first, so that the other jobs can wait for their result.
-    const tasks = [health.task, ...jobs.flat()];
-    this.#stops.push(runSingletonJobs(engine.operator, holdsJobsLease, tasks, log));
+    const tasks = [health.task, secret.task, ...jobs.flat()];
+    const running = runSingletonJobs(engine.operator, holdsJobsLease, tasks, log);
+    this.#node.components.push(running);
+    this.#stops.push(running.stop);
   }
 
   /** Safe to call after a failed start. */

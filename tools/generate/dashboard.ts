@@ -60,6 +60,7 @@ const PANEL_TITLES: { readonly [metric: string]: string } = {
   akamu_ca_expiry_timestamp_seconds: 'Time until CA certificates expire',
   akamu_limit_usage_ratio: 'Use of capacity limits',
   akamu_log_stands_still: 'Issuance log stalled',
+  akamu_last_backup_timestamp_seconds: 'Last backup, relative to now',
   akamu_pruning_pending: 'Pruning pending',
   akamu_event_loop_lag_max_seconds: 'Event loop delay',
   process_resident_memory_bytes: 'Memory',

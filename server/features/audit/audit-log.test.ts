@@ -167,6 +167,7 @@ test('a file that hangs holds up no operator, and later gets each line once', as
 
 /** A sink that can be full, and loses its unflushed lines when the process dies. */
 class FakeSink implements AuditSink {
+  readonly failures = [];
   readonly name = 'place';
   capacity = 1_000;
   isOpen = true;

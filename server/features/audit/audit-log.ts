@@ -70,6 +70,10 @@ export class AuditLog {
     this.#feeds = options.sinks.map((sink) => new AuditFeed(sink, read));
   }
 
+  get sinks(): readonly AuditSink[] {
+    return this.#options.sinks;
+  }
+
   readonly report: Report = (description) => {
     const { level, target, message, fields, chain } = description;
     this.#options.log[level](target, message, fields);

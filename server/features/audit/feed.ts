@@ -6,6 +6,7 @@
 
 import type { AuditPassage, AuditPosition } from '../../../core/features/audit/contract.ts';
 import { type AuditPage, lineHash } from '../../../core/features/audit/page.ts';
+import type { Fallible } from '../../../io/failure.ts';
 import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 
 export interface PositionedLine extends AuditPosition {
@@ -15,7 +16,7 @@ export interface PositionedLine extends AuditPosition {
   readonly text: string;
 }
 
-export interface AuditSink {
+export interface AuditSink extends Fallible {
   readonly name: string;
   /** How many lines it can take now. */
   readonly capacity: number;

@@ -4,6 +4,7 @@
 
 import { closeSync, openSync } from 'node:fs';
 import { type FileHandle, open, stat } from 'node:fs/promises';
+import type { Failure } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
 import { describeError, OperatorError } from '../../../io/operator-error.ts';
 import { within } from '../../../io/timeout.ts';
@@ -21,7 +22,7 @@ export class AuditFile implements AuditSink {
   /** Lines that reached the file after `take` had rejected them, and will be offered again. */
   readonly #writtenLate = new Set<string>();
   #isWriting = false;
-  #isBroken = false;
+  #failure: Failure | undefined;
   /** A crash or a full disk may have left a part of a line. */
   #mayBeCut = true;
 
@@ -38,6 +39,10 @@ export class AuditFile implements AuditSink {
     }
   }
 
+  get failures(): readonly Failure[] {
+    return this.#failure ? [this.#failure] : [];
+  }
+
   /** Gives up on a write that hangs, because operators' requests wait for it. */
   async take(lines: readonly PositionedLine[]): Promise<boolean> {
     if (this.#isWriting) return false;
@@ -45,7 +50,7 @@ export class AuditFile implements AuditSink {
     const written = this.#write(texts);
     const inTime = await within(this.#deadlineMs, written);
     if (inTime) {
-      this.#isBroken = false;
+      this.#failure = undefined;
       for (const { text } of lines) this.#writtenLate.delete(text);
     }
     if (inTime !== undefined) return inTime;
@@ -81,9 +86,9 @@ export class AuditFile implements AuditSink {
   /** Logs once per outage. */
   #report(reason: string): void {
     const fix = 'make it writable and the missed events are appended; until then, see akamu audit';
-    if (!this.#isBroken)
-      this.#log.error('node', 'cannot write the audit log file', { reason, fix });
-    this.#isBroken = true;
+    const action = 'write the audit log file';
+    if (this.#failure === undefined) this.#log.error('node', `cannot ${action}`, { reason, fix });
+    this.#failure = { action, reason, fix };
   }
 }
 

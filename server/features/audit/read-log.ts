@@ -1,4 +1,5 @@
 // Streams the lines of a log file or pipe, which may be compressed with gzip.
+// "-" is standard input.
 // Invariant: its memory use depends neither on the size of the file nor on the length of a line.
 
 import { createReadStream, statSync } from 'node:fs';
@@ -32,9 +33,10 @@ function truncate(line: string): string {
 }
 
 async function* readChunks(file: string, progress?: Progress): AsyncGenerator<Uint8Array> {
+  const path = file === '-' ? '/dev/stdin' : file;
   try {
-    const { size } = statSync(file);
-    const stream = createReadStream(file);
+    const { size } = statSync(path);
+    const stream = createReadStream(path);
     for await (const chunk of decompress(stream[Symbol.asyncIterator]())) {
       progress?.(stream.bytesRead, size);
       yield chunk;

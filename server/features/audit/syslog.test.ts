@@ -138,6 +138,27 @@ test('a syslog that closes idle connections gets the latest lines twice, but not
   }
 });
 
+test('an outage is a failure until a connection lasts, even if no further line is sent', async () => {
+  const listener = new Listener();
+  const port = await freeStablePort();
+  let nowMs = 0;
+  const syslog = new Syslog(`tcp://${HOST}:${port}`, logTo([]), undefined, () => nowMs);
+  try {
+    assert.equal(syslog.failures, []);
+    void syslog.take(numbered(1));
+    await until(() => syslog.failures.length > 0, String, LIMIT_MS);
+    assert.match(syslog.failures[0]!.reason, /refused/i);
+    await listener.open(port);
+    await listener.has('{"line":1}');
+    assert.is(syslog.failures.length, 1, 'a new connection must not count as working yet');
+    nowMs += 10_000;
+    await until(() => syslog.failures.length === 0, String, LIMIT_MS);
+  } finally {
+    await syslog.close();
+    await listener.close();
+  }
+});
+
 test('over TLS, only a syslog that this host trusts gets anything', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'akamu-syslog-'));
   const before = process.env['SSL_CERT_FILE'];

@@ -15,6 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { parseSyslogAddress, type SyslogAddress } from '../../../io/address.ts';
 import { CLIENT_CERTIFICATE_FIX, connectionError } from '../../../io/connection-error.ts';
+import type { Failure } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
 import { type ClientTls, hostTls } from '../../../io/pki/client-tls.ts';
 import { within } from '../../../io/timeout.ts';
@@ -30,8 +31,11 @@ const MAX_AGAIN = 10_000;
 const RETRY_MS = [1_000, 5_000, 30_000] as const;
 /** A connection counts as working after this long, since UDP errors arrive with a delay. */
 const PROVEN_MS = 2_000;
+/** A connection attempt or a write that takes this long counts as a failure. */
+const STALLED_MS = 15_000;
 const CLOSE_MS = 1_000;
 const KEEP_ALIVE_MS = 10_000;
+const ACTION = 'send the audit log to syslog';
 const TAG = 'akamu';
 const LOGGER = ['-t', 'akamu-audit', '-p', 'authpriv.notice', '--size', '16384'];
 
@@ -48,8 +52,10 @@ export class Syslog implements AuditSink {
   readonly #repeated = new WeakSet<PositionedLine>();
   #stream: Writable | undefined;
   #openedMonoMs = 0;
-  #isWriting = false;
-  #isBroken = false;
+  /** When the write in progress began. */
+  #writeMonoMs: number | undefined;
+  /** Why the last connection failed, until another one has proven to work. */
+  #error: string | undefined;
   #tries = 0;
   #pause: NodeJS.Timeout | undefined;
 
@@ -69,6 +75,20 @@ export class Syslog implements AuditSink {
 
   get capacity(): number {
     return Math.max(0, MAX_WAITING - this.#waiting.length);
+  }
+
+  get failures(): readonly Failure[] {
+    const nowMs = this.#nowMs();
+    // An idle node sends no further line that would clear the error.
+    const hasRecovered =
+      this.#stream !== undefined &&
+      this.#waiting.length === 0 &&
+      nowMs - this.#openedMonoMs >= PROVEN_MS;
+    const isStalled = nowMs - (this.#writeMonoMs ?? nowMs) >= STALLED_MS;
+    const reason = isStalled ? 'the server does not respond' : this.#error;
+    if (reason === undefined || hasRecovered) return [];
+    const fix = `check the syslog server at ${this.#address}; the missed events follow once it is back`;
+    return [{ action: ACTION, reason, fix }];
   }
 
   async take(lines: readonly PositionedLine[]): Promise<boolean> {
@@ -104,14 +124,14 @@ export class Syslog implements AuditSink {
 
   #next(): void {
     const [line] = this.#waiting;
-    if (line === undefined || this.#isWriting || this.#pause !== undefined) return;
+    if (line === undefined || this.#writeMonoMs !== undefined || this.#pause !== undefined) return;
     this.#stream ??= this.#open();
     const stream = this.#stream;
-    this.#isWriting = true;
+    this.#writeMonoMs = this.#nowMs();
     stream.write(encodeFrame(this.#target, line), (error) => {
       // After an error the line stays queued, and a `close` event follows.
       if (error || stream !== this.#stream) return;
-      this.#isWriting = false;
+      this.#writeMonoMs = undefined;
       this.#waiting.shift();
       this.#remember(line);
       this.#next();
@@ -129,20 +149,18 @@ export class Syslog implements AuditSink {
 
   #lose(reason: string): void {
     this.#stream = undefined;
-    this.#isWriting = false;
+    this.#writeMonoMs = undefined;
     const hasLasted = this.#nowMs() - this.#openedMonoMs >= PROVEN_MS;
+    const wasWorking = hasLasted && this.#waiting.length === 0;
+    if (wasWorking) this.#noteWorking();
     // Resend only once: some receivers close idle connections, and would get endless repeats.
     const again = this.#lately().filter((line) => !hasLasted || !this.#repeated.has(line));
     if (hasLasted) for (const line of again) this.#repeated.add(line);
     this.#sent = [];
     this.#waiting.unshift(...again);
     if (this.#waiting.length === 0) return;
-    if (!this.#isBroken) {
-      const fix = 'events are sent once syslog is reachable; they are also in the database';
-      const fields = { address: this.#address, reason, fix };
-      this.#log.warn('node', 'cannot send the audit log to syslog', fields);
-    }
-    this.#isBroken = true;
+    // The next attempt shows whether the server is down, or has only closed an idle connection.
+    if (!wasWorking) this.#noteFailure(reason);
     const pauseMs = RETRY_MS[Math.min(this.#tries++, RETRY_MS.length - 1)]!;
     this.#pause = setTimeout(() => {
       this.#pause = undefined;
@@ -159,9 +177,21 @@ export class Syslog implements AuditSink {
     const monoMs = this.#nowMs();
     this.#sent.push({ line, monoMs });
     if (this.#sent.length > MAX_AGAIN) this.#sent.shift();
-    if (!this.#isBroken || monoMs - this.#openedMonoMs < PROVEN_MS) return;
-    this.#isBroken = false;
+    if (monoMs - this.#openedMonoMs >= PROVEN_MS) this.#noteWorking();
+  }
+
+  /** Logs once per outage. */
+  #noteFailure(reason: string): void {
+    const fix = 'events are sent once syslog is reachable; they are also in the database';
+    if (this.#error === undefined)
+      this.#log.warn('node', `cannot ${ACTION}`, { address: this.#address, reason, fix });
+    this.#error = reason;
+  }
+
+  #noteWorking(): void {
     this.#tries = 0;
+    if (this.#error === undefined) return;
+    this.#error = undefined;
     this.#log.info('node', 'sending the audit log to syslog again', { address: this.#address });
   }
 }

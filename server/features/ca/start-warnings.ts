@@ -3,7 +3,6 @@
 // database and not in `cert_file`. The chain of a retired CA is not judged.
 
 import { X509Certificate } from 'node:crypto';
-import { statSync } from 'node:fs';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import {
@@ -127,15 +126,11 @@ function hasValidChain(
 function keyFileWarnings(ca: CaConfig, { history }: OpenedCa): readonly StartWarning[] {
   const { keyFile: file } = ca;
   if (!isInMemory(history!.loaded.issuer.key) || readAnyPrivateKey(file).isEncrypted) return [];
-  const warnings: ChainWarning[] = [];
-  if (passwordFileOf(ca) !== undefined) {
-    const message = 'a password is configured, but the key file is not encrypted';
-    warnings.push({ message, fix: `akamu ca encrypt --ca ${ca.id}` });
-  }
-  if ((statSync(file).mode & 0o077) !== 0) {
-    warnings.push({ message: 'the key file is readable by other users', fix: 'chmod it to 600' });
-  }
-  return warnings.map((warning) => ({ ...warning, setting: 'key_file', fields: { file } }));
+  if (passwordFileOf(ca) === undefined) return [];
+  const message = 'a password is configured, but the key file is not encrypted';
+  return [
+    { message, fix: `akamu ca encrypt --ca ${ca.id}`, setting: 'key_file', fields: { file } },
+  ];
 }
 
 /** The settings may have the name of any of the CA's keys, without what Akamu appended to it. */

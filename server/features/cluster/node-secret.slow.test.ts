@@ -123,6 +123,19 @@ test('another default CA keeps the secret, even if it could not be saved', async
   }
 });
 
+test('a secret that cannot be saved is a failure until a retry succeeds', async () => {
+  const host = new Host('unsaved');
+  await host.fingerprint();
+  writeFileSync(host.path('obstacle'), '');
+  host.server = `cluster_secret_file = "${host.path('obstacle/secret.pem')}"`;
+  await host.run(async ({ secret }) => {
+    assert.is(secret.failures.length, 1);
+    host.remove('obstacle');
+    await secret.task.run('stopped');
+    assert.equal(secret.failures, []);
+  });
+});
+
 test('replaced files keep the secret and the first key, even on a node that is added later', async () => {
   const host = new Host('replaced');
   const [secret, before] = [await host.fingerprint(), await host.run(keyIdsOf)];

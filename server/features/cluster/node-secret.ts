@@ -4,6 +4,8 @@
 // or a later rotation of that.
 
 import { renameSync } from 'node:fs';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import type { Failure } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
@@ -11,6 +13,7 @@ import { type KeySettings, protectionOf } from '../../../io/pki/signer/sealed-se
 import { hasStableSeed } from '../../../io/pki/signer/token-key.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
+import type { NodeTask } from '../../node/jobs.ts';
 import { databaseName } from '../../node/store.ts';
 import {
   firstSecret,
@@ -27,18 +30,38 @@ export const SECRET_FINGERPRINT = 'cluster-secret';
 export const MAKE_WRITABLE: string =
   'make its directory writable, or set [server] cluster_secret_file to a writable path';
 
+const SAVE = 'save the cluster secret';
+
 export class NodeSecret {
   readonly file: string;
   #durable: ClusterSecret | undefined;
   #current: ClusterSecret;
   readonly #caKeyIds: readonly string[];
   readonly #cas: KeySettings;
+  /** Why the save of the start has failed. */
+  #saveError: string | undefined;
+
+  /** Repeats the save of the start. A rotation repeats its own. */
+  readonly task: NodeTask = {
+    what: SAVE,
+    runsOnEveryNode: true,
+    run: async () => {
+      if (this.#saveError !== undefined && this.#durable === undefined) this.#trySave();
+    },
+  };
 
   constructor(file: string, { secret, caKeyIds }: SavedSecret, cas: KeySettings = []) {
     this.#cas = cas;
     this.file = file;
     this.#current = secret;
     this.#caKeyIds = caKeyIds;
+  }
+
+  get failures(): readonly Failure[] {
+    const isBehind = this.durable.fingerprint !== this.#current.fingerprint;
+    const reason = this.#saveError ?? (isBehind ? `${this.file} has the previous one` : undefined);
+    if (reason === undefined) return [];
+    return [{ action: SAVE, reason, fix: MAKE_WRITABLE }];
   }
 
   get current(): ClusterSecret {
@@ -74,6 +97,17 @@ export class NodeSecret {
     if (!isSame) writeSecretFile(this.file, { secret, caKeyIds }, this.#cas);
     this.#current = own;
     this.#durable = undefined;
+    this.#saveError = undefined;
+  }
+
+  /** Saves the secret in use. Returns the error if that fails. */
+  #trySave(): string | undefined {
+    try {
+      this.save();
+    } catch (error) {
+      this.#saveError = errorMessage(error);
+    }
+    return this.#saveError;
   }
 
   /** The metadata that binds a database to the durable secret. */
@@ -83,12 +117,11 @@ export class NodeSecret {
 
   /** Saves the secret and binds the database to it. Call after startup has succeeded. */
   async remember(store: Store, log: Log): Promise<void> {
-    try {
-      this.save();
-    } catch (error) {
+    const reason = this.#trySave();
+    if (reason !== undefined) {
       log.warn('ca', 'cannot save the cluster secret, so it still depends on the CA key', {
         file: this.file,
-        reason: (error as Error).message,
+        reason,
         fix: MAKE_WRITABLE,
       });
     }

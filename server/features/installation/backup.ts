@@ -60,7 +60,7 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
     );
   });
   try {
-    if (sealed !== undefined) saveBackupTime(config, startedMs);
+    saveBackupTime(config, sealed === undefined ? 'data' : 'keys', startedMs);
   } catch (error) {
     warn(context, `akamu status will not know of this backup: ${errorMessage(error)}`);
   }

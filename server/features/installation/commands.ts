@@ -83,6 +83,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
         name: 'config',
         short: 'c',
         value: 'FILE',
+        writes: 'always',
         doc: 'Config file. Default: ./akamu.toml if it exists, otherwise /etc/akamu/akamu.toml.',
       },
       { name: 'force', doc: 'Replace a unit file that this command did not write.' },

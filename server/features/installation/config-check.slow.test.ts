@@ -2,7 +2,7 @@
 // runuser. .ci/pages checks a real service.
 
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -118,6 +118,7 @@ test("the service's user needs every file in use, but not the root key", async (
 
 test("the unit's sandbox applies, as its drop-ins change it", async () => {
   put({ [`${root}/home/password`]: 'a long enough password', [`${root}/srv/my logs/other`]: '' });
+  chmodSync(`${root}/home/password`, 0o600);
   symlinkSync(`${root}/home/password`, 'link');
   const hidden = '[ca]\nkey_password_file = "link"';
   assert.match(await checkService(hidden), /^1 .*ProtectHome hides it/);
@@ -183,6 +184,9 @@ test('a certificate file needs every name, and its intermediate', async () => {
   const { cert, key } = issueToServer(['https://ca.example.com'], ca, 30, Date.now());
   put({ cert, key });
   const text = `${HTTPS}${TLS}cert_file = "cert"\nkey_file = "key"`;
+  chmodSync('key', 0o644);
+  assert.match(await check(text), /^0 .*warning: key is readable by other users/);
+  chmodSync('key', 0o640);
   assert.match(await check(text), PASSED);
   const renamed = `former_base_urls = ["https://old.example.com"]\n${text}`;
   assert.match(await check(renamed), /^1 .*does not match the host in former_base_urls/);

@@ -2,11 +2,13 @@
 
 import type { Feature } from '../../feature.ts';
 import { INSTALLATION_COMMANDS } from './commands.ts';
+import { BACKUP_METRICS } from './metrics.ts';
 
 export const installationFeature: Feature = {
   name: 'installation',
   checks: async () => (await import('./checks.ts')).INSTALLATION_CHECKS,
   commands: INSTALLATION_COMMANDS,
+  metrics: BACKUP_METRICS,
   routes: async () => [
     ...(await import('./routes.ts')).CONFIG_ROUTES,
     ...(await import('./marker/routes.ts')).DATA_LOSS_ROUTES,

@@ -1,19 +1,29 @@
-// Remembers that the CA keys were backed up. The command leaves the time in a file, because the
-// server may be stopped. The server turns that into a record, because one backup serves all nodes.
+// Remembers when the data and the CA keys were backed up. The command leaves the time in a file,
+// because the server may be stopped. The server turns that into a record, because one backup serves
+// all nodes.
 // Invariant: only a backup that has succeeded counts, and only for the keys that it could have read.
 
 import { hash } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { NOTICE } from '../../../core/features/acme/records/kinds.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
 import { createNodeFile } from '../../../io/files/ownership.ts';
 import type { Config } from '../../config/config.ts';
 import type { CheckContext } from '../../health/check.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { clusterSecretFile } from '../ca/settings/cas.ts';
 
-export function saveBackupTime(config: Config, startedMs: number): void {
-  const path = timeFile(config);
+/** The files with the time of the last backup, by what it included. Scripts may write `data`. */
+const TIME_FILES = { keys: 'last-backup', data: 'last-data-backup' } as const;
+type Contents = keyof typeof TIME_FILES;
+
+/** The records of the last backups on three different days. A new day replaces the oldest. */
+const RECENT_IDS = ['backup/recent/0', 'backup/recent/1', 'backup/recent/2'];
+
+export function saveBackupTime(config: Config, contents: Contents, startedMs: number): void {
+  const path = timeFile(config, contents);
   rmSync(path, { force: true });
   createNodeFile({ path, content: `${new Date(startedMs).toISOString()}\n`, mode: 0o644 });
 }
@@ -23,15 +33,47 @@ export async function areKeysBackedUp(node: OperatorSide, context: CheckContext)
   const id = `backup/${keyFingerprint(context)}`;
   const [record] = await node.records.load([{ kind: 'notice', id }]);
   if (record !== undefined) return true;
-  const text = await readFile(timeFile(context.config), 'utf8').catch(() => '');
-  const atMs = Date.parse(text.trim());
-  if (Number.isNaN(atMs) || atMs < (await keysChangedMs(context))) return false;
+  const atMs = await readBackupTime(context.config, 'keys');
+  if (atMs === 0 || atMs < (await keysChangedMs(context))) return false;
   await node.command({ kind: 'note-notices', ids: [id], what: 'told', atMs });
   return true;
 }
 
-function timeFile(config: Config): string {
-  return join(dirname(clusterSecretFile(config)), 'last-backup');
+/**
+ * When the cluster was last backed up, on up to three different days, newest first. Also lets the
+ * other nodes know of a backup that was made on this one.
+ */
+export async function recentBackups(
+  node: OperatorSide,
+  { config, nowMs }: CheckContext,
+): Promise<readonly number[]> {
+  // A recorded time never decreases, so one from a wrong clock would hide every later gap.
+  const isPlausible = (atMs: number) => atMs > 0 && atMs <= nowMs + DAY_MS;
+  const records = await node.records.load(RECENT_IDS.map((id) => ({ kind: NOTICE.name, id })));
+  const times = records.map((record) => (record && NOTICE.read(record, 'told')) ?? 0);
+  const local = [await readBackupTime(config, 'keys'), await readBackupTime(config, 'data')];
+  for (const atMs of local.filter(isPlausible)) {
+    const sameDay = times.findIndex((each) => dayOf(each) === dayOf(atMs));
+    const index = sameDay >= 0 ? sameDay : times.indexOf(Math.min(...times));
+    if (atMs <= times[index]!) continue;
+    times[index] = atMs;
+    await node.command({ kind: 'note-notices', ids: [RECENT_IDS[index]!], what: 'told', atMs });
+  }
+  return times.filter(isPlausible).sort((a, b) => b - a);
+}
+
+function dayOf(atMs: number): number {
+  return Math.floor(atMs / DAY_MS);
+}
+
+function timeFile(config: Config, contents: Contents): string {
+  return join(dirname(clusterSecretFile(config)), TIME_FILES[contents]);
+}
+
+/** 0 if there is none. */
+async function readBackupTime(config: Config, contents: Contents): Promise<number> {
+  const text = await readFile(timeFile(config, contents), 'utf8').catch(() => '');
+  return Date.parse(text.trim()) || 0;
 }
 
 /** The same on all nodes that have the same keys and cluster secret. */

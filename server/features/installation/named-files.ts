@@ -15,6 +15,7 @@ import type { ChainWarning } from '../ca/authority/chain/warnings.ts';
 import { logChecks } from '../issuance-log/files.ts';
 import { checkCas } from './ca-check.ts';
 import type { CheckReport } from './check-report.ts';
+import { readableSecrets } from './readable-secrets.ts';
 
 export async function checkNamedFiles(
   loaded: LoadedConfig,
@@ -31,6 +32,9 @@ export async function checkNamedFiles(
   ];
   for (const { settings, run } of checks) {
     for (const warning of report.attempt(settings, run, []) ?? []) report.add(settings, warning);
+  }
+  for (const { path, file, command } of readableSecrets(loaded.config)) {
+    report.add([[path, file]], { message: `${file} is readable by other users`, fix: command });
   }
   await checkCas(loaded.config, report, nowMs);
 }

@@ -36,7 +36,7 @@ export type CosignerStatus = Infer<typeof COSIGNER>;
 const CHECK_INTERVAL_MS = 10_000;
 const TIMEOUT_MS = 15_000;
 const MAX_BYTES = 65_536;
-const BEHIND = 'the cosigner has seen more of the log than this node';
+export const BEHIND = 'the cosigner has seen more of the log than this node';
 
 export class Cosigners {
   readonly #witnesses: readonly Witness[];

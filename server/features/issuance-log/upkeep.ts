@@ -6,11 +6,13 @@
 import { dirname } from 'node:path';
 import type { LogPolicy } from '../../../core/features/issuance-log/contract.ts';
 import { assert } from '../../../core/lib/assert.ts';
+import type { Failure } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
 import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
+import { BEHIND } from './cosigners.ts';
 import { FolderError, folderError } from './folder-error.ts';
 import type { LogReader } from './log-reader.ts';
 import type { LogSigner } from './log-signer.ts';
@@ -56,6 +58,15 @@ export class LogUpkeep {
   /** The log to serve, even while it is paused. */
   get opened(): NodeLog | undefined {
     return this.#opened;
+  }
+
+  /** Those of the cosigners. A pause has its own finding. */
+  get failures(): readonly Failure[] {
+    return (this.#opened?.cosigners() ?? []).flatMap(({ url, reason }) => {
+      if (reason === null || reason === BEHIND) return [];
+      const fix = 'check that cosigner, or remove it from [mtc] cosigners and restart the node';
+      return { action: `get the issuance log cosigned by ${url}`, reason, fix };
+    });
   }
 
   /** Undefined while the log is disabled or paused on this node. */

@@ -1,6 +1,9 @@
-// The check that notifications have somewhere to go.
+// The checks that notifications have somewhere to go, and that they get there.
 
 import { type Check, check } from '../../health/check.ts';
+import { failedDeliveries } from './deliveries.ts';
+
+export const UNDELIVERED = 'notification-undelivered';
 
 const channels = check({
   finds: {
@@ -19,4 +22,25 @@ const channels = check({
   },
 });
 
-export const NOTIFICATION_CHECKS: readonly Check[] = [channels];
+const delivery = check({
+  finds: {
+    [UNDELIVERED]: {
+      severity: 'warning',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'The last notification from this node failed. Fix the receiver, and run `akamu notify test` there.',
+    },
+  },
+  run: ({ config, tlsFor, self }) => {
+    return [...failedDeliveries(config, tlsFor)].map(([channel, { reason }]) => ({
+      code: UNDELIVERED,
+      subject: channel,
+      message: `A ${channel} notification from ${self.name} could not be delivered`,
+      details: [reason],
+      fix: 'check the receiver and [notices], then run on that node',
+      command: 'akamu notify test',
+    }));
+  },
+});
+
+export const NOTIFICATION_CHECKS: readonly Check[] = [channels, delivery];

@@ -28,6 +28,7 @@ import { MailServer } from '../acme/validate/testing/mail-server.ts';
 import { diskCheck, NODE_CHECKS } from '../overview/checks.ts';
 import { createChannels } from './channels.ts';
 import { NOTIFICATION_CHECKS } from './checks.ts';
+import { failedDeliveries } from './deliveries.ts';
 import { Notifier } from './job.ts';
 import { buildMessage } from './message.ts';
 
@@ -91,13 +92,13 @@ test.after(async () => {
   rmSync(directory, { recursive: true });
 });
 
-/** A process that runs the job at a given time, and may hold the lease again later. */
+/** A process that runs the job at a given time, and returns the codes of its findings. */
 function node(
   config: Config,
   space = DISK_SPACE,
   side: () => OperatorView = () => member.engine.operator(),
   engine: object = {},
-): (nowMs: number) => Promise<void> {
+): (nowMs: number) => Promise<readonly string[]> {
   let nowMs = Date.now();
   const monoMs = () => nowMs;
   const { host } = new URL(config.baseUrl);
@@ -113,21 +114,40 @@ function node(
     blocks: space.diskBytes,
     bsize: 1,
   }));
-  const checks: Check[] = [CERTIFICATE_CHECK, NODE_CHECKS[0]!, disk];
+  const checks: Check[] = [CERTIFICATE_CHECK, NODE_CHECKS[0]!, disk, ...NOTIFICATION_CHECKS];
+  const tlsFor = () => tls;
+  const failed = () => failedDeliveries(config, tlsFor);
   const context = () =>
-    checkContext({ nowMs, config, reader, engine, node: side(), self: { name: host, host } });
+    checkContext({
+      nowMs,
+      config,
+      reader,
+      engine,
+      tlsFor,
+      node: side(),
+      self: { name: host, host },
+    });
   const health = new HealthMonitor({ checks, context, log, monoMs });
-  const channels = () => createChannels(config.notices, () => tls);
-  const notifier = new Notifier({ config: () => config, channels, health, log, monoMs });
+  const channels = () => createChannels(config.notices, tlsFor);
+  const notifier = new Notifier({
+    config: () => config,
+    channels,
+    health,
+    failed,
+    log,
+    monoMs,
+  });
   return async (moment) => {
     nowMs = moment;
     await health.refresh();
     for (const scope of ['cluster', 'node'] as const) await notifier.notify(side(), scope);
+    await health.refresh();
+    return health.findings.map(({ code }) => code);
   };
 }
 
 test('a node without a channel is advised to have one', async () => {
-  const found = (config: Config) => codesOf(NOTIFICATION_CHECKS, { config });
+  const found = (config: Config) => codesOf(NOTIFICATION_CHECKS, { config, tlsFor: () => tls });
   assert.equal(await Promise.all([configure(''), byHook, byMail].map(found)), [
     ['no-notifications'],
     [],
@@ -299,6 +319,32 @@ test('Retry-After is respected as seconds or as a date, for a day at most', asyn
     await run(start + minutes * MINUTE_MS);
     assert.ok(hooked.length > 0, header);
   }
+});
+
+test('a failed delivery is a finding, which ends by itself with one notification', async () => {
+  const space = { ...DISK_SPACE, freeBytes: 1e9 };
+  const look = node({ ...byHook, baseUrl: 'https://undelivered.test' }, space);
+  const start = Date.now();
+  const at = (minutes: number) => look(start + minutes * MINUTE_MS);
+  hooked.length = 0;
+  retryAfter = '';
+  isAway = true;
+  assert.ok((await at(0)).includes('notification-undelivered'));
+  space.freeBytes = DISK_SPACE.freeBytes;
+  assert.equal(await at(10), ['notification-undelivered'], 'the receiver is still away');
+  isAway = false;
+  assert.equal(await at(20), []);
+  for (const minutes of [21, 25, 35]) await at(minutes);
+  const [notification, ...more] = hooked.splice(0);
+  assert.match(notification!.text, 'A webhook notification from undelivered.test could not be');
+  assert.equal(more, []);
+});
+
+test('a failed delivery is forgotten when [notices] changes', () => {
+  const tlsFor = () => tls;
+  failedDeliveries(byHook, tlsFor).set('webhook', { reason: 'HTTP 404' });
+  assert.is(failedDeliveries({ ...byHook }, tlsFor).size, 1);
+  assert.is(failedDeliveries(byMail, tlsFor).size, 0);
 });
 
 test.run();

@@ -17,12 +17,15 @@ import type { OpenFinding } from '../../health/monitor.ts';
 import type { OperatorView } from '../../node/engine.ts';
 import type { JobContext, Task } from '../../node/jobs.ts';
 import { type Channel, createChannels } from './channels.ts';
+import { UNDELIVERED } from './checks.ts';
+import { type FailedDeliveries, failedDeliveries } from './deliveries.ts';
 import { NotificationHistory } from './history.ts';
 import { type Alert, buildMessage, type Message } from './message.ts';
 import { WebhookRejection } from './webhook.ts';
 
 export interface NotifierOptions extends Pick<JobContext, 'config' | 'health' | 'log'> {
   readonly channels: () => readonly Channel[];
+  readonly failed: () => FailedDeliveries;
   readonly monoMs?: () => number;
 }
 
@@ -34,15 +37,13 @@ const MAX_PAUSE_MS = 60 * MINUTE_MS;
 const MAX_REPEAT_PAUSE_MS = 4 * MINUTE_MS;
 /** A wrong Retry-After must not silence a channel indefinitely. */
 const MAX_RETRY_AFTER_MS = 24 * 60 * MINUTE_MS;
-
-interface BackOff {
-  readonly failures: number;
-  readonly untilMs: number;
-}
+/** By this long after a back-off, any notification that was waiting has been retried. */
+const PROBE_AFTER_MS = MINUTE_MS;
 
 export function notificationJobs(context: JobContext): readonly Task[] {
   const channels = () => createChannels(context.config().notices, context.tlsFor);
-  const notifier = new Notifier({ ...context, channels });
+  const failed = () => failedDeliveries(context.config(), context.tlsFor);
+  const notifier = new Notifier({ ...context, channels, failed });
   const what = 'send notifications';
   const isWanted = async () => channels().length > 0;
   return [
@@ -54,26 +55,39 @@ export function notificationJobs(context: JobContext): readonly Task[] {
 export class Notifier {
   readonly #options: Required<NotifierOptions>;
   readonly #history = new NotificationHistory();
-  /** Back-off state of the channels whose last delivery failed. */
-  readonly #backOff = new Map<string, BackOff>();
 
   constructor(options: NotifierOptions) {
     this.#options = { monoMs: () => performance.now(), ...options };
   }
 
   async notify(node: OperatorView, scope: Scope): Promise<void> {
-    const { health, channels, monoMs } = this.#options;
+    const { health, channels, failed, monoMs } = this.#options;
     for (const channel of channels()) {
-      if (monoMs() < (this.#backOff.get(channel.name)?.untilMs ?? 0)) continue;
+      if (monoMs() < (failed().get(channel.name)?.backOff?.untilMs ?? 0)) continue;
       await health.settled();
       if (channel.needsRepeats) await this.#repeat(channel, scope);
       else await this.#sendNew(node, channel, scope);
+      if (scope === 'node') await this.#probe(channel);
     }
+  }
+
+  /**
+   * Retries a failed channel that has nothing left to send, so that its finding can end. Only this
+   * sends a channel its own failure. It waits for the other retries, which could otherwise fail
+   * after each successful probe, in a loop.
+   */
+  async #probe(channel: Channel): Promise<void> {
+    const { config, health, failed, monoMs } = this.#options;
+    const backOff = failed().get(channel.name)?.backOff;
+    const finding = health.findings.find((each) => isFailureOf(channel, each));
+    if (!backOff || !finding || monoMs() < backOff.untilMs + PROBE_AFTER_MS) return;
+    const alerts = [this.#alert(finding)];
+    await this.#send(channel, buildMessage(config().baseUrl, alerts, [finding.openedMs]));
   }
 
   /** Sends every problem that exists now. Nothing is recorded as sent, so all of them stay due. */
   async #repeat(channel: Channel, scope: Scope): Promise<void> {
-    const open = this.#openFindings(scope);
+    const open = this.#openFindings(channel, scope);
     const { due } = decideNotices({ way: channel.name, readings: readingsOf(open), unsaved: {} });
     if (due.length > 0) await this.#send(channel, this.#message(open, due));
   }
@@ -83,7 +97,7 @@ export class Notifier {
     const { health } = this.#options;
     const stream = `${channel.name}/${scope === 'node' ? shortHash(health.self.host) : scope}`;
     const sent = await this.#history.unresolved(node, stream);
-    const open = this.#openFindings(scope);
+    const open = this.#openFindings(channel, scope);
     // A finding whose check could not run is neither due nor over.
     const checkedMs = new Map<string, number>();
     const readings: Record<string, Reading> = {};
@@ -107,9 +121,10 @@ export class Notifier {
   }
 
   /** By an ID that starts with the code, and that fits a record whatever the subject is. */
-  #openFindings(scope: Scope): ReadonlyMap<string, OpenFinding> {
+  #openFindings(channel: Channel, scope: Scope): ReadonlyMap<string, OpenFinding> {
     const findings = this.#options.health.findings.filter(
-      (finding) => finding.scope === scope && finding.severity !== 'advice',
+      (finding) =>
+        finding.scope === scope && finding.severity !== 'advice' && !isFailureOf(channel, finding),
     );
     return new Map(
       findings.map((each) => [`${each.code}/${shortHash(this.#alert(each).id)}`, each]),
@@ -148,26 +163,33 @@ export class Notifier {
   /** Returns false if delivery failed, and then backs off from the channel exponentially. */
   async #send(channel: Channel, message: Message): Promise<boolean> {
     const { log, monoMs } = this.#options;
+    const failed = this.#options.failed();
     try {
       const { ok, detail } = await channel.send(message);
-      this.#backOff.delete(channel.name);
+      if (ok) failed.delete(channel.name);
+      else failed.set(channel.name, { reason: detail });
       const fields = { way: channel.name, notices: message.findings.length };
       log[channel.needsRepeats ? 'debug' : 'info']('node', 'notification sent', fields);
       if (!ok) log.warn('node', 'notification did not reach every recipient', { reason: detail });
       return true;
     } catch (error) {
-      const failures = (this.#backOff.get(channel.name)?.failures ?? 0) + 1;
+      const failures = (failed.get(channel.name)?.backOff?.failures ?? 0) + 1;
       const maxMs = channel.needsRepeats ? MAX_REPEAT_PAUSE_MS : MAX_PAUSE_MS;
       const backOffMs = Math.min(maxMs, MINUTE_MS * 2 ** (failures - 1));
       const requestedMs = error instanceof WebhookRejection ? error.retryAfterMs : 0;
       const pauseMs = Math.max(backOffMs, Math.min(requestedMs, MAX_RETRY_AFTER_MS));
-      this.#backOff.set(channel.name, { failures, untilMs: monoMs() + pauseMs });
       const reason = errorMessage(error);
+      const backOff = { failures, untilMs: monoMs() + pauseMs };
+      failed.set(channel.name, { reason, backOff });
       const again_in_secs = pauseMs / 1000;
       log.warn('node', 'cannot send notification', { way: channel.name, reason, again_in_secs });
       return false;
     }
   }
+}
+
+function isFailureOf({ name }: Channel, { code, subject }: OpenFinding): boolean {
+  return code === UNDELIVERED && subject === name;
 }
 
 function readingsOf(open: ReadonlyMap<string, OpenFinding>): Record<string, Reading> {

@@ -5,6 +5,7 @@
 import type { Server, ServerOptions } from 'node:https';
 import { createServer, type Server as TlsServer } from 'node:tls';
 import { constraintViolation } from '../../../../core/lib/names/name-constraints.ts';
+import type { Failure } from '../../../../io/failure.ts';
 import type { Log } from '../../../../io/log.ts';
 import { describeError } from '../../../../io/operator-error.ts';
 import type { Config } from '../../../config/config.ts';
@@ -34,9 +35,21 @@ export class AdminTls {
   #tls: ListenerTls | undefined;
   #server: TlsServer | undefined;
   #failedMs = Number.NEGATIVE_INFINITY;
+  #error = '';
 
   constructor(options: AdminTlsOptions) {
     this.#options = options;
+  }
+
+  /** Only a connection causes a retry, so a failure to open counts only until that is allowed. */
+  get failures(): readonly Failure[] {
+    if (performance.now() - this.#failedMs <= RETRY_MS) {
+      const fix = "fix the error shown; until then, run commands on the node's host";
+      return [{ action: 'serve HTTPS on the admin listener', reason: this.#error, fix }];
+    }
+    return (this.#tls?.failures ?? []).map((failure) => {
+      return { ...failure, action: `${failure.action} of the admin listener` };
+    });
   }
 
   /** The server for TLS connections; undefined while there is no certificate. */
@@ -47,6 +60,7 @@ export class AdminTls {
       } catch (error) {
         this.#failedMs = performance.now();
         const reason = describeError(error);
+        this.#error = reason;
         this.#options.log.error('tls', 'HTTPS is unavailable on the admin listener', { reason });
       }
     }

@@ -1,6 +1,6 @@
 // The one TLS policy for outgoing connections. They trust the host's CAs and this node's own,
 // and present a client certificate where configured.
-// Invariant: a client certificate that cannot be loaded or renewed is logged, and the last good one
+// Invariant: a client certificate that cannot be loaded or renewed is reported, and the last good one
 // stays in use. Never here: validation, which trusts no CA (server/features/acme/validate/connect.ts).
 
 import { X509Certificate } from 'node:crypto';
@@ -10,6 +10,7 @@ import {
   type PeerCertificate,
   type SecureContext,
 } from 'node:tls';
+import type { Failure } from '../../../../io/failure.ts';
 import type { Log } from '../../../../io/log.ts';
 import { describeError } from '../../../../io/operator-error.ts';
 import { type ClientTls, trustingContext } from '../../../../io/pki/client-tls.ts';
@@ -18,6 +19,7 @@ import type { Config } from '../../../config/config.ts';
 import {
   fromFiles,
   type IdentitySource,
+  RENEWAL_FIX,
   type TlsIdentity,
   type Withdrawn,
 } from '../../../http/tls.ts';
@@ -74,6 +76,7 @@ export class OutboundTls {
   /** Kept in memory, because a handshake cannot wait for the database. */
   #revokedSerials: ReadonlyMap<string, readonly string[]> = new Map();
   #failedMs = 0;
+  #failure: Failure | undefined;
 
   /** Throws an OperatorError if the configured certificate files are unusable. */
   constructor(options: OutboundOptions) {
@@ -90,8 +93,12 @@ export class OutboundTls {
     this.#timer = setInterval(() => {
       void this.loadRevocations();
       // A connection can outlast its certificate, which would then be reported as not renewed.
-      if (this.#identity) this.#currentIdentity();
+      if (this.#identity || this.#failure) this.#currentIdentity();
     }, CHECK_MS).unref();
+  }
+
+  get failures(): readonly Failure[] {
+    return this.#failure ? [this.#failure] : [];
   }
 
   to(destination: Destination): ClientTls {
@@ -150,6 +157,7 @@ export class OutboundTls {
     if (Math.abs(nowMs - this.#failedMs) < CHECK_MS) return this.#identity;
     try {
       const next = this.#source(nowMs, this.#revoked === this.#identity);
+      this.#failure = undefined;
       if (next === undefined) this.#checkRevocation();
       else {
         this.#contexts.clear();
@@ -158,7 +166,10 @@ export class OutboundTls {
     } catch (error) {
       this.#failedMs = nowMs;
       const reason = describeError(error);
-      this.#options.log.error('tls', 'cannot renew the client certificate', { reason });
+      const action = 'renew the client certificate';
+      if (reason !== this.#failure?.reason)
+        this.#options.log.error('tls', `cannot ${action}`, { reason });
+      this.#failure = { action, reason, fix: RENEWAL_FIX };
     }
     return this.#identity;
   }

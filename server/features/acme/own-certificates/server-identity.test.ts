@@ -149,8 +149,10 @@ test('renewed files are served, and a half-finished renewal is ignored until it 
     assert.is(await shown(port), serialOf(first));
     assert.is(lines.length, 1, 'it is said once');
     assert.match(lines[0]!, /ERROR tls: cannot renew the server certificate .* cannot be used/);
+    assert.match(tls.failures[0]!.reason, 'cannot be used');
     put(second);
     tls.refresh();
+    assert.equal(tls.failures, []);
     assert.is(await shown(port), serialOf(second));
     assert.match(lines[1]!, /INFO tls: renewed the server certificate/);
   });

@@ -141,6 +141,16 @@ test('a damaged or unwritable marker is logged, and does not stop the node', asy
   assert.match(logged.join(''), /unknown format.*cannot update the marker/s);
 });
 
+test('an unwritable marker is a failure until it has been saved', async () => {
+  const directory = join(root, 'later');
+  file = join(directory, 'marker');
+  const { marker } = await boot([revoked(1)]);
+  assert.match(marker.failures[0]!.reason, 'ENOENT');
+  mkdirSync(directory);
+  await marker.flush();
+  assert.equal([marker.failures, existsSync(file)], [[], true]);
+});
+
 test('losing a disabled person is reported, because single sign-on would let them in again', async () => {
   const made = { at: '0', value: { name: 'oidc:jane', issuer: 'https://login.test' } };
   const person = { ...operator('disabled'), fields: { status: 'disabled', made } };

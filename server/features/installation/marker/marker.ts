@@ -17,6 +17,7 @@ import { HAD_OPERATOR } from '../../../../core/features/operators/tokenless.ts';
 import { RevokedScan } from '../../../../core/features/revocation/crl-entries.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import { CRL_LABEL } from '../../../../core/lib/pem.ts';
+import type { Failure } from '../../../../io/failure.ts';
 import type { Log } from '../../../../io/log.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { type Batch, type Store, StoreError } from '../../../../io/store/store.ts';
@@ -38,6 +39,8 @@ import {
 import { readMarker, writeMarker } from './file.ts';
 
 const SAVE_EVERY_MS = 1_000;
+const RETRY_MS = 10_000;
+const ACTION = 'update the marker, so a restore could undo revocations unnoticed';
 
 export class Marker implements CaMarker {
   readonly #file: string | undefined;
@@ -56,8 +59,9 @@ export class Marker implements CaMarker {
   #isDirty = false;
   #timer: NodeJS.Timeout | undefined;
   #savedMs = -SAVE_EVERY_MS;
-  /** Resolves to the error of the latest write, if it failed. */
-  #saving: Promise<string | undefined> = Promise.resolve(undefined);
+  /** The error of the latest write, if it failed. */
+  #error: string | undefined;
+  #saving: Promise<unknown> = Promise.resolve();
 
   /** Without a file, the marker lasts as long as the process. */
   constructor(file: string | undefined, log: Log) {
@@ -69,6 +73,11 @@ export class Marker implements CaMarker {
     this.#retirements = saved.retirements;
     this.#caKeyIds = saved.caKeyIds;
     this.#hadOperator = saved.hadOperator;
+  }
+
+  get failures(): readonly Failure[] {
+    if (this.#error === undefined) return [];
+    return [{ action: ACTION, reason: this.#error, fix: MAKE_WRITABLE }];
   }
 
   get caRevocations(): readonly CaRevocation[] {
@@ -177,15 +186,18 @@ export class Marker implements CaMarker {
 
   /** Saves any changes now. Resolves to the error if that fails. */
   flush(): Promise<string | undefined> {
-    this.#saving = this.#saving.then(async (previous) => {
+    const saving = this.#saving.then(async () => {
       clearTimeout(this.#timer);
       this.#timer = undefined;
-      if (!this.#isDirty && previous === undefined) return undefined;
+      if (!this.#isDirty && this.#error === undefined) return undefined;
       const error = await this.#save().then(() => undefined, errorMessage);
-      if (error !== undefined && error !== previous) this.#warn(error, MAKE_WRITABLE);
+      if (error !== undefined && error !== this.#error) this.#warn(error, MAKE_WRITABLE);
+      if (error !== undefined) this.#flushIn(RETRY_MS);
+      this.#error = error;
       return error;
     });
-    return this.#saving;
+    this.#saving = saving;
+    return saving;
   }
 
   async #keepCrls(): Promise<void> {
@@ -227,7 +239,10 @@ export class Marker implements CaMarker {
 
   #scheduleSave(): void {
     this.#isDirty = true;
-    const delayMs = Math.max(0, this.#savedMs + SAVE_EVERY_MS - performance.now());
+    this.#flushIn(Math.max(0, this.#savedMs + SAVE_EVERY_MS - performance.now()));
+  }
+
+  #flushIn(delayMs: number): void {
     this.#timer ??= setTimeout(() => void this.flush(), delayMs).unref();
   }
 
@@ -260,8 +275,7 @@ export class Marker implements CaMarker {
   }
 
   #warn(reason: string, fix?: string): void {
-    const message = 'cannot update the marker, so a restore could undo revocations unnoticed';
-    this.#log.warn('node', message, { file: this.#file, reason, fix });
+    this.#log.warn('node', `cannot ${ACTION}`, { file: this.#file, reason, fix });
   }
 }
 

@@ -1,0 +1,16 @@
+// How a component that works in the background says that it is broken. Health checks turn these
+// into findings (server/health/failures.ts).
+// Invariant: a component retries by itself, so that its failure also ends on an idle node.
+
+export interface Failure {
+  /** Completes `cannot …`, and tells the failures of a node apart. */
+  readonly action: string;
+  readonly reason: string;
+  /** The next step, in lower case and without final punctuation. */
+  readonly fix: string;
+}
+
+export interface Fallible {
+  /** Empty while the component works. */
+  readonly failures: readonly Failure[];
+}

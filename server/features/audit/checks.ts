@@ -1,0 +1,26 @@
+// The check that the audit file and syslog receive the audit log.
+
+import type { Fallible } from '../../../io/failure.ts';
+import { type Check, check } from '../../health/check.ts';
+import { failureFindings } from '../../health/failures.ts';
+
+declare module '../../health/check.ts' {
+  interface CheckContext {
+    readonly auditSinks: readonly Fallible[];
+  }
+}
+
+const sinks = check({
+  finds: {
+    // Not an error, because the database keeps the events until the sink takes them.
+    'audit-undelivered': {
+      severity: 'warning',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'Events do not reach `audit_log_file` or `audit_syslog`. Fix the error shown, and they follow.',
+    },
+  },
+  run: ({ auditSinks, self }) => failureFindings('audit-undelivered', auditSinks, self.name),
+});
+
+export const AUDIT_CHECKS: readonly Check[] = [sinks];

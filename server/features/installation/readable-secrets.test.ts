@@ -1,0 +1,66 @@
+// Which secret files count as readable by other users.
+
+import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { codesOf } from '../../testing/checks.ts';
+import { readConfig } from '../../testing/config.ts';
+import { READABLE_SECRET_CHECK, readableSecrets } from './readable-secrets.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'akamu-secrets-'));
+const at = (name: string) => join(directory, name);
+const SECRETS = ['ca.key', 'next.key', 'root.key', 'password', 'secret', 'tls.key', 'token'];
+
+function configWith(mode: number) {
+  for (const name of [...SECRETS, 'ca.pem', 'tls.pem']) {
+    writeFileSync(at(name), 'content');
+    chmodSync(at(name), mode);
+  }
+  const text = `base_url = "https://ca.test"
+    [server]
+    cluster_secret_file = "${at('secret')}"
+    [tls]
+    enabled = true
+    cert_file = "${at('tls.pem')}"
+    key_file = "${at('tls.key')}"
+    [notices]
+    webhook_url = "https://chat.test"
+    webhook_token = { file = "${at('token')}" }
+    [[ca]]
+    id = "default"
+    cert_file = "${at('ca.pem')}"
+    key_file = "${at('ca.key')}"
+    next_key_files = ["${at('next.key')}"]
+    root_key_file = "${at('root.key')}"
+    key_password_file = "${at('password')}"`;
+  const read = readConfig(text, 'akamu.toml');
+  assert.ok(read.ok, JSON.stringify(read));
+  return read.config;
+}
+
+test.after(() => rmSync(directory, { recursive: true }));
+
+test('every secret file that all users can read is found, and no certificate', () => {
+  const files = readableSecrets(configWith(0o644)).map(({ file }) => file);
+  assert.equal(files.sort(), SECRETS.map(at).sort());
+});
+
+test("a group may read a secret only if it is one of the server's", () => {
+  const config = configWith(0o640);
+  const { gid } = statSync(at('ca.key'));
+  assert.equal(readableSecrets(config, [gid]), []);
+  const found = readableSecrets(config, [gid + 1]).find(({ file }) => file === at('ca.key'));
+  assert.is(found?.command, `chmod go= ${at('ca.key')}`);
+});
+
+test('the finding follows the mode of the file', async () => {
+  const config = configWith(0o600);
+  chmodSync(at('root.key'), 0o604);
+  assert.equal(await codesOf([READABLE_SECRET_CHECK], { config }), ['secret-readable']);
+  chmodSync(at('root.key'), 0o600);
+  assert.equal(await codesOf([READABLE_SECRET_CHECK], { config }), []);
+});
+
+test.run();

@@ -1,0 +1,114 @@
+// Finds the private keys, passwords and other secret files of a node that other users can read.
+// Invariant: only a file's own mode counts, as for ssh: a directory's is easily lost in a move.
+
+import { type Stats, statSync } from 'node:fs';
+import { parseDatabaseUrl } from '../../../io/address.ts';
+import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import { shellWord } from '../../../io/printable.ts';
+import type { Config } from '../../config/config.ts';
+import { fileSettings } from '../../config/file-settings.ts';
+import type { Path } from '../../config/locate.ts';
+import { type Check, check } from '../../health/check.ts';
+import { clusterSecretFile } from '../ca/settings/cas.ts';
+import { logKeyFile } from '../issuance-log/settings.ts';
+import { isCredential } from './systemd/system.ts';
+
+interface SecretFile {
+  /** The setting that names it. */
+  readonly path: Path;
+  readonly file: string;
+}
+
+export interface ReadableSecret extends SecretFile {
+  /** Takes the access away, but not from the server. */
+  readonly command: string;
+}
+
+const GROUP_READ = 0o040;
+const WORLD_READ = 0o004;
+/** `file` is that of `{ file = "PATH" }`, which any secret setting accepts. */
+const SECRET_SETTING = /^(?:file|\w*key_files?|key_password_file)$/;
+
+export const READABLE_SECRET_CHECK: Check = check({
+  finds: {
+    'secret-readable': {
+      severity: 'warning',
+      scope: 'node',
+      doc: 'Other users can read a private key, a password or the cluster secret. Only its owner and a group of the server may.',
+    },
+  },
+  run: ({ config, self }) => {
+    return readableSecrets(config, process.getgroups?.()).map(({ file, command }) => ({
+      code: 'secret-readable',
+      subject: file,
+      message: `Other users on ${self.name} can read the secret in ${file}`,
+      fix: 'restrict it (in a container, mount it with mode 0440)',
+      command,
+    }));
+  },
+});
+
+/**
+ * `groups` are those of the server. They may read, because that is how a service or a Kubernetes pod
+ * gets at a file that root owns. If they are unknown, any group may.
+ */
+export function readableSecrets(
+  config: Config,
+  groups?: readonly number[],
+): readonly ReadableSecret[] {
+  // Windows has access control lists, and reports a made-up mode.
+  if (process.platform === 'win32') return [];
+  const byFile = new Map(secretFiles(config).map((each) => [each.file, each]));
+  return [...byFile.values()].flatMap(({ path, file }) => {
+    const command = isCredential(file) ? undefined : restriction(file, groups);
+    return command === undefined ? [] : { path, file, command };
+  });
+}
+
+function secretFiles(config: Config): readonly SecretFile[] {
+  const named = fileSettings(config).filter(({ path }) => {
+    return SECRET_SETTING.test(path.findLast((part) => typeof part === 'string') ?? '');
+  });
+  const database = parseDatabaseUrl(config.database.url);
+  const clientKey = database && 'keyFile' in database ? database.keyFile : undefined;
+  return [
+    { path: ['server', 'cluster_secret_file'], file: clusterSecretFile(config) },
+    { path: ['mtc', 'enabled'], file: logKeyFile(config) },
+    ...(clientKey === undefined ? [] : [{ path: ['database', 'url'], file: clientKey }]),
+    ...pinFiles(config),
+    ...named,
+  ];
+}
+
+function pinFiles({ ca }: Config): readonly SecretFile[] {
+  return ca.flatMap(({ keyFile, rootKeyFile, nextKeyFiles }, index) => {
+    return [keyFile, rootKeyFile, ...nextKeyFiles].filter(isTokenUri).flatMap((location) => {
+      const uri = parseTokenUri(location);
+      const file = 'message' in uri ? undefined : uri.pinFile;
+      return file === undefined ? [] : { path: ['ca', index], file };
+    });
+  });
+}
+
+/** The command that makes the file private, unless it is. */
+function restriction(file: string, groups: readonly number[] | undefined): string | undefined {
+  const stats = statIfVisible(file);
+  if (!stats?.isFile()) return undefined;
+  const isForeignGroup = groups?.includes(stats.gid) === false;
+  if ((stats.mode & (isForeignGroup ? GROUP_READ | WORLD_READ : WORLD_READ)) === 0)
+    return undefined;
+  const name = shellWord(file);
+  if (groups !== undefined && stats.uid === process.getuid?.()) return `chmod go= ${name}`;
+  if (!isForeignGroup) return `chmod o= ${name}`;
+  // The server is one of the other users.
+  return `chgrp ${process.getgid?.()} ${name} && chmod g+r,o= ${name}`;
+}
+
+/** An offline root key may be in a directory that the server cannot enter. */
+function statIfVisible(file: string): Stats | undefined {
+  try {
+    return statSync(file, { throwIfNoEntry: false });
+  } catch {
+    return undefined;
+  }
+}

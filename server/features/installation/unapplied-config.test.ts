@@ -1,0 +1,72 @@
+// The findings about a config file that differs from what runs.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createLog } from '../../../io/log.ts';
+import { LiveConfig } from '../../node/live-config.ts';
+import { runChecks } from '../../testing/checks.ts';
+import { readConfig } from '../../testing/config.ts';
+import { UNAPPLIED_CONFIG_CHECK } from './unapplied-config.ts';
+
+const BASE = 'base_url = "https://ca.test"\n';
+const RELOADABLE = '[log]\nlevel = "warn"\n';
+
+function runningNode() {
+  let text = BASE;
+  const read = () => {
+    const result = readConfig(text, 'akamu.toml');
+    return result.ok ? { ...result, file: 'akamu.toml', text } : result;
+  };
+  const loaded = read();
+  assert.ok(loaded.ok);
+  const log = createLog({
+    level: 'error',
+    format: 'text',
+    timestamps: false,
+    now: Date.now,
+    write() {},
+  });
+  const live = new LiveConfig(loaded.config, {
+    read,
+    check: () => [],
+    apply() {},
+    log,
+    report() {},
+  });
+  return {
+    reload: live.reload,
+    edit: (settings: string): void => {
+      text = BASE + settings;
+    },
+    found: async (): Promise<string> => {
+      const findings = await runChecks([UNAPPLIED_CONFIG_CHECK], { live });
+      return findings.map(({ code, details }) => `${code} ${details}`).join('; ');
+    },
+  };
+}
+
+test('a failed reload is a finding until the corrected file is active', async () => {
+  const { edit, reload, found } = runningNode();
+  edit('nonsense = 1');
+  assert.is(await found(), '', 'an edit in progress must not be a finding');
+  reload();
+  assert.match(await found(), /^reload-needed akamu.toml:2: .*nonsense/);
+  edit(RELOADABLE);
+  assert.is(await found(), 'reload-needed log.level');
+  reload();
+  assert.is(await found(), '');
+});
+
+test('a setting that needs a restart is a finding until the edit is undone', async () => {
+  const { edit, reload, found } = runningNode();
+  edit(`listen_addr = "127.0.0.1:9"\n${RELOADABLE}`);
+  reload();
+  reload();
+  assert.is(await found(), 'restart-needed listen_addr');
+  edit('nonsense = 1');
+  assert.match(await found(), /^reload-needed .*; restart-needed listen_addr$/);
+  edit(RELOADABLE);
+  assert.is(await found(), '');
+});
+
+test.run();
