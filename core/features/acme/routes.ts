@@ -204,6 +204,11 @@ export function respondWithoutNode(policy: Policy, web: WebRequest): WebResponse
   return renderAnswer(policy, outcome.answer, { route: route.name, indexLink: false });
 }
 
+/** The name of the route that a request is for, even if it never reached it. */
+export function routeName(target: string): string | undefined {
+  return findRoute(splitOnce(target, '?')[0])?.route.name;
+}
+
 /** Turns a request away if this node has stopped, or may lack records that the answer depends on. */
 function admit(tx: Transaction, { web, via }: ClientRequest): WebResponse | undefined {
   const { gossip } = tx.node;

@@ -1,12 +1,10 @@
 // The checks of the issuance log: whether it is stalled, or paused on this node.
 
-import { truncateList } from '../../../io/printable.ts';
 import { type Check, check } from '../../health/check.ts';
 import { stallFix } from './stall-fix.ts';
 
 /** The first part of each alert's ID, and its name in Alertmanager. */
 export const LOG_ALERT = { id: 'log', name: 'AkamuIssuanceLogStopped' } as const;
-const MAX_VOTERS = 20;
 
 const stalled = check({
   finds: {
@@ -36,7 +34,7 @@ const stalled = check({
         message: 'The issuance log is stalled',
         details: [
           stopped,
-          ...(cluster?.ok ? truncateList(reasons, MAX_VOTERS) : []),
+          ...(cluster?.ok ? reasons : []),
           'Other certificates are still issued; orders with the mtc profile are on hold.',
         ],
         fix: stallFix(voters, node.cluster?.descriptor.node),

@@ -18,6 +18,7 @@ let answer: () => OcspAnswer | OcspFailure = () => 'unauthorized';
 const requests: string[] = [];
 const routes: string[] = [];
 const lines: string[] = [];
+const reasons: (string | undefined)[] = [];
 const responses = {
   answer: async (bytes: Uint8Array) => {
     requests.push(Buffer.from(bytes).toString('hex'));
@@ -27,7 +28,10 @@ const responses = {
 const server = createServer(
   withOcsp(
     responses,
-    (_, { route, status }) => routes.push(`${route} ${status}`),
+    (_, { route, status, reason }) => {
+      routes.push(`${route} ${status}`);
+      reasons.push(reason);
+    },
     { error: (_, message) => void lines.push(message) },
     (_, reply) => reply.writeHead(418).end(),
   ),
@@ -136,6 +140,17 @@ test('a failure is also an OCSP response, and an internal one is logged', async 
   assert.is((await send('GET', '/ca/ocsp/MEow')).body.toString('hex'), '30030a0102');
   assert.equal(lines, ['OCSP request failed']);
   assert.equal(routes, ['ocsp 503', 'ocsp 200', 'ocsp 503']);
+});
+
+test('the observer learns why a request failed', async () => {
+  answer = () => 'tryLater';
+  await send('POST', '/ca/ocsp', REQUEST);
+  assert.match(reasons.at(-1)!, /^tryLater: /);
+  answer = () => {
+    throw new Error('no key');
+  };
+  await send('POST', '/ca/ocsp', REQUEST);
+  assert.is(reasons.at(-1), 'internalError: no key');
 });
 
 test.run();

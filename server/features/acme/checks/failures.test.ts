@@ -14,7 +14,7 @@ import { FAILURE_CHECK } from './failures.ts';
 const SELF = 'self';
 
 function fixture() {
-  const state = { nowMs: Date.UTC(2027, 0, 31, 12), isReady: true };
+  const state = { nowMs: Date.UTC(2027, 0, 31, 12), isReady: true, target: '/' };
   const requestOutcomes = new RequestOutcomes(
     () => state.isReady,
     () => 'one address',
@@ -33,7 +33,8 @@ function fixture() {
   const respond = (kids: readonly string[], status: number, route = 'new-order', detail = 'no') => {
     for (const kid of kids) {
       const header = Buffer.from(JSON.stringify({ kid })).toString('base64url');
-      const request = { body: JSON.stringify({ protected: header }) } as ObservedRequest;
+      const body = JSON.stringify({ protected: header });
+      const request = { target: state.target, body } as ObservedRequest;
       const response = { status, route, headers: [], body: JSON.stringify({ detail }) };
       requestOutcomes.noteResponse(request, response, state.nowMs);
     }
@@ -128,6 +129,14 @@ test('a 503 counts only on a ready node, and only if it lasts', async () => {
   assert.match((await findings())[0]!.details![0]!, /^requests failed for 50 of the last 50/);
   respond(repeated(RECOVERY), 200, 'directory');
   assert.equal(await findings(), []);
+});
+
+test('reads that succeed do not hide writes that fail outside their handler', async () => {
+  const { state, respond, findings } = fixture();
+  state.target = '/acme/new-order';
+  respond(clients(3), 500, 'none');
+  respond(clients(9), 200, 'new-nonce');
+  assert.match((await findings())[0]!.details![0]!, /^new-order requests failed for 3/);
 });
 
 test('orders count only if this node failed them with an internal error', async () => {

@@ -41,7 +41,7 @@ function requestFindings(
       code: 'requests-failing',
       message: `Node ${name} keeps failing its clients with server errors`,
       details: services.map((run) => describe(run.service, run)),
-      fix: `fix the error shown. For more about it, read the log of ${name}`,
+      fix: `remove the cause of the error shown; the log of ${name} may say more`,
     },
   ];
 }

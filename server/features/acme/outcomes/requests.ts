@@ -6,6 +6,7 @@ import { timestampMs, timestampNode } from '../../../../core/crdt/hlc.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { ORDER } from '../../../../core/features/acme/records/kinds.ts';
 import { orderSpec } from '../../../../core/features/acme/records/records.ts';
+import { routeName } from '../../../../core/features/acme/routes.ts';
 import { sanitizeLine } from '../../../../io/printable.ts';
 import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
 import { claimedSigner, problemDetail } from '../http/unverified.ts';
@@ -27,7 +28,7 @@ const THRESHOLD: Threshold = { clients: 3, share: 1 / 4 };
 /** A 503 asks the client to try again. Those of a restart or a burst end sooner than this. */
 export const UNAVAILABLE_MS = 20_000;
 const UNAVAILABLE = '503';
-/** The route of a request that fails before it reaches a handler, as under overload. */
+/** The route of a response that no handler made, as under overload. */
 const NO_ROUTE = 'none';
 const MAX_CHARACTERS = 300;
 
@@ -52,8 +53,10 @@ export class RequestOutcomes {
     }
     // A node that is not ready is expected to refuse clients, and has a finding of its own.
     if (status < 500 || !this.#isReady()) return;
-    const tally = this.#routes.get(route) ?? new ClientTally();
-    this.#routes.set(route, tally);
+    // Otherwise reads that succeed would hide writes that all fail outside their handlers.
+    const name = route === NO_ROUTE ? (routeName(request.target) ?? NO_ROUTE) : route;
+    const tally = this.#routes.get(name) ?? new ClientTally();
+    this.#routes.set(name, tally);
     const text = sanitizeLine(errorText(response), MAX_CHARACTERS);
     tally.fail(this.#clientOf(request), { atMs: nowMs, cause: text, text });
   }
