@@ -1,5 +1,6 @@
 // The check that a node runs with the config file that it was told to reload.
 
+import { truncateList } from '../../../io/printable.ts';
 import { type Check, check, type Finding } from '../../health/check.ts';
 import type { LiveConfig, Unapplied } from '../../node/live-config.ts';
 
@@ -39,9 +40,10 @@ function reloadFindings(
   const found = { code: 'reload-needed', command: 'akamu reload' } as const;
   if (errors.length > 0) {
     const message = `Node ${name} cannot reload its config file, and runs with the previous one`;
-    const details = errors
-      .slice(0, MAX_DETAILS)
-      .map(({ file, line, message }) => `${line === 0 ? file : `${file}:${line}`}: ${message}`);
+    const lines = errors.map(
+      ({ file, line, message }) => `${line === 0 ? file : `${file}:${line}`}: ${message}`,
+    );
+    const details = truncateList(lines, MAX_DETAILS);
     return [{ ...found, message, details, fix: 'correct the file, then run' }];
   }
   if (needReload.length === 0) return [];
