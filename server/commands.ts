@@ -4,6 +4,7 @@
 
 import type { Command, Context } from './cli/command.ts';
 import { builtInCommands } from './cli/commands.ts';
+import type { PreviewCa } from './features/ca/cli/chain-plan.ts';
 import { FEATURES } from './features.ts';
 
 /** The sections of the help, with the first words of their commands. The rest come last. */
@@ -45,3 +46,7 @@ function withGroup(command: Command): Command {
   const [group] = GROUPS.find(([, heads]) => heads.includes(command.words[0]!)) ?? [];
   return group === undefined ? command : { ...command, group };
 }
+
+export const previewCa: PreviewCa = async (...change) => {
+  return (await import('./features/verification/preview.ts')).previewCaFiles(...change);
+};

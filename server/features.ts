@@ -13,6 +13,7 @@ import { operatorsFeature } from './features/operators/feature.ts';
 import { overviewFeature } from './features/overview/feature.ts';
 import { retentionFeature } from './features/retention/feature.ts';
 import { revocationFeature } from './features/revocation/feature.ts';
+import { verificationFeature } from './features/verification/feature.ts';
 
 export const FEATURES: readonly Feature[] = [
   auditFeature,
@@ -21,6 +22,7 @@ export const FEATURES: readonly Feature[] = [
   issuanceLogFeature,
   acmeFeature,
   revocationFeature,
+  verificationFeature,
   clusterFeature,
   retentionFeature,
   installationFeature,

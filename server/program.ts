@@ -6,7 +6,7 @@ import { isJournalStream } from '../io/log.ts';
 import type { Context } from './cli/command.ts';
 import { programVersion, runCommandLine } from './cli/run.ts';
 import { terminal } from './cli/terminal.ts';
-import { COMMANDS, hostProof } from './commands.ts';
+import { COMMANDS, hostProof, previewCa } from './commands.ts';
 import { FEATURES } from './features.ts';
 import { listenForSignals } from './host/signals.ts';
 
@@ -44,5 +44,6 @@ const context: Context = {
   },
   simulator: async () => (await import('../sim/cli/simulator.ts')).simulator('akamu sim'),
   hostProof,
+  previewCa,
 };
 process.exitCode = await runCommandLine(process.argv.slice(2), context, COMMANDS);

@@ -37,12 +37,13 @@ export interface Changes {
 }
 
 /** Throws `refused` when some of the batch could not be stored in every database. */
-export function changesOf(schema: Schema, { records, forget, meta }: Batch): Changes {
+export function changesOf(schema: Schema, batch: Batch): Changes {
+  const { records, forget, meta } = batch;
   requireMeta(meta);
   for (const key of forget) requireKey(key);
   const forgotten = new Set(forget.map(keyText));
   const rows: Row[] = [];
-  const terms: TermRow[] = [];
+  const terms: TermRow[] = [...(batch.terms ?? [])];
   const keys = forget.map(({ kind, id }) => ({ kind, id }));
   // The terms of a pruned record go with it. Those of other kinds have their own retention.
   const isPrunable = ({ kind }: RecordKey): boolean => schema.kind(kind)?.prunableMs !== undefined;

@@ -9,6 +9,7 @@ import { assert } from '../../core/lib/assert.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Load, Loaded } from '../../core/runtime/contract.ts';
 import { OperatorError } from '../operator-error.ts';
+import type { TermRow } from './row.ts';
 
 /** Changes that become durable together. Applied in this order: records, forget, meta. */
 export interface Batch {
@@ -18,6 +19,8 @@ export interface Batch {
   readonly forget: readonly RecordKey[];
   /** Metadata: version vector entries, incarnation, CRL numbers. Null deletes the entry. */
   readonly meta: ReadonlyMap<string, string | null>;
+  /** Entries for the search index, for records that were stored without them. */
+  readonly terms?: readonly TermRow[];
 }
 
 /** The reads in one `load` effect. */

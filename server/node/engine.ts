@@ -3,6 +3,7 @@
 import type { Sender } from '../../core/lib/sender.ts';
 import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
 import type { Answered } from '../../core/runtime/host/host.ts';
+import type { TermRow } from '../../io/store/row.ts';
 import type { Store } from '../../io/store/store.ts';
 
 /** The interface of a running node for operators and jobs. Features declare further members. */
@@ -10,6 +11,8 @@ export interface OperatorSide {
   readonly records: Pick<Store, 'load' | 'select'>;
   /** Grows whenever a record of this kind changes in `records`. A restart replaces both. */
   readonly changeCount: (kind: string) => number;
+  /** Adds entries to the search index. */
+  readonly addTerms: (terms: readonly TermRow[]) => Promise<void>;
 }
 
 export type OperatorView = OperatorSide | 'stopped';

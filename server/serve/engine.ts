@@ -210,6 +210,7 @@ export class ServerEngine implements Engine {
       command: (command, by) => driver.command(command, caller ?? by, sender),
       records: store,
       changeCount: (kind) => driver.changeCount(kind),
+      addTerms: (terms) => store.commit({ records: [], forget: [], meta: new Map(), terms }),
       cluster: membership && {
         descriptor: membership.descriptor,
         calls: membership.calls,

@@ -109,6 +109,16 @@ export function isCrlSignedBy(
   return verifySignature(algorithm, key.value, list.tbs, list.signature);
 }
 
+export function listsSerial({ entries }: AnyCrl, serial: string): boolean {
+  const digits = Buffer.from(serial, 'hex');
+  return entries.some((entry) => {
+    // Searching the bytes first spares parsing nearly every entry of a long list.
+    const { buffer, byteOffset, length } = entry.bytes;
+    const mayMatch = Buffer.from(buffer, byteOffset, length).includes(digits);
+    return mayMatch && readCrlEntry(entry).serial === serial;
+  });
+}
+
 function numberIn(extensions: readonly Extension[]): bigint {
   const found = findExtension(extensions, 'crlNumber');
   if (found === undefined) return 0n;

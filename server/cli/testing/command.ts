@@ -1,6 +1,6 @@
 // Runs a command line in this process and captures its output.
 
-import { COMMANDS, hostProof } from '../../commands.ts';
+import { COMMANDS, hostProof, previewCa } from '../../commands.ts';
 import { SCHEMA } from '../../testing/config.ts';
 import type { Context } from '../command.ts';
 import { runCommandLine } from '../run.ts';
@@ -32,6 +32,7 @@ export async function runCommand(
     serve: async () => {},
     simulator: async () => (await import('../../../sim/cli/simulator.ts')).simulator('akamu sim'),
     hostProof,
+    previewCa,
     ...context,
     print: (text) => {
       out += text;

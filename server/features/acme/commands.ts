@@ -14,6 +14,7 @@ export const CERTIFICATE_FILTERS: readonly Option[] = [
     'notRenewed',
     'renewal',
     'ca',
+    'group',
     'issuedAfter',
     'issuedBefore',
   ]),

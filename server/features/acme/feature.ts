@@ -17,7 +17,6 @@ export const acmeFeature: Feature = {
   metrics: ACME_METRICS,
   settings: async () => (await import('./settings/server.ts')).settings,
   routes: async () => [
-    ...(await import('./api/ca-plans.ts')).CA_PLAN_ROUTES,
     ...(await import('./api/certificates.ts')).CERTIFICATE_ROUTES,
     ...(await import('./api/manual.ts')).MANUAL_ROUTES,
     ...(await import('./api/accounts.ts')).ACCOUNT_ROUTES,

@@ -31,7 +31,7 @@ export function buildPolicy(
   return {
     baseUrl: config.baseUrl,
     formerBaseUrls: config.formerBaseUrls,
-    cas: caPolicies(config, authorities, nowMs),
+    cas: caPolicies(config, authorities, nowMs) as [CaPolicy, ...CaPolicy[]],
     issuers: issuerStandings(authorities),
     challengeTypes: CHALLENGE_TYPES.filter((type) => server.challengeTypes.includes(type)),
     allowsSubdomains: server.allowSubdomainAuth,
@@ -73,13 +73,15 @@ function mailPolicy({ emailChallenge }: Config): Pick<Policy, 'mail'> {
   return { mail: { from: fromAddress, domains, ...limits } };
 }
 
-function caPolicies(
+/** Leaves out a CA that is not open, as when a start has yet to create it. */
+export function caPolicies(
   config: Config,
   authorities: Authorities,
   nowMs: number,
-): [CaPolicy, ...CaPolicy[]] {
+): readonly CaPolicy[] {
   const all = defaultFirst(config.ca).flatMap((ca) => {
-    const first = authorities.get(ca.id)!;
+    const first = authorities.get(ca.id);
+    if (first === undefined) return [];
     const isOpen = !ca.isDefault && issuesWithoutProfile(config, ca);
     const retiredRoots = first.history?.retiredRoots.map(({ der }) => toPem('CERTIFICATE', der));
     return issuingFirst(first, nowMs).map((authority) => {
@@ -96,7 +98,7 @@ function caPolicies(
   if (logCa !== undefined && config.mtc.enabled) {
     all.push({ ...caPolicy({ ...own, id: LOG_CA }, logCa, nowMs), fullChainPem: '' });
   }
-  return all as [CaPolicy, ...CaPolicy[]];
+  return all;
 }
 
 function caPolicy(config: CaConfig, authority: CertificateAuthority, nowMs: number): CaPolicy {

@@ -1,27 +1,28 @@
-// Works out what revocations and withdrawals would do to a node's CAs, by building the CAs with them.
+// Works out what new files, revocations and withdrawals would do to a node's CAs, by building the CAs with them.
 // Invariant: nothing is stored, and the running CAs stay as they are.
 
+import type { CaFile } from '../../../core/features/ca/files.ts';
 import { type CaRevocation, issuerId } from '../../../core/features/ca/records.ts';
 import { activeIssuer, canIssue } from '../../../core/features/ca/rollover.ts';
-import type { IssuerStanding } from '../../../core/features/ca/standing.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { Config } from '../../config/config.ts';
 import { type CaSource, rebuildAuthority } from './authorities.ts';
 import { isSignedBy } from './authority/chain/chain.ts';
 import { fileId, keyHash } from './authority/history/derive.ts';
 import type { KeyHistory } from './authority/history/key-history.ts';
-import { type Authorities, issuerStandings } from './issuers.ts';
+import type { Authorities } from './issuers.ts';
 import { sharedCopy } from './key-copies.ts';
 import { isRetired } from './settings/profiles.ts';
 
 interface Change {
+  readonly files: readonly CaFile[];
   readonly revocations: readonly CaRevocation[];
   /** The IDs of keys, chains and files. */
   readonly withdrawals: readonly string[];
 }
 
 interface Forecast {
-  readonly issuers: readonly IssuerStanding[];
+  readonly after: Authorities;
   /** The CAs that would be left without a key that can issue. */
   readonly stoppedCas: readonly string[];
   /** The withdrawals of something that the CA's own root has certified. */
@@ -51,7 +52,7 @@ export function forecast(
     return [...certifiedIds(id, history, change), ...(copy ? [fileId(copy.ca, copy.pem)] : [])];
   });
   return {
-    issuers: issuerStandings(after),
+    after,
     stoppedCas: stopped.map(({ id }) => id),
     certified: change.withdrawals.filter((id) => certified.includes(id)),
   };
@@ -59,7 +60,7 @@ export function forecast(
 
 function withChange(
   source: CaSource,
-  { revocations, withdrawals }: Change,
+  { files, revocations, withdrawals }: Change,
   nowMs: number,
 ): CaSource {
   const issuers = source.records.issuers.map((issuer) => {
@@ -70,7 +71,12 @@ function withChange(
       ? { ...chain, isWithdrawn: true, withdrawnMs: nowMs }
       : chain;
   });
-  return { ...source, planned: revocations, records: { ...source.records, issuers, chains } };
+  return {
+    ...source,
+    files: [...source.files, ...files],
+    planned: revocations,
+    records: { ...source.records, issuers, chains },
+  };
 }
 
 /**

@@ -40,13 +40,18 @@ import { isCredential } from './systemd/system.ts';
 
 const DATABASE: FileCheck['settings'] = [[['database', 'url'], '']];
 
-export async function checkCas(config: Config, report: CheckReport, nowMs: number): Promise<void> {
+/** Returns the CAs as the server would open them, unless something has prevented that. */
+export async function checkCas(
+  config: Config,
+  report: CheckReport,
+  nowMs: number,
+): Promise<Authorities | undefined> {
   const stored = await readDatabase(config, report);
   // A start also goes on without a marker that it cannot read.
   const marker = readCaMarker(config, () => {});
   const saved = checkSecret(config, report);
   const { onDisk, readable } = readFiles(config, report, nowMs);
-  if (stored === undefined) return;
+  if (stored === undefined) return undefined;
   const secret = saved ?? derivedSecret(config, onDisk);
   const authorities = new Map<string, OpenedCa>();
   for (const ca of readable) {
@@ -60,7 +65,7 @@ export async function checkCas(config: Config, report: CheckReport, nowMs: numbe
     };
     report.attempt(caSettings(config, ca), open, undefined);
   }
-  if (report.errors.length > 0) return;
+  if (report.errors.length > 0) return undefined;
   const keys = [...authorities.values()].map(({ issuer }) => issuer.key);
   // Without its file, the secret is derived from a CA key.
   if (saved !== undefined || (!existsSync(clusterSecretFile(config)) && keys.every(isInMemory))) {
@@ -72,6 +77,7 @@ export async function checkCas(config: Config, report: CheckReport, nowMs: numbe
     );
   }
   checkIssuers(config, authorities, report, nowMs);
+  return authorities;
 }
 
 /** `readable`: the CAs whose files have no error, including those that the start would create. */

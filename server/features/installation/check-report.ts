@@ -24,8 +24,12 @@ export class CheckReport {
     this.#options = options;
   }
 
+  get isStartOnly(): boolean {
+    return this.#options.isStartOnly === true;
+  }
+
   add(settings: Settings, warning: FileWarning): void {
-    const isError = warning.blocksClients && !this.#options.isStartOnly;
+    const isError = warning.blocksClients && !this.isStartOnly;
     (isError ? this.errors : this.warnings).push(blame(settings, warning));
   }
 

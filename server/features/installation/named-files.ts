@@ -13,6 +13,7 @@ import { certificateFileWarnings, fromFiles } from '../../http/tls.ts';
 import { rootFiles } from '../acme/attestation.ts';
 import type { ChainWarning } from '../ca/authority/chain/warnings.ts';
 import { logChecks } from '../issuance-log/files.ts';
+import { breakageWarnings } from './breakage.ts';
 import { checkCas } from './ca-check.ts';
 import type { CheckReport } from './check-report.ts';
 import { readableSecrets } from './readable-secrets.ts';
@@ -36,7 +37,9 @@ export async function checkNamedFiles(
   for (const { path, file, command } of readableSecrets(loaded.config)) {
     report.add([[path, file]], { message: `${file} is readable by other users`, fix: command });
   }
-  await checkCas(loaded.config, report, nowMs);
+  const authorities = await checkCas(loaded.config, report, nowMs);
+  if (authorities === undefined || report.isStartOnly) return;
+  report.warnings.push(...(await breakageWarnings(loaded.config, authorities, nowMs)));
 }
 
 function listenerCheck({ config }: LoadedConfig, nowMs: number): FileCheck[] {

@@ -1,5 +1,5 @@
 // `akamu reload`: makes the running server reread its configuration, and reports the result.
-// Invariant: it reports only what the server returned.
+// Invariant: only the server says what was applied.
 // Never here: which settings can change at run time (server/config/reload.ts).
 
 import { plainJson, printableData } from '../../../io/printable.ts';
@@ -12,6 +12,7 @@ import {
   textOption,
 } from '../../cli/command.ts';
 import { definitions } from '../../cli/layout.ts';
+import { readRemoteOptions } from '../../cli/remote.ts';
 import { findServer, show } from '../../cli/server-command.ts';
 import { type ConfigError, renderErrors } from '../../config/error.ts';
 import { loadConfig } from '../../config/load.ts';
@@ -35,6 +36,7 @@ export async function reloadServer(values: OptionValues, context: Context): Prom
   try {
     const response = await callRoute(config, 'POST /admin/reload', {}, 'needRestart');
     if (!values.has('json')) context.stderr(renderErrors(collectWarnings(own), 'warning'));
+    context.stderr(renderErrors(await breakageOnThisHost(values, context), 'warning'));
     show(values, context, response, pageOf);
     return EXIT.ok;
   } catch (error) {
@@ -42,6 +44,16 @@ export async function reloadServer(values: OptionValues, context: Context): Prom
     if (errors === undefined) throw error;
     return refuse(errors, values, context);
   }
+}
+
+/** Nothing for another node, whose files and database are not here. */
+async function breakageOnThisHost(
+  values: OptionValues,
+  context: Context,
+): Promise<readonly ConfigError[]> {
+  if (readRemoteOptions(values, context.env).url !== undefined) return [];
+  const loaded = loadConfig(await context.schema(), textOption(values, 'config'), 'database');
+  return loaded.ok ? (await import('./breakage.ts')).reloadWarnings(loaded) : [];
 }
 
 function refuse(errors: readonly ConfigError[], values: OptionValues, context: Context): ExitCode {

@@ -9,6 +9,7 @@ import { registerValue } from '../../../crdt/lattice.ts';
 import type { Fields } from '../../../crdt/record.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../../lib/json.ts';
 import { DAY_MS } from '../../../lib/time.ts';
+import { certificateGroup } from './certificate-group.ts';
 
 /** The fields of terms. Those without a colon take no value. */
 export const TERMS = {
@@ -21,6 +22,8 @@ export const TERMS = {
   revoked: 'revoked',
   recall: 'recall:',
   replaced: 'replaced',
+  group: 'group:',
+  revokedGroup: 'revoked-group:',
   /** Certificates, sorted by notBefore. */
   issued: 'issued',
   /** Accounts. */
@@ -56,6 +59,18 @@ export function certificateTerms(fields: Fields): readonly SearchTerm[] {
     ...(fields['status'] === 'revoked' ? at(notAfterMs, TERMS.revoked) : NONE),
     ...at(notAfterMs, TERMS.recall, membersOf(registerValue(fields['recall']))['id']),
     ...(fields['renewed'] === undefined ? NONE : at(notAfterMs, TERMS.replaced)),
+    ...groupTerms(fields),
+  ];
+}
+
+/** The terms of the certificates that verify alike. */
+export function groupTerms(fields: Fields): readonly SearchTerm[] {
+  const { notAfterMs, ca, der } = membersOf(registerValue(fields['made']));
+  if (typeof ca !== 'string' || typeof der !== 'string') return NONE;
+  const group = certificateGroup(ca, der);
+  return [
+    ...at(notAfterMs, TERMS.group, group),
+    ...(fields['status'] === 'revoked' ? at(notAfterMs, TERMS.revokedGroup, group) : NONE),
   ];
 }
 

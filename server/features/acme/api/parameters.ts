@@ -84,6 +84,11 @@ export const CERTIFICATE_QUERY = {
     ),
     choices: RENEWAL_STATES,
   },
+  group: optionalText(
+    '9f86d081884c7d65',
+    'Only the certificates that verify alike, by the group that a finding names.',
+    { value: 'ID' },
+  ),
   recall: optionalText('incident-7', 'Filter by the name of a recall.', { value: 'RECALL' }),
   progress: {
     ...optionalText('waiting', `Filter a recall's certificates: ${RECALL_PROGRESS.join(', ')}.`, {

@@ -75,7 +75,7 @@ function describe(found: readonly Unrenewed[], state: RenewalState, nowMs: numbe
     (a, b) => distanceMs(a) - distanceMs(b) || compareText(a.serial, b.serial),
   );
   return {
-    details: truncateList(sorted.map(lineOf), MAX_LISTED),
+    details: truncateList(sorted.map(certificateLine), MAX_LISTED),
     fix: 'renew each one, or revoke it if its host is retired. List them',
     command: `akamu cert list --renewal ${state}`,
     page: `/certificates?renewal=${state}${state === 'overdue' ? '&soonest=true' : ''}`,
@@ -89,6 +89,10 @@ function staleBeforeMs({ renewal, sinceMs, notAfterMs }: Unrenewed, nowMs: numbe
   return isUrgent ? sinceMs : Math.min(sinceMs, nowMs - HOUR_MS);
 }
 
-function lineOf({ names, notAfterMs, serial }: Unrenewed): string {
+export function certificateLine({
+  names,
+  notAfterMs,
+  serial,
+}: Pick<Unrenewed, 'names' | 'notAfterMs' | 'serial'>): string {
   return `${formatDate(notAfterMs)}  ${truncateList(names, MAX_NAMES).join(', ')}  (${serial.slice(0, 12)})`;
 }

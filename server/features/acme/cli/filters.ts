@@ -20,6 +20,7 @@ const TEXT_FILTERS = [
   'address',
   'userAgent',
   'ca',
+  'group',
   'recall',
 ] as const;
 const REVERSED = '--issued-after is later than --issued-before';

@@ -129,6 +129,7 @@ function filters(query: URLSearchParams): Html {
       ['ca', 'CA'],
       ['issuedAfter', 'Issued from'],
       ['issuedBefore', 'Issued before'],
+      ['group', 'Group'],
       ['recall', 'Recall'],
     ]),
     ...(query.get('recall') ? [progress] : []),

@@ -140,7 +140,9 @@ export async function findPositions(
     let hits: readonly Hit[] = rows.filter(({ id }) => id !== cutOff);
     after = hits.at(-1);
     if (filterByRenewal) hits = await filterByRenewal(hits);
-    if (notRenewed && search.name === undefined) hits = await expandToNames(reader, hits);
+    if (notRenewed && search.name === undefined) {
+      hits = await expandToNames(reader, hits, isForReplacement(search));
+    }
     const renewals = new Renewals(reader, nowMs, cas);
     if (notRenewed) hits = await renewals.notRenewed(hits);
     else if (cas !== undefined) hits = await renewals.visible(hits);
@@ -207,7 +209,8 @@ export async function filtersOf(
 
 /** The conditions on index terms, starting from the most selective one. */
 async function sourceOf(reader: Reader, search: CertificateSearch): Promise<readonly Sql[]> {
-  const { name, account, key, address, recall, state, source } = search;
+  const { name, account, key, address, group, recall, state, source } = search;
+  const groups = state === 'revoked' ? TERMS.revokedGroup : TERMS.group;
   const exact = [
     ...(source === 'server' ? [TERMS.account + SERVER] : []),
     ...(source === 'manual' ? [TERMS.account + MANUAL] : []),
@@ -215,6 +218,7 @@ async function sourceOf(reader: Reader, search: CertificateSearch): Promise<read
     ...(key === undefined ? [] : [TERMS.key + key]),
     ...(address === undefined ? [] : [TERMS.address + address]),
     ...(recall === undefined ? [] : [TERMS.recall + recall]),
+    ...(group === undefined ? [] : [groups + group]),
     ...(state === 'revoked' ? [TERMS.revoked] : []),
   ];
   const first =
@@ -259,7 +263,7 @@ function conditionsOf(reader: Reader, search: CertificateSearch, nowMs: number):
   const excluded =
     source === 'acme' ? [SERVER, MANUAL, IMPORTED] : source === 'users' ? [SERVER] : [];
   // Akamu replaces its own certificates when it next needs them.
-  if (state === 'untrusted' && notRenewed) excluded.push(SERVER);
+  if (isForReplacement(search)) excluded.push(SERVER);
   for (const account of excluded) add(`NOT ${hasTerm('?')}`, TERMS.account + account);
   return found;
 }
@@ -270,13 +274,25 @@ export const REPLACED = hasTerm(`'${TERMS.replaced}'`);
 /** A recall is still waiting for its replacement. The parameter is the current time. */
 export const WAITING = `t.at_ms > ? AND NOT ${REPLACED} AND NOT ${REVOKED}`;
 
+/** Whether it lists what an operator must replace, which includes certificates without a name. */
+function isForReplacement({ notRenewed, state, group }: CertificateSearch): boolean {
+  return notRenewed === true && (state === 'untrusted' || group !== undefined);
+}
+
 /** Replaces each hit with one for every name of its certificate. */
-async function expandToNames(reader: Reader, hits: readonly Hit[]): Promise<readonly Hit[]> {
+async function expandToNames(
+  reader: Reader,
+  hits: readonly Hit[],
+  keepsNameless: boolean,
+): Promise<readonly Hit[]> {
   const ids = hits.map(({ id }) => id);
   const records = await loadRecords(reader, 'certificate', ids);
   return hits.flatMap((hit) => {
     const record = records.get(hit.id);
-    return record && CERTIFICATE.read(record, 'made') ? nameHits(record) : [];
+    if (record === undefined || CERTIFICATE.read(record, 'made') === undefined) return [];
+    const named = nameHits(record);
+    // No certificate has the empty name, so none renews this one.
+    return named.length === 0 && keepsNameless ? [{ ...hit, term: TERMS.name }] : named;
   });
 }
 

@@ -45,7 +45,7 @@ export async function resolveTerms(reader: Reader, field: string, text: string):
 }
 
 /** A fixed prefix narrows the index range. */
-function termPattern(field: string, text: string): TermPattern {
+export function termPattern(field: string, text: string): TermPattern {
   const from = field + (text.includes('*') ? foldTerm(field, text).split('*', 1)[0]! : '');
   return { from, until: beyondText(from), like: field + patternOf(field, text) };
 }

@@ -154,4 +154,5 @@ export const CA_IMPACT = s.object('CaImpact', 'What a change to a CA would do.',
   ),
   stoppedCas: s.texts('The CAs that would have no key left to issue with.'),
   certified: s.texts("The IDs in `withdraw` that the CA's own root has certified."),
+  warnings: s.addedLater(s.texts('Other certificates that would stop verifying, and why.')),
 });

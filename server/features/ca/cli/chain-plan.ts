@@ -7,47 +7,118 @@ import {
   formatSubject,
   isSelfIssued,
 } from '../../../../io/pki/x509/certificate.ts';
+import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { formatDate } from '../../../../io/printable.ts';
-import type { AdminServer } from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import type { Context } from '../../../cli/command.ts';
+import type { Config } from '../../../config/config.ts';
+import { buildCa, type OpenedCa } from '../authority/ca.ts';
 import { leadsToOldRoot } from '../authority/chain/chain.ts';
-import { isKnown, isNewKey, type Proposal, revocationsIn } from '../authority/changes/proposal.ts';
+import { newestCrl } from '../authority/chain/root-crl.ts';
+import {
+  type CaState,
+  isKnown,
+  isNewKey,
+  type NewFile,
+  type Proposal,
+  revocationsIn,
+} from '../authority/changes/proposal.ts';
+import type { CaConfig } from '../authority/config.ts';
 import type { CaFiles } from '../authority/files/create.ts';
 import { isListedIn, type KeyHistory } from '../authority/history/key-history.ts';
 import { fetchImpact, type Plan, unknownImpact } from './plan.ts';
 
-/** `next` is the verified proposal. It is published, unless there is a `file` to save it to. */
-export async function chainPlan(
-  {
-    config,
-    ca,
-    history,
-  }: {
-    readonly config: AdminServer;
-    readonly ca: { readonly id: string };
-    readonly history: KeyHistory;
-  },
+declare module '../../../cli/command.ts' {
+  interface Context {
+    readonly previewCa: PreviewCa;
+  }
+}
+
+/** Warns of the certificates in this host's database that a change to a CA would break. */
+export type PreviewCa = (
+  config: Config,
+  before: OpenedCa,
+  after: OpenedCa,
+) => Promise<readonly string[]>;
+
+interface Target extends Pick<CaState, 'history' | 'secret'> {
+  readonly config: AdminServer;
+  readonly ca: CaConfig;
+  readonly context: Context;
+}
+
+/** For publishing `files`, which come from the proposal. `next` is its verified chain. */
+export async function publishPlan(
+  { config, ca, history }: Target,
   proposal: Proposal,
   next: CaFiles,
-  file?: string,
+  files: readonly NewFile[],
 ): Promise<Plan> {
-  const root = formatIssuer(next.parents.at(-1) ?? next.issuer.certificate);
+  const { steps, risks } = chainPlan(history, proposal, next);
+  const revoke = newRevocations(proposal, history).map(revocationId);
+  const impact = await fetchImpact(config, { revoke }).catch(unknownImpact);
+  // That plan does not know about the certificate that replaces a revoked one.
+  const isReplaced = proposal.certificates.some((each) => !isKnown(each, history));
+  const stoppedCas = impact.stoppedCas.filter((id) => id !== ca.id || !isReplaced);
+  const warnings = await fetchWarnings(config, ca.id, files);
+  return {
+    steps: [...steps, `have all nodes serve a chain to ${rootName(next)}`],
+    risks,
+    impact: { ...impact, stoppedCas, warnings },
+  };
+}
+
+/** For saving the proposal to a file, from which a server will start. */
+export async function savePlan(
+  { config, ca, history, secret, context }: Target,
+  proposal: Proposal,
+  next: CaFiles,
+  file: string,
+): Promise<Plan> {
+  const { steps, risks } = chainPlan(history, proposal, next);
+  const rootList = newestCrl(proposal.lists.map(parseCrl));
+  const open = (files: CaFiles) => buildCa(ca, { ...history, files }, { secret });
+  const warnings = await context.previewCa(
+    config,
+    open(history.files),
+    open({ ...next, rootList }),
+  );
+  return { steps: [...steps, `save the chain to ${file}`], risks: [...risks, ...warnings] };
+}
+
+function chainPlan(history: KeyHistory, proposal: Proposal, next: CaFiles) {
   const added = proposal.certificates.filter((each) => !isKnown(each, history));
-  const revocations = newRevocations(proposal, history);
   const steps = [
     ...(isNewKey(proposal, history) ? ['replace the intermediate key'] : []),
     ...added.map(addStep),
-    ...revocations.map(({ serial }) => `apply the parent's revocation of ${serial}`),
-    file === undefined ? `have all nodes serve a chain to ${root}` : `save the chain to ${file}`,
+    ...newRevocations(proposal, history).map(
+      ({ serial }) => `apply the parent's revocation of ${serial}`,
+    ),
   ];
   const isRisky = proposal.changesRoot && !leadsToOldRoot(next);
-  const risks = isRisky ? [`clients that do not trust ${root} will reject new certificates`] : [];
-  if (revocations.length === 0 || file !== undefined) return { steps, risks };
-  const impact = await fetchImpact(config, { revoke: revocations.map(revocationId) }).catch(
-    unknownImpact,
-  );
-  // The server does not know yet about the certificate that replaces the revoked one.
-  const stoppedCas = impact.stoppedCas.filter((id) => id !== ca.id || added.length === 0);
-  return { steps, risks, impact: { ...impact, stoppedCas } };
+  const risk = `clients that do not trust ${rootName(next)} will reject new certificates`;
+  return { steps, risks: isRisky ? [risk] : [] };
+}
+
+/** None from a server of an earlier release, which rejects the request. */
+async function fetchWarnings(
+  server: AdminServer,
+  ca: string,
+  files: readonly NewFile[],
+): Promise<readonly string[]> {
+  try {
+    const add = files.map(({ pem }) => pem);
+    return (
+      (await callRoute(server, 'POST /admin/ca-plans', { ca, add }, 'warnings')).warnings ?? []
+    );
+  } catch (error) {
+    if (error instanceof AdminFailure && (error.status === 400 || error.status === 404)) return [];
+    throw error;
+  }
+}
+
+function rootName({ issuer, parents }: CaFiles): string {
+  return formatIssuer(parents.at(-1) ?? issuer.certificate);
 }
 
 function addStep(certificate: Certificate): string {

@@ -63,7 +63,11 @@ export function unknownImpact(error: unknown): Impact {
   throw error;
 }
 
-export function impactWarnings({ untrusted, stoppedCas }: Impact): readonly string[] {
+export function impactWarnings({
+  untrusted,
+  stoppedCas,
+  warnings = [],
+}: Impact): readonly string[] {
   const count =
     untrusted === null ? 'an unknown number of certificates' : pluralize(untrusted, 'certificate');
   const broken = `this breaks the chain of ${count}; clients with ARI renew by themselves`;
@@ -72,5 +76,6 @@ export function impactWarnings({ untrusted, stoppedCas }: Impact): readonly stri
     ...stoppedCas.map((id) => {
       return `this stops CA ${id} from issuing until you run: akamu ca renew --new-key --ca ${id}`;
     }),
+    ...warnings,
   ];
 }

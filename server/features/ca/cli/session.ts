@@ -52,7 +52,7 @@ import { tryNextKey } from '../next-keys.ts';
 import { plainConfig } from '../plain-config.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 import { BACKUP_DUE } from './backup-due.ts';
-import { chainPlan } from './chain-plan.ts';
+import { publishPlan, savePlan } from './chain-plan.ts';
 import { fetchDatabase, loadHistory, stoppedInputs, withoutLaterChains } from './inputs.ts';
 import { approve, type Plan } from './plan.ts';
 import { confirmChain, requireLoadedKey } from './server-state.ts';
@@ -229,7 +229,7 @@ export async function install(
   if (later !== undefined && output === undefined) {
     const files = filesToPublish(proposal, state, delayMs);
     requireSmall(files);
-    if (!(await approveWithKeys(session, await chainPlan(session, proposal, next))))
+    if (!(await approveWithKeys(session, await publishPlan(session, proposal, next, files))))
       return undefined;
     if (isLocal) await requireLoadedKey(session, proposal.key);
     else if (hasNewKey) announceReplication(session);
@@ -250,9 +250,10 @@ export async function install(
   const isKept =
     proposal.lists.length === 0 && rootList && signer && isCrlSignedBy(rootList, signer);
   const file = output ?? ca.certFile;
-  if (!(await approveWithKeys(session, await chainPlan(session, proposal, next, file))))
+  const saved = isKept ? { ...proposal, lists: [rootList.der] } : proposal;
+  if (!(await approveWithKeys(session, await savePlan(session, saved, next, file))))
     return undefined;
-  saveChain(file, isKept ? { ...proposal, lists: [rootList.der] } : proposal);
+  saveChain(file, saved);
   if (output === undefined) await confirmSaved(session, next);
   return { ...installed, file };
 }

@@ -70,18 +70,23 @@ function signerWarning({ extensions, version }: Certificate): ChainWarning | und
   return { message: 'may not sign certificates', fix };
 }
 
+/** Whether the authorityKeyIdentifier, if there is one, allows this certificate of the issuer. */
+export function matchesAuthorityKeyId({ extensions }: Certificate, upper: Certificate): boolean {
+  const named = findExtension(extensions, 'authorityKeyIdentifier');
+  if (named === undefined) return true;
+  const own = findExtension(upper.extensions, 'subjectKeyIdentifier');
+  const keyId = readAuthorityKeyIdentifier(named.value);
+  const isKey = !own || !keyId || equalBytes(keyId, readSubjectKeyIdentifier(own.value));
+  return isKey && (pinnedSerial(named) ?? upper.serial) === upper.serial;
+}
+
 function keyIdWarning(
-  { extensions }: Certificate,
+  certificate: Certificate,
   below: number,
   chain: readonly Certificate[],
 ): ChainWarning | undefined {
   const upper = chain[below + 1];
-  const named = findExtension(extensions, 'authorityKeyIdentifier');
-  if (upper === undefined || named === undefined) return undefined;
-  const own = findExtension(upper.extensions, 'subjectKeyIdentifier');
-  const keyId = readAuthorityKeyIdentifier(named.value);
-  const isKey = !own || !keyId || equalBytes(keyId, readSubjectKeyIdentifier(own.value));
-  if (isKey && (pinnedSerial(named) ?? upper.serial) === upper.serial) return undefined;
+  if (upper === undefined || matchesAuthorityKeyId(certificate, upper)) return undefined;
   const message = "has an authorityKeyIdentifier that does not match its issuer's certificate";
   return { message, fix: 'use the parent certificate that it was issued under' };
 }

@@ -1,0 +1,38 @@
+// Warns of the stored certificates that would not verify with a config file and the CA files that it
+// names, for `akamu config check` and `akamu reload`. Invariant: these are never errors.
+
+import type { Config } from '../../config/config.ts';
+import { DiagnosticLocator } from '../../config/diagnostic-locator.ts';
+import type { ConfigError } from '../../config/error.ts';
+import type { LoadedConfig } from '../../config/load.ts';
+import type { Violation } from '../../config/violation.ts';
+import type { Authorities } from '../ca/issuers.ts';
+import { peekBreakage } from '../verification/preview.ts';
+import { checkCas } from './ca-check.ts';
+import { CheckReport } from './check-report.ts';
+
+export async function breakageWarnings(
+  config: Config,
+  authorities: Authorities,
+  nowMs: number,
+): Promise<readonly Violation[]> {
+  const found = await peekBreakage({ config, after: authorities }, nowMs);
+  return found.map(({ ca, message, fix }) => {
+    // A later key has its CA's ID, a dot and a tag.
+    const index = config.ca.findIndex(({ id }) => id === ca?.split('.')[0]);
+    return { message, fix, paths: [['ca', Math.max(0, index)]] };
+  });
+}
+
+/** The same for a reload. They hold once every setting applies, which may take a restart. */
+export async function reloadWarnings({
+  config,
+  text,
+  file,
+}: LoadedConfig): Promise<readonly ConfigError[]> {
+  const nowMs = Date.now();
+  const authorities = await checkCas(config, new CheckReport({}), nowMs);
+  const found = authorities ? await breakageWarnings(config, authorities, nowMs) : [];
+  const locator = new DiagnosticLocator(config.schema, text, file ?? 'the built-in defaults');
+  return locator.toErrors(found.map((each) => locator.toDiagnostic(each)));
+}

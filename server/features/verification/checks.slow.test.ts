@@ -1,0 +1,198 @@
+// The findings and the warnings of plans, `config check` and `reload`, on a real server.
+
+import { X509Certificate } from 'node:crypto';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
+import { AkamuProcess } from '../../../tools/rig/akamu-process.ts';
+import { OpensslPki } from '../../../tools/rig/openssl-pki.ts';
+import { freeStablePort } from '../../../tools/rig/ports.ts';
+import { openTestbed } from '../../../tools/rig/testbed.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import type { ShownFinding } from '../overview/schemas.ts';
+
+const testbed = await openTestbed();
+/** Each test has its own. */
+let node: AkamuProcess;
+let pki: OpensslPki;
+let created = 0;
+
+test.before.each(async () => {
+  const directory = `${testbed.directory}/node-${created++}`;
+  const { validation } = testbed;
+  const plainPort = await freeStablePort();
+  node = await AkamuProcess.create({ directory, validation, tls: false, plainPort });
+  pki = new OpensslPki(node.caDirectory);
+});
+test.after.each(() => node.kill());
+test.after(() => testbed.close());
+
+/** Runs `akamu LINE`, in which `@name` is a file beside the CA's. Returns its output on one line. */
+async function run(line: string, code = 0): Promise<string> {
+  const words = line.split(' ').map((word) => word.replace(/^@/, `${pki.directory}/`));
+  const { out, err, ...result } = await runCommand([...words, '--config', node.configFile]);
+  assert.is(result.code, code, `${line}: ${out}${err}`);
+  return words.includes('--json') ? out : (out + err).replace(/\s+/g, ' ');
+}
+
+const read = (file: string) => readFileSync(pki.path(file), 'utf8');
+const serialIn = (file: string) => new X509Certificate(read(file)).serialNumber.toLowerCase();
+const issue = (name: string, more = '') =>
+  run(`cert create ${name}.example.com --out @${name}.crt${more}`);
+const edit = (from: RegExp | string, to: string) =>
+  writeFileSync(node.configFile, readFileSync(node.configFile, 'utf8').replace(from, to));
+const restart = () => node.stop().then(() => node.start());
+
+async function findings(): Promise<readonly ShownFinding[]> {
+  const { out } = await runCommand(['status', '--json', '--config', node.configFile]);
+  return JSON.parse(out).findings.filter(({ severity }: ShownFinding) => severity !== 'advice');
+}
+
+const codes = async () => (await findings()).map(({ code }) => code);
+
+async function listedBy({ command }: ShownFinding): Promise<readonly string[]> {
+  const { items } = JSON.parse(await run(`${command!.replace('akamu ', '')} --json`));
+  return items.map(({ serial }: { serial: string }) => serial);
+}
+
+/** Starts under a self-signed CA, and imports a certificate without a SAN that pins its serial. */
+async function moveFromEasyRsa(): Promise<void> {
+  writeFileSync(node.issuerFile, pki.certify('vpn'));
+  cpSync(pki.path('vpn.key'), pki.path('key.pem'));
+  const extensions = [
+    'basicConstraints=CA:FALSE',
+    'keyUsage=digitalSignature',
+    'authorityKeyIdentifier=keyid,issuer:always',
+  ];
+  pki.certify('alice', { by: 'vpn', days: 300, extensions });
+  await node.start();
+  await run('cert import @alice.pem');
+  await issue('host');
+}
+
+test('a healthy node has no finding or warning through a renewal, a rollover and a new root', async () => {
+  await node.start();
+  const steps = [
+    'ca renew --renew-root',
+    'ca renew --new-key --delay 0',
+    'ca new-root --new-root-key @new.key --delay 0',
+    'ca switch-root',
+    'config check',
+    'reload',
+  ];
+  edit('[[ca]]', '[[ca]]\nca_validity_years = 15');
+  await restart();
+  for (const [at, step] of steps.entries()) {
+    await issue(`valid${at}`);
+    await issue(`revoked${at}`);
+    await run(`revoke ${serialIn(`revoked${at}.crt`)}`);
+    assert.not.match(await run(step), /would reject|no CRL|cannot check/, step);
+    assert.equal(await codes(), [], step);
+  }
+});
+
+test('a renewal warns of the certificates that pin the CA certificate, which then are a finding', async () => {
+  await moveFromEasyRsa();
+  assert.equal(await codes(), []);
+  const warning = /warning: clients would reject 1 certificate from CA "default": .* serial number/;
+  assert.match(await run('ca renew --dry-run'), warning);
+  await node.stop();
+  assert.match(await run('ca renew --dry-run'), warning);
+  await node.start();
+  assert.match(await run('ca renew'), warning);
+  const root = await (await fetch(`${node.origin}/ca/root`)).text();
+  assert.ok(pki.rejection(read('alice.pem'), root), 'OpenSSL must reject it');
+  const [finding, ...others] = await findings();
+  assert.equal([finding?.code, finding?.severity, others], ['certificates-rejected', 'error', []]);
+  assert.equal(await listedBy(finding!), [serialIn('alice.pem')]);
+  edit('[[ca]]', '[[ca]]\nca_validity_years = 15');
+  assert.not.match(await run('ca renew --dry-run'), 'would reject');
+  await run(`revoke ${serialIn('alice.pem')}`);
+  assert.equal(await codes(), []);
+});
+
+test('a CRL listener that is removed is a warning before the restart, and a finding after it', async () => {
+  await node.start();
+  for (const name of ['valid', 'revoked']) await issue(name);
+  await run(`revoke ${serialIn('revoked.crt')}`);
+  const before = readFileSync(node.configFile, 'utf8');
+  edit(/^ca_listen_addr.*/m, '');
+  for (const line of ['config check', 'reload']) {
+    const text = await run(line);
+    assert.match(
+      text,
+      /clients would reject 1 certificate from CA "default": http.* serves no CRL/,
+    );
+    assert.match(text, /no CRL would list 1 revoked certificate/);
+  }
+  await restart();
+  const found = await findings();
+  assert.equal(
+    found.map(({ code }) => code),
+    ['certificates-rejected', 'revocations-unpublished'],
+  );
+  assert.equal(await Promise.all(found.map(listedBy)), [
+    [serialIn('valid.crt')],
+    [serialIn('revoked.crt')],
+  ]);
+  writeFileSync(node.configFile, before);
+  await restart();
+  assert.equal(await codes(), []);
+});
+
+test('the certificates of a removed CA are found in a database that has no index of groups', async () => {
+  const files = `key_file = "${pki.path('lab/key.pem')}"\ncert_file = "${pki.path('lab/cert.pem')}"`;
+  const lab = `[[ca]]\nid = "lab"\nrequire_profile = false\n${files}\n`;
+  edit('[[ca]]', `${lab}[[ca]]\nis_default = true`);
+  await node.start();
+  await issue('bench', ' --ca lab');
+  await node.stop();
+  edit(lab, '');
+  assert.match(
+    await run('config check'),
+    /would reject 1 certificate from CA "lab": no chain leads/,
+  );
+  const database = connectSqlite(node.databaseFile);
+  database.exec("DELETE FROM search_terms WHERE term LIKE '%group:%'");
+  database.close();
+  await node.start();
+  assert.match((await findings())[0]?.message ?? '', /^Clients reject 1 certificate from CA "lab"/);
+});
+
+test("a parent's CRL that is about to expire is a warning, until a new one is imported", async () => {
+  const root = pki.certify('company', { days: 3000 });
+  const chain = pki.certify('issuing', { by: 'company' }) + root;
+  const crl = (fromDays: number, untilDays: number): string => {
+    const date = (days: number) =>
+      new Date(Date.now() + days * 86_400_000).toISOString().replace(/[-:T]|\.\d+/g, '');
+    writeFileSync(pki.path('index'), '');
+    writeFileSync(pki.path('number'), `${50 + fromDays}\n`);
+    writeFileSync(
+      pki.path('ca.cnf'),
+      '[ca]\ndefault_ca=x\n[x]\ndatabase=index\ncrlnumber=number\ndefault_md=sha256\n',
+    );
+    const dates = `-crl_lastupdate ${date(fromDays)} -crl_nextupdate ${date(untilDays)}`;
+    pki.run(
+      ...`ca -config ca.cnf -cert company.pem -keyfile company.key -gencrl ${dates} -out crl.pem`.split(
+        ' ',
+      ),
+    );
+    return read('crl.pem');
+  };
+  writeFileSync(node.issuerFile, chain + crl(-28, 2));
+  cpSync(pki.path('issuing.key'), pki.path('key.pem'));
+  await node.start();
+  await issue('host');
+  const [finding] = await findings();
+  assert.match(
+    `${finding?.code}: ${finding?.message}`,
+    /^chain-expiring: .*the CRL of .*company" expires/,
+  );
+  assert.equal(await listedBy(finding!), [serialIn('host.crt')]);
+  writeFileSync(pki.path('current.pem'), chain + crl(-1, 29));
+  await run('ca import @current.pem');
+  assert.equal(await codes(), []);
+});
+
+test.run();

@@ -1,0 +1,182 @@
+// Verifies the node's own certificates with what it serves, and reports those that fail.
+// Invariant: a sample is verified again each hour and after each change of the CAs or the config.
+// In between, an idle node makes no query.
+
+import type { Policy } from '../../../core/features/acme/policy.ts';
+import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
+import { isLoopbackHost } from '../../../io/own-addresses.ts';
+import { formatDate } from '../../../io/printable.ts';
+import type { Reader } from '../../../io/store/reader.ts';
+import { type Check, type CheckContext, check, type Finding } from '../../health/check.ts';
+import type { OperatorSide, RequestHandler } from '../../node/engine.ts';
+import { certificateLine } from '../acme/checks/certificates.ts';
+import { findCertificates } from '../acme/queries/certificates.ts';
+import { caAddresses } from '../ca/addresses.ts';
+import { isRetired } from '../ca/settings/profiles.ts';
+import { completeGroupIndex } from './group-index.ts';
+import { findSamples } from './groups.ts';
+import { servedOffer } from './offer.ts';
+import { findProblem, type Problem, warningTimeMs } from './problems.ts';
+import { type Verdict, verify } from './verify.ts';
+
+declare module '../../health/check.ts' {
+  interface CheckContext {
+    /** A new object after every change of the CAs or the config. */
+    readonly policy: () => Policy;
+    readonly answer: RequestHandler;
+  }
+}
+
+/** What the runs since the last change have established. */
+interface Round {
+  readonly policy: Policy;
+  readonly startedMs: number;
+  dueMs: number;
+  /** Those that passed, by group and status. */
+  readonly verdicts: Map<string, Verdict>;
+  /** The count of changes to certificates when the last complete run began. */
+  changes?: number;
+}
+
+const HOUR_MS = 3_600_000;
+/** A failure can end with time alone, when its certificates expire. */
+const RECHECK_MS = 300_000;
+const MAX_LISTED = 5;
+
+const OUTCOMES = {
+  rejected: { code: 'certificates-rejected', effect: 'Clients reject' },
+  unlisted: { code: 'revocations-unlisted', effect: 'The CRL does not list' },
+  unpublished: { code: 'revocations-unpublished', effect: 'Clients find no CRL for' },
+  expiring: { code: 'chain-expiring', effect: 'Clients will soon reject' },
+} as const;
+
+type Code = (typeof OUTCOMES)[Problem['outcome']]['code'];
+
+/** By database connection, so that each node of a process has its own, until it restarts. */
+const ROUNDS = new WeakMap<OperatorSide['records'], Round>();
+
+const served = check<Code>({
+  finds: {
+    'certificates-rejected': {
+      severity: 'error',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'Valid certificates [do not verify](revocation.md#what-a-node-verifies) with the chains and CRLs that this node serves. Undo the change, or renew or revoke them.',
+    },
+    'revocations-unlisted': {
+      severity: 'error',
+      scope: 'node',
+      doc: "A CRL omits revoked certificates of its key. Restore the CA's earlier `id`.",
+    },
+    'revocations-unpublished': {
+      severity: 'warning',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'No CRL is served for revoked certificates. Restore their CA or its URL until they have expired.',
+    },
+    'chain-expiring': {
+      severity: 'warning',
+      scope: 'cluster',
+      doc: "A CA certificate or a root's CRL expires within 30 days, before certificates that need it. Replace it.",
+    },
+  },
+  isCostly: true,
+  run: async (context, previous) => {
+    const { node, engine, reader, caWatch, nowMs } = context;
+    if (reader === undefined) return [];
+    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
+    if (!ROUNDS.has(node.records)) await completeGroupIndex(reader, node.addTerms, nowMs);
+    // A certificate may have arrived together with the key that signed it.
+    await caWatch.refresh();
+    const round = currentRound(node, context.policy(), nowMs);
+    const changes = node.changeCount(CERTIFICATE.name);
+    if (round.changes === changes) return previous as readonly Finding<Code>[];
+    const findings = await verifyGroups(context, reader, round);
+    round.changes = changes;
+    return findings;
+  },
+});
+
+const crlUrl = check({
+  finds: {
+    'no-crl-url': {
+      severity: 'advice',
+      scope: 'node',
+      doc: 'New certificates do not say where their [CRL](revocation.md#crls) is. Set `ca_listen_addr` or `crl_url`.',
+    },
+  },
+  run: ({ config }) => {
+    if (isLoopbackHost(new URL(config.baseUrl).hostname)) return [];
+    return config.ca
+      .filter((ca) => !isRetired(config, ca) && caAddresses(config, ca).crlUrl === undefined)
+      .map(({ id }) => ({
+        code: 'no-crl-url',
+        subject: id,
+        ca: id,
+        message: `Certificates from CA "${id}" have no CRL URL, so clients cannot find their revocations`,
+        fix: 'set ca_listen_addr, or crl_url if a proxy serves the CRL, and restart',
+      }));
+  },
+});
+
+export const VERIFICATION_CHECKS: readonly Check[] = [served, crlUrl];
+
+function currentRound({ records }: OperatorSide, policy: Policy, nowMs: number): Round {
+  const last = ROUNDS.get(records);
+  if (last?.policy === policy && last.startedMs <= nowMs && nowMs < last.dueMs) return last;
+  const round = { policy, startedMs: nowMs, dueMs: nowMs + HOUR_MS, verdicts: new Map() };
+  ROUNDS.set(records, round);
+  return round;
+}
+
+async function verifyGroups(
+  { config, answer, nowMs }: CheckContext,
+  reader: Reader,
+  round: Round,
+): Promise<readonly Finding<Code>[]> {
+  const { policy, verdicts } = round;
+  const offer = servedOffer(config, policy.cas, answer);
+  const findings: Finding<Code>[] = [];
+  for (const sample of await findSamples(reader, nowMs)) {
+    const { group, isRevoked, certificate } = sample;
+    const key = `${group} ${isRevoked}`;
+    const verdict = verdicts.get(key) ?? (await verify(certificate, isRevoked, offer, nowMs));
+    if (verdict.outcome === 'ok') verdicts.set(key, verdict);
+    const problem = await findProblem(reader, sample, verdict, policy.issuers ?? [], nowMs);
+    if (problem !== undefined) findings.push(await findingOf(problem, reader, nowMs));
+    round.dueMs = Math.min(round.dueMs, changeTimeMs(verdict, nowMs));
+    if (problem !== undefined) round.dueMs = Math.min(round.dueMs, nowMs + RECHECK_MS);
+  }
+  return findings;
+}
+
+/** When time alone next changes what a verdict means. */
+function changeTimeMs(verdict: Verdict, nowMs: number): number {
+  const expiries = verdict.outcome === 'ok' ? verdict.expiries : [];
+  const times = expiries.flatMap((expiry) => [warningTimeMs(expiry), expiry.untilMs]);
+  return Math.min(...times.filter((ms) => ms > nowMs));
+}
+
+async function findingOf(problem: Problem, reader: Reader, nowMs: number): Promise<Finding<Code>> {
+  const { outcome, sample, search, affected, reason, fix } = problem;
+  const { code, effect } = OUTCOMES[outcome];
+  const { items, next } = await findCertificates(reader, { ...search, limit: MAX_LISTED }, nowMs);
+  const { state, notRenewed, endsAfterMs } = search;
+  const endsAfter = endsAfterMs === undefined ? undefined : formatDate(endsAfterMs);
+  const options = [notRenewed && '--not-renewed', endsAfter && `--expires-after ${endsAfter}`];
+  const query = [notRenewed && 'notRenewed=true', endsAfter && `endsAfter=${endsAfter}`];
+  return {
+    code,
+    subject: sample.group,
+    ca: sample.ca,
+    message: `${effect} ${affected}: ${reason}`,
+    details: [...items.map(certificateLine), ...(next === null ? [] : ['and others'])],
+    fix: `${fix}. List them`,
+    command: [`akamu cert list --group ${sample.group} --state ${state}`, ...options]
+      .filter(Boolean)
+      .join(' '),
+    page: [`/certificates?group=${sample.group}&state=${state}`, ...query]
+      .filter(Boolean)
+      .join('&'),
+  };
+}

@@ -1,0 +1,116 @@
+// What a node offers to relying parties: the certificates in its policy, and the CRLs at its routes.
+// A running node is asked for its CRLs. A plan signs nothing, so it has stand-ins for them.
+// Invariant: nothing here opens a connection.
+
+import { caUrl } from '../../../core/features/ca/paths.ts';
+import { type CaPolicy, caById, defaultCa, issuingCa } from '../../../core/features/ca/policy.ts';
+import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
+import { equalBytes } from '../../../core/lib/bytes.ts';
+import type { WebResponse } from '../../../core/lib/web.ts';
+import type { Certificate } from '../../../io/pki/x509/certificate.ts';
+import { isCrlSignedBy, listsSerial, parseAnyCrl } from '../../../io/pki/x509/crl-reader.ts';
+import { isSameName } from '../../../io/pki/x509/name.ts';
+import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
+import type { Config } from '../../config/config.ts';
+import type { RequestHandler } from '../../node/engine.ts';
+import { parseCertificates } from '../ca/authority/files/read.ts';
+import { keyHash } from '../ca/authority/history/derive.ts';
+import { uniqueCertificates } from '../ca/authority/history/key-history.ts';
+import type { Sample } from './groups.ts';
+import { destinationOf } from './own-urls.ts';
+import type { Crl, Offer } from './verify.ts';
+
+type Cas = readonly CaPolicy[];
+
+/** The CRL at a path; undefined if the path has none. */
+type CrlRoutes = (path: string) => Promise<Crl | undefined>;
+
+/** The CA's ID, if any, and the name of the CRL. */
+const CRL_PATH = /^\/ca\/(?:([^/]+)\/)?(crl|root\.crl)$/;
+
+/** Its CRLs reject if the node cannot serve them right now. */
+export function servedOffer(config: Config, cas: Cas, answer: RequestHandler): Offer {
+  return offerOf(config, cas, async (target) => {
+    const response = await new Promise<WebResponse | undefined>((resolve) => {
+      answer({ method: 'GET', target, contentType: '', body: '' }, resolve);
+    });
+    if (response === undefined || response.status >= 500 || response.status === 429) {
+      throw new Error(`${target} is unavailable`);
+    }
+    const { status, body } = response;
+    if (status !== 200 || typeof body === 'string') return undefined;
+    return readCrl(body, !target.endsWith('root.crl'));
+  });
+}
+
+/** Its CRLs list those of `samples` that the node would list. */
+export function plannedOffer(config: Config, cas: Cas, samples: readonly Sample[]): Offer {
+  return offerOf(config, cas, async (path) => {
+    if (cas[0] === undefined) return undefined;
+    const policy = { cas: [cas[0], ...cas.slice(1)] } as const;
+    const [, id, name] = CRL_PATH.exec(path) ?? [];
+    if (name === 'root.crl') {
+      const der = (id === undefined ? issuingCa(policy) : caById(policy, id))?.rootListDer;
+      return der === undefined ? undefined : readCrl(Buffer.from(der, 'base64'), false);
+    }
+    const ca = name && (id === undefined ? defaultCa(policy) : caById(policy, id));
+    if (!ca) return undefined;
+    const own = parseCertificates(ca.chainPem)[0]!;
+    const listed = samples.filter((each) => each.isRevoked && caById(policy, each.ca) === ca);
+    return {
+      thisUpdateMs: 0,
+      nextUpdateMs: Number.POSITIVE_INFINITY,
+      isAutomatic: true,
+      isSignedBy: ({ spki, subject }) =>
+        equalBytes(spki, own.spki) && isSameName(subject, own.subject),
+      lists: (serial) => listed.some(({ certificate }) => certificate.serial === serial),
+    };
+  });
+}
+
+function offerOf(config: Config, all: Cas, routes: CrlRoutes): Offer {
+  const cas = all.filter(({ id }) => id !== LOG_CA);
+  const chains = cas.flatMap((ca) => (ca.alternate ? [ca, ca.alternate] : [ca]));
+  const retired = cas.filter(({ hasRetiredRoot }) => hasRetiredRoot).map(({ rootPem }) => rootPem);
+  // Without its root certificate, a CA offers the top of its chain.
+  const roots = chains
+    .filter(({ rootPem }) => !retired.includes(rootPem))
+    .flatMap(({ rootPem }) => parseCertificates(rootPem).slice(-1));
+  const fetched = new Map<string, Promise<Crl | undefined>>();
+  const get: CrlRoutes = (path) => {
+    if (!fetched.has(path)) fetched.set(path, routes(path));
+    return fetched.get(path)!;
+  };
+  const crlOf = async (issuer: Certificate): Promise<Crl | undefined> => {
+    const key = keyHash(issuer);
+    const own = cas.find(({ keyHashes }) => keyHashes[0] === key);
+    if (own !== undefined) return get(caUrl('', 'crl-of', own.id));
+    const below = cas.find(({ rootCrlKey, rootListDer }) => rootListDer && rootCrlKey === key);
+    return below && get(caUrl('', 'root-crl-of', below.id));
+  };
+  return {
+    roots: uniqueCertificates(roots),
+    intermediates: uniqueCertificates(
+      chains.flatMap(({ chainPem }) => parseCertificates(chainPem)),
+    ),
+    isOwn: (url) => destinationOf(url, config) !== 'foreign',
+    crlAt: async (url) => {
+      const destination = destinationOf(url, config);
+      return typeof destination === 'string' ? undefined : get(destination.path);
+    },
+    crlOf,
+  };
+}
+
+export function readCrl(der: Uint8Array, isAutomatic: boolean): Crl | undefined {
+  const crl = unlessMalformed(() => parseAnyCrl(der));
+  if (crl === undefined) return undefined;
+  const { thisUpdateMs, nextUpdateMs = Number.POSITIVE_INFINITY } = crl;
+  return {
+    thisUpdateMs,
+    nextUpdateMs,
+    isAutomatic,
+    isSignedBy: (issuer) => isCrlSignedBy(crl, issuer),
+    lists: (serial) => listsSerial(crl, serial),
+  };
+}

@@ -1,0 +1,47 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Config } from '../../config/config.ts';
+import { destinationOf } from './own-urls.ts';
+
+const CONFIG = {
+  listenAddr: '0.0.0.0:8443',
+  caListenAddr: '0.0.0.0:8080',
+  baseUrl: 'https://ca.example.com/pki',
+  formerBaseUrls: ['https://old.example.com'],
+  ca: [
+    { crlUrl: 'http://crl.example.com/ca/crl' },
+    { crlUrl: 'http://cdn.example.com/lab.crl' },
+    {},
+  ],
+};
+
+const at = (url: string, changes = {}) =>
+  destinationOf(url, { ...CONFIG, ...changes } as unknown as Config);
+
+test('a URL under a base URL, crl_url or a listener leads to its route', () => {
+  assert.equal(at('https://ca.example.com/pki/ca/lab/crl'), { path: '/ca/lab/crl' });
+  assert.equal(at('HTTPS://Old.Example.com:443/ca/root.crl'), { path: '/ca/root.crl' });
+  assert.equal(at('http://crl.example.com/ca/default.0a1b/crl'), { path: '/ca/default.0a1b/crl' });
+  assert.equal(at('http://old.example.com:8080/ca/crl'), { path: '/ca/crl' });
+  assert.equal(at('http://ca.example.com:8080/old.crl'), { path: '/old.crl' });
+});
+
+test('a URL that another server may answer is foreign', () => {
+  const urls = [
+    'http://other.example.com:8080/ca/crl',
+    'http://cdn.example.com/lab.crl',
+    'http://ca.example.com:8200/v1/pki/crl',
+    'https://ca.example.com/1.0/crl',
+    'ldap://ca.example.com:8080/ca/crl',
+    'http://',
+  ];
+  for (const url of urls) assert.is(at(url), 'foreign', url);
+});
+
+test('a port that was given up is unserved, unless another node may have it', () => {
+  const url = 'http://ca.example.com:8080/ca/crl';
+  assert.is(at(url, { caListenAddr: undefined }), 'unserved');
+  assert.equal(at(url, { caListenAddr: undefined, gossip: {} }), { path: '/ca/crl' });
+});
+
+test.run();

@@ -1,0 +1,95 @@
+// Predicts which stored certificates a change would break, for plans, `config check` and `reload`.
+// Invariant: it only warns, so that nothing blocks a deliberate change.
+
+import { errorMessage } from '../../../core/lib/errors.ts';
+import type { Reader } from '../../../io/store/reader.ts';
+import type { Config } from '../../config/config.ts';
+import { caPolicies } from '../acme/policy.ts';
+import type { OpenedCa } from '../ca/authority/ca.ts';
+import { type Authorities, issuerStandings } from '../ca/issuers.ts';
+import { peek } from '../ca/stored.ts';
+import { findSamples, type Sample } from './groups.ts';
+import { plannedOffer } from './offer.ts';
+import { findProblem, type Problem } from './problems.ts';
+import { verify } from './verify.ts';
+
+export interface Change {
+  readonly config: Config;
+  /** What fails with these CAs is left out. Without them, everything that would fail is reported. */
+  readonly before?: Authorities;
+  readonly after: Authorities;
+}
+
+export interface Breakage {
+  /** The ID of the CA that issued the certificates; absent if the check itself failed. */
+  readonly ca?: string;
+  readonly message: string;
+  readonly fix: string;
+}
+
+/** No node has created this database's tables yet, or only one of an early release. */
+const NO_INDEX = /search_terms/;
+
+/** Never rejects. */
+export function previewBreakage(
+  reader: Reader,
+  change: Change,
+  nowMs: number,
+): Promise<readonly Breakage[]> {
+  return newProblems(reader, change, nowMs).then((found) => found.map(describe), uncheckable);
+}
+
+/** The same from this host's database, which needs no running server. */
+export async function peekBreakage(change: Change, nowMs: number): Promise<readonly Breakage[]> {
+  const read = (reader: Reader) => previewBreakage(reader, change, nowMs);
+  return (await peek(change.config.database, read).catch(uncheckable)) ?? [];
+}
+
+/** For a command that saves a CA's new chain to a file. */
+export async function previewCaFiles(
+  config: Config,
+  before: OpenedCa,
+  after: OpenedCa,
+): Promise<readonly string[]> {
+  const only = (ca: OpenedCa): Authorities => new Map([[ca.id, ca]]);
+  const change = { config, before: only(before), after: only(after) };
+  return (await peekBreakage(change, Date.now())).map(breakageText);
+}
+
+export function uncheckable(error: unknown): readonly Breakage[] {
+  if (NO_INDEX.test(errorMessage(error))) return [];
+  const message = `cannot check the existing certificates: ${errorMessage(error)}`;
+  return [{ message, fix: 'run akamu status after the change' }];
+}
+
+export function breakageText({ message, fix }: Breakage): string {
+  return `${message}; ${fix}`;
+}
+
+async function newProblems(
+  reader: Reader,
+  { config, before, after }: Change,
+  nowMs: number,
+): Promise<readonly Problem[]> {
+  const samples = await findSamples(reader, nowMs);
+  const judgeWith = (authorities: Authorities) => {
+    const offer = plannedOffer(config, caPolicies(config, authorities, nowMs), samples);
+    return ({ certificate, isRevoked }: Sample) => verify(certificate, isRevoked, offer, nowMs);
+  };
+  const judgeBefore = before && judgeWith(before);
+  const judgeAfter = judgeWith(after);
+  const problems: Problem[] = [];
+  for (const sample of samples) {
+    const verdict = await judgeAfter(sample);
+    if (verdict.outcome === 'ok') continue;
+    if (judgeBefore && (await judgeBefore(sample)).outcome !== 'ok') continue;
+    const problem = await findProblem(reader, sample, verdict, issuerStandings(after), nowMs);
+    if (problem !== undefined) problems.push(problem);
+  }
+  return problems;
+}
+
+function describe({ sample, affected, reason, fix }: Problem): Breakage {
+  const effect = sample.isRevoked ? 'no CRL would list' : 'clients would reject';
+  return { ca: sample.ca, message: `${effect} ${affected}: ${reason}`, fix };
+}
