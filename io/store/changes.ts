@@ -17,9 +17,8 @@ import {
   requireSize,
   requireText,
   rowToRecord,
-  type TermRow,
 } from './row.ts';
-import type { Batch } from './store.ts';
+import type { Batch, TermRow } from './store.ts';
 
 /** A batch ready to write: only the last change to each key, and all of it storable. */
 export interface Changes {

@@ -9,7 +9,9 @@ import { assert } from '../../core/lib/assert.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Load, Loaded } from '../../core/runtime/contract.ts';
 import { OperatorError } from '../operator-error.ts';
-import type { TermRow } from './row.ts';
+
+/** The columns of table `search_terms`. */
+export type TermRow = readonly [term: string, atMs: number, id: string];
 
 /** Changes that become durable together. Applied in this order: records, forget, meta. */
 export interface Batch {

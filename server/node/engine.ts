@@ -3,8 +3,7 @@
 import type { Sender } from '../../core/lib/sender.ts';
 import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
 import type { Answered } from '../../core/runtime/host/host.ts';
-import type { TermRow } from '../../io/store/row.ts';
-import type { Store } from '../../io/store/store.ts';
+import type { Store, TermRow } from '../../io/store/store.ts';
 
 /** The interface of a running node for operators and jobs. Features declare further members. */
 export interface OperatorSide {

@@ -1,5 +1,5 @@
 import * as assert from 'uvu/assert';
-import type { TermRow } from '../../../io/store/row.ts';
+import type { TermRow } from '../../../io/store/store.ts';
 import {
   certificateOf,
   counting,

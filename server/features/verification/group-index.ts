@@ -5,7 +5,7 @@
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { groupTerms, TERMS } from '../../../core/features/acme/records/search-terms.ts';
 import type { Reader } from '../../../io/store/reader.ts';
-import type { TermRow } from '../../../io/store/row.ts';
+import type { TermRow } from '../../../io/store/store.ts';
 import {
   afterCursor,
   LONG_LIST,

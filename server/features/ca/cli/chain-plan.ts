@@ -23,7 +23,7 @@ import {
   type Proposal,
   revocationsIn,
 } from '../authority/changes/proposal.ts';
-import type { CaConfig } from '../authority/config.ts';
+import type { AuthorityConfig } from '../authority/config.ts';
 import type { CaFiles } from '../authority/files/create.ts';
 import { isListedIn, type KeyHistory } from '../authority/history/key-history.ts';
 import { fetchImpact, type Plan, unknownImpact } from './plan.ts';
@@ -43,7 +43,7 @@ export type PreviewCa = (
 
 interface Target extends Pick<CaState, 'history' | 'secret'> {
   readonly config: AdminServer;
-  readonly ca: CaConfig;
+  readonly ca: AuthorityConfig;
   readonly context: Context;
 }
 
@@ -77,7 +77,7 @@ export async function savePlan(
 ): Promise<Plan> {
   const { steps, risks } = chainPlan(history, proposal, next);
   const rootList = newestCrl(proposal.lists.map(parseCrl));
-  const open = (files: CaFiles) => buildCa(ca, { ...history, files }, { secret });
+  const open = (files: CaFiles) => buildCa(ca, { ...history, files }, { secret, later: [] });
   const warnings = await context.previewCa(
     config,
     open(history.files),
