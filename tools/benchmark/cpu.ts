@@ -6,6 +6,8 @@ import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { fillDatabase } from '../database/fill.ts';
+import { hashOf, issueOnce } from '../database/model-database.ts';
 import { programIn, startCluster } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { type Load, openClients, runFlows } from '../load/load.ts';
@@ -18,6 +20,8 @@ export interface CpuBenchOptions {
   readonly command: 'cpu';
   readonly parts: readonly ('command' | 'start' | 'idle' | 'load')[];
   readonly nodes: number;
+  /** How many generated records a single node starts with. */
+  readonly records: number;
   readonly rounds: number;
   readonly idleSeconds: number;
   readonly flows: number;
@@ -64,7 +68,7 @@ export async function runCpu(
   if (options.before !== undefined) programs.push(programIn(options.before));
   const builds: (Build & { close(): Promise<void> })[] = [];
   try {
-    for (const program of programs) builds.push(await startBuild(testbed, program, options.nodes));
+    for (const program of programs) builds.push(await startBuild(testbed, program, options));
     const rows: CpuRow[] = [];
     for (const part of options.parts) {
       print(`measuring: ${part}`);
@@ -86,7 +90,11 @@ export function renderCpu(rows: readonly CpuRow[]): string {
   return `${table([[`Node.js ${process.versions.node}`, '', 'this build', 'before', 'ratio'], ...lines])}\n`;
 }
 
-async function startBuild(testbed: Testbed, program: string, size: number) {
+async function startBuild(
+  testbed: Testbed,
+  program: string,
+  { nodes: size, records }: CpuBenchOptions,
+) {
   if (size > 1) {
     const cluster = await startCluster(testbed, size, { program });
     return { program, nodes: cluster.nodes, close: () => cluster.close() };
@@ -94,6 +102,10 @@ async function startBuild(testbed: Testbed, program: string, size: number) {
   const { validation, tls } = testbed;
   const directory = mkdtempSync(join(testbed.directory, 'akamu-'));
   const node = await AkamuProcess.create({ directory, validation, tls, program });
+  if (records > 0) {
+    await issueOnce(testbed, node);
+    fillDatabase({ file: node.databaseFile, count: records, seed: 1, hash: hashOf(node) });
+  }
   await node.start();
   return { program, nodes: [node], close: () => node.kill() };
 }

@@ -156,6 +156,7 @@ cpu: CPU time of a command, a start, an idle minute and a certificate (takes --d
   --nodes 1            more than one: a cluster, over plain HTTP
   --rounds 7           rounds; medians are printed
   --seconds 60         length of the idle part
+  --records 0          records to fill a single node with; a certificate has three
   --flows 200          certificates in a round; as many rounds again come first, as a warm-up
 
 growth: database size, memory, join time and the overview's latency over years of operation
@@ -282,7 +283,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'rounds',
     'warmup-seconds',
   ],
-  cpu: ['before', 'only', 'nodes', 'rounds', 'seconds', 'flows', 'dir', 'json'],
+  cpu: ['before', 'only', 'nodes', 'records', 'rounds', 'seconds', 'flows', 'dir', 'json'],
   growth: ['years', 'hosts', 'retention', 'dir', 'json'],
   sim: ['seeds', 'rounds', 'json'],
   join: ['records', 'nodes', 'clients', 'seconds', 'database', 'max-seconds', 'dir', 'json'],
@@ -390,10 +391,14 @@ function cpuOptions(values: Values): CpuBenchOptions {
   if (parts.length !== names.length) {
     throw new UsageError(`--only takes some of ${all.join(',')}, not ${values.only}`);
   }
+  const nodes = parseInteger('nodes', values.nodes ?? '1', 1, 16);
+  const records = parseInteger('records', values.records ?? '0', 0, 10_000_000);
+  if (nodes > 1 && records > 0) throw new UsageError('--records needs --nodes 1');
   return {
     command: 'cpu',
     parts,
-    nodes: parseInteger('nodes', values.nodes ?? '1', 1, 16),
+    nodes,
+    records,
     rounds: parseInteger('rounds', values.rounds ?? '7', 1, 100),
     idleSeconds: parseInteger('seconds', values.seconds ?? '60', 1, 3600),
     flows: parseInteger('flows', values.flows ?? '200', 10, 100_000),
