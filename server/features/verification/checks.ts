@@ -158,9 +158,11 @@ function changeTimeMs(verdict: Verdict, nowMs: number): number {
 }
 
 async function findingOf(problem: Problem, reader: Reader, nowMs: number): Promise<Finding<Code>> {
-  const { outcome, sample, search, affected, reason, fix } = problem;
+  const { outcome, sample, search, total, affected, reason, fix } = problem;
   const { code, effect } = OUTCOMES[outcome];
-  const { items, next } = await findCertificates(reader, { ...search, limit: MAX_LISTED }, nowMs);
+  const { items } = await findCertificates(reader, { ...search, limit: MAX_LISTED }, nowMs);
+  const omitted = total.count - items.length;
+  const note = `and ${total.isCapped ? 'at least ' : ''}${omitted} more`;
   const { state, notRenewed, endsAfterMs } = search;
   const endsAfter = endsAfterMs === undefined ? undefined : formatDate(endsAfterMs);
   const options = [notRenewed && '--not-renewed', endsAfter && `--expires-after ${endsAfter}`];
@@ -170,7 +172,7 @@ async function findingOf(problem: Problem, reader: Reader, nowMs: number): Promi
     subject: sample.group,
     ca: sample.ca,
     message: `${effect} ${affected}: ${reason}`,
-    details: [...items.map(certificateLine), ...(next === null ? [] : ['and others'])],
+    details: [...items.map(certificateLine), ...(omitted > 0 ? [note] : [])],
     fix: `${fix}. List them`,
     command: [`akamu cert list --group ${sample.group} --state ${state}`, ...options]
       .filter(Boolean)

@@ -5,7 +5,7 @@
 import { type IssuerStanding, standingOf } from '../../../core/features/ca/standing.ts';
 import { DAY_MS, pluralize } from '../../../core/lib/time.ts';
 import type { Reader } from '../../../io/store/reader.ts';
-import { countCertificates } from '../acme/queries/certificate-total.ts';
+import { countCertificates, type Total } from '../acme/queries/certificate-total.ts';
 import type { CertificateSearch } from '../acme/queries/certificates.ts';
 import type { Sample } from './groups.ts';
 import type { Expiry, Explanation, Failure, Verdict } from './verify.ts';
@@ -14,6 +14,7 @@ export interface Problem extends Explanation {
   readonly outcome: Failure['outcome'] | 'expiring';
   readonly sample: Sample;
   readonly search: CertificateSearch;
+  readonly total: Total;
   /** Such as `3 revoked certificates from CA "default"`. */
   readonly affected: string;
 }
@@ -44,7 +45,7 @@ export async function findProblem(
   if (count === 0) return undefined;
   const counted = pluralize(count, isRevoked ? 'revoked certificate' : 'certificate');
   const affected = `${isCapped ? 'over ' : ''}${counted} from CA "${ca}"`;
-  return { ...found, sample, search, affected };
+  return { ...found, sample, search, total: { count, isCapped }, affected };
 }
 
 /** When a warning about this expiry begins. A short-lived CRL gets a third of its lifetime. */
