@@ -103,6 +103,8 @@ async function startBuild(
   const directory = mkdtempSync(join(testbed.directory, 'akamu-'));
   const node = await AkamuProcess.create({ directory, validation, tls, program });
   if (records > 0) {
+    // The generated records are modelled on those of a cluster node.
+    node.setPeers([]);
     await issueOnce(testbed, node);
     fillDatabase({ file: node.databaseFile, count: records, seed: 1, hash: hashOf(node) });
   }
