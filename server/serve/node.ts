@@ -46,6 +46,7 @@ import { auditChain } from '../features/audit/queries.ts';
 import { Syslog } from '../features/audit/syslog.ts';
 import { type CaSource, openAuthorities, rememberAuthorities } from '../features/ca/authorities.ts';
 import type { CertificateAuthority, OpenedCa } from '../features/ca/authority/ca.ts';
+import { shareIds } from '../features/ca/former-ids.ts';
 import { rootMetadata } from '../features/ca/held-roots.ts';
 import {
   type Renewal,
@@ -245,6 +246,7 @@ export class ServerNode {
     if (view === 'stopped') return;
     const share = fileSharer(view, this.log);
     await shareInstalled(this.#renewals.splice(0), share);
+    await shareIds(this.authorities, this.caWatch.source.files, share);
     await shareCopies(
       this.authorities,
       share,

@@ -113,6 +113,8 @@ export type AcmeEffect =
   | {
       readonly kind: 'build-crl';
       readonly ca: string;
+      /** See `CaPolicy.aliases`. */
+      readonly aliases?: readonly string[];
       readonly number: number;
       /** 32 bits that distinguish nodes: the CRL number is `number` followed by these. */
       readonly tag: number;

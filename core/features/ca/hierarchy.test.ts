@@ -33,6 +33,25 @@ function keys(records: Partial<CaRecords>, lacking = '') {
   return new Hierarchy({ ...NO_CA_RECORDS, ...records }).keys(FIRST, ({ key }) => key !== lacking);
 }
 
+test('a CA has the keys of its former IDs, each once, unless it was withdrawn under any of them', () => {
+  const issuers = [
+    issuer('k1', { ca: 'old' }),
+    issuer('k1', { atMs: 5 }),
+    issuer('k2'),
+    issuer('k2', { ca: 'old', atMs: 5, isWithdrawn: true }),
+    issuer('k3', { ca: 'other' }),
+  ];
+  const chains = issuers.map(({ ca, key }, n) => chain(key, `1${n}`, { ca }));
+  for (const ordered of [issuers, issuers.toReversed()]) {
+    const hierarchy = new Hierarchy({ issuers: ordered, chains, revocations: [] });
+    const { successors } = hierarchy.keys({ ...FIRST, formerIds: ['old'] }, () => true);
+    assert.equal(
+      successors.map(({ ca, key }) => `${ca}/${key}`),
+      ['old/k1'],
+    );
+  }
+});
+
 test('property: the order of the records changes nothing', () => {
   const all = {
     issuers: [issuer('k1'), issuer('k2'), issuer('k3', { number: 1 })],

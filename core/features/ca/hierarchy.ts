@@ -6,6 +6,12 @@
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import type { CaChain, CaIssuer, CaRecords, CaRevocation, CertificateRef } from './records.ts';
 
+/** The chain in `cert_file`, which is not a record. */
+export interface FirstChain extends CaChain {
+  /** The IDs that the CA had before its `id` was edited. Their records are its own. */
+  readonly formerIds?: readonly string[];
+}
+
 export interface KeyState {
   readonly chain: CaChain;
   readonly revocation: CaRevocation | undefined;
@@ -33,21 +39,18 @@ export class Hierarchy {
     this.records = records;
   }
 
-  /**
-   * `first` is the chain in `cert_file`, which is not a record. `isHeld` says whether this node has a
-   * chain's certificates and its private key.
-   */
-  keys(first: CaChain, isHeld: (chain: CaChain) => boolean): CaKeys {
+  /** `isHeld` says whether this node has a chain's certificates and its private key. */
+  keys(first: FirstChain, isHeld: (chain: CaChain) => boolean): CaKeys {
     const stateOf = (key: string): KeyState | undefined => {
       const all = [first, ...this.records.chains].filter((chain) => chain.key === key);
       const usable = all.filter((chain) => {
-        return chain === first || (chain.ca === first.ca && !chain.isWithdrawn && isHeld(chain));
+        return chain === first || (belongsTo(first, chain) && !chain.isWithdrawn && isHeld(chain));
       });
       const chain = this.preferredChain(usable);
       return chain && { chain, revocation: this.revocation(chain, all) };
     };
-    const issuers = this.records.issuers
-      .filter(({ ca, key, isWithdrawn }) => ca === first.ca && key !== first.key && !isWithdrawn)
+    const issuers = this.laterIssuers(first)
+      .filter(({ isWithdrawn }) => !isWithdrawn)
       .sort((a, b) => a.number - b.number || a.atMs - b.atMs || (a.key < b.key ? -1 : 1))
       .map((issuer) => ({ ...issuer, sinceMs: this.activationMs(issuer) }));
     const successors = issuers.flatMap((issuer) => {
@@ -62,6 +65,20 @@ export class Hierarchy {
       return isAbandoned ? [] : [{ ...issuer, untilMs }];
     });
     return { ...stateOf(first.key)!, successors, missing };
+  }
+
+  /** A CA's later keys, each once. Of a key's records under several IDs, a withdrawn one wins. */
+  laterIssuers(first: FirstChain): CaIssuer[] {
+    const all = this.records.issuers.filter(
+      (each) => belongsTo(first, each) && each.key !== first.key,
+    );
+    const ranked = all.toSorted(
+      (a, b) =>
+        Number(!a.isWithdrawn) - Number(!b.isWithdrawn) ||
+        a.atMs - b.atMs ||
+        (a.ca < b.ca ? -1 : 1),
+    );
+    return all.filter((each) => each === ranked.find(({ key }) => key === each.key));
   }
 
   activationMs({ atMs, delayMs, local, isDistributed }: CaIssuer): number {
@@ -105,6 +122,11 @@ export class Hierarchy {
     });
     return entries.sort(byPrecedence);
   }
+}
+
+/** Whether a record is stored under the CA's ID, or under a former one. */
+export function belongsTo(first: FirstChain, { ca }: { readonly ca: string }): boolean {
+  return ca === first.ca || first.formerIds?.includes(ca) === true;
 }
 
 /** The serial numbers that a root has revoked, but that are not in this CRL. */

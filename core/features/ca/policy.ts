@@ -7,6 +7,11 @@ export interface CaPolicy {
   readonly id: string;
   /** For a successor issuer after a re-key: the id of the configured CA. */
   readonly successorOf?: string;
+  /**
+   * The other IDs that its key has issued under: before the CA's `id` was edited, or in a second CA
+   * with the same key. What is stored under them belongs to this issuer too.
+   */
+  readonly aliases?: readonly string[];
   /** PEM of everything after the leaf, and the same with the root at its end. */
   readonly chainPem: string;
   readonly fullChainPem: string;
@@ -63,6 +68,13 @@ export function defaultCa(policy: WithCas): CaPolicy {
   return policy.cas.find(({ successorOf }) => successorOf === undefined) ?? policy.cas[0];
 }
 
+/** Looks up an issuer by its ID, or else by an alias. */
 export function caById(policy: WithCas, id: string): CaPolicy | undefined {
-  return policy.cas.find((ca) => ca.id === id);
+  const { cas } = policy;
+  return cas.find((ca) => ca.id === id) ?? cas.find(({ aliases }) => aliases?.includes(id));
+}
+
+/** Every ID under which an issuer's certificates and revocations may be stored. */
+export function idsOf({ id, aliases = [] }: Pick<CaPolicy, 'id' | 'aliases'>): readonly string[] {
+  return [id, ...aliases];
 }

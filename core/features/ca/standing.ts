@@ -2,7 +2,13 @@
 // plans of commands all go by it.
 // Invariant: an issuer's standing follows from the records, whether or not this node has its key.
 
-import { byPreference, type CaKeys, type Hierarchy } from './hierarchy.ts';
+import {
+  belongsTo,
+  byPreference,
+  type CaKeys,
+  type FirstChain,
+  type Hierarchy,
+} from './hierarchy.ts';
 import type { CaChain } from './records.ts';
 import { PROPAGATION_MS } from './rollover.ts';
 
@@ -60,10 +66,10 @@ export function isBroken({ expiresMs = 0 }: Period, nowMs: number): boolean {
   return expiresMs <= nowMs;
 }
 
-/** The standing of every key that a CA has had. `first` is the chain in `cert_file`. */
+/** The standing of every key that a CA has had. */
 export function keyStandings(
   hierarchy: Hierarchy,
-  first: CaChain,
+  first: FirstChain,
   keys: CaKeys,
   expiryOf: ChainExpiry = ({ notAfterMs }) => notAfterMs,
 ): KeyStanding[] {
@@ -73,27 +79,28 @@ export function keyStandings(
     const expiresMs = expiryOf(chain);
     return expiresMs < Math.min(chain.notAfterMs, newestExpiryMs) ? expiresMs : undefined;
   };
-  const { issuers, chains } = hierarchy.records;
-  const later = issuers.filter(({ ca, key }) => ca === first.ca && key !== first.key);
-  return [first, ...later].flatMap(({ key, isWithdrawn }): KeyStanding[] => {
-    const all = [first, ...chains].filter((chain) => chain.key === key);
-    const own = all.filter(({ ca }) => ca === first.ca);
-    // A key's record can arrive before that of its chain.
-    if (own.length === 0) return [];
-    const held = [keys, ...keys.successors].find(({ chain }) => chain.key === key);
-    const inUse =
-      own.find(({ id }) => id === held?.chain.id) ??
-      hierarchy.preferredChain(own.filter((chain) => !chain.isWithdrawn));
-    if (hierarchy.revocation(inUse ?? own[0]!, all) !== undefined) {
-      return [{ key, status: 'revoked', untrusted: ALWAYS }];
-    }
-    if (isWithdrawn || inUse === undefined) {
-      return [{ key, status: 'withdrawn', untrusted: ALWAYS }];
-    }
-    return [
-      { key, status: 'trusted', untrusted: brokenPeriods(hierarchy, own, inUse, earlyExpiry) },
-    ];
-  });
+  const { chains } = hierarchy.records;
+  return [first, ...hierarchy.laterIssuers(first)].flatMap(
+    ({ key, isWithdrawn }): KeyStanding[] => {
+      const all = [first, ...chains].filter((chain) => chain.key === key);
+      const own = all.filter((chain) => belongsTo(first, chain));
+      // A key's record can arrive before that of its chain.
+      if (own.length === 0) return [];
+      const held = [keys, ...keys.successors].find(({ chain }) => chain.key === key);
+      const inUse =
+        own.find(({ id }) => id === held?.chain.id) ??
+        hierarchy.preferredChain(own.filter((chain) => !chain.isWithdrawn));
+      if (hierarchy.revocation(inUse ?? own[0]!, all) !== undefined) {
+        return [{ key, status: 'revoked', untrusted: ALWAYS }];
+      }
+      if (isWithdrawn || inUse === undefined) {
+        return [{ key, status: 'withdrawn', untrusted: ALWAYS }];
+      }
+      return [
+        { key, status: 'trusted', untrusted: brokenPeriods(hierarchy, own, inUse, earlyExpiry) },
+      ];
+    },
+  );
 }
 
 /** When a key served chains that were revoked, were withdrawn with their root, or expire early. */

@@ -53,13 +53,16 @@ export class RevokedScan {
 export class CrlScan extends RevokedScan {
   /** Up to a page of serials that an older version revoked without blocking the compromised key. */
   readonly unnoted: string[] = [];
-  readonly #ca: string;
+  readonly #ids: readonly string[];
   readonly #listed = new Set<string>();
 
-  constructor(order: Pick<BuildCrl, 'ca' | 'shownMs' | 'thisUpdateMs'>, limit: number = PAGE) {
+  constructor(
+    order: Pick<BuildCrl, 'ca' | 'aliases' | 'shownMs' | 'thisUpdateMs'>,
+    limit: number = PAGE,
+  ) {
     // RFC 5280 §3.3: an entry stays until it has appeared on a CRL issued after its expiry.
     super(Math.min(order.shownMs, order.thisUpdateMs - AFTER_EXPIRY_MS), limit);
-    this.#ca = order.ca;
+    this.#ids = [order.ca, ...(order.aliases ?? [])];
   }
 
   /** Takes the result of `query`, returns its entries, and advances `query`. */
@@ -68,11 +71,11 @@ export class CrlScan extends RevokedScan {
     this.advance(page);
     if (kind === REVOKED_SERIAL.name) {
       return page.flatMap((record) => {
-        const revocation = !this.#listed.has(record.id) && revocationBy(this.#ca, record);
+        const revocation = !this.#listed.has(record.id) && revocationBy(this.#ids, record);
         return revocation ? { serial: record.id, ...revocation } : [];
       });
     }
-    const own = page.filter((certificate) => certificateSpec(certificate).ca === this.#ca);
+    const own = page.filter((certificate) => this.#ids.includes(certificateSpec(certificate).ca));
     for (const { id } of own.filter(isUnnoted)) {
       if (this.unnoted.length < limit) this.unnoted.push(id);
     }

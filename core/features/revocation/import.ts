@@ -27,7 +27,7 @@ import {
   serialKeys,
 } from '../acme/records/revoked-serial.ts';
 import { IMPORTED } from '../ca/imported.ts';
-import { caById } from '../ca/policy.ts';
+import { caById, idsOf } from '../ca/policy.ts';
 import { audit } from './events.ts';
 
 /** The most items in one command. */
@@ -110,7 +110,7 @@ function planCertificate(tx: Transaction, { ca, serial }: ImportItem, leaf: Leaf
   const stored = issuedCertificate(tx, serial);
   const spec = stored && certificateSpec(stored);
   // Two nodes that issue for one order can produce different signatures.
-  if (spec?.ca === ca && matchesSpec(spec, leaf)) return 'known';
+  if (spec && issuerIds(tx, ca).includes(spec.ca) && matchesSpec(spec, leaf)) return 'known';
   if (leaf.notAfterMs <= tx.now.wallMs) return 'expired';
   return stored ? 'serial-taken' : 'imported';
 }
@@ -118,7 +118,7 @@ function planCertificate(tx: Transaction, { ca, serial }: ImportItem, leaf: Leaf
 function planRevocation(tx: Transaction, item: ImportItem, { reason }: Revocation): ImportOutcome {
   const certificate = matchingCertificate(tx, item);
   if (certificate) return changesStatus(certificate, reason) ? 'imported' : 'known';
-  const known = revocationBy(item.ca, tx.get(REVOKED_SERIAL.name, item.serial));
+  const known = revocationBy(issuerIds(tx, item.ca), tx.get(REVOKED_SERIAL.name, item.serial));
   const isNewCompromise = reason === REVOCATION_REASONS.keyCompromise && known?.reason !== reason;
   return known === undefined || isNewCompromise ? 'imported' : 'known';
 }
@@ -141,12 +141,16 @@ function apply(tx: Transaction, item: ImportItem, result: ItemResult, by: string
 
 /** The revocation that was imported without the certificate, and then the item's own. */
 function revocationsOf(tx: Transaction, { ca, serial, revocation }: ImportItem): Revocation[] {
-  const earlier = revocationBy(ca, tx.get(REVOKED_SERIAL.name, serial));
+  const earlier = revocationBy(issuerIds(tx, ca), tx.get(REVOKED_SERIAL.name, serial));
   return [earlier, revocation].filter((each) => each !== undefined);
 }
 
 /** The stored certificate with this issuer and serial number. */
 function matchingCertificate(tx: Transaction, { ca, serial }: ImportItem): Draft | undefined {
   const stored = issuedCertificate(tx, serial);
-  return stored && certificateSpec(stored).ca === ca ? stored : undefined;
+  return stored && issuerIds(tx, ca).includes(certificateSpec(stored).ca) ? stored : undefined;
+}
+
+function issuerIds({ policy }: Transaction, id: string): readonly string[] {
+  return idsOf(caById(policy, id) ?? { id });
 }

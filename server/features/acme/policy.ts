@@ -12,7 +12,7 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import type { Config } from '../../config/config.ts';
 import type { CertificateAuthority } from '../ca/authority/ca.ts';
-import { type Authorities, issuerStandings, issuingFrom } from '../ca/issuers.ts';
+import { type Authorities, aliasesOf, issuerStandings, issuingFrom } from '../ca/issuers.ts';
 import { buildProfiles } from '../ca/profiles.ts';
 import { type CaConfig, defaultFirst } from '../ca/settings/cas.ts';
 import { issuesWithoutProfile } from '../ca/settings/profiles.ts';
@@ -85,8 +85,10 @@ export function caPolicies(
     const isOpen = !ca.isDefault && issuesWithoutProfile(config, ca);
     const retiredRoots = first.history?.retiredRoots.map(({ der }) => toPem('CERTIFICATE', der));
     return issuingFirst(first, nowMs).map((authority) => {
+      const aliases = aliasesOf(authorities, authority);
       return {
         ...caPolicy(ca, authority, nowMs),
+        ...(aliases.length > 0 && { aliases }),
         ...(isOpen && { issuesWithoutProfile: true }),
         ...(retiredRoots?.some((pem) => pem === authority.rootPem) && { hasRetiredRoot: true }),
       };

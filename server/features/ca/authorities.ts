@@ -158,7 +158,7 @@ async function forgottenKeyIds(
 }
 
 function logOpened(config: Config, ca: CaConfig, authority: OpenedCa, log: Log): void {
-  const { id, keyType, expiresMs, created, rootPem } = authority;
+  const { id, formerIds, keyType, expiresMs, created, rootPem } = authority;
   if (created !== undefined) {
     const root_sha256 = rootPem && fingerprint(rootPem);
     // The first node of a cluster is expected to create the CA. On any other, it may be a mistake.
@@ -169,7 +169,9 @@ function logOpened(config: Config, ca: CaConfig, authority: OpenedCa, log: Log):
       file: ca.certFile,
     });
   }
-  log.info('ca', 'opened', { id, key_type: keyType, expires: new Date(expiresMs).toISOString() });
+  const expires = new Date(expiresMs).toISOString();
+  const former = formerIds.length > 0 && { former_ids: formerIds.join(' ') };
+  log.info('ca', 'opened', { id, key_type: keyType, expires, ...former });
 }
 
 /** A CA created while the clock is years behind would already have expired. */

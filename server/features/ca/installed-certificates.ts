@@ -34,7 +34,7 @@ export function installedCertificates(
 }
 
 /** The certificates that this node has started with, in PEM. */
-function localCertificates(id: string, metadata: ReadonlyMap<string, string>): string[] {
+export function localCertificates(id: string, metadata: ReadonlyMap<string, string>): string[] {
   return [...metadata].filter(([name]) => name.startsWith(localPrefix(id))).map(([, pem]) => pem);
 }
 

@@ -7,6 +7,7 @@ import { activeIssuer, canIssue } from '../../../core/features/ca/rollover.ts';
 import type { Fingerprints } from '../../../core/gossip/contract.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
+import { isSameIssuer } from './authority/chain/chain.ts';
 
 declare module '../../api/route.ts' {
   interface ServerSide {
@@ -35,19 +36,28 @@ export function serialFingerprints(authorities: Authorities): Fingerprints {
   return Object.fromEntries(entries);
 }
 
-/** Every key that these CAs have had, with its standing. */
+/** Every key that these CAs have had, with its standing, under each of its IDs. */
 export function issuerStandings(authorities: Authorities): readonly IssuerPolicy[] {
   const issuers = [...authorities.values()].flatMap(({ history }) => history?.issuers ?? []);
-  return issuers.map(({ id, keyId, untrusted }) => ({ id, keyId, untrusted }));
+  return issuers.flatMap(({ id: current, formerIds, keyId, untrusted }) =>
+    [current, ...formerIds].map((id) => ({ id, keyId, untrusted })),
+  );
 }
 
-/** Looks up a configured CA, or one of its successors, by ID. */
+/** Looks up a configured CA, or one of its successors, by its ID or a former one. */
 export function findAuthority(
   authorities: Authorities,
   id: string,
 ): CertificateAuthority | undefined {
-  const opened = authorities.get(id.split('.')[0]!);
-  return opened?.id === id ? opened : opened?.successors.find((successor) => successor.id === id);
+  return everyKey(authorities).find((each) => each.id === id || each.formerIds.includes(id));
+}
+
+/** The other IDs that an issuer has signed under. Clients tell issuers apart only by name and key. */
+export function aliasesOf(authorities: Authorities, own: CertificateAuthority): readonly string[] {
+  const ids = everyKey(authorities)
+    .filter(({ issuer }) => isSameIssuer(issuer.certificate, own.issuer.certificate))
+    .flatMap(({ id, formerIds }) => [id, ...formerIds]);
+  return [...new Set(ids)].filter((id) => id !== own.id);
 }
 
 /** Looks up the issuing CA by a configured ID; undefined if that CA is not open yet. */
@@ -87,4 +97,8 @@ export async function issueCertificate(
 export function unavailable(error: unknown): Unavailable {
   if (error instanceof SignerUnavailable) return 'unavailable';
   throw error;
+}
+
+function everyKey(authorities: Authorities): readonly CertificateAuthority[] {
+  return [...authorities.values()].flatMap((ca) => [ca, ...ca.successors]);
 }

@@ -33,6 +33,11 @@ export function localCopy(id: string, meta: ReadonlyMap<string, string>): KeyCop
   return text === undefined ? undefined : JSON.parse(text);
 }
 
+export function idsWithLocalCopy(meta: ReadonlyMap<string, string>): readonly string[] {
+  const names = [...meta.keys()].filter((name) => name.startsWith(LOCAL));
+  return names.map((name) => name.slice(LOCAL.length));
+}
+
 /** The metadata with `copy` as this node's copy for the CA `id`. */
 export function withLocalCopy(
   meta: ReadonlyMap<string, string>,
@@ -48,11 +53,14 @@ export function localCopies(
   authorities: Authorities,
   secret: ClusterSecret,
 ): Map<string, string> {
-  const copies = cas.map(({ id }) => {
-    const copy = copyOf(authorities.get(id)!.issuer, secret);
-    return [id, weakerProtection(cas, id, secret) ? { pem: copy.pem } : copy] as const;
+  const copies = cas.flatMap(({ id }) => {
+    const { issuer, formerIds } = authorities.get(id)!;
+    const copy = copyOf(issuer, secret);
+    const text = JSON.stringify(weakerProtection(cas, id, secret) ? { pem: copy.pem } : copy);
+    // A copy under a former ID must not keep a key that this one omits.
+    return [id, ...formerIds].map((each) => [LOCAL + each, text] as const);
   });
-  return new Map(copies.map(([id, copy]) => [LOCAL + id, JSON.stringify(copy)]));
+  return new Map(copies);
 }
 
 /** Stores the result of `localCopies`, and erases from SQLite's files any key that it now omits. */
@@ -63,9 +71,9 @@ export async function saveCopies(
 ): Promise<void> {
   const commit = (meta: Batch['meta']) => store.commit({ records: [], forget: [], meta });
   const before = await store.meta();
-  const dropsKey = [...copies.keys()]
-    .map((name) => name.slice(LOCAL.length))
-    .some((id) => localCopy(id, before)?.key && !localCopy(id, copies)?.key);
+  const dropsKey = idsWithLocalCopy(copies).some(
+    (id) => localCopy(id, before)?.key && !localCopy(id, copies)?.key,
+  );
   if (!store.vacuum || !(dropsKey || before.has(ERASURE_DUE))) return commit(copies);
   await commit(new Map([...copies, [ERASURE_DUE, 'true']]));
   log.info('ca', 'rewriting the database to erase its copy of a CA key');

@@ -17,13 +17,14 @@ import { readableCertificates } from './authority/history/chain-record.ts';
 import { crlsIn, keyHash } from './authority/history/derive.ts';
 import { generationsOf, type KeyHistory, requireUsable } from './authority/history/key-history.ts';
 import { withHistory } from './authority/history/replaced-key.ts';
+import { identify } from './former-ids.ts';
 import { installedCertificates } from './installed-certificates.ts';
-import { localCopy, sharedCopy } from './key-copies.ts';
+import { sharedCopy } from './key-copies.ts';
 import { weakerProtection } from './key-protection.ts';
 import type { CaMarker } from './marker.ts';
 import { plainConfig } from './plain-config.ts';
 import type { CaConfig } from './settings/cas.ts';
-import type { CaDatabase } from './stored.ts';
+import { type CaDatabase, filesUnder } from './stored.ts';
 
 /** All that the CAs are built from, besides their own files. */
 export interface CaInputs extends CaDatabase {
@@ -53,8 +54,8 @@ export function loadCa(
   const ca = config.ca.find((each) => each.id === id);
   const files = onDisk.get(id);
   assert(ca !== undefined && files !== undefined, 'a CA must be configured and have its files');
-  const plain = plainConfig(config, ca);
-  const past = historyOf(id, onDisk, inputs, nowMs);
+  const past = historyOf(config, id, onDisk, inputs, nowMs);
+  const plain = { ...plainConfig(config, ca), formerIds: past.formerIds };
   return withFileName(ca.certFile, () => {
     const history = withHistory(files, plain, past, nowMs);
     assertInvariants(history, past);
@@ -78,18 +79,28 @@ export function loadForStart(
   return loaded;
 }
 
-function historyOf(id: string, onDisk: FilesByCa, inputs: CaInputs, nowMs: number): CaHistory {
-  const { files, records, metadata, marker, secret, nextKeys, planned } = inputs;
+function historyOf(
+  config: Config,
+  id: string,
+  onDisk: FilesByCa,
+  inputs: CaInputs,
+  nowMs: number,
+): CaHistory {
+  const { files, records, marker, secret, nextKeys, planned } = inputs;
   const { certificate } = onDisk.get(id)!.issuer;
   const remembered = { ...NO_CA_RECORDS, revocations: marker?.caRevocations ?? [] };
+  const configured = config.ca.map((ca) => ca.id);
+  const { first, formerIds } = identify(id, certificate, configured, inputs);
+  const ids = [id, ...formerIds];
   return {
-    later: files.filter((file) => file.ca === id),
+    formerIds,
+    later: filesUnder(ids, files),
     records: mergeRecords(records, remembered),
     planned,
-    installed: installedCertificates(id, certificate, inputs, nowMs),
+    installed: ids.flatMap((each) => installedCertificates(each, certificate, inputs, nowMs)),
     crls: [...files, ...(marker?.retirements ?? []), ...[...onDisk.values()].flatMap(crlsIn)],
     nextKeys: nextKeys.of(id),
-    first: sharedCopy(id, files) ?? localCopy(id, metadata),
+    first,
     secret,
   };
 }

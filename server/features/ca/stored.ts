@@ -40,6 +40,13 @@ export const EMPTY_DATABASE: CaDatabase = {
 const NO_TABLES = /no such table|meta" does not exist|meta' doesn't exist/;
 const RECORD_KINDS = [CA_REVOCATION, CA_ISSUER, CA_CHAIN];
 
+/** The files that were added to a CA under any of its IDs. Of two equal ones, the earlier counts. */
+export function filesUnder(ids: readonly string[], files: readonly CaFile[]): readonly CaFile[] {
+  const own = files.filter(({ ca }) => ids.includes(ca));
+  const newestFirst = own.sort((a, b) => b.atMs - a.atMs || (a.ca < b.ca ? -1 : 1));
+  return [...new Map(newestFirst.map((file) => [file.pem, file])).values()];
+}
+
 /** Reads from a running node, but queries its database only after a change or a restart. */
 export class StoredCasCache {
   #last: { store: OperatorSide['records']; changes: number; stored: StoredCas } | undefined;

@@ -7,6 +7,7 @@ import type { Draft } from '../../../crdt/record.ts';
 import { isRevocationReason } from '../../../lib/revocation-reason.ts';
 import { formatTime } from '../../../lib/time.ts';
 import { REVOCATION_REASONS } from '../../../lib/x509.ts';
+import { idsOf } from '../../ca/policy.ts';
 import { certificateSpec, issuedCertificate } from '../records/records.ts';
 import {
   REVOKED_SERIAL,
@@ -29,11 +30,11 @@ export function certificateStatus(call: Call): Outcome {
   const serial = ids[1]!.toLowerCase();
   tx.need(serialKeys(serial));
   const stored = issuedCertificate(tx, serial);
-  const certificate = stored && certificateSpec(stored).ca === ca.id ? stored : undefined;
+  const certificate = stored && idsOf(ca).includes(certificateSpec(stored).ca) ? stored : undefined;
   const spec = certificate && certificateSpec(certificate);
   const revocation = showsRevocation(certificate)
     ? revocationOf(certificate!)
-    : revocationBy(ca.id, tx.get(REVOKED_SERIAL.name, serial));
+    : revocationBy(idsOf(ca), tx.get(REVOKED_SERIAL.name, serial));
   const expires = formatTime(spec?.notAfterMs ?? ca.validUntilMs);
   const headers = { 'Cache-Control': 'no-cache' };
   if (revocation !== undefined) {

@@ -5,6 +5,8 @@ import { toBase64 } from '../../../lib/bytes.ts';
 import { CRL_LABEL, pemBlock } from '../../../lib/pem.ts';
 
 interface Ordered {
+  /** The IDs whose revocations it lists. */
+  readonly ids: readonly string[];
   readonly number: number;
   readonly thisUpdateMs: number;
   readonly revokedCaCount: number | undefined;
@@ -59,9 +61,10 @@ export class CrlCache {
     return pem;
   }
 
-  /** A certificate of this CA was revoked. */
-  outdate(ca: string): void {
-    const list = this.#lists.get(ca);
-    if (list !== undefined) this.#lists.set(ca, { ...list, stale: true });
+  /** A certificate that is stored under this ID was revoked. */
+  outdate(id: string): void {
+    for (const [ca, list] of this.#lists) {
+      if (list.ids.includes(id)) this.#lists.set(ca, { ...list, stale: true });
+    }
   }
 }

@@ -16,7 +16,7 @@ import { CRL_LABEL, pemBlock } from '../../../lib/pem.ts';
 import { CLOCK_GRACE_MS } from '../../../lib/time.ts';
 import { type Context, slot } from '../../../runtime/context.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
-import type { CaPolicy } from '../../ca/policy.ts';
+import { type CaPolicy, idsOf } from '../../ca/policy.ts';
 import type { Transaction } from '../app.ts';
 import {
   hasOutage,
@@ -58,7 +58,7 @@ export function chainCrls(call: Call): Outcome {
   const unexpired = all.filter(({ validUntilMs }) => tx.now.wallMs < validUntilMs);
   const issuers = unexpired.length > 0 ? unexpired : all;
   // A miss restarts the handler, which must not happen after a build was ordered.
-  tx.need(issuers.map((ca) => ({ kind: 'crl', id: ca.id })));
+  tx.need(issuers.flatMap(idsOf).map((each) => ({ kind: 'crl', id: each })));
   const lists = issuers.map((ca) => freshCrl(tx, ca));
   const pending = issuers[lists.indexOf(undefined)];
   if (pending !== undefined) return waitFor('crl', pending.id, ACME_LIMITS.finalizeWaitMs);
@@ -99,7 +99,8 @@ function freshCrl(
   const { wallMs } = tx.now;
   // A `thisUpdate` in the future means that the clock was set back.
   const isInTime = list !== undefined && list.thisUpdateMs <= wallMs && wallMs < list.renewAtMs;
-  const isFresh = isInTime && !list.stale && list.revokedCaCount === ca.revokedCaCount;
+  const isComplete = list?.stale === false && idsOf(ca).every((id) => list.ids.includes(id));
+  const isFresh = isInTime && isComplete && list.revokedCaCount === ca.revokedCaCount;
   const awaited = waiting.get(ca.id);
   const isGood = isFresh || (awaited !== undefined && list !== undefined && list.number >= awaited);
   if (isGood && list.der !== undefined) return { number: list.number, der: list.der };
@@ -154,7 +155,9 @@ function order(tx: Transaction, ca: CaPolicy, lists: CrlCache): void {
   const before = CRL.read(record, 'number');
   const last = lists.current(ca.id);
   const shown = last === undefined ? CRL.read(record, 'shown') : last.thisUpdateMs;
-  const number = nextCrlCounter(before, tx.now.wallMs);
+  // RFC 5280 §5.2.3: the numbers of one issuer increase, whichever ID it had.
+  const counters = idsOf(ca).map((id) => CRL.stored(tx.get('crl', id), 'number') ?? 0);
+  const number = nextCrlCounter(Math.max(...counters), tx.now.wallMs);
   const nowMs = tx.now.wallMs;
   const thisUpdateMs = nowMs - CLOCK_GRACE_MS;
   // A CRL does not outlast its issuer's certificate, unless that has already expired.
@@ -162,6 +165,7 @@ function order(tx: Transaction, ca: CaPolicy, lists: CrlCache): void {
   const lifetimeMs = Math.min(statusLifetimeMs(tx.node, ca), leftMs > 0 ? leftMs : Infinity);
   tx.put(CRL, ca.id, { number, ...(shown !== undefined && { shown }) });
   lists.begin(ca.id, {
+    ids: idsOf(ca),
     number,
     thisUpdateMs,
     revokedCaCount: ca.revokedCaCount,
@@ -171,6 +175,7 @@ function order(tx: Transaction, ca: CaPolicy, lists: CrlCache): void {
   tx.emit({
     kind: 'build-crl',
     ca: ca.id,
+    ...(ca.aliases && { aliases: ca.aliases }),
     number,
     tag: tagOf(tx),
     // Older versions did not store this, but their CRL numbers are Unix seconds.

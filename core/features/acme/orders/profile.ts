@@ -29,7 +29,10 @@ export interface Choice {
 export function profilesIn(policy: Policy, { ca, profile: only }: Scope): readonly Choice[] {
   return [...(policy.profiles ?? [])]
     .filter(([name]) => only === undefined || name === only)
-    .filter(([, { terms }]) => ca === undefined || configuredId(policy, terms.ca) === ca)
+    .filter(
+      ([, { terms }]) =>
+        ca === undefined || configuredId(policy, terms.ca) === currentId(policy, ca),
+    )
     .map(([name, profile]) => ({ name, profile }));
 }
 
@@ -37,7 +40,9 @@ export function profilesIn(policy: Policy, { ca, profile: only }: Scope): readon
 export function defaultIssuerIn(policy: Policy, { ca: id, profile }: Scope): CaPolicy | undefined {
   if (profile !== undefined) return undefined;
   // Among a CA's keys, the issuing one comes first.
-  const ca = policy.cas.find((one) => id === undefined || id === configuredId(policy, one.id));
+  const ca = policy.cas.find(
+    (one) => id === undefined || currentId(policy, id) === configuredId(policy, one.id),
+  );
   return ca === issuingCa(policy) || ca?.issuesWithoutProfile ? ca : undefined;
 }
 
@@ -148,7 +153,12 @@ function namesOf(choices: readonly Choice[]): string {
 
 /** A CA keeps its directory after a re-key. */
 function configuredId(policy: Policy, id: string): string {
-  return caById(policy, id)?.successorOf ?? id;
+  return caById(policy, id)?.successorOf ?? currentId(policy, id);
+}
+
+/** A CA keeps its directory after its `id` was edited. */
+function currentId(policy: Policy, id: string): string {
+  return caById(policy, id)?.id ?? id;
 }
 
 /** Throws if the profile does not allow one of the names (§4). */

@@ -42,9 +42,12 @@ export function revokingIssuers(record: Draft | undefined): readonly string[] {
   return showsRevocation(record) ? [String(registerMember(record!, 'made', 'ca'))] : [];
 }
 
-/** An issuer's earliest entry. A report of key compromise takes precedence over its reason. */
-export function revocationBy(ca: string, record: Draft | undefined): Revocation | undefined {
-  const entries = record ? entriesOf(record).filter((entry) => entry.ca === ca) : [];
+/** The earliest entry under any ID of an issuer. A report of key compromise takes precedence over its reason. */
+export function revocationBy(
+  ids: readonly string[],
+  record: Draft | undefined,
+): Revocation | undefined {
+  const entries = record ? entriesOf(record).filter(({ ca }) => ids.includes(ca)) : [];
   const [earliest] = entries.sort((a, b) => a.atMs - b.atMs);
   const compromise = entries.find(({ reason }) => reason === REVOCATION_REASONS.keyCompromise);
   return earliest && { atMs: earliest.atMs, reason: (compromise ?? earliest).reason };

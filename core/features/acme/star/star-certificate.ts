@@ -12,7 +12,7 @@ import { senderMember } from '../../../lib/sender.ts';
 import { formatHttpDate } from '../../../lib/time.ts';
 import { claimed } from '../../../runtime/leases.ts';
 import { issueProblemOf } from '../../ca/issuance.ts';
-import type { CaPolicy } from '../../ca/policy.ts';
+import { type CaPolicy, caById } from '../../ca/policy.ts';
 import { standingOf } from '../../ca/standing.ts';
 import type { Transaction } from '../app.ts';
 import { chainOf } from '../certificates/certificate.ts';
@@ -231,6 +231,6 @@ function renew(
 /** The CA may have been re-keyed or removed since the order was created. */
 function replacementIssuer(policy: Policy, id: string): CaPolicy | undefined {
   // A withdrawn key is not in the policy, so only its ID names its CA.
-  const [family] = id.split('.');
+  const family = caById(policy, id.split('.', 1)[0]!)?.id;
   return policy.cas.find((one) => (one.successorOf ?? one.id) === family);
 }

@@ -6,11 +6,14 @@ import { done, type Refusal, refusal } from '../../../../core/runtime/result.ts'
 import { toPem } from '../../../../io/pki/pem.ts';
 import { route, type ServerSide } from '../../../api/route.ts';
 import type { Infer } from '../../../api/schema.ts';
+import type { OpenedCa } from '../authority/ca.ts';
 import { CRL_LABEL, newestCrl } from '../authority/chain/root-crl.ts';
 import { certificateId } from '../authority/history/chain-record.ts';
 import { keyHash } from '../authority/history/derive.ts';
 import { type KeyHistory, latestGeneration } from '../authority/history/key-history.ts';
 import { uploadError } from '../authority/history/upload.ts';
+import { idFiles } from '../former-ids.ts';
+import { filesUnder } from '../stored.ts';
 import type { CaWatch } from '../watch.ts';
 import { ADDED_CA_FILE, CA_FILES, CA_STATE, CA_WITHDRAWAL } from './schemas.ts';
 
@@ -37,7 +40,11 @@ export const CA_ROUTES = [
       },
     },
     run: async ({ node, server, params: { ca }, query }) => {
-      if (!server.authorities.has(ca)) return unknownCa(ca, server);
+      const ids = [...server.authorities.values()].flatMap(({ id, formerIds }) => [
+        id,
+        ...formerIds,
+      ]);
+      if (!ids.includes(ca)) return unknownCa(ca, server);
       return node.command({ kind: 'ca-files', ca, ...query });
     },
   }),
@@ -75,8 +82,9 @@ export const CA_ROUTES = [
       }
       await caWatch.refresh(true);
       const { files, secret, nextKeys } = caWatch.source;
-      const stored = files.filter((file) => file.ca === ca);
-      const error = uploadError(body, authorities.get(ca)!, stored, secret, nextKeys.of(ca));
+      const opened = authorities.get(ca)!;
+      const stored = filesUnder([ca, ...opened.formerIds], files);
+      const error = uploadError(body, opened, stored, secret, nextKeys.of(ca));
       if (error !== undefined) {
         const fix = 'use akamu ca renew, akamu ca import or akamu ca root-list';
         return refusal('invalid_request', `cannot add the file to CA ${ca}: ${error}`, fix);
@@ -94,8 +102,10 @@ export const CA_ROUTES = [
     returns: CA_STATE,
     run: async ({ server, params: { ca } }) => {
       await server.caWatch.refresh(true);
-      const history = server.authorities.get(ca)?.history;
-      return history ? done(describeState(ca, history, server.caWatch)) : unknownCa(ca, server);
+      const opened = server.authorities.get(ca);
+      return opened?.history
+        ? done(describeState(opened, opened.history, server.caWatch))
+        : unknownCa(ca, server);
     },
   }),
   route({
@@ -131,18 +141,20 @@ export const CA_ROUTES = [
 ];
 
 function describeState(
-  ca: string,
+  ca: OpenedCa,
   history: KeyHistory,
   { source, waitsFor, waitsForNames }: CaWatch,
 ): Infer<typeof CA_STATE> {
   const { issuer, parents, revocation } = latestGeneration(history);
+  const prefixes = [ca.id, ...ca.formerIds].map((id) => `${id}/`);
+  const shared = source.files.filter((file) => prefixes.some((each) => file.ca.startsWith(each)));
   const newestCrls = [...history.crls.values()].flatMap((crls) => newestCrl(crls) ?? []);
   return {
     records: history.records,
     crls: newestCrls.map(({ der }) => toPem(CRL_LABEL, der)),
     certificates: history.certificates.map(({ der }) => toPem('CERTIFICATE', der)),
-    sharedFiles: source.files.filter((file) => file.ca.startsWith(`${ca}/`)),
-    nextKeys: source.nextKeys.of(ca).map(({ publicKey }) => publicKey.spkiHash),
+    sharedFiles: [...shared, ...idFiles(ca)],
+    nextKeys: source.nextKeys.of(ca.id).map(({ publicKey }) => publicKey.spkiHash),
     newest: {
       certificate: certificateId(issuer.certificate),
       root: keyHash(parents.at(-1) ?? issuer.certificate),

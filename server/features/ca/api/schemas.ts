@@ -131,7 +131,7 @@ export const CA_STATE = s.object('CaState', 'What the `akamu ca` commands build 
   sharedFiles: s.addedLater(
     s.list(
       CA_FILE,
-      'What nodes have replicated about their own files, such as a key that was replaced.',
+      'What nodes have replicated about their own files, such as a replaced key or a former ID.',
     ),
   ),
   nextKeys: s.texts(`The keys that this node has from next_key_files: ${KEY_HASH}.`),

@@ -29,6 +29,8 @@ import { LEAF_PURPOSES, type LeafPolicy } from './leaves/leaf-policy.ts';
 
 export interface CertificateAuthority {
   readonly id: string;
+  /** The IDs that it issued under before the CA's `id` was edited. */
+  readonly formerIds: readonly string[];
   /** The type of the actual key, which may differ from the configured one. */
   readonly keyType: CaKeyType;
   /** Signs OCSP responses and everything else that needs the issuing key. */
@@ -111,11 +113,12 @@ export function buildCa(
     sealedKeys: inputs.later.flatMap(({ key }) => key ?? []),
     successors: successors.map(({ tag, sinceMs, local, files: own }) => {
       const id = `${config.id}.${tag}`;
+      const formerIds = config.formerIds?.map((each) => `${each}.${tag}`) ?? [];
       const addresses = config.successorAddresses?.(id);
       const { crlUrl: _, issuerUrl: __, ...same } = config;
       // Each node may keep a local key in a file or in a token of its own, so their seeds can differ.
       const seed = local === undefined && hasStableSeed(own.issuer.key) ? undefined : secret;
-      return { ...buildAuthority({ ...same, id, ...addresses }, own, seed), sinceMs };
+      return { ...buildAuthority({ ...same, id, formerIds, ...addresses }, own, seed), sinceMs };
     }),
   };
 }
@@ -126,6 +129,7 @@ export function buildAuthority(
   files: CaFiles,
   secret?: ClusterSecret,
 ): CertificateAuthority {
+  const { id, formerIds = [] } = config;
   const { issuer, parents, rootList, created } = files;
   const alternate = alternateChain(issuer.certificate, files);
   const all = [issuer.certificate, ...parents];
@@ -138,7 +142,8 @@ export function buildAuthority(
   const policy = leafPolicy(config, limits);
   const authority = { issuer, policy, serialSecret, ownKeys: spkiHashes };
   return {
-    id: config.id,
+    id,
+    formerIds,
     keyType: issuer.key.type,
     issuer,
     chainPem: chainOf(all).map(certificatePem).join(''),
@@ -165,7 +170,10 @@ export function buildAuthority(
     leafPolicy: policy,
     warnings: files.warnings ?? (() => []),
     issue: async (request) => {
-      assert(request.ca === config.id, `CA ${config.id} must not issue for CA ${request.ca}`);
+      assert(
+        [id, ...formerIds].includes(request.ca),
+        `CA ${id} must not issue for CA ${request.ca}`,
+      );
       const detail = beyondLimits(limits, request);
       if (detail !== undefined) return { ok: false, problem: 'rejectedIdentifier', detail };
       return issueLeafAsync(authority, request);

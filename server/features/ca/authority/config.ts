@@ -11,6 +11,8 @@ import type { NameParts } from '../../../../io/pki/x509/name.ts';
 /** One `[[ca]]` entry, with the name and the URLs that follow from the rest of the config file. */
 export interface AuthorityConfig extends KeyAccess, NameParts {
   readonly id: string;
+  /** Set by the loader, if `id` was edited. */
+  readonly formerIds?: readonly string[];
   /** The issuing key: a file or a PKCS#11 URI. */
   readonly keyFile: string;
   /** Later keys that operators put on each node. */

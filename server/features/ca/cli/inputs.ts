@@ -11,6 +11,7 @@ import { warn } from '../../../cli/server-command.ts';
 import { CRL_LABEL } from '../authority/chain/root-crl.ts';
 import type { CaFiles } from '../authority/files/create.ts';
 import type { KeyHistory } from '../authority/history/key-history.ts';
+import { replicatedIds } from '../former-ids.ts';
 import { installedName } from '../installed-certificates.ts';
 import { type CaInputs, loadCa } from '../loader.ts';
 import { readCaMarker } from '../marker.ts';
@@ -26,7 +27,7 @@ interface Command extends Target {
 interface Fetched {
   /** What the server knows of the CA, in the form in which it is stored. */
   readonly database: CaDatabase;
-  /** The files that were added to the CA. */
+  /** The files that were added to the CA, also under its former IDs. */
   readonly later: readonly CaFile[];
 }
 
@@ -59,6 +60,9 @@ export async function fetchDatabase(command: Command): Promise<Fetched | undefin
   if (later === undefined) return undefined;
   const state = await fetchState(command);
   const { records = NO_CA_RECORDS, crls = [], certificates = [], sharedFiles = [] } = state ?? {};
+  for (const id of replicatedIds(sharedFiles).filter((each) => each !== ca.id)) {
+    later.push(...(await fetchFiles(config, id)));
+  }
   // Each of these only becomes known, which is all that an installed file does.
   const known = [...crls, ...certificates].map((pem) => ({
     ca: installedName(ca.id),
@@ -90,7 +94,7 @@ export function withoutLaterChains(inputs: CaInputs): CaInputs {
   return { ...inputs, files };
 }
 
-async function fetchFiles(server: AdminServer, ca: string): Promise<readonly CaFile[]> {
+async function fetchFiles(server: AdminServer, ca: string): Promise<CaFile[]> {
   const files: CaFile[] = [];
   for (let after: string | undefined; ; ) {
     const page = await callRoute(server, 'GET /admin/ca/{ca}/files', { ca, after }, 'files');

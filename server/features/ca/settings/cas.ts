@@ -29,8 +29,8 @@ const CA = {
     scope: 'cluster',
     format: 'ca-id',
     default: 'default',
-    doc: 'ID of this CA, used in URLs and logs.',
-    breaks: 'Orders are tied to it, so a different ID means a different CA.',
+    doc: 'ID of this CA, used in URLs and logs. If you change it, the former ID keeps working.',
+    breaks: 'Orders and URLs name it, and a node serves only the IDs that it knows.',
   },
   is_default: {
     type: 'flag',

@@ -35,7 +35,7 @@ async function* unapplied(reader: Reader): AsyncGenerator<readonly ImportItem[]>
     const certificates = await loadRecords(reader, 'certificate', serials);
     const items = [...certificates].flatMap(([serial, certificate]) => {
       const { ca } = certificateSpec(certificate);
-      const revocation = revocationBy(ca, revoked.get(serial));
+      const revocation = revocationBy([ca], revoked.get(serial));
       return revocation ? { ca, serial, revocation } : [];
     });
     if (items.length > 0) yield items;

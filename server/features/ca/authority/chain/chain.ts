@@ -77,9 +77,7 @@ export function findParentChains(
     return forks.map((fork) => [...parents.slice(0, at), fork, ...findParents(fork, known)]);
   });
   const crossSigned = known
-    .filter(
-      ({ spki, subject }) => equalBytes(spki, issuing.spki) && isSameName(subject, issuing.subject),
-    )
+    .filter((each) => isSameIssuer(each, issuing))
     .map((each) => [each, ...findParents(each, known)])
     .filter((path) => parents.length > 0 && path.length > 1);
   const alternate = [...others, ...crossSigned].find((path) => {
@@ -131,6 +129,11 @@ export function parentsOf(chains: Partial<Chain>): readonly Certificate[] {
 /** The certificate whose CRL a CA serves as its root CRL: its parent's root, or else its own. */
 export function rootCrlSigner(chains: Partial<Chain>): Certificate | undefined {
   return parentsOf(chains).find(isSelfIssued) ?? chains.parents?.at(-1);
+}
+
+/** Whether what one of them has signed also verifies under the other. */
+export function isSameIssuer(a: Certificate, b: Certificate): boolean {
+  return equalBytes(a.spki, b.spki) && isSameName(a.subject, b.subject);
 }
 
 /** Loading a key costs more than verifying with it, and an import verifies many certificates. */

@@ -60,6 +60,8 @@ export interface Replacement {
 
 /** A certificate signed after the CA's files were created, as `CaFile` stores it. */
 export interface LaterFile {
+  /** The ID that it is stored under, which may be a former one. Default: the CA's ID. */
+  readonly ca?: string;
   readonly atMs: number;
   readonly pem: string;
   readonly key?: string;

@@ -7,6 +7,8 @@ import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import type { KeyCopy, LaterFile } from '../files/create.ts';
 
 export interface CaHistory {
+  /** The IDs that the CA had before its `id` was edited (ca/former-ids.ts). */
+  readonly formerIds: readonly string[];
   /** Certificates and CRLs signed for this CA since its files were created. */
   readonly later: readonly LaterFile[];
   readonly records: CaRecords;

@@ -5,6 +5,7 @@
 
 import { hash } from 'node:crypto';
 import { caFileId } from '../../../../../core/features/ca/files.ts';
+import type { FirstChain } from '../../../../../core/features/ca/hierarchy.ts';
 import type {
   CaChain,
   CaIssuer,
@@ -34,7 +35,7 @@ import { unsealKey } from './sealed-key.ts';
 export interface Derived {
   readonly records: CaRecords;
   /** The chain in `cert_file`. */
-  readonly first: CaChain;
+  readonly first: FirstChain;
   /** The chains that this node can sign with, by ID. */
   readonly chains: ReadonlyMap<string, CaFiles>;
   /** The certificates of every chain by its ID, the key's own first, even without the private key. */
@@ -87,19 +88,28 @@ export function deriveRecords(
     const number =
       candidate.number || (candidates.findLast((each) => each.atMs < atMs)?.number ?? 0);
     const local = { secretGeneration: history.secret?.generation ?? 0 };
-    return [{ ca, key, number, atMs, delayMs, ...(shared === undefined && { local }) }];
+    return [
+      {
+        ca: candidate.ca ?? ca,
+        key,
+        number,
+        atMs,
+        delayMs,
+        ...(shared === undefined && { local }),
+      },
+    ];
   });
   const chains = new Map([[first.id, base]]);
   const seen = new Set([certificateId(base.issuer.certificate)]);
   const described = readable(
     candidates,
-    ({ certificate, parents, alternate, pem, number, atMs }) => {
+    ({ ca: storedAs = ca, certificate, parents, alternate, pem, number, atMs }) => {
       const signer = signers.get(keyHash(certificate));
       if (signer === undefined) return [];
       const chain = { issuer: makeIssuer(signer, certificate.der), parents, alternate };
-      const id = fileId(ca, pem);
+      const id = fileId(storedAs, pem);
       const isRenewal = !seen.has(certificateId(certificate));
-      const record = { ca, id, number, atMs, isRenewal, ...describe(certificate, chain) };
+      const record = { ca: storedAs, id, number, atMs, isRenewal, ...describe(certificate, chain) };
       for (const each of certificatesOf(chain)) seen.add(certificateId(each));
       chains.set(id, chain);
       return [record];
@@ -107,12 +117,13 @@ export function deriveRecords(
   );
   const installed = findCandidates(base, history.installed);
   const certificates = new Map([[first.id, certificatesOf(base)]]);
-  for (const { pem, certificate, parents, alternate = [] } of [...installed, ...candidates]) {
-    certificates.set(fileId(ca, pem), [certificate, ...parents, ...alternate]);
+  for (const each of [...installed.map((one) => ({ ...one, ca })), ...candidates]) {
+    const { pem, certificate, parents, alternate = [] } = each;
+    certificates.set(fileId(each.ca ?? ca, pem), [certificate, ...parents, ...alternate]);
   }
   const crls = findCrls([...certificates.values()], [...crlsIn(files), ...later, ...history.crls]);
   return {
-    first,
+    first: { ...first, formerIds: history.formerIds },
     chains,
     certificates,
     installed: installed.map((each) => ({

@@ -4,6 +4,7 @@
 // Never here: making that choice (core/features/ca/hierarchy.ts).
 
 import {
+  belongsTo,
   type CaKeys,
   Hierarchy,
   type KeyState,
@@ -39,6 +40,8 @@ export interface Successor extends ScheduledIssuer {
 
 /** A key that the CA has had, whether or not this host has the private key. */
 export interface KnownIssuer extends KeyStanding, IssuerPolicy {
+  /** Its IDs under the CA's former IDs. */
+  readonly formerIds: readonly string[];
   /** Every certificate for the key. */
   readonly certificates: readonly Certificate[];
 }
@@ -79,7 +82,10 @@ export function buildKeyHistory(
     ...[...derived.certificates.values()].flat(),
   ]);
   const stored = withoutRootRevocations(history.records, certificates);
-  const all = mergeRecords(stored, derived.records);
+  // A key that is stored under one of the CA's IDs needs no record under another.
+  const storedKeys = stored.issuers.filter((each) => belongsTo(first, each)).map(({ key }) => key);
+  const issuers = derived.records.issuers.filter(({ key }) => !storedKeys.includes(key));
+  const all = mergeRecords(stored, { ...derived.records, issuers });
   const revocations = [...all.revocations, ...history.planned];
   const hierarchy = new Hierarchy({ ...all, revocations, chains: [...all.chains, ...installed] });
   const isRevoked = (each: Certificate) => isListedIn(revocations, each, certificates);
@@ -108,8 +114,8 @@ export function buildKeyHistory(
     return { ...successor, tag: tagOf(next.issuer.keyId), files: next };
   });
   const records = {
-    issuers: all.issuers.filter((issuer) => issuer.ca === ca),
-    chains: all.chains.filter((chain) => chain.ca === ca),
+    issuers: all.issuers.filter((issuer) => belongsTo(first, issuer)),
+    chains: all.chains.filter((chain) => belongsTo(first, chain)),
     revocations: all.revocations.filter(({ parent }) => crls.has(parent)),
   };
   return {
@@ -156,8 +162,10 @@ function knownIssuers(
     const certificates = all.filter((each) => keyHash(each) === standing.key);
     const keyId = certificates[0] && readKeyId(certificates[0]);
     if (!keyId?.ok) return [];
-    const id = standing.key === first.key ? first.ca : `${first.ca}.${tagOf(keyId.value)}`;
-    return [{ ...standing, id, keyId: toBase64Url(keyId.value), certificates }];
+    const suffix = standing.key === first.key ? '' : `.${tagOf(keyId.value)}`;
+    const id = first.ca + suffix;
+    const formerIds = first.formerIds?.map((each) => each + suffix) ?? [];
+    return [{ ...standing, id, formerIds, keyId: toBase64Url(keyId.value), certificates }];
   });
   // A thief can give a key the identifier of an honest one, which must not share its fate.
   const trusted = issuers.filter(({ status }) => status === 'trusted');

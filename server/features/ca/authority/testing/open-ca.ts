@@ -13,6 +13,7 @@ import { withHistory } from '../history/replaced-key.ts';
 export type TestContext = CaContext & Partial<CaHistory>;
 
 export const NO_HISTORY: CaHistory = {
+  formerIds: [],
   later: [],
   records: NO_CA_RECORDS,
   planned: [],

@@ -1,0 +1,163 @@
+// Editing the `id` of a CA loses nothing.
+
+import { X509Certificate } from 'node:crypto';
+import { cpSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { WebResponse } from '../../../core/lib/web.ts';
+import { parseCrl } from '../../../io/pki/x509/crl-reader.ts';
+import { until } from '../../../tools/rig/until.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import type { Member } from '../../testing/member.ts';
+import { withMembers } from '../../testing/members.ts';
+import { issuerStandings } from './issuers.ts';
+import { withHost } from './testing/host.ts';
+
+const PROD = 'id = "prod"';
+
+/** Issues a certificate, and returns its serial number and a function that revokes it. */
+async function issue(node: Member) {
+  const client = new AcmeClient();
+  await client.register(node);
+  const { raw, serialNumber } = new X509Certificate(
+    (await client.certificate([node], 'a.example.com')).pem,
+  );
+  const revoke = async (at: Member): Promise<void> => {
+    const payload = { certificate: raw.toString('base64url') };
+    assert.is((await client.post(at, 'https://acme.test/acme/revoke-cert', payload)).status, 200);
+  };
+  return { serial: serialNumber.toLowerCase(), revoke };
+}
+
+/** The serial numbers on a CRL; undefined if the node does not serve it. */
+async function crl({ engine }: Member, id: string): Promise<readonly string[] | undefined> {
+  const request = { method: 'GET', target: `/ca/${id}/crl`, contentType: '', body: '' };
+  const response = await new Promise<WebResponse | undefined>((done) =>
+    engine.answer(request, done),
+  );
+  if (response?.status !== 200) return undefined;
+  return parseCrl(response.body as Uint8Array).revoked.map(({ serial }) => serial);
+}
+
+test('revocations stay on the CRL through several edits, also back to the first ID', () =>
+  withHost(async (host) => {
+    const revoked: string[] = [];
+    const ids = ['default', 'prod', 'main', 'default'];
+    for (const [index, id] of ids.entries()) {
+      host.settings = `id = "${id}"`;
+      const node = await host.start();
+      const { serial, revoke } = await issue(node);
+      await revoke(node);
+      revoked.push(serial);
+      for (const each of ids.slice(0, index + 1))
+        assert.equal(await crl(node, each), revoked.toSorted());
+      await host.stop();
+    }
+  }));
+
+test('another key under a new ID is another CA', () =>
+  withHost(async (host) => {
+    await host.startOnce();
+    host.replaceFiles();
+    host.settings = PROD;
+    const { formerIds, successors } = await host.startOnce();
+    assert.equal([formerIds, successors], [[], []]);
+  }));
+
+test('two CAs with one key each list all its revocations', () =>
+  withHost(async (host) => {
+    await host.startOnce();
+    cpSync(host.path('ca'), host.path('twin'), { recursive: true });
+    host.settings = `is_default = true\n[[ca]]\nid = "twin"
+key_file = "${host.path('twin/key.pem')}"\ncert_file = "${host.path('twin/cert.pem')}"`;
+    const node = await host.start();
+    const { serial, revoke } = await issue(node);
+    assert.equal(await crl(node, 'twin'), []);
+    await revoke(node);
+    assert.equal(await crl(node, 'twin'), [serial]);
+  }));
+
+test('later keys follow, with their CRLs and withdrawals, and the commands can renew them', () =>
+  withHost(async (host) => {
+    const ca = (id: string) => host.node.authorities.get(id)!;
+    await host.start();
+    assert.match(await host.run('ca renew --new-key --delay 0'), /^0 /);
+    const { id: kept } = ca('default').successors[0]!;
+    const { serial, revoke } = await issue(host.node);
+    assert.match(await host.run('ca renew --new-key --delay 0'), /^0 /);
+    const withdrawn = ca('default').history!.successors[1]!;
+    const { command } = host.node.engine.operator() as OperatorSide;
+    await command({ kind: 'withdraw-from-ca', type: 'key', id: `default/${withdrawn.key}` });
+    await host.stop();
+
+    host.settings = `${PROD}\nca_validity_years = 11`;
+    assert.match(await host.run('config check'), /^0 /);
+    const node = await host.start();
+    const renamed = kept.replace('default', 'prod');
+    assert.equal(
+      ca('prod').successors.map(({ id }) => id),
+      [renamed],
+    );
+    await revoke(node);
+    for (const id of [kept, renamed]) assert.equal(await crl(node, id), [serial]);
+    const untrusted = issuerStandings(node.authorities).filter((each) => each.untrusted.length > 0);
+    assert.equal(
+      untrusted.map(({ id }) => id),
+      [`prod.${withdrawn.tag}`, `default.${withdrawn.tag}`],
+    );
+
+    const before = ca('prod').successors[0]!.expiresMs;
+    assert.match(await host.run('ca renew'), /^0 /);
+    assert.equal(
+      ca('prod').successors.map(({ id, expiresMs }) => [id, expiresMs > before]),
+      [[renamed, true]],
+    );
+    assert.equal(
+      node.caWatch.source.records.issuers.map((each) => each.ca),
+      ['default', 'default'],
+    );
+  }));
+
+test('a CA whose files were replaced keeps its first key', () =>
+  withHost(async (host) => {
+    const first = await host.startOnce();
+    host.replaceFiles();
+    await host.startOnce();
+    host.settings = PROD;
+    for (let starts = 0; starts < 2; starts++) {
+      const { issuer, formerIds, successors } = await host.startOnce();
+      assert.equal(
+        [issuer.keyId, formerIds, successors.length],
+        [first.issuer.keyId, ['default'], 1],
+      );
+    }
+  }));
+
+test('a node that still has the old ID, and one that joins later, learn both IDs', () =>
+  withMembers(async (start) => {
+    const a = await start('a', { gossip: { peers: [], discovery: true } });
+    await a.ready();
+    const gossip = { peers: [a.url], discovery: true };
+    const before = await start('b', { gossip });
+    await before.ready();
+    const old = await issue(a);
+    await old.revoke(a);
+    await before.close();
+    const b = await start('b', { gossip, port: before.port, settings: PROD });
+    await b.ready();
+    const fresh = await issue(b);
+    await fresh.revoke(b);
+    const c = await start('c', { gossip, settings: PROD });
+    for (const node of [a, b, c]) {
+      const listsBoth = async (): Promise<boolean> => {
+        await node.caWatch.refresh();
+        return (
+          (await crl(node, 'default'))?.length === 2 && (await crl(node, 'prod'))?.length === 2
+        );
+      };
+      await until(listsBoth, () => node.lines.join('\n'));
+    }
+  }));
+
+test.run();

@@ -1,0 +1,75 @@
+// Recognizes a CA whose `id` was edited. Certificates, revocations and later keys stay stored under
+// the ID that they were made with, so the CA answers to all its IDs. A node knows them from its copies
+// of first keys (key-copies.ts). Once a CA has several, it replicates a file for each, for the nodes
+// that join later or still have the old `id`.
+// Invariant: two IDs name one CA only if their first keys are the same issuer. An ID that is in the
+// config file is never a former one.
+
+import type { CaFile } from '../../../core/features/ca/files.ts';
+import { toPem } from '../../../io/pki/pem.ts';
+import type { Certificate } from '../../../io/pki/x509/certificate.ts';
+import type { OpenedCa } from './authority/ca.ts';
+import { isSameIssuer } from './authority/chain/chain.ts';
+import type { KeyCopy } from './authority/files/create.ts';
+import type { CaHistory } from './authority/history/ca-history.ts';
+import { readableCertificates } from './authority/history/chain-record.ts';
+import { localCertificates } from './installed-certificates.ts';
+import type { Authorities } from './issuers.ts';
+import { idsWithLocalCopy, localCopy, type ShareFile, sharedCopy } from './key-copies.ts';
+import type { CaDatabase } from './stored.ts';
+
+/** No CA can have an ID that ends like this, so older nodes ignore the files. */
+const SUFFIX = '/id';
+
+/** The first key and the former IDs of the CA `id`, whose `cert_file` has `current`. */
+export function identify(
+  id: string,
+  current: Certificate,
+  configured: readonly string[],
+  { files, metadata }: CaDatabase,
+): Pick<CaHistory, 'first' | 'formerIds'> {
+  const copyOf = (name: string) => sharedCopy(name, files) ?? localCopy(name, metadata);
+  const unused = [...new Set([...idsWithLocalCopy(metadata), ...replicatedIds(files)])]
+    .filter((name) => !configured.includes(name))
+    .sort();
+  // At its first start under a new ID, a CA whose files were once replaced needs the old copy.
+  const previous = unused.find((name) =>
+    localCertificates(name, metadata).some((pem) => certifies({ pem }, current)),
+  );
+  const first = copyOf(id) ?? (previous === undefined ? undefined : copyOf(previous));
+  const original = (first && readableCertificates(first)[0]) ?? current;
+  const formerIds = unused.filter((name) => {
+    const copy = copyOf(name) ?? files.find(({ ca }) => ca === name + SUFFIX);
+    return copy !== undefined && certifies(copy, original);
+  });
+  return { first, formerIds };
+}
+
+/** The files that link a CA's IDs; none if it has only one. */
+export function idFiles({ id, formerIds, issuer }: OpenedCa): readonly CaFile[] {
+  if (formerIds.length === 0) return [];
+  const pem = toPem('CERTIFICATE', issuer.certificate.der);
+  return [id, ...formerIds].map((each) => ({ ca: each + SUFFIX, pem, atMs: 0 }));
+}
+
+/** Replicates those of them that are not among the `stored` files. */
+export async function shareIds(
+  authorities: Authorities,
+  stored: readonly CaFile[],
+  share: ShareFile,
+): Promise<void> {
+  for (const file of [...authorities.values()].flatMap(idFiles)) {
+    if (stored.every(({ ca }) => ca !== file.ca)) await share(file.ca, file);
+  }
+}
+
+/** The IDs that have such a file. */
+export function replicatedIds(files: readonly CaFile[]): readonly string[] {
+  const names = files.map(({ ca }) => ca).filter((name) => name.endsWith(SUFFIX));
+  return [...new Set(names)].map((name) => name.slice(0, -SUFFIX.length));
+}
+
+function certifies(copy: KeyCopy, issuer: Certificate): boolean {
+  const [certificate] = readableCertificates(copy);
+  return certificate !== undefined && isSameIssuer(certificate, issuer);
+}
