@@ -19,6 +19,7 @@ export const ERROR_STATUS = {
   already_exists: 409,
   not_enabled: 409,
   rotation_pending: 409,
+  not_published: 409,
   conflict: 409,
   too_large: 413,
   unsupported_media_type: 415,

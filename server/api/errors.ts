@@ -21,6 +21,7 @@ const MEANINGS: { readonly [code in AdminErrorCode]: string } = {
   already_exists: 'The operator name or EAB key ID is taken, or the first operator already exists.',
   not_enabled: 'The request needs a feature that is off on this node, such as clustering.',
   rotation_pending: 'The previous node key rotation has not finished. Retry shortly.',
+  not_published: 'The revocation is stored, but this node has no CRL that lists it.',
   conflict: 'The current state does not allow the change, such as deleting the last administrator.',
   too_large: 'The request exceeds a size limit.',
   unsupported_media_type: '`Content-Type` is not `application/json`.',

@@ -114,8 +114,8 @@ export class Judge {
       'operators can list a revoked chain',
       describe(view, path, state),
     );
-    // The status URL and OCSP describe only the certificate itself.
-    if (!revoked.has(leaf.serial)) return;
+    // The status URL and OCSP ignore a superseded intermediate, whose key is not revoked.
+    if (!revoked.has(leaf.serial) && !revoked.has(leaf.parentKeyId)) return;
     // Each later key has its own ID, which is in its CRL URL.
     const id = /\/ca\/([^/]+)\/crl$/.exec(leaf.crlUrl!)?.[1] ?? 'default';
     const status = `${(await view.get(`/ca/${id}/status/${leaf.serial}`)).body}`;

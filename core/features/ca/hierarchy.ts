@@ -96,6 +96,12 @@ export class Hierarchy {
     return this.#entriesFor(inUse.path)[0] ?? earlier.find((entry) => !isSuperseded(entry));
   }
 
+  /** The earliest entry that disowns all that the key has signed. `superseded` never does. */
+  compromise(inUse: CaChain, all: readonly CaChain[]): CaRevocation | undefined {
+    const certificates = [...inUse.path, ...all.flatMap(({ own }) => own)];
+    return this.#entriesFor(certificates).find((entry) => !isSuperseded(entry));
+  }
+
   /** The entries that the next CRL of this key must have, one for each serial number. */
   revokedBy(parent: string, added: readonly CaRevocation[] = []): readonly CaRevocation[] {
     const entries = new Map<string, CaRevocation>();

@@ -1,7 +1,7 @@
 // The CAs in the form that the core uses. The server reads them from their files.
 
 import type { NameConstraints } from '../../lib/names/name-constraints.ts';
-import type { IssuerStanding } from './standing.ts';
+import type { IssuerStanding, KeyStanding } from './standing.ts';
 
 export interface CaPolicy {
   readonly id: string;
@@ -52,7 +52,9 @@ export interface CaPolicy {
 }
 
 /** A key that a CA has had, even one that this node cannot sign with. */
-export type IssuerPolicy = IssuerStanding & Pick<CaPolicy, 'keyId'>;
+export type IssuerPolicy = IssuerStanding &
+  Pick<CaPolicy, 'keyId'> &
+  Pick<KeyStanding, 'compromise'> & { readonly isWithdrawn?: boolean };
 
 interface WithCas {
   readonly cas: readonly [CaPolicy, ...CaPolicy[]];

@@ -35,7 +35,7 @@ test('a key has its standing even without its private key', () => {
   const records = { issuers: [NEXT], chains: [chain(1, 'next')] };
   assert.equal(standing(records), { key: 'next', status: 'trusted', untrusted: [] });
   for (const [status, change] of [
-    ['revoked', { revocations: revoked('1', cACompromise) }],
+    ['revoked', { revocations: revoked('1', superseded) }],
     ['withdrawn', { issuers: [{ ...NEXT, isWithdrawn: true }] }],
     ['withdrawn', { chains: [{ ...chain(1, 'next'), isWithdrawn: true }] }],
   ] as const) {
@@ -45,6 +45,18 @@ test('a key has its standing even without its private key', () => {
       untrusted: [{ fromMs: 0 }],
     });
   }
+});
+
+test('a compromise of any certificate of a key counts, even behind a superseded one', () => {
+  const chains = [chain(1)];
+  const revocations = [...revoked('1', superseded, HOUR), ...revoked('0', cACompromise)];
+  assert.equal(standing({ chains, revocations }), {
+    key: 'first',
+    status: 'revoked',
+    untrusted: [{ fromMs: 0 }],
+    compromise: { atMs: 9 * HOUR, reason: cACompromise },
+  });
+  assert.is(standing({ chains, revocations: revoked('0', superseded) }).compromise, undefined);
 });
 
 test('a superseded certificate affects only what was issued with it', () => {

@@ -9,7 +9,7 @@ import {
   type FirstChain,
   type Hierarchy,
 } from './hierarchy.ts';
-import type { CaChain } from './records.ts';
+import type { CaChain, CaRevocation } from './records.ts';
 import { PROPAGATION_MS } from './rollover.ts';
 
 /** `untrusted`: the certificate itself is in order, but the chain that came with it is not. */
@@ -28,6 +28,8 @@ export interface KeyStanding {
   readonly status: 'trusted' | 'withdrawn' | 'revoked';
   /** When it issued with a chain that no longer verifies, or that expires early. */
   readonly untrusted: readonly Period[];
+  /** Set if it was revoked for any reason but `superseded`. */
+  readonly compromise?: Pick<CaRevocation, 'atMs' | 'reason'>;
 }
 
 /** One key of a CA, by the ID that its certificates' records have. */
@@ -91,7 +93,9 @@ export function keyStandings(
         own.find(({ id }) => id === held?.chain.id) ??
         hierarchy.preferredChain(own.filter((chain) => !chain.isWithdrawn));
       if (hierarchy.revocation(inUse ?? own[0]!, all) !== undefined) {
-        return [{ key, status: 'revoked', untrusted: ALWAYS }];
+        const entry = hierarchy.compromise(inUse ?? own[0]!, all);
+        const compromise = entry && { atMs: entry.atMs, reason: entry.reason };
+        return [{ key, status: 'revoked', untrusted: ALWAYS, ...(compromise && { compromise }) }];
       }
       if (isWithdrawn || inUse === undefined) {
         return [{ key, status: 'withdrawn', untrusted: ALWAYS }];

@@ -14,6 +14,7 @@ import { CLOCK_FIX, clockDoubt } from '../../runtime/clock-guard.ts';
 import type { Refusal } from '../../runtime/result.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../acme/app.ts';
+import { missingCrl } from '../acme/certificates/missing-crl.ts';
 import { CERTIFICATE, NOTICE } from '../acme/records/kinds.ts';
 import { endKey, findEnd, isEnded, recallOf, recallStartMs } from '../acme/records/recall.ts';
 import { issuedCertificate } from '../acme/records/records.ts';
@@ -65,7 +66,14 @@ export function changeRecall(tx: Transaction, command: RecallCommand, by = 'loca
     const kind = command.kind === 'recall' ? 'recall-started' : 'recall-ended';
     audit(tx, { kind, recall: command.recall, count: changed.length, by });
   }
-  return done({ changed: changed.length, current: current.length });
+  const missing = revokes(command) ? current.flatMap((one) => missingCrl(tx, one) ?? []) : [];
+  const unlisted = missing[0] && { ...missing[0], count: missing.length };
+  return done({ changed: changed.length, current: current.length, ...(unlisted && { unlisted }) });
+}
+
+function revokes(command: RecallCommand): boolean {
+  if (command.kind !== 'recall') return false;
+  return command.revokeMs !== undefined || command.revokesReplaced === true;
 }
 
 function validate(command: RecallCommand): Refusal | undefined {
@@ -104,8 +112,7 @@ function validate(command: RecallCommand): Refusal | undefined {
 /** A deadline or a start time from a clock that is behind would revoke early once it is corrected. */
 function checkClock(tx: Transaction, command: RecallCommand): Refusal | undefined {
   if (command.kind !== 'recall') return undefined;
-  const revokes = command.revokeMs !== undefined || command.revokesReplaced === true;
-  const doubt = revokes ? clockDoubt(tx.node, command.skewedPeers) : undefined;
+  const doubt = revokes(command) ? clockDoubt(tx.node, command.skewedPeers) : undefined;
   if (doubt === undefined) return undefined;
   return refusal('conflict', `cannot schedule revocations, because ${doubt}`, CLOCK_FIX);
 }

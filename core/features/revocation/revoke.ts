@@ -12,6 +12,7 @@ import { LOCAL } from '../acme/accounts/commands.ts';
 import type { Transaction } from '../acme/app.ts';
 import { revoke } from '../acme/certificates/certificate.ts';
 import { revocationReason } from '../acme/certificates/compromise.ts';
+import { missingCrl } from '../acme/certificates/missing-crl.ts';
 import { CERTIFICATE, isSerial } from '../acme/records/kinds.ts';
 import { activeRecall } from '../acme/records/recall.ts';
 import { certificateSpec, issuedCertificate } from '../acme/records/records.ts';
@@ -56,6 +57,7 @@ export function revokeSerial(tx: Transaction, command: RevokeCommand, by: string
   const goesOn = isReplaced && reason !== REVOCATION_REASONS.keyCompromise;
   if (isNew && !goesOn) cancelWith(tx, certificate);
   const current = tx.get('certificate', serial)!;
+  const missing = missingCrl(tx, current);
   return done({
     serial,
     names: certificateSpec(current).identifiers.map(({ value }) => value),
@@ -63,5 +65,6 @@ export function revokeSerial(tx: Transaction, command: RevokeCommand, by: string
     reason: revocationReason(current) ?? REVOCATION_REASONS.unspecified,
     revokedMs: CERTIFICATE.read(current, 'revocation')?.atMs ?? null,
     changed: isNew,
+    ...(missing && { missingCrl: missing }),
   });
 }

@@ -39,9 +39,11 @@ export function serialFingerprints(authorities: Authorities): Fingerprints {
 /** Every key that these CAs have had, with its standing, under each of its IDs. */
 export function issuerStandings(authorities: Authorities): readonly IssuerPolicy[] {
   const issuers = [...authorities.values()].flatMap(({ history }) => history?.issuers ?? []);
-  return issuers.flatMap(({ id: current, formerIds, keyId, untrusted }) =>
-    [current, ...formerIds].map((id) => ({ id, keyId, untrusted })),
-  );
+  return issuers.flatMap(({ id: current, formerIds, keyId, status, untrusted, compromise }) => {
+    const isWithdrawn = status === 'withdrawn';
+    const standing = { keyId, untrusted, isWithdrawn, ...(compromise && { compromise }) };
+    return [current, ...formerIds].map((id) => ({ id, ...standing }));
+  });
 }
 
 /** Looks up a configured CA, or one of its successors, by its ID or a former one. */

@@ -354,6 +354,9 @@ test('only a node with the root key answers for issuing certificates', async () 
   const revoked = [{ serial, atMs: Date.now() - DAY_MS, reason: 2 }];
   const listed = { ...own, rootRevoked: revoked };
   assert.match(await aboutIssuer(listed, rootKey), /verify OK[\s\S]*: revoked[\s\S]*CACompromise/i);
+  const issuers = own.history!.issuers.map((each) => ({ ...each, compromise: revoked[0]! }));
+  const unlisted = { ...own, history: { ...own.history!, issuers } };
+  assert.match(await aboutIssuer(unlisted, rootKey), /: revoked[\s\S]*CACompromise/i);
 });
 
 test.run();

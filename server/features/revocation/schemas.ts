@@ -31,6 +31,13 @@ export const STARTED_RECALL = s.object('StartedRecall', 'The certificates are re
   current: s.integer(
     'Number of the given certificates that exist and are neither expired nor revoked.',
   ),
+  unlisted: s.optional(
+    s.object('Unlisted', 'Set if the recall will revoke certificates that no CRL would list.', {
+      count: s.integer('Number of such certificates in this request.'),
+      cause: s.text('Why this node has no CRL for the first of them.'),
+      fix: s.text('What to do about it.'),
+    }),
+  ),
 });
 
 export const ENDED_RECALL = s.object('EndedRecall', 'The recall has ended.', {

@@ -125,6 +125,18 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   {
     ...BUSY,
+    name: "reports a compromised intermediate's certificates as good",
+    what: 'the status of a single certificate ignores its issuer',
+    catchers: ['ocsp'],
+    options: { caChangesPerHour: 1800, lookupsPerHour: 3600 },
+    build: onInput((input) => {
+      if (input.kind !== 'configure') return input;
+      const issuers = (input.policy.issuers ?? []).map(({ compromise: _, ...rest }) => rest);
+      return { ...input, policy: { ...input.policy, issuers } };
+    }),
+  },
+  {
+    ...BUSY,
     name: 'keeps signing with a revoked intermediate',
     what: 'the issuance gate sees every CA key as unrevoked',
     catchers: ['revoked-keys'],

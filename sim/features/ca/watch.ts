@@ -74,7 +74,14 @@ export function servedCrl({ files, hierarchy }: CaView, root: string): CrlFile |
 export function withCaKeys(policy: Policy, node: NodeView, view: CaView = viewFrom(node)): Policy {
   const { keyId } = defaultCa(policy);
   const standings = keyStandings(view.hierarchy, chainRecord(FIRST), view.keys);
-  const issuers = standings.map(({ key, untrusted }) => ({ id: caIdOf(key), keyId, untrusted }));
+  const issuers = standings.map(({ key, status, ...standing }) => {
+    return {
+      ...standing,
+      id: caIdOf(key),
+      keyId,
+      ...(status === 'withdrawn' && { isWithdrawn: true }),
+    };
+  });
   return { ...withChains(policy, node, view), issuers };
 }
 

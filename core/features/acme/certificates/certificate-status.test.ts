@@ -3,7 +3,8 @@ import * as assert from 'uvu/assert';
 import { Client, serialIn } from '../../../testing/client.ts';
 import { Cluster } from '../../../testing/cluster.ts';
 import { accepted, refused } from '../../../testing/expect.ts';
-import { Rig } from '../../../testing/rig.ts';
+import { POLICY, Rig } from '../../../testing/rig.ts';
+import type { IssuerPolicy } from '../../ca/policy.ts';
 
 const of = (serial: string, ca = 'default'): string => `/ca/${ca}/status/${serial}`;
 
@@ -26,6 +27,32 @@ test('a certificate is good until revoked, and revocation is immediate and perma
   const asOpensslWritesIt = serialIn(url).toUpperCase();
   assert.equal(JSON.parse(accepted(client.get(of(asOpensslWritesIt))).text), body);
   assert.is(Date.parse(body.since), Math.floor(rig.now.wallMs / 1000) * 1000);
+});
+
+test("RFC 6960 §2.7: a compromised issuer's certificates are revoked, unless they already were", () => {
+  const rig = new Rig();
+  const client = Client.registered(rig);
+  const [live, revoked] = ['a', 'b'].map((name) => client.certificate([`${name}.example.com`]));
+  accepted(client.revoke(revoked!.pem, { reason: 4 }));
+  const statusOf = (url: string) => JSON.parse(accepted(client.get(of(serialIn(url)))).text);
+  const issuer = { id: 'default', keyId: '', untrusted: [] } as const;
+  const atMs = rig.now.wallMs - 60_000;
+  const configure = (standing: IssuerPolicy) =>
+    rig.submit({ kind: 'configure', policy: { ...POLICY, issuers: [standing] }, peers: undefined });
+  configure(issuer);
+  assert.is(statusOf(live!.url).status, 'good');
+  for (const [given, shown] of [
+    [1, 2],
+    [2, 2],
+    [5, 5],
+    [10, 10],
+  ] as const) {
+    configure({ ...issuer, compromise: { atMs, reason: given } });
+    const { status, since, reason } = statusOf(live!.url);
+    assert.equal([status, Date.parse(since), reason], ['revoked', atMs, shown]);
+    assert.is(statusOf(revoked!.url).reason, 4);
+  }
+  refused(client.get(of('0a')), 'malformed', /certificate is unknown/, 404);
 });
 
 test("every node knows another node's certificates, and soon learns of its revocations", () => {

@@ -26,11 +26,12 @@ import {
 } from '../records/records.ts';
 import type { Revocation } from '../records/revoked-serial.ts';
 import type { AccountCall, SignedCall } from '../request.ts';
-import { answer, type Outcome } from '../web/answer.ts';
+import { answer, busyAnswer, type Outcome } from '../web/answer.ts';
 import { derMember, optionalMember, stringMember } from '../web/payload-members.ts';
 import { problem, STALE } from '../web/problem.ts';
 import { openedCa } from './ca-certificates.ts';
 import { isCompromised, reportCompromise } from './compromise.ts';
+import { missingCrl } from './missing-crl.ts';
 
 /** The chains of a certificate, by the suffix of their URLs. Each links to the others (§7.4.2). */
 const CHAINS = {
@@ -77,9 +78,14 @@ export function revokeCertificate(call: SignedCall): Outcome {
   const by = account === undefined ? 'its key' : `account ${account.id}`;
   // Clients treat `alreadyRevoked` as a confirmation too.
   tx.acknowledge(certificate);
-  if (!revoke(tx, certificate, reason, { by, via: 'acme' })) {
-    throw problem('alreadyRevoked', 'the certificate is already revoked');
+  const isNew = revoke(tx, certificate, reason, { by, via: 'acme' });
+  const missing = missingCrl(tx, certificate);
+  if (missing !== undefined) {
+    const detail = `the revocation is stored, but no CRL lists it, because ${missing.cause}; try again, or tell the CA's operator`;
+    // A thrown problem would discard the revocation.
+    return { kind: 'answer', answer: busyAnswer(detail) };
   }
+  if (!isNew) throw problem('alreadyRevoked', 'the certificate is already revoked');
   return answer(200);
 }
 

@@ -1,7 +1,7 @@
 // Admin routes to search and revoke certificates. Invariant: the core validates each command.
 
 import { isWithin } from '../../../../core/lib/role.ts';
-import type { Refusal } from '../../../../core/runtime/result.ts';
+import { type Refusal, refusal } from '../../../../core/runtime/result.ts';
 import { OutOfScope, route } from '../../../api/route.ts';
 import { found, notFound, PAGING, parsePaging, parseTimeParameter } from '../../../api/search.ts';
 import { BadRequest } from '../../../api/shape.ts';
@@ -108,7 +108,10 @@ export const CERTIFICATE_ROUTES = [
         const lookup = showCertificate(server.reader, body.serial, Date.now(), cas);
         within(cas, await lookup.catch(() => undefined), answer);
       }
-      return answer;
+      if (!answer?.ok || answer.value.missingCrl === undefined) return answer;
+      const { cause, fix } = answer.value.missingCrl;
+      const error = `the revocation is stored, but no CRL lists it, because ${cause}`;
+      return refusal('not_published', error, fix);
     },
   }),
 ];

@@ -25,6 +25,8 @@ import { fetchLive, preview, queryOf } from '../../acme/cli/certificates.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import type { RecallItem } from '../queries.ts';
 
+type Unlisted = Api['POST /admin/recalls/{recall}']['response']['unlisted'];
+
 /** The most certificates that the server accepts per request. */
 const BATCH = 200;
 const MAX_CERTIFICATES = 1_000_000;
@@ -68,12 +70,16 @@ export async function startRecall(values: OptionValues, context: Context): Promi
   const question = `Ask clients to renew ${pluralize(items.length, 'certificate')} now, and ${fate}? Type yes to confirm: `;
   if (!(await confirm(values, context, question, 'nothing was recalled'))) return EXIT.failure;
   const serials = items.map(({ serial }) => serial);
-  const recalled = await recall(server, context, name, serials, terms);
+  const { recalled, unlisted } = await recall(server, context, name, serials, terms);
   context.stderr(
     `${pluralize(recalled, 'certificate')} recalled as ${name}; track progress with: akamu recall list\n`,
   );
-  if (values.has('json')) show(values, context, { recall: name, recalled }, () => '');
-  return EXIT.ok;
+  if (values.has('json')) show(values, context, { recall: name, recalled, unlisted }, () => '');
+  if (unlisted === undefined) return EXIT.ok;
+  const { count, cause, fix } = unlisted;
+  throw new AdminFailure(
+    `no CRL would list ${count} of them once revoked, because ${cause}; ${fix}`,
+  );
 }
 
 export async function listRecalls(values: OptionValues, context: Context): Promise<void> {
@@ -97,15 +103,16 @@ export async function endRecall(values: OptionValues, context: Context): Promise
   });
 }
 
-/** Returns the number recalled. Progress is kept, so an interrupted run prints how to resume. */
+/** Progress is kept, so an interrupted run prints how to resume. */
 async function recall(
   server: AdminServer,
   context: Context,
   name: string,
   serials: readonly string[],
   terms: Omit<Api['POST /admin/recalls/{recall}']['input'], 'recall' | 'serials'>,
-): Promise<number> {
+): Promise<{ readonly recalled: number; readonly unlisted: Unlisted }> {
   let current = 0;
+  let unlisted: Unlisted;
   let lastReportMs = performance.now();
   for (let at = 0; at < serials.length; at += BATCH) {
     if (performance.now() >= lastReportMs + PROGRESS_MS) {
@@ -114,7 +121,11 @@ async function recall(
     }
     const input = { ...terms, recall: name, serials: serials.slice(at, at + BATCH) };
     try {
-      current += (await callRoute(server, 'POST /admin/recalls/{recall}', input)).current;
+      const batch = await callRoute(server, 'POST /admin/recalls/{recall}', input);
+      current += batch.current;
+      if (batch.unlisted !== undefined) {
+        unlisted = { ...batch.unlisted, count: batch.unlisted.count + (unlisted?.count ?? 0) };
+      }
     } catch (error) {
       if (current > 0) {
         context.stderr(
@@ -124,7 +135,7 @@ async function recall(
       throw error;
     }
   }
-  return current;
+  return { recalled: current, unlisted };
 }
 
 function fateOf(days: string | undefined, isOnceReplaced: boolean): string {

@@ -2,6 +2,7 @@
 // called, exactly the confirmed certificates are revoked, and repeating a command is not an error.
 
 import { existsSync } from 'node:fs';
+import { isJsonObject } from '../../../../core/lib/json.ts';
 import { reasonName } from '../../../../core/lib/revocation-reason.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { truncateList } from '../../../../io/printable.ts';
@@ -32,6 +33,8 @@ import { SERIAL_DIGITS, serialDigits, serialOf } from '../../ca/cli/serial.ts';
 import { ensureStored } from '../import/certificate-file.ts';
 
 type Revoked = Api['POST /admin/revoke']['response'];
+
+type Failure = { readonly serial: string; readonly reason: string };
 
 /** Revoking more than this calls for a decision about the CA itself. */
 const MAX_REVOKED = 10_000;
@@ -124,7 +127,8 @@ async function revokeFound(
   const question = `Permanently revoke ${pluralize(items.length, 'certificate')}? Type yes to confirm: `;
   if (!(await confirm(values, context, question, 'nothing was revoked'))) return false;
   const revoked: string[] = [];
-  const failed: { readonly serial: string; readonly reason: string }[] = [];
+  const failed: Failure[] = [];
+  const unlisted: Failure[] = [];
   const left = [...items];
   const work = async (): Promise<void> => {
     for (let next = left.shift(); next !== undefined; next = left.shift()) {
@@ -134,16 +138,26 @@ async function revokeFound(
         revoked.push(serial);
       } catch (error) {
         if (!(error instanceof AdminFailure)) throw error;
-        failed.push({ serial, reason: error.message });
+        (isUnlisted(error) ? unlisted : failed).push({ serial, reason: error.message });
       }
     }
   };
   await Promise.all(Array.from({ length: AT_ONCE }, work));
   const failures = failed.map(({ serial, reason: why }) => `${serial}: ${why}`);
   for (const line of truncateList(failures, PREVIEW)) context.stderr(`${line}\n`);
-  const end =
-    failed.length === 0 ? '' : `, ${failed.length} failed; run the command again to retry`;
-  context.stderr(`${pluralize(revoked.length, 'certificate')} revoked${end}\n`);
-  if (values.has('json')) show(values, context, { revoked, failed }, () => '');
-  return failed.length === 0;
+  for (const why of new Set(unlisted.map((each) => each.reason))) context.stderr(`${why}\n`);
+  const counts = [
+    `${pluralize(revoked.length, 'certificate')} revoked`,
+    ...(unlisted.length > 0 ? [`${unlisted.length} stored but on no CRL`] : []),
+    ...(failed.length > 0 ? [`${failed.length} failed; run the command again to retry`] : []),
+  ];
+  context.stderr(`${counts.join(', ')}\n`);
+  const result = { revoked, failed: [...failed, ...unlisted] };
+  if (values.has('json')) show(values, context, result, () => '');
+  return result.failed.length === 0;
+}
+
+/** Such a revocation is stored, so running the command again would skip it. */
+function isUnlisted({ answer }: AdminFailure): boolean {
+  return isJsonObject(answer) && answer['code'] === 'not_published';
 }

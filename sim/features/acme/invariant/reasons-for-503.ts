@@ -14,7 +14,7 @@ import { durabilityOf } from '../../../world/build.ts';
 import { isExempt } from '../../../world/release.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { metadataOf, type RequestMetadata } from '../client/exchange-metadata.ts';
-import { validOutcomes } from '../model/model.ts';
+import { certificateOf, validOutcomes } from '../model/model.ts';
 import { modelStores, type NodeModelStore } from '../model/store.ts';
 import { serialOfRenewal } from '../serial-number.ts';
 
@@ -194,7 +194,10 @@ function lacksCaKey({ model }: AtNode, open: Open): boolean {
   const isRenewalId = route === 'new-order' || route === 'renewal-info';
   const id = isRenewalId ? (serialOfRenewal(named) ?? '') : named;
   const isSigning = route === 'finalize' || route === 'star-certificate';
-  const record = model.get(isSigning ? 'order' : 'certificate', id);
+  const record =
+    route === 'revoke-cert'
+      ? certificateOf(model, String(payload?.['certificate']))
+      : model.get(isSigning ? 'order' : 'certificate', id);
   if (record === undefined) return false;
   return [record, ...model.renewalsOf(id)].some((one) => {
     const ca = cas.find((each) => each.id === (registerMember(one, 'made', 'ca') ?? 'default'));

@@ -394,7 +394,7 @@ function revocation(
   return [isNews ? '200' : '400 alreadyRevoked'];
 }
 
-function certificateOf(model: ModelStore, text: string): StoredRecord | undefined {
+export function certificateOf(model: ModelStore, text: string): StoredRecord | undefined {
   const der = fromBase64Url(text);
   const record = created(model, 'certificate', der && readSerial(der));
   return record && certificateSpec(record).der === toBase64(der!) ? record : undefined;

@@ -1,6 +1,7 @@
 // Checks the certificate status that an OCSP response would sign: it is at least what the node had
 // stored when the request arrived, and at most what some node has written.
-// Detects: `good` for a revoked or unissued certificate; `revoked` or `unknown` for a valid one.
+// Detects: `good` for a revoked or unissued certificate, or for one of a compromised issuer;
+// `revoked` or `unknown` for a valid one.
 // Misses: the time and reason of a revocation, and one that has not reached the node yet.
 
 import { storedStatus } from '../../../../core/crdt/fields.ts';
@@ -16,12 +17,22 @@ const TARGET = /^\/ca\/([^/]+)\/status\/(\w+)$/;
 /** In the order in which a certificate passes through them. */
 const STATUSES = ['unknown', 'good', 'revoked'];
 
+interface Lookup {
+  readonly ca: string;
+  readonly serial: string;
+  /** The rank that the node had stored when the request arrived. */
+  readonly stored: number;
+}
+
 export function ocsp(): Checker {
   /** By serial number, the highest rank that any node has written. */
   const written = new Map<string, number>();
-  const lookups = new WeakMap<object, { readonly serial: string; readonly stored: number }>();
+  const lookups = new WeakMap<object, Lookup>();
   const hooks = perWrite((node, world) => {
     let { disk, policy, release } = world.nodes[node]!;
+    const isCompromised = (ca: string) => {
+      return policy.issuers?.some(({ id, compromise }) => id === ca && compromise !== undefined);
+    };
     return {
       step: ({ input }) => {
         if (input.kind === 'configure') policy = input.policy;
@@ -31,7 +42,8 @@ export function ocsp(): Checker {
         const imported = hasFeature({ release }, 'certificate-import')
           ? disk.get('revoked-serial', serial)
           : undefined;
-        lookups.set(input, { serial, stored: rank(imported ?? disk.get('certificate', serial)) });
+        const stored = rank(imported ?? disk.get('certificate', serial));
+        lookups.set(input, { ca: ca!, serial, stored });
       },
       write: ({ records }) => {
         for (const record of records.filter(
@@ -41,10 +53,11 @@ export function ocsp(): Checker {
       },
       reply: ({ input, response }) => {
         if (!lookups.has(input) || response.status === 503) return undefined;
-        const { serial, stored } = lookups.get(input)!;
+        const { ca, serial, stored } = lookups.get(input)!;
         world.judged();
         const status = response.status === 404 ? 'unknown' : String(bodyOf(response)['status']);
-        const right = STATUSES.slice(stored, Math.max(stored, written.get(serial) ?? 0) + 1);
+        const own = STATUSES.slice(stored, Math.max(stored, written.get(serial) ?? 0) + 1);
+        const right = own.map((each) => (each === 'good' && isCompromised(ca) ? 'revoked' : each));
         if (right.includes(status)) return undefined;
         const [issued] = world.ledger.writesOf({ kind: 'certificate', id: serial });
         const mayBePruned = stored === 1 && world.ledger.wasPruned(issued!.record);

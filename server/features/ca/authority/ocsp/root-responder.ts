@@ -38,7 +38,7 @@ const RETRY_MS = 60_000;
 
 /** A CA's root; undefined if it is unknown or is not the direct parent. */
 export function openRootAuthority(
-  { id, issuer, successors, rootPem, rootRevoked }: OpenedCa,
+  { id, issuer, successors, rootPem, rootRevoked, history }: OpenedCa,
   keyFile: string,
   access: KeyAccess,
 ): RootAuthority | undefined {
@@ -51,9 +51,13 @@ export function openRootAuthority(
   });
   if (issued.length === 0) return undefined;
   const standings = new Map<string, Standing>();
-  for (const { certificate: below } of issued) {
-    const { serial, notBeforeMs: sinceMs, notAfterMs: expiresMs } = below;
-    standings.set(serial, { status: 'good', sinceMs, expiresMs });
+  for (const below of issued) {
+    const { serial, notBeforeMs, notAfterMs: expiresMs } = below.certificate;
+    // The root's CRL may list only another certificate of the same key.
+    const { spkiHash } = below.key.publicKey;
+    const compromise = history?.issuers.find((each) => each.key === spkiHash)?.compromise;
+    const sinceMs = compromise?.atMs ?? notBeforeMs;
+    standings.set(serial, { status: compromise ?? 'good', sinceMs, expiresMs });
   }
   for (const { serial, atMs, reason } of rootRevoked) {
     const expiresMs = standings.get(serial)?.expiresMs ?? certificate.notAfterMs;
