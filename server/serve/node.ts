@@ -46,6 +46,7 @@ import { auditChain } from '../features/audit/queries.ts';
 import { Syslog } from '../features/audit/syslog.ts';
 import { type CaSource, openAuthorities, rememberAuthorities } from '../features/ca/authorities.ts';
 import type { CertificateAuthority, OpenedCa } from '../features/ca/authority/ca.ts';
+import { FileSharer } from '../features/ca/file-sharer.ts';
 import { shareIds } from '../features/ca/former-ids.ts';
 import { rootMetadata } from '../features/ca/held-roots.ts';
 import {
@@ -54,7 +55,7 @@ import {
   shareInstalled,
 } from '../features/ca/installed-certificates.ts';
 import { issuingFrom, serialFingerprints } from '../features/ca/issuers.ts';
-import { fileSharer, localCopies, saveCopies, shareCopies } from '../features/ca/key-copies.ts';
+import { localCopies, saveCopies, shareCopies } from '../features/ca/key-copies.ts';
 import { markerFile } from '../features/ca/marker.ts';
 import { warnOfProfiles } from '../features/ca/profiles.ts';
 import { CaWatch } from '../features/ca/watch.ts';
@@ -135,8 +136,9 @@ export class ServerNode {
   readonly #outbound: OutboundTls;
   readonly #attestation: Attestation | undefined;
   #policy: Policy;
-  /** Found at startup, and not replicated yet. */
-  #renewals: Renewal[] = [];
+  readonly #sharer: FileSharer;
+  /** Found at startup, to be replicated. */
+  #renewals: readonly Renewal[] = [];
 
   static async open(options: NodeOptions): Promise<ServerNode> {
     const { config, store, log } = options;
@@ -200,13 +202,21 @@ export class ServerNode {
         ? []
         : unenforceableProfiles(current, loaded);
     this.live = new LiveConfig(config, { read, check, apply, log, report: audit.report });
+    this.#sharer = new FileSharer(log);
     this.caWatch = this.#watchCas(source);
     this.serviceManager = new ServiceManager(process.env, log);
     this.reader = openReader(config.database);
     audit.read = (chain, page) => auditChain(this.reader, chain, page);
     this.statistics = new StatisticsService(openReader(config.database));
     this.refusedClients = new RefusedClients(audit.report);
-    this.components = [marker, secret, this.#outbound, this.issuanceLog, this.engine.recorder];
+    this.components = [
+      marker,
+      secret,
+      this.#outbound,
+      this.issuanceLog,
+      this.engine.recorder,
+      this.#sharer,
+    ];
     this.health = this.#createMonitor(options.checks ?? CHECKS);
   }
 
@@ -244,15 +254,13 @@ export class ServerNode {
   async shareCopies(): Promise<void> {
     const view = this.engine.operator();
     if (view === 'stopped') return;
-    const share = fileSharer(view, this.log);
-    await shareInstalled(this.#renewals.splice(0), share);
-    await shareIds(this.authorities, this.caWatch.source.files, share);
-    await shareCopies(
-      this.authorities,
-      share,
-      this.log,
-      !this.live.current.server.forbidKeyReplication,
-    );
+    const { authorities, log } = this;
+    const { files } = this.caWatch.source;
+    await this.#sharer.pass(view, async (share) => {
+      await shareInstalled(this.#renewals, files, share);
+      await shareIds(authorities, files, share);
+      await shareCopies(authorities, share, log, !this.live.current.server.forbidKeyReplication);
+    });
   }
 
   /** The issuer that currently signs for a CA: a successor, once the CA has been re-keyed. */
@@ -298,9 +306,12 @@ export class ServerNode {
       void this.health.refreshUrgent();
       return this.shareCopies();
     };
+    const retrySharing = async (): Promise<void> => {
+      if (this.#sharer.failures.length > 0) await this.shareCopies();
+    };
     const current = { config: () => this.live.current, secret: () => this.secret.current };
     return new CaWatch(
-      { ...current, authorities, node: engine.operator, changed, log, metrics },
+      { ...current, authorities, node: engine.operator, changed, retrySharing, log, metrics },
       source,
     );
   }

@@ -4,6 +4,8 @@
 
 import { hash, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import type { Failure } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { fromPem } from '../../../io/pki/pem.ts';
@@ -87,7 +89,8 @@ export function rebuildAuthorities(
   authorities: Map<string, OpenedCa>,
   source: CaSource,
   log: Log,
-): void {
+): readonly Failure[] {
+  const failures: Failure[] = [];
   for (const { id } of config.ca) {
     try {
       const opened = rebuildAuthority(config, authorities, id, source);
@@ -97,8 +100,14 @@ export function rebuildAuthorities(
       log.info('ca', 'CA reloaded', { id, successors: successors.length, expires });
     } catch (error) {
       log.error('ca', 'cannot reload the CA', { id, reason: String(error) });
+      failures.push({
+        action: `apply renewals and revocations to CA "${id}"`,
+        reason: errorMessage(error),
+        fix: "compare this node's CA files with the other nodes', then run akamu config check and restart it",
+      });
     }
   }
+  return failures;
 }
 
 /** Reads no file, so that a missing one cannot keep a revoked key in use. Throws CaError. */

@@ -5,7 +5,10 @@ import { CA_COMMANDS } from './commands.ts';
 
 export const caFeature: Feature = {
   name: 'ca',
-  checks: async () => (await import('./checks.ts')).CA_CHECKS,
+  checks: async () => [
+    ...(await import('./checks.ts')).CA_CHECKS,
+    ...(await import('./load-checks.ts')).CA_LOAD_CHECKS,
+  ],
   commands: CA_COMMANDS,
   settings: async () => (await import('./settings/cas.ts')).settings,
   routes: async () => [

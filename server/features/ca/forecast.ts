@@ -96,7 +96,7 @@ function certifiedIds(
     parents.some((each) => isSignedBy(certificate, each));
   const keys = new Set([keyHash(first!)]);
   const ids: string[] = [];
-  for (const { id, isWithdrawn } of records.chains.toSorted(
+  for (const { id, ca: storedAs, isWithdrawn } of records.chains.toSorted(
     (a, b) => a.number - b.number || a.atMs - b.atMs,
   )) {
     const [own, ...others] = chains.get(id) ?? [];
@@ -108,7 +108,7 @@ function certifiedIds(
       continue;
     parents.push(...above);
     keys.add(key);
-    ids.push(id, issuerId({ ca, key }));
+    ids.push(id, issuerId({ ca: storedAs, key }));
   }
   return ids;
 }

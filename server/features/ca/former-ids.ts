@@ -13,9 +13,10 @@ import { isSameIssuer } from './authority/chain/chain.ts';
 import type { KeyCopy } from './authority/files/create.ts';
 import type { CaHistory } from './authority/history/ca-history.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';
+import type { ShareFile } from './file-sharer.ts';
 import { localCertificates } from './installed-certificates.ts';
 import type { Authorities } from './issuers.ts';
-import { idsWithLocalCopy, localCopy, type ShareFile, sharedCopy } from './key-copies.ts';
+import { idsWithLocalCopy, localCopy, sharedCopy } from './key-copies.ts';
 import type { CaDatabase } from './stored.ts';
 
 /** No CA can have an ID that ends like this, so older nodes ignore the files. */

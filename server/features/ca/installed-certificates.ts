@@ -3,6 +3,7 @@
 // Invariant: these certificates only become known. No node serves one because of this.
 
 import { hash } from 'node:crypto';
+import type { CaFile } from '../../../core/features/ca/files.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
@@ -10,8 +11,9 @@ import type { Store } from '../../../io/store/store.ts';
 import type { LaterFile } from './authority/files/create.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';
 import { keyHash } from './authority/history/derive.ts';
+import type { ShareFile } from './file-sharer.ts';
 import type { Authorities } from './issuers.ts';
-import { localCopy, type ShareFile } from './key-copies.ts';
+import { localCopy } from './key-copies.ts';
 import type { CaDatabase } from './stored.ts';
 
 /**
@@ -67,11 +69,16 @@ export async function rememberInstalled(
   return found;
 }
 
+/** Replicates those that are not among the `stored` files. */
 export async function shareInstalled(
   certificates: readonly Renewal[],
+  stored: readonly CaFile[],
   share: ShareFile,
 ): Promise<void> {
-  for (const { id, pem } of certificates) await share(installedName(id), { pem });
+  for (const { id, pem } of certificates) {
+    const name = installedName(id);
+    if (!stored.some((file) => file.ca === name && file.pem === pem)) await share(name, { pem });
+  }
 }
 
 /** Those that share their key with another. After a change of key, key-copies.ts replicates both. */

@@ -2,15 +2,14 @@
 // Invariant: while a CA's files hold its first key, the copy of that key stays on this node.
 
 import type { CaFile } from '../../../core/features/ca/files.ts';
-import { type CaRecords, NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
 import type { Log } from '../../../io/log.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import type { Batch, Store } from '../../../io/store/store.ts';
-import type { OperatorSide } from '../../node/engine.ts';
 import type { KeyCopy } from './authority/files/create.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';
 import { copyOf } from './authority/history/replaced-key.ts';
+import type { ShareFile } from './file-sharer.ts';
 import type { Authorities } from './issuers.ts';
 import { weakerProtection } from './key-protection.ts';
 import type { CaConfig } from './settings/cas.ts';
@@ -88,18 +87,6 @@ export async function saveCopies(
   await commit(new Map([[ERASURE_DUE, null]]));
 }
 
-/** Replicates a file of a CA. A failure is logged. */
-export type ShareFile = (ca: string, file: KeyCopy, records?: CaRecords) => Promise<void>;
-
-export function fileSharer({ command }: Pick<OperatorSide, 'command'>, log: Log): ShareFile {
-  return async (ca, { pem, key }, records = NO_CA_RECORDS) => {
-    const result = await command({ kind: 'add-ca-file', ca, pem, records, ...(key && { key }) });
-    if (result?.ok) return;
-    const fields = { ca: ca.split('/')[0], reason: result?.error };
-    log.warn('ca', 'cannot replicate an intermediate certificate', fields);
-  };
-}
-
 /**
  * Replicates both keys of a CA whose files were replaced. Also replicates a revoked certificate, so
  * that its key stays revoked if `cert_file` is overwritten. It is idempotent.
@@ -121,7 +108,7 @@ export async function shareCopies(
     const isNext = ({ key }: { key: string }) => key === loaded.issuer.key.publicKey.spkiHash;
     const issuers = records.issuers.filter(isNext);
     const chains = records.chains.filter(isNext);
-    await share(id, replacement.next, { issuers, chains, revocations: [] });
+    if (!(await share(id, replacement.next, { issuers, chains, revocations: [] }))) continue;
     const message =
       'found a new intermediate, which takes over in two minutes; the previous one keeps ' +
       'serving its CRL and OCSP';

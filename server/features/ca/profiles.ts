@@ -54,9 +54,15 @@ export function buildProfiles(config: Config, issuing: Issuing): ReadonlyMap<str
 
 /** Logs which profiles are not offered, and why. */
 export function warnOfProfiles(config: Config, issuing: Issuing, log: Log): void {
-  for (const { name: profile, result } of readings(config, issuing)) {
-    if ('reason' in result) log.warn('ca', 'profile is unavailable', { profile, ...result });
+  for (const fields of unavailableProfiles(config, issuing)) {
+    log.warn('ca', 'profile is unavailable', fields);
   }
+}
+
+export function unavailableProfiles(config: Config, issuing: Issuing) {
+  return readings(config, issuing).flatMap(({ name: profile, result }) => {
+    return 'reason' in result ? [{ profile, ...result }] : [];
+  });
 }
 
 function readings(config: Config, issuing: Issuing): readonly Reading[] {

@@ -1,8 +1,10 @@
-// The warnings about CAs that a start logs, and that `akamu config check` predicts.
+// The warnings about CAs that a start logs, that `akamu config check` predicts, and that are findings
+// while they last (load-checks.ts).
 // Invariant: they judge the chain that issues now. After a renewal or a rollover, that is in the
 // database and not in `cert_file`. The chain of a retired CA is not judged.
 
 import { X509Certificate } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import {
@@ -25,7 +27,11 @@ import type { Authorities } from './issuers.ts';
 import { type CaConfig, DEFAULT_SUBJECT } from './settings/cas.ts';
 import { isRetired } from './settings/profiles.ts';
 
+export type FlawCode = 'ca-rejected' | 'ca-misconfigured' | 'ca-imperfect';
+
 export interface StartWarning extends ChainWarning {
+  /** The finding that reports it; undefined if it has one of its own in checks.ts. */
+  readonly finding: FlawCode | undefined;
   /** The setting to point at, in `[[ca]]` or at the top of the file. */
   readonly setting: string;
   readonly fields?: { readonly [name in 'file' | 'reason' | 'other']?: string };
@@ -70,7 +76,7 @@ export function ownNameWarnings(
     if (reason === undefined) return [];
     const setting = index === 0 ? 'base_url' : 'former_base_urls';
     const fix = `set [tls] cert_file and key_file to a certificate from another CA, or change the host in ${setting}`;
-    return [{ ...REJECTED, setting, fields: { reason }, fix }];
+    return [{ ...REJECTED, finding: 'ca-rejected', setting, fields: { reason }, fix }];
   });
 }
 
@@ -89,12 +95,25 @@ function issuerWarnings(
   if (!isInUse(config, ca)) return [];
   const active = activeIssuer(opened, nowMs);
   const setting = 'cert_file';
-  const blocksClients = certifiesServer && !hasValidChain(opened, active, nowMs);
+  const errors = errorsByChain(opened, active, nowMs);
+  const blocksClients = certifiesServer && errors.every(({ length }) => length > 0);
+  const findingOf = ({ message, isExpiry }: ChainWarning): FlawCode | undefined => {
+    if (isExpiry) return undefined;
+    return errors[0]!.some((each) => each.message === message) ? 'ca-rejected' : 'ca-imperfect';
+  };
   const warnings = active.warnings(nowMs).map((warning): StartWarning => {
-    return { ...warning, setting, fields: { file: ca.certFile }, blocksClients };
+    return {
+      ...warning,
+      finding: findingOf(warning),
+      setting,
+      fields: { file: ca.certFile },
+      blocksClients,
+    };
   });
   if (!active.limits.allowsPurpose('serverAuth')) {
     warnings.push({
+      // Its profiles may still issue client certificates.
+      finding: certifiesServer ? 'ca-rejected' : 'ca-imperfect',
       setting,
       message:
         'the CA certificate does not allow TLS server certificates; all orders will be rejected',
@@ -104,33 +123,40 @@ function issuerWarnings(
   }
   if (certifiesServer && active.revocation !== undefined) {
     const fields = { reason: 'its issuer was revoked' };
-    warnings.push({ ...REJECTED, setting, fields, fix: 'akamu ca renew --new-key' });
+    warnings.push({
+      ...REJECTED,
+      finding: undefined,
+      setting,
+      fields,
+      fix: 'akamu ca renew --new-key',
+    });
   }
   return [...warnings, ...ownNameWarnings(config, ca.id, active.limits.names)];
 }
 
-function hasValidChain(
+/** For the default chain, and then for the alternate one, if there is one. */
+function errorsByChain(
   { history }: OpenedCa,
   { issuer }: CertificateAuthority,
   nowMs: number,
-): boolean {
+): readonly (readonly ChainWarning[])[] {
   const files = generationsOf(history!).find((each) => each.issuer === issuer)!;
   const chains = [
     [issuer.certificate, ...files.parents],
     alternateChain(issuer.certificate, files),
   ];
-  return chains.some((chain) => chain !== undefined && chainErrors(chain, nowMs).length === 0);
+  return chains.filter((chain) => chain !== undefined).map((chain) => chainErrors(chain, nowMs));
 }
 
 /** The key in `key_file` stays in use after a rollover: it signs the CRL of its certificates. */
 function keyFileWarnings(ca: CaConfig, { history }: OpenedCa): readonly StartWarning[] {
   const { keyFile: file } = ca;
-  if (!isInMemory(history!.loaded.issuer.key) || readAnyPrivateKey(file).isEncrypted) return [];
-  if (passwordFileOf(ca) === undefined) return [];
+  if (passwordFileOf(ca) === undefined || !isInMemory(history!.loaded.issuer.key)) return [];
+  // A running node does not need the file.
+  if (!existsSync(file) || readAnyPrivateKey(file).isEncrypted) return [];
   const message = 'a password is configured, but the key file is not encrypted';
-  return [
-    { message, fix: `akamu ca encrypt --ca ${ca.id}`, setting: 'key_file', fields: { file } },
-  ];
+  const fix = `akamu ca encrypt --ca ${ca.id}`;
+  return [{ finding: 'ca-misconfigured', setting: 'key_file', message, fields: { file }, fix }];
 }
 
 /** The settings may have the name of any of the CA's keys, without what Akamu appended to it. */
@@ -148,7 +174,8 @@ function renamingWarnings(ca: CaConfig, opened: OpenedCa): readonly StartWarning
     if (names.length === 0 || isAccepted) return [];
     const actual = quote(undated.at(-1)!);
     const message = `this CA was created with ${setting} = ${actual}, which cannot be changed`;
-    return [{ setting, message, fix: `use ${actual}; a different name requires a new CA` }];
+    const fix = `use ${actual}; a different name requires a new CA`;
+    return [{ finding: 'ca-imperfect', setting, message, fix }];
   });
 }
 
@@ -159,5 +186,7 @@ function sameNameWarnings(opened: OpenedCa, authorities: Authorities): readonly 
   if (first === opened) return [];
   const message = 'two CAs have the same name, so some clients will confuse their CRLs';
   const fix = `akamu ca renew --new-key --ca ${opened.id}`;
-  return [{ setting: 'id', message, fields: { other: first.id }, fix }];
+  return [
+    { finding: 'ca-misconfigured', setting: 'id', message, fields: { other: first.id }, fix },
+  ];
 }

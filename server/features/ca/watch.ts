@@ -5,6 +5,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { CaFile } from '../../../core/features/ca/files.ts';
 import { type CaRecords, NO_CA_RECORDS, newRecords } from '../../../core/features/ca/records.ts';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import type { Failure, Fallible } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
@@ -13,7 +15,7 @@ import type { OperatorSide, OperatorView } from '../../node/engine.ts';
 import { type CaSource, rebuildAuthorities, rebuildAuthority } from './authorities.ts';
 import type { OpenedCa } from './authority/ca.ts';
 import { measureCas } from './metrics.ts';
-import { StoredCasCache } from './stored.ts';
+import { type StoredCas, StoredCasCache } from './stored.ts';
 
 declare module '../../api/route.ts' {
   interface ServerSide {
@@ -34,6 +36,8 @@ export interface Watched {
   readonly secret: () => ClusterSecret;
   /** Recomputes and applies the policy. It may store further files. */
   readonly changed: () => Promise<void>;
+  /** Tries again to store those files, if that has failed. */
+  readonly retrySharing: () => Promise<void>;
   readonly log: Log;
   readonly metrics: Metrics;
 }
@@ -45,16 +49,23 @@ export interface Watched {
 const CHECK_MS = 1_000;
 /** In checks: how often tokens are asked for a key that this node lacks. */
 const TOKENS_EVERY = 10;
+/** In checks: how often a file that could not be replicated is tried again. */
+const SHARING_EVERY = 5;
 /** Revocations stored in one check. The CRL in `cert_file` can have any length. */
 const MAX_BATCH = 200;
 
-export class CaWatch {
+export class CaWatch implements Fallible {
   readonly #watched: Watched;
   readonly #stored = new StoredCasCache();
   #source: CaSource;
   #waitsFor = new Map<string, readonly string[]>();
   #namesByUrl = new Map<string, string | undefined>();
-  #issuing: string;
+  /** The issuing keys that the policy has; undefined until it has the latest change. */
+  #issuing: string | undefined;
+  /** A reload depends only on the source, so it is not tried again until that changes. */
+  #reloadFailures: readonly Failure[] = [];
+  #readError: string | undefined;
+  #checkError: string | undefined;
   #lastCheck: Promise<void> = Promise.resolve();
 
   constructor(watched: Watched, source: CaSource) {
@@ -66,6 +77,14 @@ export class CaWatch {
   /** What the CAs were last built from. */
   get source(): CaSource {
     return this.#source;
+  }
+
+  /** Why the CAs may be out of date. */
+  get failures(): readonly Failure[] {
+    const reason = this.#checkError ?? this.#readError;
+    if (reason === undefined) return this.#reloadFailures;
+    const fix = 'fix the error shown; if it lasts, run akamu config check and restart the node';
+    return [...this.#reloadFailures, { action: 'check its CAs for changes', reason, fix }];
   }
 
   /** The URLs of the nodes that lack a local key, by the hash of that key. */
@@ -88,7 +107,9 @@ export class CaWatch {
       if (isBusy) return;
       isBusy = true;
       const lacksKey = this.#cas().some(({ history }) => history?.missing.length);
-      await this.refresh(lacksKey && ++checks % TOKENS_EVERY === 0);
+      checks++;
+      await this.refresh(lacksKey && checks % TOKENS_EVERY === 0);
+      if (checks % SHARING_EVERY === 0) await this.#watched.retrySharing();
       isBusy = false;
     }, CHECK_MS);
     timer.unref();
@@ -102,9 +123,13 @@ export class CaWatch {
         const hasChanged = await this.#check(retriesTokens);
         // A backup made right after a command must include what follows from it.
         if (hasChanged) await this.#check(false);
+        this.#checkError = undefined;
       })
       .catch((error: unknown) => {
-        this.#watched.log.error('ca', 'cannot check the CAs', { reason: String(error) });
+        const reason = errorMessage(error);
+        if (reason !== this.#checkError)
+          this.#watched.log.error('ca', 'cannot check the CAs', { reason });
+        this.#checkError = reason;
       });
     return this.#lastCheck;
   }
@@ -122,20 +147,32 @@ export class CaWatch {
   async #check(retriesTokens: boolean): Promise<boolean> {
     const { config, authorities, secret, changed, log } = this.#watched;
     const node = this.#watched.node();
-    // While the database is unavailable, a scheduled key still takes over.
-    const stored = node === 'stopped' ? {} : await this.#stored.read(node).catch(() => ({}));
+    const stored = await this.#read(node);
     const source = { ...this.#source, ...stored, secret: secret() };
     const isNew = source.nextKeys.scan(config().ca, retriesTokens) || !isSame(source, this.#source);
     this.#source = source;
-    if (isNew) rebuildAuthorities(config(), authorities, source, log);
+    if (isNew) this.#reloadFailures = rebuildAuthorities(config(), authorities, source, log);
     const issuing = this.#issuingIds();
     if (isNew || issuing !== this.#issuing) {
+      this.#issuing = undefined;
       measureCas(this.#watched);
       await changed();
     }
     this.#issuing = issuing;
     if (node !== 'stopped') await this.#report(node);
     return isNew;
+  }
+
+  /** Undefined while the database is unavailable, when a scheduled key must still take over. */
+  async #read(node: OperatorView): Promise<StoredCas | undefined> {
+    try {
+      const stored = node === 'stopped' ? undefined : await this.#stored.read(node);
+      this.#readError = undefined;
+      return stored;
+    } catch (error) {
+      this.#readError = errorMessage(error);
+      return undefined;
+    }
   }
 
   /** Stores the records that only this node has, and which local keys it holds. */

@@ -21,6 +21,7 @@ import { requiredPolicies } from './policies.ts';
 export interface ChainWarning {
   readonly message: string;
   readonly fix: string;
+  readonly isExpiry?: true;
 }
 
 type Check = (
@@ -97,7 +98,7 @@ function timeWarning(
 ): ChainWarning | undefined {
   if (notAfterMs <= nowMs) {
     const fix = 'renew it with the same key and replace the old certificate';
-    return { message: `expired at ${new Date(notAfterMs).toISOString()}`, fix };
+    return { message: `expired at ${new Date(notAfterMs).toISOString()}`, fix, isExpiry: true };
   }
   if (notBeforeMs <= nowMs) return undefined;
   const fix = "check this machine's clock, or wait until the certificate is valid";

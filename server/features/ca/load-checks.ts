@@ -1,0 +1,86 @@
+// Reports what goes wrong when a node loads its CAs, for as long as it lasts: changes that it cannot
+// apply, keys that do not open, profiles that it cannot offer, and the warnings of a start.
+// Never here: expiry and revocation (checks.ts).
+
+import { type Check, check, type Finding } from '../../health/check.ts';
+import { failureFindings } from '../../health/failures.ts';
+import { issuingFrom } from './issuers.ts';
+import { unavailableProfiles } from './profiles.ts';
+import { type FlawCode, startWarnings } from './start-warnings.ts';
+
+const reload = check({
+  finds: {
+    'ca-reload-failing': {
+      severity: 'error',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'This node cannot apply changes to a CA, and may issue with a replaced or revoked key. Fix the error shown.',
+    },
+    'ca-key-unreadable': {
+      severity: 'warning',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'A key in `next_key_files` does not open. Replace it, or remove it from the list.',
+    },
+  },
+  run: ({ caWatch, engine, self }) => [
+    // An outage of the database has its own finding.
+    ...failureFindings('ca-reload-failing', engine.isDatabaseDown ? [] : [caWatch], self.name),
+    ...failureFindings('ca-key-unreadable', [caWatch.source.nextKeys], self.name),
+  ],
+});
+
+const profiles = check({
+  finds: {
+    'profile-unavailable': {
+      severity: 'error',
+      scope: 'node',
+      doc: "A profile is not offered, because its CA is not loaded or does not allow its `eku`. Follow the finding's next step.",
+    },
+  },
+  run: ({ config, authorities, nowMs }) =>
+    unavailableProfiles(config, issuingFrom(authorities, nowMs)).map(({ profile, reason, fix }) => {
+      const message = `The profile "${profile}" is not offered, because ${reason}`;
+      return { code: 'profile-unavailable', subject: profile, message, fix };
+    }),
+});
+
+const flaws = check<FlawCode>({
+  finds: {
+    'ca-rejected': {
+      severity: 'error',
+      scope: 'node',
+      doc: "Clients reject a CA's chain, or the server certificate that it signs. See [imported chains](internals/ca.md#imported-chains).",
+    },
+    'ca-misconfigured': {
+      severity: 'warning',
+      scope: 'node',
+      doc: 'Two CAs have the same name, or a key that has a password is not encrypted. Run the command shown.',
+    },
+    'ca-imperfect': {
+      severity: 'advice',
+      scope: 'node',
+      doc: "A CA's certificates do not suit every client or purpose, or do not match its settings. `akamu config check` shows where.",
+    },
+  },
+  run: ({ config, authorities, nowMs }) =>
+    startWarnings(config, authorities, nowMs).flatMap((warning): Finding<FlawCode>[] => {
+      const { finding: code, id, setting, message, fields = {}, fix } = warning;
+      if (code === undefined) return [];
+      const { reason, file, other } = fields;
+      const details = [reason, file, other && `The other CA is "${other}".`];
+      return [
+        {
+          code,
+          subject: `${id}/${setting}/${message}`,
+          message: `CA "${id}": ${message}`,
+          details: details.filter((each) => each !== undefined),
+          ...(fix.startsWith('akamu ') ? { fix: 'run', command: fix } : { fix }),
+          ca: id,
+          page: `/cas/${id}`,
+        },
+      ];
+    }),
+});
+
+export const CA_LOAD_CHECKS: readonly Check[] = [reload, profiles, flaws];
