@@ -80,8 +80,11 @@ test('a directory that cannot be written costs the recording, not the node', ({
 }) => {
   const file = join(dir, 'file');
   writeFileSync(file, '');
-  const { node, stepper } = recordedNode(OPTIONS, { dir: file, name: 'b1', log }, MOMENT);
+  const errors: string[] = [];
+  const recorder = { dir: file, name: 'b1', log, onError: (error: string) => errors.push(error) };
+  const { node, stepper } = recordedNode(OPTIONS, recorder, MOMENT);
   assert.is(stepper, node);
+  assert.match(errors.join(), 'EEXIST');
   assert.match(logged.join(), /cannot record .*EEXIST/);
 });
 
