@@ -68,7 +68,9 @@ export async function runCpu(
   if (options.before !== undefined) programs.push(programIn(options.before));
   const builds: (Build & { close(): Promise<void> })[] = [];
   try {
-    for (const program of programs) builds.push(await startBuild(testbed, program, options));
+    for (const program of programs) builds.push(await openBuild(testbed, program, options));
+    // Filling takes minutes, in which a node that already ran would finish its work after a start.
+    if (options.nodes === 1) await Promise.all(builds.map(({ nodes }) => nodes[0]!.start()));
     const rows: CpuRow[] = [];
     for (const part of options.parts) {
       print(`measuring: ${part}`);
@@ -90,7 +92,8 @@ export function renderCpu(rows: readonly CpuRow[]): string {
   return `${table([[`Node.js ${process.versions.node}`, '', 'this build', 'before', 'ratio'], ...lines])}\n`;
 }
 
-async function startBuild(
+/** A single node is not started yet. */
+async function openBuild(
   testbed: Testbed,
   program: string,
   { nodes: size, records }: CpuBenchOptions,
@@ -108,7 +111,6 @@ async function startBuild(
     await issueOnce(testbed, node);
     fillDatabase({ file: node.databaseFile, count: records, seed: 1, hash: hashOf(node) });
   }
-  await node.start();
   return { program, nodes: [node], close: () => node.kill() };
 }
 
