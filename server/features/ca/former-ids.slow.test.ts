@@ -40,7 +40,7 @@ async function crl({ engine }: Member, id: string): Promise<readonly string[] | 
   return parseCrl(response.body as Uint8Array).revoked.map(({ serial }) => serial);
 }
 
-test('revocations stay on the CRL through several edits, also back to the first ID', () =>
+test('revocations stay on the CRL and in searches through several edits, also back to the first ID', () =>
   withHost(async (host) => {
     const revoked: string[] = [];
     const ids = ['default', 'prod', 'main', 'default'];
@@ -52,6 +52,8 @@ test('revocations stay on the CRL through several edits, also back to the first 
       revoked.push(serial);
       for (const each of ids.slice(0, index + 1))
         assert.equal(await crl(node, each), revoked.toSorted());
+      const listed = await host.run(`cert list --ca ${id} --json`);
+      for (const each of revoked) assert.match(listed, each);
       await host.stop();
     }
   }));

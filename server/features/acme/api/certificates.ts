@@ -5,7 +5,7 @@ import { type Refusal, refusal } from '../../../../core/runtime/result.ts';
 import { OutOfScope, route } from '../../../api/route.ts';
 import { found, notFound, PAGING, parsePaging, parseTimeParameter } from '../../../api/search.ts';
 import { BadRequest } from '../../../api/shape.ts';
-import { issuerStandings } from '../../ca/issuers.ts';
+import { findAuthority, issuerStandings } from '../../ca/issuers.ts';
 import { showCertificate } from '../queries/certificates.ts';
 import { addressFilter } from '../queries/clients.ts';
 import { withRequester } from '../queries/requesters.ts';
@@ -53,11 +53,14 @@ export const CERTIFICATE_ROUTES = [
         issuedAfterMs: parseTimeParameter('issuedAfter', issuedAfter),
         issuedBeforeMs: parseTimeParameter('issuedBefore', issuedBefore),
       };
+      const issuer =
+        query.ca === undefined ? undefined : findAuthority(server.authorities, query.ca);
       const search = {
         ...rest,
         serial,
         ...span,
         cas,
+        formerIds: issuer?.id === query.ca ? issuer?.formerIds : undefined,
         issuers: issuerStandings(server.authorities),
         ...addressFilter(query),
         ...parsePaging(query),

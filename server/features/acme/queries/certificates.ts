@@ -57,6 +57,8 @@ export type CertificateSearch = Omit<Inputs<typeof CERTIFICATE_QUERY>, DateFilte
     readonly pem?: boolean | undefined;
     /** The only CAs that the caller may know about. */
     readonly cas?: readonly string[] | undefined;
+    /** The former IDs of `ca`, which select its earlier certificates. */
+    readonly formerIds?: readonly string[] | undefined;
     /** Without them, no certificate is untrusted. */
     readonly issuers?: readonly IssuerStanding[];
   };
@@ -156,7 +158,7 @@ export async function findPositions(
 /** Applies the filters that the search index cannot answer. */
 export function matchesFilters(
   record: StoredRecord,
-  { ca, userAgent, recall, issuedAfterMs, issuedBeforeMs }: CertificateSearch,
+  { ca, formerIds = [], userAgent, recall, issuedAfterMs, issuedBeforeMs }: CertificateSearch,
 ): boolean {
   if (!matchesClient(clientDetails(record), { userAgent })) return false;
   // The index may still have a certificate under the recall that it was moved from.
@@ -164,7 +166,8 @@ export function matchesFilters(
   const issuedMs = issuedMsOf(record);
   const { ca: own } = certificateSpec(record);
   // `ca` may also name one specific key of a CA.
-  if (ca !== undefined && own !== ca && !isWithin([ca], own)) return false;
+  const ids = ca === undefined ? undefined : [ca, ...formerIds];
+  if (!ids?.includes(own) && !isWithin(ids, own)) return false;
   return issuedMs >= (issuedAfterMs ?? 0) && issuedMs < (issuedBeforeMs ?? Infinity);
 }
 
