@@ -7,6 +7,8 @@ import { X509Certificate } from 'node:crypto';
 export interface Certificate {
   readonly pem: string;
   readonly serial: string;
+  /** Its first DNS name, if any. */
+  readonly name: string | undefined;
   /** The subject and authority key identifiers, in hex. They are equal in a root. */
   readonly keyId: string;
   readonly parentKeyId: string;
@@ -49,8 +51,9 @@ function describe(x509: X509Certificate): Certificate {
   return {
     pem,
     serial: x509.serialNumber.toLowerCase(),
+    name: /DNS:([^,]+)/.exec(x509.subjectAltName ?? '')?.[1],
     keyId,
-    parentKeyId: hex(/Authority Key Identifier:\s+(\S+)/) ?? keyId,
+    parentKeyId: hex(/Authority Key Identifier:\s+(?:keyid:)?(\S+)/) ?? keyId,
     notAfterMs: Date.parse(x509.validTo),
     crlUrl: /URI:(\S+)/.exec(text)?.[1],
   };

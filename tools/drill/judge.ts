@@ -1,38 +1,55 @@
 // Compares the CA with the model after each step, from outside, as its clients and hosts see it.
 // Invariant: harm is excused only if the model expects it and `akamu status` reports it.
 
-import { hash } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { TransientError } from '../rig/verdict.ts';
 import { ariId } from './certificate.ts';
+import { expectAgreement, expectWarnings, fetchFindings, type Survey, survey } from './findings.ts';
 import type { Host } from './host.ts';
 import type { Model, Path } from './model.ts';
 import type { Node } from './node.ts';
+import { ACCEPTED, issuerId, REVOKED, RelyingParty, type View, viewOf } from './relying-party.ts';
 import type { Site } from './site.ts';
+import type { Step } from './steps/step.ts';
 import { eventually, expect, Violation } from './violation.ts';
 
-/** One look at a node. Many certificates share their CRLs, so it fetches each only once. */
-type View = Pick<Node, 'name' | 'origin' | 'get' | 'admin'>;
+/** A step that has just run, and what its commands printed. */
+export interface Performed extends Pick<Step, 'isHarmless' | 'isUnplanned'> {
+  readonly output: string;
+}
 
 export class Judge {
   readonly #model: Model;
   readonly #site: Site;
-  /** OpenSSL's verdicts, by the hash of its input. */
-  readonly #verdicts = new Map<string, string>();
+  readonly #party: RelyingParty;
+  /** As of the last check: OpenSSL's verdicts, and the codes of the findings on any node. */
+  #survey: Survey | undefined;
+  #findings: ReadonlySet<string> = new Set();
+  #renewedMs = 0;
 
   constructor(model: Model, site: Site) {
     this.#model = model;
     this.#site = site;
+    this.#party = new RelyingParty(site.safe);
   }
 
-  async check(): Promise<void> {
+  async check(step: Performed): Promise<void> {
     const { nodes, hosts } = this.#site;
+    const before = this.#survey;
+    const earlier = step.isHarmless ? this.#findings : undefined;
     await this.#checkNodes();
+    await this.#checkFindings(earlier);
+    if (before && this.#survey && !step.isUnplanned)
+      expectWarnings(before, this.#survey, step.output);
+    // A certificate counts as a renewal only if it starts in a later second than the last one.
+    await sleep(Math.max(0, this.#renewedMs + 1000 - Date.now()));
     // Every host renews, and every node issues.
     for (let turn = 0; turn < Math.max(nodes.length, hosts.length); turn++) {
       await this.#checkRenewal(hosts[turn % hosts.length]!, nodes[turn % nodes.length]!);
     }
+    this.#renewedMs = Date.now();
     await this.#checkNodes(true);
+    await this.#checkFindings(earlier);
   }
 
   /** `config check` opens what a start would. It also fails for a revoked issuer, which can start. */
@@ -72,11 +89,27 @@ export class Judge {
     }
   }
 
+  async #checkFindings(earlier: ReadonlySet<string> | undefined): Promise<void> {
+    const codes = new Set<string>();
+    for (const node of this.#site.nodes) {
+      await eventually(async () => {
+        const view = viewOf(node);
+        const findings = await fetchFindings(view);
+        // A node cannot verify what it has lost. `#checkNodes` has it report the loss.
+        const { hasLosses } = this.#model;
+        this.#survey = hasLosses ? undefined : await survey(this.#model, this.#party, view);
+        if (this.#survey) expectAgreement(this.#survey.harms, findings, earlier);
+        for (const code of findings.keys()) codes.add(code);
+      });
+    }
+    this.#findings = codes;
+  }
+
   /** Returns a violation that a restore explains, and throws any other. */
   async #checkPaths(view: View): Promise<Violation | undefined> {
     const model = this.#model;
     let excused: Violation | undefined;
-    for (const path of model.paths) {
+    for (const path of model.paths.filter((each) => !model.hasDeadUrl(each))) {
       const isRevoked = model.revocationsOf([path.leaf, ...path.intermediates]).length > 0;
       try {
         await (isRevoked ? this.#checkRevoked(view, path) : this.#checkLive(view, path));
@@ -89,19 +122,15 @@ export class Judge {
   }
 
   async #checkLive(view: View, path: Path): Promise<void> {
-    const verdict = await this.#verify(view, path);
-    expect(verdict === 'OK', 'a live certificate verifies', describe(view, path, verdict));
+    const verdict = await this.#party.verify(view, path);
+    expect(verdict === ACCEPTED, 'a live certificate verifies', describe(view, path, verdict));
   }
 
   async #checkRevoked(view: View, path: Path): Promise<void> {
     const { leaf } = path;
     const { revoked, stored } = this.#model;
-    const verdict = await this.#verify(view, path);
-    expect(
-      verdict === 'certificate revoked',
-      'the CRLs show a revocation',
-      describe(view, path, verdict),
-    );
+    const verdict = await this.#party.verify(view, path);
+    expect(verdict === REVOKED, 'the CRLs show a revocation', describe(view, path, verdict));
     if (path.isAlternate || !stored.has(`certificate ${leaf.serial}`)) return;
     const renewal = `${(await view.get(`/acme/renewal-info/${ariId(leaf)}`)).body}`;
     const isDue = Date.parse(JSON.parse(renewal).suggestedWindow?.start) <= Date.now();
@@ -116,47 +145,15 @@ export class Judge {
     );
     // The status URL and OCSP ignore a superseded intermediate, whose key is not revoked.
     if (!revoked.has(leaf.serial) && !revoked.has(leaf.parentKeyId)) return;
-    // Each later key has its own ID, which is in its CRL URL.
-    const id = /\/ca\/([^/]+)\/crl$/.exec(leaf.crlUrl!)?.[1] ?? 'default';
+    const id = issuerId(view, leaf);
     const status = `${(await view.get(`/ca/${id}/status/${leaf.serial}`)).body}`;
     expect(
       JSON.parse(status).status === 'revoked',
       'the status URL shows a revocation',
       describe(view, path, status),
     );
-    const ocsp = this.#queryOcsp(view, path);
+    const ocsp = this.#party.queryOcsp(view, path);
     expect(ocsp.includes(': revoked'), 'OCSP shows a revocation', describe(view, path, ocsp));
-  }
-
-  /** Verifies a chain with the CRLs that this node serves at its URLs. */
-  async #verify(view: View, { leaf, intermediates, root }: Path): Promise<string> {
-    const { safe } = this.#site;
-    const chain = [leaf, ...intermediates];
-    let crls = '';
-    for (const url of chain.flatMap(({ crlUrl }) => crlUrl ?? [])) {
-      const { status, body } = await view.get(url);
-      if (status !== 200) return `HTTP ${status} from ${url}`;
-      const lines = body.toString('base64').match(/.{1,64}/g) ?? [];
-      crls += `-----BEGIN X509 CRL-----\n${lines.join('\n')}\n-----END X509 CRL-----\n`;
-    }
-    // An intermediate under a self-signed CA has no URL, so clients need the bundle.
-    if (chain.some(({ crlUrl }) => !crlUrl)) crls += (await view.get('/ca/crl.pem')).body;
-    const pem = chain.map((each) => each.pem).join('');
-    const input = hash('sha256', pem + root.certificate.pem + crls);
-    if (!this.#verdicts.has(input)) {
-      writeFileSync(safe.path('crls.pem'), crls);
-      const flags = ['-crl_check_all', '-CRLfile', 'crls.pem'];
-      this.#verdicts.set(input, safe.rejection(pem, root.certificate.pem, ...flags) ?? 'OK');
-    }
-    return this.#verdicts.get(input)!;
-  }
-
-  #queryOcsp({ origin }: View, { leaf, intermediates, root }: Path): string {
-    const { safe } = this.#site;
-    writeFileSync(safe.path('ocsp-issuer.pem'), (intermediates[0] ?? root.certificate).pem);
-    const query = `ocsp -noverify -issuer ocsp-issuer.pem -serial 0x${leaf.serial}`;
-    const server = `-url ${origin}/ca/ocsp -no_proxy ${new URL(origin).hostname} -timeout 60`;
-    return safe.run(...query.split(' '), ...server.split(' '));
   }
 }
 
@@ -167,15 +164,6 @@ async function expectError(node: Node, codes: readonly string[], harm = ''): Pro
     (each) => each.severity === 'error' && codes.includes(each.code),
   );
   expect(code === 1 && isReported, `akamu status reports ${codes.join(' or ')}`, harm);
-}
-
-function viewOf(node: Node): View {
-  const responses = new Map<string, ReturnType<Node['get']>>();
-  const get: Node['get'] = (url) => {
-    if (!responses.has(url)) responses.set(url, node.get(url));
-    return responses.get(url)!;
-  };
-  return { name: node.name, origin: node.origin, get, admin: (path) => node.admin(path) };
 }
 
 function describe({ name }: View, { leaf, intermediates, root }: Path, result: string): string {

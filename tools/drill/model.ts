@@ -74,6 +74,13 @@ export class Model {
   paths: Path[] = [];
   stored = new Set<Fact>();
   backup: Backup | undefined;
+  /** The beginnings of the CRL URLs that an edit of the config file has left unserved. */
+  readonly deadUrls = new Set<string>();
+  /** These stay set, even if the edit is undone or the other nodes are removed. */
+  isEdited = false;
+  isClustered = false;
+  hasSecondCa = false;
+  hasUsedCrlPort = false;
 
   constructor(hierarchy: Hierarchy, protection: Protection) {
     this.first = hierarchy;
@@ -108,6 +115,25 @@ export class Model {
     });
   }
 
+  /** For each name, the newest certificate that the nodes know and that is not itself revoked. */
+  get pathsInUse(): readonly Path[] {
+    const valid = this.#storedPaths.filter(({ leaf }) => !this.revoked.has(leaf.serial));
+    return [...new Map(valid.map((path) => [path.leaf.name, path])).values()];
+  }
+
+  /** The revoked certificates that the nodes know, unless their key is revoked too. */
+  get revokedPaths(): readonly Path[] {
+    return this.#storedPaths.filter(({ leaf }) => {
+      return this.revoked.has(leaf.serial) && !this.revoked.has(leaf.parentKeyId);
+    });
+  }
+
+  get #storedPaths(): readonly Path[] {
+    return this.paths.filter(({ leaf, isAlternate }) => {
+      return !isAlternate && this.stored.has(`certificate ${leaf.serial}`);
+    });
+  }
+
   useIssuer(issuer: Certificate): void {
     this.hierarchy = { ...this.hierarchy, issuer };
     this.#addIssuer(issuer);
@@ -117,6 +143,29 @@ export class Model {
     this.paths.push({ leaf: leaf!, intermediates, root, isAlternate });
     for (const { serial } of [leaf!, ...intermediates]) this.stored.add(`certificate ${serial}`);
     if (intermediates[0] !== undefined) this.#addIssuer(intermediates[0]);
+  }
+
+  /** A certificate that was not issued to a host, under an issuer that is known or never changes. */
+  addLeaf(leaf: Certificate, intermediates: readonly Certificate[], root: Root): void {
+    this.paths.push({ leaf, intermediates, root, isAlternate: false });
+    this.stored.add(`certificate ${leaf.serial}`).add(`key ${leaf.parentKeyId}`);
+  }
+
+  /** The model cannot follow a restore across an edit, so the operator needs a new backup. */
+  noteEdit(): void {
+    this.isEdited = true;
+    this.backup = undefined;
+  }
+
+  setServed(urlPrefix: string, isServed: boolean): void {
+    if (isServed) this.deadUrls.delete(urlPrefix);
+    else this.deadUrls.add(urlPrefix);
+  }
+
+  hasDeadUrl({ leaf, intermediates }: Path): boolean {
+    return [leaf, ...intermediates].some(({ crlUrl }) => {
+      return [...this.deadUrls].some((prefix) => crlUrl?.startsWith(prefix));
+    });
   }
 
   revoke(serialOrKeyId: string): void {

@@ -17,7 +17,7 @@ export interface Installation {
   readonly directory: string;
   readonly program: string;
   readonly env: Readonly<Record<string, string>>;
-  readonly ports: Readonly<Record<'acme' | 'admin' | 'gossip', number>>;
+  readonly ports: Readonly<Record<'acme' | 'admin' | 'gossip' | 'crl', number>>;
   readonly administrator: Administrator;
   log(text: string): void;
 }
@@ -29,8 +29,15 @@ export interface Outcome {
   readonly text: string;
 }
 
+interface CaSettings {
+  id?: string;
+  key_file?: string;
+  next_key_files?: string[];
+  [name: string]: unknown;
+}
+
 interface Settings {
-  ca: [{ key_file?: string; next_key_files?: string[]; [name: string]: unknown }];
+  ca: [CaSettings, ...CaSettings[]];
   gossip?: { peers?: string[]; [name: string]: unknown };
   [name: string]: unknown;
 }
@@ -83,9 +90,15 @@ export class Node extends ServerProcess {
     writeFileSync(this.path('akamu.toml'), stringify(settings), { mode: 0o600 });
   }
 
-  configureCa(changes: Settings['ca'][0]): void {
+  /** Of the default CA. */
+  get caId(): string {
+    return this.settings.ca[0].id ?? 'default';
+  }
+
+  configureCa(changes: CaSettings): void {
     const { settings } = this;
-    this.settings = { ...settings, ca: [{ ...settings.ca[0], ...changes }] };
+    const [first, ...others] = settings.ca;
+    this.settings = { ...settings, ca: [{ ...first, ...changes }, ...others] };
   }
 
   configureGossip(changes: Settings['gossip']): void {
@@ -105,9 +118,16 @@ export class Node extends ServerProcess {
     rmSync(this.path('.'), { recursive: true });
   }
 
-  /** Fetches a public URL or path from this node, as if the load balancer had chosen it. */
+  /** Fetches a public URL or path from this node, as if a load balancer or proxy had chosen it. */
   async get(url: string): Promise<{ readonly status: number; readonly body: Buffer }> {
-    const response = await request(this.origin + new URL(url, this.origin).pathname);
+    const { port, pathname } = new URL(url, this.origin);
+    const { crl } = this.#site.ports;
+    const origin = port === `${crl}` ? `http://${this.address}:${crl}` : this.origin;
+    const response = await request(origin + pathname).catch((error) => {
+      if (origin === this.origin || error.cause?.code !== 'ECONNREFUSED') throw error;
+      // What a proxy says of a closed port.
+      return new Response(null, { status: 502 });
+    });
     return { status: response.status, body: Buffer.from(await response.arrayBuffer()) };
   }
 
@@ -176,8 +196,8 @@ export class Node extends ServerProcess {
     }
     if (!this.isRunning) return state;
     // A node that has just started may still have to store records for its files.
-    await (await this.admin('/admin/ca/default/state')).text();
-    for (const path of ['/admin/ca/default/files', '/admin/changes']) {
+    await (await this.admin(`/admin/ca/${this.caId}/state`)).text();
+    for (const path of [`/admin/ca/${this.caId}/files`, '/admin/changes']) {
       state.set(path, await (await this.admin(path)).text());
     }
     return state;

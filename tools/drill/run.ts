@@ -4,12 +4,14 @@
 import fc from 'fast-check';
 import { areTransient, unexpectedExits } from '../rig/failures.ts';
 import { freeStablePort } from '../rig/ports.ts';
-import { Judge } from './judge.ts';
+import { Judge, type Performed } from './judge.ts';
 import type { Model } from './model.ts';
 import type { Setup } from './sequence.ts';
 import { setUp } from './setup.ts';
 import { type Environment, Site } from './site.ts';
 import { BACKUP_STEPS } from './steps/backups.ts';
+import { EDIT_STEPS } from './steps/edits.ts';
+import { IMPORT_STEPS } from './steps/imports.ts';
 import { INCIDENT_STEPS } from './steps/incidents.ts';
 import { NODE_STEPS } from './steps/nodes.ts';
 import { PROTECTION_STEPS } from './steps/protection.ts';
@@ -27,6 +29,8 @@ export const STEPS: readonly Step[] = [
   ...INCIDENT_STEPS,
   ...BACKUP_STEPS,
   ...NODE_STEPS,
+  ...EDIT_STEPS,
+  ...IMPORT_STEPS,
 ];
 
 export interface System {
@@ -56,6 +60,7 @@ export interface Failure {
 export type Runner = (setup: Setup, commands: Iterable<Command>) => Promise<Result>;
 
 const ON_NODE = ' on node ';
+const HARMLESS: Performed = { isHarmless: true, output: '' };
 
 /** `position` counts the current nodes from 1, oldest first, and wraps around. */
 export function toCommand(step: Step, position: number): Command {
@@ -66,8 +71,10 @@ export function toCommand(step: Step, position: number): Command {
       const index = (position - 1) % site.nodes.length;
       steps.push(index === 0 ? step.name : `${step.name}${ON_NODE}${index + 1}`);
       site.log(`# ${steps.at(-1)}`);
+      const start = site.transcript.length;
       await step.run({ model, site, node: site.nodes[index]! });
-      await check(model, system);
+      const output = site.transcript.slice(start).join(' ').replace(/\s+/g, ' ');
+      await check(model, system, { ...step, output });
       await system.judge.checkStart();
     },
     toString: () => `${step.name}${ON_NODE}${position}`,
@@ -98,17 +105,18 @@ export async function runSequence(
     acme: await freeStablePort(),
     admin: await freeStablePort(),
     gossip: await freeStablePort(),
+    crl: await freeStablePort(),
   });
   const steps: string[] = [];
   try {
     const model = await setUp(site, setup, environment.testbed.validation);
     const real = { site, judge: new Judge(model, site), steps };
-    await check(model, real);
+    await check(model, real, HARMLESS);
     await fc.asyncModelRun(() => ({ model, real }), commands);
     // A restart after each step would hide the faults of a node that keeps running.
     site.log('# every node can still start');
     for (const node of site.nodes) await node.restart();
-    await check(model, real);
+    await check(model, real, HARMLESS);
     const [exit] = unexpectedExits(site.nodes);
     if (exit !== undefined) throw exit;
     return { steps };
@@ -119,9 +127,9 @@ export async function runSequence(
   }
 }
 
-function check(model: Model, { site, judge }: System): Promise<void> {
+function check(model: Model, { site, judge }: System, step: Performed): Promise<void> {
   model.nodeNames = site.nodes.map(({ name }) => name);
-  return judge.check();
+  return judge.check(step);
 }
 
 function describeFailure(error: Error, { transcript, nodes, directory }: Site): Failure {

@@ -24,12 +24,14 @@ export const BACKUP_STEPS: readonly Step[] = [
   },
   {
     name: 'restore the database',
+    isUnplanned: true,
     weight: 8,
     isPossible: hasBackedUpNode,
     run: onBackedUpNode(restoreDatabase),
   },
   {
     name: 'restore while running',
+    isUnplanned: true,
     isPossible: hasBackedUpNode,
     run: onBackedUpNode(restoreWhileRunning),
   },
@@ -41,14 +43,19 @@ export const BACKUP_STEPS: readonly Step[] = [
   },
   {
     name: 'restore on an empty host',
+    isUnplanned: true,
     weight: 5,
     isPossible: ({ backup }) => backup?.hasCaFiles === true,
     run: restoreOnEmptyHost,
   },
   {
     name: 'lose the database',
+    isUnplanned: true,
     isPossible: (model) =>
-      !hasPeers(model) && !model.first.root.isImported && !losesRetirement(model, model.first),
+      !hasPeers(model) &&
+      !model.isEdited &&
+      !model.first.root.isImported &&
+      !losesRetirement(model, model.first),
     run: loseDatabase,
   },
   {

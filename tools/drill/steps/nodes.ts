@@ -10,13 +10,12 @@ import type { Context, Step } from './step.ts';
 const MAX_NODES = 3;
 
 export const NODE_STEPS: readonly Step[] = [
-  { name: 'restart', weight: 2, run: ({ node }) => node.restart() },
-  { name: 'crash', run: ({ node }) => node.kill().then(() => node.start()) },
+  { name: 'restart', isHarmless: true, weight: 2, run: ({ node }) => node.restart() },
+  { name: 'crash', isHarmless: true, run: ({ node }) => node.kill().then(() => node.start()) },
   {
     name: 'join',
     weight: 2,
-    // A new node has no marker, so it could not report what an earlier restore has lost.
-    isPossible: ({ nodeNames, hasLosses }) => nodeNames.length < MAX_NODES && !hasLosses,
+    isPossible: canGrow,
     run: joinNode,
   },
   { name: 'replace', weight: 2, isPossible: hasPeers, run: replaceNode },
@@ -27,6 +26,14 @@ export function hasPeers({ nodeNames }: Model): boolean {
   return nodeNames.length > 1;
 }
 
+/**
+ * A new node has no marker, so it could not report what an earlier restore has lost. And no node of a
+ * cluster reports a closed port, because another one may serve it.
+ */
+function canGrow({ nodeNames, hasLosses, hasUsedCrlPort }: Model): boolean {
+  return nodeNames.length < MAX_NODES && !hasLosses && !hasUsedCrlPort;
+}
+
 export async function joinNode({ model, site, node }: Context, address?: string): Promise<void> {
   const invitation = `${site.safe.path(site.uniqueName('invitation'))} --passphrase-file ${site.passphraseFile}`;
   const isSingle = node.settings.gossip === undefined;
@@ -34,6 +41,7 @@ export async function joinNode({ model, site, node }: Context, address?: string)
   if (isSingle) node.configureGossip({ listen_addr: new URL(node.gossipUrl).host });
   await node.run(`cluster invite --output ${invitation}`);
   if (isSingle) await node.restart();
+  model.isClustered = true;
   const joiner = site.addNode(address);
   await joiner.run(`cluster join ${invitation} --address ${joiner.address}`);
   joiner.configureGossip({});

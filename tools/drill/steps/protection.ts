@@ -30,8 +30,9 @@ export function requirePassword(site: Site, node: Node, passwordFile: string): v
   node.configureCa({ key_password_file: site.keyPasswordFile, require_encrypted_key: true });
 }
 
-function hasKeyFile({ protection }: Model): boolean {
-  return !protection.isInToken;
+function hasKeyFile({ protection, hasSecondCa }: Model): boolean {
+  // The second CA's key would reveal what the first one protects.
+  return !protection.isInToken && !hasSecondCa;
 }
 
 /** Sets a password, or changes it. */

@@ -3,7 +3,7 @@
 import { cpSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isRoot } from '../certificate.ts';
-import { ROOT_DAYS, signBriefly, signRequest } from '../company.ts';
+import { inDays, ROOT_DAYS, signRequest } from '../company.ts';
 import type { Model } from '../model.ts';
 import { CERT_FILE } from '../node.ts';
 import { expect } from '../violation.ts';
@@ -26,27 +26,37 @@ const BRIEF_VALIDITY_MS = 30_000;
 const LONG_VALIDITY_YEARS = 25;
 
 export const RENEWAL_STEPS: readonly Step[] = [
-  { name: 'renew', weight: 3, run: renew },
-  { name: 'renew while stopped', weight: 3, isPossible: issuesFromFiles, run: renewWhileStopped },
+  { name: 'renew', isHarmless: true, weight: 3, run: renew },
+  {
+    name: 'renew while stopped',
+    isHarmless: true,
+    weight: 3,
+    isPossible: issuesFromFiles,
+    run: renewWhileStopped,
+  },
   {
     name: 'renew to another file',
+    isHarmless: true,
     isPossible: issuesFromFiles,
     run: (context) => renewWhileStopped(context, 'renewed.pem'),
   },
   {
     name: 'renew beyond the root',
+    isHarmless: true,
     isPossible: ({ hierarchy, isHalted }) => !hierarchy.root.isImported && !isHalted,
     run: renewBeyondRoot,
   },
   {
     name: 'renew with a wrong root key',
+    isHarmless: true,
     isPossible: ({ hierarchy }) => !isRoot(hierarchy.issuer),
     run: renewWithWrongKey,
   },
   {
     name: 'renew at the company',
+    isHarmless: true,
     weight: 2,
-    isPossible: (model) => isUnderCompany(model) && !model.isHalted && daysLeft(model) < ROOT_DAYS,
+    isPossible: isRenewableAtCompany,
     run: renewAtCompany,
   },
   { name: 'renew a new key that has expired', isPossible: isUnderCompany, run: renewExpired },
@@ -54,6 +64,14 @@ export const RENEWAL_STEPS: readonly Step[] = [
 
 function issuesFromFiles(model: Model): boolean {
   return model.hasFirstKey && !model.isHalted;
+}
+
+export function isRenewableAtCompany(model: Model): boolean {
+  return isUnderCompany(model) && !model.isHalted && daysLeft(model) < ROOT_DAYS;
+}
+
+export function laterExpiryMs(model: Model): number {
+  return inDays(daysLeft(model) + 1);
 }
 
 function daysLeft({ hierarchy }: Model): number {
@@ -107,7 +125,7 @@ async function renewWithWrongKey(context: Context): Promise<void> {
 
 async function renewAtCompany(context: Context): Promise<void> {
   const { model, site, node } = context;
-  await node.run(signRequest(site, (await node.run('ca csr')).stdout, daysLeft(model) + 1));
+  await node.run(signRequest(site, (await node.run('ca csr')).stdout, laterExpiryMs(model)));
   await awaitRenewal(context);
 }
 
@@ -115,7 +133,7 @@ async function renewExpired(context: Context): Promise<void> {
   const { site, node } = context;
   const { stdout } = await withNewKey(context, () => node.run('ca csr --new-key'));
   const notAfterMs = Date.now() + BRIEF_VALIDITY_MS;
-  await node.run(`${signBriefly(site, stdout, notAfterMs)} --delay 0`);
+  await node.run(`${signRequest(site, stdout, notAfterMs)} --delay 0`);
   await awaitNewKey(context);
   await node.stop();
   await sleep(Math.max(0, notAfterMs + 1000 - Date.now()));
@@ -140,7 +158,7 @@ async function runRenewal(
   await node.run(needsLongerRoot ? `${line} --renew-root` : line);
 }
 
-function awaitRenewal(context: Context): Promise<void> {
+export function awaitRenewal(context: Context): Promise<void> {
   const old = context.model.hierarchy.issuer;
   return awaitIssuer(context, 'a renewed certificate', ({ keyId, notAfterMs }) => {
     return keyId === old.keyId && notAfterMs > old.notAfterMs;

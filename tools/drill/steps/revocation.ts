@@ -2,6 +2,8 @@
 
 import { type Certificate, isRoot } from '../certificate.ts';
 import type { Model } from '../model.ts';
+import { expect } from '../violation.ts';
+import { SECOND_CA } from './edits.ts';
 import { addKey, awaitNewKey, finishMove } from './rollover.ts';
 import { rootKeyOptions } from './root-key.ts';
 import type { Context, Step } from './step.ts';
@@ -82,8 +84,13 @@ function supersededIssuer({
   });
 }
 
-async function revokeLeaf({ model, node }: Context, { serial }: Certificate): Promise<void> {
-  await node.run(`revoke ${serial} --reason keyCompromise`);
+async function revokeLeaf({ model, node }: Context, leaf: Certificate): Promise<void> {
+  const { serial, crlUrl } = leaf;
+  const line = `revoke ${serial} --reason keyCompromise`;
+  if (crlUrl?.includes(`/ca/${SECOND_CA.id}/`) && node.settings.ca.length === 1) {
+    const { code, text } = await node.attempt(line);
+    expect(code === 1 && text.includes('no CRL lists it'), 'a missing CRL is reported', text);
+  } else await node.run(line);
   model.revoke(serial);
 }
 

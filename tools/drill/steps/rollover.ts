@@ -9,14 +9,27 @@ import { rootKeyOptions } from './root-key.ts';
 import type { Context, Step } from './step.ts';
 
 export const ROLLOVER_STEPS: readonly Step[] = [
-  { name: 'new key', weight: 4, run: replaceKey },
-  { name: 'new key in next_key_files', run: replaceKeyLocally },
-  { name: 'new key while stopped', run: replaceKeyWhileStopped },
-  { name: 'new key from the company', weight: 2, isPossible: isUnderCompany, run: importNewKey },
-  { name: 'new root', weight: 4, run: addRoot },
-  { name: 'switch root', weight: 3, isPossible: (model) => !model.isHalted, run: switchRoot },
+  { name: 'new key', isHarmless: true, weight: 4, run: replaceKey },
+  { name: 'new key in next_key_files', isHarmless: true, run: replaceKeyLocally },
+  { name: 'new key while stopped', isHarmless: true, run: replaceKeyWhileStopped },
+  {
+    name: 'new key from the company',
+    isHarmless: true,
+    weight: 2,
+    isPossible: isUnderCompany,
+    run: importNewKey,
+  },
+  { name: 'new root', isHarmless: true, weight: 4, run: addRoot },
+  {
+    name: 'switch root',
+    isHarmless: true,
+    weight: 3,
+    isPossible: (model) => !model.isHalted,
+    run: switchRoot,
+  },
   {
     name: 'switch back',
+    isHarmless: true,
     weight: 2,
     isPossible: (model) => !model.isHalted && model.hierarchy.oldRoot !== undefined,
     run: (context) => switchRoot(context, true),

@@ -16,6 +16,10 @@ export interface Step {
   readonly name: string;
   /** How often the search picks it. Default: 1. */
   readonly weight?: number;
+  /** It must raise no error or warning, except for what OpenSSL confirms. */
+  readonly isHarmless?: boolean;
+  /** No plan could warn of the harm that it does. */
+  readonly isUnplanned?: boolean;
   /** Default: always. */
   readonly isPossible?: (model: Model) => boolean;
   readonly run: (context: Context) => Promise<unknown>;

@@ -36,7 +36,7 @@ export class SoftToken {
     this.#folder = join(directory, 'tokens');
     this.pinFile = join(directory, 'pin');
     mkdirSync(this.#folder, { recursive: true });
-    writeFileSync(this.pinFile, `${PIN}\n`);
+    writeFileSync(this.pinFile, `${PIN}\n`, { mode: 0o600 });
     const config = join(directory, 'softhsm2.conf');
     writeFileSync(config, `directories.tokendir = ${this.#folder}\nlog.level = ERROR\n`);
     process.env['SOFTHSM2_CONF'] = config;

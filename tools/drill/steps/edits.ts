@@ -1,0 +1,199 @@
+// The steps that edit the config file or replace a CA's files by hand, harmlessly or not. Those that
+// toggle a setting undo their own edit when they run again.
+// Invariant: `akamu config check` sees each edit before the restart that applies it.
+
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { PROPAGATION_MS } from '../../../core/features/ca/rollover.ts';
+import { readCertificate, readChain } from '../certificate.ts';
+import { certifyRequest, inDays, reissueRoot } from '../company.ts';
+import type { Model } from '../model.ts';
+import { CERT_FILE, KEY_FILE, type Node } from '../node.ts';
+import { awaitRenewal, isRenewableAtCompany, laterExpiryMs } from './renewal.ts';
+import { awaitNewKey, isUnderCompany } from './rollover.ts';
+import type { Context, Step } from './step.ts';
+
+export const SECOND_CA = {
+  id: 'lab',
+  common_name: 'Lab CA',
+  key_file: 'data/lab/key.pem',
+  cert_file: 'data/lab/cert.pem',
+  require_profile: false,
+};
+
+export const EDIT_STEPS: readonly Step[] = [
+  { name: 'rename the CA', weight: 2, isHarmless: true, isPossible: canIssue, run: renameCa },
+  crlUrlStep('name the CA in crl_url', ({ site, node }) => `${site.baseUrl}/ca/${node.caId}/crl`),
+  crlUrlStep('move crl_url to a proxy', () => 'http://crl.drill.test/ca/crl'),
+  crlUrlStep('reset crl_url', ({ site }) => `${site.baseUrl}/ca/crl`),
+  { name: 'mistype crl_url', isPossible: canIssue, run: mistypeCrlUrl },
+  {
+    name: 'toggle the CRL port',
+    weight: 2,
+    isPossible: (model) => canIssue(model) && !model.isClustered,
+    run: toggleCrlPort,
+  },
+  {
+    name: 'toggle a second CA',
+    weight: 3,
+    isPossible: (model) => canIssue(model) && hasPlainKeyFile(model),
+    run: toggleSecondCa,
+  },
+  {
+    name: 'replace cert_file with a reissued intermediate',
+    isHarmless: true,
+    isPossible: (model) => hasCompanyFiles(model) && isRenewableAtCompany(model),
+    run: reissueIntermediate,
+  },
+  {
+    name: 'put a reissued root in cert_file',
+    isHarmless: true,
+    isPossible: hasCompanyFiles,
+    run: (context) => replaceRoot(context, reissueRoot(context.site)),
+  },
+  {
+    name: 'put an expired and a valid root in cert_file',
+    isHarmless: true,
+    isPossible: hasCompanyFiles,
+    run: addExpiredRoot,
+  },
+  {
+    name: 'replace the files with a new intermediate',
+    isHarmless: true,
+    isPossible: (model) => hasCompanyFiles(model) && hasPlainKeyFile(model),
+    run: replaceIntermediate,
+  },
+];
+
+/** `config check` fails for a revoked issuer. */
+function canIssue({ isHalted }: Model): boolean {
+  return !isHalted;
+}
+
+function hasPlainKeyFile({ protection }: Model): boolean {
+  return !protection.isInToken && !protection.passwordFile;
+}
+
+function hasCompanyFiles(model: Model): boolean {
+  return isUnderCompany(model) && model.hasFirstKey && canIssue(model);
+}
+
+/** Edits, checks and restarts one node after the other. */
+async function editNodes({ model, site }: Context, edit: (node: Node) => void): Promise<void> {
+  for (const node of site.nodes) {
+    edit(node);
+    await node.run('config check');
+    await node.restart();
+  }
+  model.noteEdit();
+}
+
+function renameCa(context: Context): Promise<void> {
+  const id = context.node.caId === 'default' ? 'prod' : 'default';
+  return editNodes(context, (node) => node.configureCa({ id }));
+}
+
+function crlUrlStep(name: string, urlOf: (context: Context) => string): Step {
+  const run = (context: Context) => setCrlUrl(context, urlOf(context));
+  return { name, isHarmless: true, isPossible: canIssue, run };
+}
+
+function setCrlUrl(context: Context, url: string): Promise<void> {
+  return editNodes(context, (node) => node.configureCa({ crl_url: url }));
+}
+
+function mistypeCrlUrl(context: Context): Promise<void> {
+  const url = `${context.site.baseUrl}/ca/typo/crl`;
+  context.model.deadUrls.add(url);
+  return setCrlUrl(context, url);
+}
+
+/** Moves the CRLs to their own listener, or closes it although certificates name it. */
+function toggleCrlPort(context: Context): Promise<void> {
+  const { model, site, node } = context;
+  const { ca_listen_addr: listener, ...settings } = node.settings;
+  const origin = `http://localhost:${site.ports.crl}`;
+  const isOpening = listener === undefined;
+  model.hasUsedCrlPort = true;
+  model.setServed(`${origin}/`, isOpening);
+  return editNodes(context, () => {
+    const address = `${node.address}:${site.ports.crl}`;
+    node.settings = { ...settings, ...(isOpening && { ca_listen_addr: address }) };
+    node.configureCa({ crl_url: `${isOpening ? origin : site.baseUrl}/ca/crl` });
+  });
+}
+
+/** Adds it, removes it while it has a valid and a revoked certificate, or puts it back. */
+async function toggleSecondCa(context: Context): Promise<void> {
+  const { model, site, node } = context;
+  const prefix = `${site.baseUrl}/ca/${SECOND_CA.id}/`;
+  const isAdding = node.settings.ca.length === 1;
+  const isNew = !model.hasSecondCa;
+  const second = { ...SECOND_CA, crl_url: `${prefix}crl` };
+  model.hasSecondCa = true;
+  model.setServed(prefix, isAdding);
+  if (isNew) site.safe.certify('lab');
+  await editNodes(context, (each) => {
+    const first = { ...each.settings.ca[0], is_default: true };
+    each.settings = { ...each.settings, ca: isAdding ? [first, second] : [first] };
+    if (!isAdding) return;
+    mkdirSync(each.path('data/lab'), { recursive: true });
+    cpSync(site.safe.path('lab.key'), each.path(SECOND_CA.key_file));
+    cpSync(site.safe.path('lab.pem'), each.path(SECOND_CA.cert_file));
+  });
+  if (!isNew) return;
+  await issueFromSecondCa(context);
+  const serial = await issueFromSecondCa(context);
+  await node.run(`revoke ${serial}`);
+  model.revoke(serial);
+}
+
+async function issueFromSecondCa({ model, site, node }: Context): Promise<string> {
+  const name = `${site.uniqueName('lab')}.drill.test`;
+  await node.run(`cert create ${name} --ca ${SECOND_CA.id} --key-type ec:P-256`);
+  const [leaf] = readChain(readFileSync(node.path(`${name}.crt`), 'utf8'));
+  const certificate = readCertificate(readFileSync(site.safe.path('lab.pem')));
+  model.addLeaf(leaf!, [], { ...model.first.root, certificate });
+  return leaf!.serial;
+}
+
+async function reissueIntermediate(context: Context): Promise<void> {
+  const { model, site, node } = context;
+  const { stdout } = await node.run('ca csr');
+  await replaceCertFile(context, certifyRequest(site, stdout, laterExpiryMs(model)));
+  await awaitRenewal(context);
+}
+
+function addExpiredRoot(context: Context): Promise<void> {
+  const { site } = context;
+  return replaceRoot(context, reissueRoot(site, inDays(-30)) + reissueRoot(site));
+}
+
+function replaceRoot(context: Context, roots: string): Promise<void> {
+  const [issuer] = readChain(readFileSync(context.node.path(CERT_FILE), 'utf8'));
+  return replaceCertFile(context, issuer!.pem, roots);
+}
+
+async function replaceIntermediate(context: Context): Promise<void> {
+  const { site } = context;
+  const name = site.uniqueName('intermediate');
+  site.safe.certify(name);
+  const issuer = certifyRequest(site, readFileSync(site.safe.path(`${name}.csr`), 'utf8'));
+  await replaceCertFile(context, issuer, undefined, `${name}.key`);
+  // No option shortens the wait for a key that arrives in the files.
+  await sleep(PROPAGATION_MS);
+  await awaitNewKey(context);
+}
+
+/** `keyFile` is in the safe. */
+function replaceCertFile(
+  context: Context,
+  issuer: string,
+  roots: string = context.model.first.root.certificate.pem,
+  keyFile?: string,
+): Promise<void> {
+  return editNodes(context, (node) => {
+    writeFileSync(node.path(CERT_FILE), issuer + roots);
+    if (keyFile !== undefined) cpSync(context.site.safe.path(keyFile), node.path(KEY_FILE));
+  });
+}
