@@ -23,6 +23,7 @@ import {
   NODE_ID_HEADER,
   PRESENCE_HEADER,
   type Sent,
+  STOPPING_HEADER,
   UNHEALTHY_HEADER,
 } from './channel/channel.ts';
 import type { Content } from './channel/content.ts';
@@ -42,6 +43,7 @@ import { MuxClient } from './mux-client.ts';
 import { Outages } from './outages.ts';
 import { GOSSIP_PATHS, type GossipPathName } from './paths.ts';
 import type { PeerLog } from './peer-log.ts';
+import { type PeerProcess, Restarts } from './restarts.ts';
 
 /** Statuses that suggest the peer has restarted since we learned its boot id. */
 const BOOT_STATUSES: readonly number[] = [REFUSALS.boot.status, REFUSALS['no-fast-key'].status];
@@ -58,11 +60,14 @@ const FAST_PAUSE_MS = 5_000;
 const URGENT_TIMEOUT_MS = LIMITS.peerCallMs - 500;
 /** Plain connections per peer. A forwarded request can occupy one for seconds. */
 const FAST_CONNECTIONS = 256;
+/** How long a peer that hangs may delay a shutdown. */
+const STOP_NOTICE_TIMEOUT_MS = 2_000;
 const OWN_URL_EVERY_MS = 60_000;
 /** How much of a peer's error text is quoted, in bytes. */
 const MAX_QUOTED_BYTES = 200;
 
 export class Calls implements PeerPort {
+  readonly restarts: Restarts = new Restarts();
   readonly #channel: Channel;
   readonly #peerLog: PeerLog;
   readonly #metrics: Metrics;
@@ -70,6 +75,7 @@ export class Calls implements PeerPort {
   readonly #outages: Outages;
   readonly #contactErrors = new ContactErrors();
   #ownUrlDueMs = 0;
+  #isStopping = false;
   /** Fast calls have their own connections, so that clients do not wait behind large sealed deltas. */
   readonly #client: PeerClient;
   readonly #fastClient: MuxClient;
@@ -235,8 +241,21 @@ export class Calls implements PeerPort {
   }
 
   /** Notes an authenticated sync request from a member. */
-  calledBy(peer: string): void {
+  calledBy(peer: string, process: PeerProcess): void {
     this.#outages.called(peer);
+    this.restarts.called(peer, process);
+  }
+
+  /**
+   * Tells members that this node is shutting down, by repeating its last sync request to each. One
+   * that misses this takes the shutdown for a crash. Never rejects.
+   */
+  async sendStopNotices(urlOf: (peer: string) => string): Promise<void> {
+    this.#isStopping = true;
+    const notices = [...this.#syncRequests].map(([peer, request]) =>
+      this.#sealedSync(peer, urlOf(peer), request, null, STOP_NOTICE_TIMEOUT_MS),
+    );
+    await Promise.allSettled(notices);
   }
 
   /** Records a node's boot id from its handshake, for use in our first message to it. */
@@ -258,6 +277,7 @@ export class Calls implements PeerPort {
     const ids = new Set(members.map(({ node }) => node));
     this.#skew.keep(members);
     this.#outages.keep(ids);
+    this.restarts.keep(ids);
     this.#newBoots.clear();
     for (const node of removed) this.#fastTimes.delete(node);
     for (const peer of this.#syncRequests.keys())
@@ -333,7 +353,7 @@ export class Calls implements PeerPort {
   ): Promise<{ readonly sent: Sent; readonly answer: PeerResponse }> {
     for (let isSecond = false; ; isSecond = true) {
       const sent = await this.#sealed(url, seal);
-      const headers = path === 'sync' && !this.#skew.canServe ? { [UNHEALTHY_HEADER]: '1' } : {};
+      const headers = path === 'sync' ? this.#syncHeaders() : {};
       const answer = await this.#post(path, url, sent.body, { timeoutMs, headers });
       const isOtherNode = (senderOf(answer) ?? peer) !== peer;
       if (path === 'sync' && !isOtherNode) {
@@ -368,6 +388,13 @@ export class Calls implements PeerPort {
       if (refusal !== undefined) throw new ChannelRefusal(refusal, describeResponse(answer));
       throw new ErrorResponse(answer);
     }
+  }
+
+  #syncHeaders(): { readonly [name: string]: string } {
+    return {
+      ...(!this.#skew.canServe && { [UNHEALTHY_HEADER]: '1' }),
+      ...(this.#isStopping && { [STOPPING_HEADER]: '1' }),
+    };
   }
 
   async #sealed(url: string, seal: () => Promise<Sent>): Promise<Sent> {

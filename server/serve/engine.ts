@@ -256,6 +256,14 @@ export class ServerEngine implements Engine {
     return result?.ok ? (result.value.lacking ?? []) : [];
   }
 
+  /** Tells peers to expect this node's absence. A removed or duplicate node calls no one. */
+  async sendStopNotices(): Promise<void> {
+    const { usable } = this.#supervisor;
+    const members = usable?.node.context.gossip?.membership;
+    if (members === undefined || members.isStopped) return;
+    await usable?.membership?.calls.sendStopNotices((peer) => members.urlOf(peer));
+  }
+
   close(): Promise<void> {
     clearInterval(this.#checks);
     return this.#supervisor.close();

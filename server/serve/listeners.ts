@@ -121,6 +121,7 @@ export class NodeListeners {
     for (const peer of await engine.leave()) {
       log.warn('gossip', "peer may be missing this node's latest writes", { peer });
     }
+    await engine.sendStopNotices();
     await Promise.all([drain(admin, DRAIN_MS), drain(gossip, DRAIN_MS)]);
     this.#refusals.close();
   }

@@ -21,6 +21,8 @@ export const BOOT_HEADER = 'X-Akamu-Boot';
 export const CLOCK_JUMP_HEADER = 'X-Akamu-Clock-Jump';
 /** On a sync request or response: the sender is not ready, or suspects its own clock. */
 export const UNHEALTHY_HEADER = 'X-Akamu-Unhealthy';
+/** On the last sync request of a node that is shutting down. Legacy peers ignore it. */
+export const STOPPING_HEADER = 'X-Akamu-Stopping';
 /** On both messages of a handshake: see presence.ts. */
 export const PRESENCE_HEADER = 'X-Akamu-Presence';
 /** Media type of sealed requests and responses. */

@@ -1,11 +1,12 @@
-// Reports the problems that `akamu cluster status` shows (console/health.ts) as findings, and
-// whether this node's own replica can be trusted.
+// Reports the problems that `akamu cluster status` shows (console/health.ts) as findings, except
+// those of a restart, and whether this node's own replica can be trusted.
 
 import { DUPLICATE_FIX } from '../../../core/gossip/members/duplicates.ts';
 import { capitalized } from '../../console/format.ts';
 import { type Check, check, type Finding, type FindingType } from '../../health/check.ts';
 import { healthOf, nodeName, type Problem, type ProblemCode } from './console/health.ts';
 import type { ClusterSide } from './join.ts';
+import { withRestartGrace } from './restart-grace.ts';
 import type { ClusterStatus } from './schemas.ts';
 import { withReasons } from './status.ts';
 
@@ -44,7 +45,9 @@ const cluster = check<Code>({
     if (node.cluster === undefined || node.cluster.duplicateUrl !== undefined) return [];
     const response = await node.command({ kind: 'status' });
     if (!response?.ok) return 'unknown';
-    return clusterFindings(withReasons(response.value, node.cluster.calls, config, undefined));
+    const { calls } = node.cluster;
+    const status = withReasons(response.value, calls, config, undefined);
+    return clusterFindings(withRestartGrace(status, calls.restarts, config.gossip!));
   },
 });
 

@@ -20,6 +20,7 @@ import {
   type FastRequest,
   NODE_ID_HEADER,
   PRESENCE_HEADER,
+  STOPPING_HEADER,
   UNHEALTHY_HEADER,
 } from '../../../io/peer/channel/channel.ts';
 import type { Content } from '../../../io/peer/channel/content.ts';
@@ -31,6 +32,7 @@ import type { Intake, Ticket } from '../../../io/peer/intake.ts';
 import { MUX_PATH } from '../../../io/peer/mux-frames.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../../../io/peer/paths.ts';
 import type { PeerLog } from '../../../io/peer/peer-log.ts';
+import type { PeerProcess } from '../../../io/peer/restarts.ts';
 import type { Driver } from '../../driver.ts';
 import type { SharedSettings } from './shared-settings.ts';
 
@@ -54,10 +56,9 @@ export const SINGLE_NODE_MESSAGE: string =
   'this node is in single-node mode: it was started without a [gossip] section';
 
 /** The caller's identity as claimed in its request. These are only hints. */
-interface Caller {
+interface Caller extends PeerProcess {
   readonly socket: Socket;
   readonly node: string | undefined;
-  readonly boot: string | undefined;
   readonly canServe: boolean;
   readonly presence: string | undefined;
 }
@@ -69,7 +70,7 @@ type Endpoint = (
 ) => Promise<Omit<EndpointResponse, 'status'>>;
 
 const ENDPOINTS = {
-  sync: async ({ channel, driver, calls }, { node, canServe }, body) => {
+  sync: async ({ channel, driver, calls }, { node, canServe, boot, isStopping }, body) => {
     const request = await channel.openSync(node, body).catch((error: unknown) => {
       if (error instanceof ChannelRefusal && error.issueMs !== undefined) {
         calls.clocks.requested(node!, error.issueMs, false, canServe);
@@ -78,7 +79,7 @@ const ENDPOINTS = {
     });
     const { from, issueMs, ask, push } = request;
     calls.clocks.requested(from, issueMs, true, canServe);
-    calls.calledBy(from);
+    calls.calledBy(from, { boot, isStopping });
     const page = await driver.serve({ kind: 'sync-request', from, ask, push });
     return { body: await channel.sealAnswer(request, page) };
   },
@@ -329,8 +330,9 @@ function callerOf(message: IncomingMessage): Caller {
   const node = headerOf(message, NODE_ID_HEADER);
   const boot = headerOf(message, BOOT_HEADER);
   const canServe = headerOf(message, UNHEALTHY_HEADER) === undefined;
+  const isStopping = headerOf(message, STOPPING_HEADER) !== undefined;
   const presence = headerOf(message, PRESENCE_HEADER);
-  return { socket: message.socket, node, boot, canServe, presence };
+  return { socket: message.socket, node, boot, canServe, isStopping, presence };
 }
 
 function headerOf({ headers }: IncomingMessage, name: string): string | undefined {

@@ -4,14 +4,21 @@
 
 import type { GossipConfig } from '../../config/node/gossip.ts';
 
+export type SyncSchedule = Pick<GossipConfig, 'intervalSecs' | 'fanOut'>;
+
 /** In a shuffled rotation, almost two rotations can pass between two turns of one peer. */
 const MAX_ROTATIONS = 4;
 
 export function isSyncOverdue(
   lastExchangeMs: number | null,
   peers: number,
-  { intervalSecs, fanOut }: Pick<GossipConfig, 'intervalSecs' | 'fanOut'>,
+  schedule: SyncSchedule,
 ): boolean {
+  return lastExchangeMs !== null && lastExchangeMs > MAX_ROTATIONS * rotationMs(peers, schedule);
+}
+
+/** How long it takes until every peer has had a turn. */
+export function rotationMs(peers: number, { intervalSecs, fanOut }: SyncSchedule): number {
   const rounds = fanOut === 0 ? 1 : Math.ceil(peers / fanOut);
-  return lastExchangeMs !== null && lastExchangeMs > MAX_ROTATIONS * rounds * intervalSecs * 1000;
+  return rounds * intervalSecs * 1000;
 }

@@ -1,6 +1,6 @@
 // Judges the cluster from this node's status: the state of each node, and the problems in words.
 // Invariant: the cluster counts as healthy only if there is no problem to report. The console, the
-// CLI and the findings (../checks.ts) report the same problems.
+// CLI and the findings (../checks.ts) report the same problems, but the findings excuse a restart.
 // Never here: the cluster's rules (core/features/cluster/commands.ts says what the answer holds).
 
 import { DUPLICATE_FIX, DUPLICATE_REASON } from '../../../../core/gossip/members/duplicates.ts';
