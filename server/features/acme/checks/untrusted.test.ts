@@ -92,7 +92,9 @@ onEachDatabase('untrusted certificates', {
   },
 
   'the finding lasts until the host has renewed': async ({ reader, write }) => {
-    const authorities = new Map([['default', { history: { issuers } }]]);
+    const authorities = new Map([
+      ['default', { history: { issuers: issuers.map((each) => ({ ...each, formerIds: [] })) } }],
+    ]);
     const context = { nowMs: NOW, node: {}, reader, authorities } as unknown as CheckContext;
     await write(issued(1, 'a', -9), issued(2, 'own', -9, { account: 'server' }));
     const findings = await UNTRUSTED_CHECK.run(context, []);

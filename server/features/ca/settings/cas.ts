@@ -29,8 +29,8 @@ const CA = {
     scope: 'cluster',
     format: 'ca-id',
     default: 'default',
-    doc: 'ID of this CA, used in URLs and logs. If you change it, the former ID keeps working.',
-    breaks: 'Orders and URLs name it, and a node serves only the IDs that it knows.',
+    doc: 'ID of this CA, used in URLs and logs. If you edit it, the former ID keeps working.',
+    breaks: 'Orders and URLs refer to it.',
   },
   is_default: {
     type: 'flag',
