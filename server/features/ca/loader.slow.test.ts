@@ -5,6 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { OpenedCa } from './authority/ca.ts';
 import { rootListFile } from './authority/testing/ceremony.ts';
+import { loadForStart } from './loader.ts';
 import { type Host, withHost } from './testing/host.ts';
 
 const REVOKED = /^1 .*its issuer was revoked/;
@@ -98,6 +99,48 @@ test('after the files were replaced, the commands renew the new key, whether or 
     assert.match(await host.run(`ca renew --output ${host.path('renewed.pem')}`), /^0 .*saved to/);
     assert.match(await host.run('ca renew'), /^0 .*all nodes will start using it/);
     await requireRenewed();
+  }));
+
+test("a record that gives one key's chain to another key does not stop the start", () =>
+  withHost(async (host) => {
+    await host.start();
+    assert.match(await host.run('ca renew --new-key --delay 0'), /^0 /);
+    const { config } = host;
+    const { caWatch, authorities } = host.node;
+    const { loaded, records } = authorities.get('default')!.history!;
+    const [issuer] = records.issuers;
+    const [chain] = records.chains;
+    const firstKey = loaded.issuer.key.publicKey.spkiHash;
+    const wrong = [
+      { issuers: [issuer!], chains: [{ ...chain!, key: firstKey, notAfterMs: 2 ** 42 }] },
+      {
+        issuers: [{ ...issuer!, key: 'other' }],
+        chains: [{ ...chain!, id: 'default', key: 'other' }],
+      },
+    ];
+    for (const each of wrong) {
+      const inputs = { ...caWatch.source, records: { ...each, revocations: [] } };
+      const ca = loadForStart(
+        config,
+        config.ca[0]!,
+        new Map([['default', loaded]]),
+        inputs,
+        Date.now(),
+      );
+      assert.is(ca.issuer.key.publicKey.spkiHash, firstKey);
+    }
+  }));
+
+test('a CA can be renewed while another one cannot be rebuilt for the plan', () =>
+  withHost(async (host) => {
+    await host.startOnce();
+    addLab(host);
+    const { authorities } = await host.start();
+    const { history } = authorities.get('lab')!;
+    const broken = { ...history!.loaded, issuer: authorities.get('default')!.issuer, parents: [] };
+    Object.assign(history!, { loaded: broken });
+    const renewed = await host.run('ca renew --new-key --delay 0');
+    assert.match(renewed, /^0 .*cannot check the existing certificates/);
   }));
 
 test.run();

@@ -100,7 +100,7 @@ function chainPlan(history: KeyHistory, proposal: Proposal, next: CaFiles) {
   return { steps, risks: isRisky ? [risk] : [] };
 }
 
-/** None from a server of an earlier release, which rejects the request. */
+/** A server that cannot make the plan does not block the change. An earlier release rejects it. */
 async function fetchWarnings(
   server: AdminServer,
   ca: string,
@@ -112,8 +112,9 @@ async function fetchWarnings(
       (await callRoute(server, 'POST /admin/ca-plans', { ca, add }, 'warnings')).warnings ?? []
     );
   } catch (error) {
-    if (error instanceof AdminFailure && (error.status === 400 || error.status === 404)) return [];
-    throw error;
+    if (!(error instanceof AdminFailure)) throw error;
+    if (error.status === 400 || error.status === 404) return [];
+    return [`cannot check the existing certificates: ${error.message}`];
   }
 }
 

@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../../../cli/testing/command.ts';
+import type { Config } from '../../../config/config.ts';
 import { configOf, configText, type Member } from '../../../testing/member.ts';
 import { type Start, withMembers } from '../../../testing/members.ts';
 import type { OpenedCa } from '../authority/ca.ts';
@@ -18,6 +19,8 @@ export function withHost(use: (host: Host) => Promise<void>): Promise<void> {
 export class Host {
   /** TOML that continues the first `[[ca]]` section. */
   settings = '';
+  /** Takes the place of the first CA's `key_file`, for the commands only. */
+  keyFile: string | undefined;
   readonly #start: Start;
   readonly #directory: string;
   #node: Member | undefined;
@@ -29,6 +32,10 @@ export class Host {
 
   get node(): Member {
     return this.#node!;
+  }
+
+  get config(): Config {
+    return configOf(this.#directory, this.settings);
   }
 
   path(name: string): string {
@@ -64,14 +71,15 @@ export class Host {
       `[admin]\nlisten_addr = "127.0.0.1:${this.node.port}"`,
       `[database]\nurl = "sqlite://${this.path('a.db')}"`,
     ];
-    writeFileSync(file, sections.join('\n'));
+    const keyFile = this.path('ca/key.pem');
+    writeFileSync(file, sections.join('\n').replace(keyFile, this.keyFile ?? keyFile));
     const { code, out, err } = await runCommand([...line.split(' '), '--config', file]);
     return `${code} ${err}${out}`.replace(/\s+/g, ' ');
   }
 
   /** The first arguments of the functions in authority/testing/ceremony.ts. */
   ceremony(nowMs: number = Date.now()) {
-    const config = configOf(this.#directory, this.settings);
+    const { config } = this;
     return [plainConfig(config, config.ca[0]!), { nowMs, random: randomBytes }] as const;
   }
 

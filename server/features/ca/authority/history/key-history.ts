@@ -89,7 +89,9 @@ export function buildKeyHistory(
   const revocations = [...all.revocations, ...history.planned];
   const hierarchy = new Hierarchy({ ...all, revocations, chains: [...all.chains, ...installed] });
   const isRevoked = (each: Certificate) => isListedIn(revocations, each, certificates);
-  const keys = hierarchy.keys(first, ({ id }) => chains.has(id));
+  // A peer's record may name a chain that is another key's.
+  const isHeld = ({ id, key }: CaChain) => chains.get(id)?.issuer.key.publicKey.spkiHash === key;
+  const keys = hierarchy.keys(first, isHeld);
   const filesOf = ({ chain, revocation }: KeyState): CaFiles => {
     const found = chains.get(chain.id)!;
     const signer = rootCrlSigner(found);
