@@ -1,4 +1,5 @@
-// Works out what new files, revocations and withdrawals would do to a node's CAs, by building the CAs with them.
+// Works out what new files, revocations and withdrawals would do to a node's CAs, by building the
+// CAs with them.
 // Invariant: nothing is stored, and the running CAs stay as they are.
 
 import type { CaFile } from '../../../core/features/ca/files.ts';
@@ -46,10 +47,11 @@ export function forecast(
     return !isRetired(config, ca) && issues(before, ca.id) && !issues(after, ca.id);
   });
   const certified = config.ca.flatMap(({ id }) => {
-    const history = before.get(id)!.history!;
+    const { formerIds, history } = before.get(id)!;
     // New nodes need the copy of the first key once the CA's files have been replaced.
-    const copy = history.replacement && sharedCopy(id, source.files);
-    return [...certifiedIds(id, history, change), ...(copy ? [fileId(copy.ca, copy.pem)] : [])];
+    const ids = history!.replacement ? [id, ...formerIds] : [];
+    const copies = ids.flatMap((each) => sharedCopy(each, source.files) ?? []);
+    return [...certifiedIds(id, history!, change), ...copies.map(({ ca, pem }) => fileId(ca, pem))];
   });
   return {
     after,

@@ -1,7 +1,7 @@
 // Editing the `id` of a CA loses nothing.
 
 import { X509Certificate } from 'node:crypto';
-import { cpSync } from 'node:fs';
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { WebResponse } from '../../../core/lib/web.ts';
@@ -11,7 +11,12 @@ import type { OperatorSide } from '../../node/engine.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import type { Member } from '../../testing/member.ts';
 import { withMembers } from '../../testing/members.ts';
+import { fileId } from './authority/history/derive.ts';
+import { copyOf } from './authority/history/replaced-key.ts';
+import { forecast } from './forecast.ts';
 import { issuerStandings } from './issuers.ts';
+import { sharedCopy, withLocalCopy } from './key-copies.ts';
+import { loadForStart } from './loader.ts';
 import { withHost } from './testing/host.ts';
 
 const PROD = 'id = "prod"';
@@ -134,6 +139,75 @@ test('a CA whose files were replaced keeps its first key', () =>
         [first.issuer.keyId, ['default'], 1],
       );
     }
+  }));
+
+test('a replaced first key is kept under forbid_key_replication, also by a node that joins later', () =>
+  withHost(async (host) => {
+    const first = await host.startOnce();
+    host.replaceFiles();
+    await host.startOnce();
+    host.settings = `${PROD}\n[server]\nforbid_key_replication = true`;
+    assert.match(await host.run('config check'), /^0 /);
+    await host.startOnce();
+    const { caWatch } = await host.start();
+    const { config } = host;
+    const onDisk = new Map([['prod', host.node.authorities.get('prod')!.history!.loaded]]);
+    const { issuer } = onDisk.get('prod')!;
+    // A new node takes the key in its files for the first one, until it has synced.
+    const metadata = withLocalCopy(new Map(), 'prod', copyOf(issuer, caWatch.source.secret));
+    const joined = loadForStart(
+      config,
+      config.ca[0]!,
+      onDisk,
+      { ...caWatch.source, metadata },
+      Date.now(),
+    );
+    assert.equal(
+      [joined.issuer.keyId, joined.formerIds, joined.successors.length],
+      [first.issuer.keyId, ['default'], 1],
+    );
+  }));
+
+test('withdrawing the copy of the first key under the former ID needs confirmation', () =>
+  withHost(async (host) => {
+    await host.startOnce();
+    host.replaceFiles();
+    await host.startOnce();
+    host.settings = `${PROD}\n[server]\nforbid_key_replication = true`;
+    const { authorities, caWatch } = await host.start();
+    const { ca, pem } = sharedCopy('default', caWatch.source.files)!;
+    const change = { files: [], revocations: [], withdrawals: [fileId(ca, pem)] };
+    const { certified } = forecast(host.config, authorities, caWatch.source, change, Date.now());
+    assert.equal(certified, change.withdrawals);
+  }));
+
+test('a backup needs the next key that was added under the former ID', () =>
+  withHost(async (host) => {
+    const file = host.path('next.pem');
+    writeFileSync(host.path('passphrase'), 'correct horse battery', { mode: 0o600 });
+    const backUp = (name: string) =>
+      host.run(`backup ${host.path(name)} --ca-files ${host.path('passphrase')}`);
+    host.settings = `next_key_files = ["${file}"]`;
+    await host.start();
+    assert.match(await host.run('ca renew --new-key --delay 0'), /^0 /);
+    await host.node.caWatch.refresh();
+    await host.stop();
+    host.settings += `\n${PROD}`;
+    await host.startOnce();
+    assert.match(await backUp('complete'), /^0 /);
+    rmSync(file);
+    assert.match(await backUp('incomplete'), /^1 .*lacks the current key of CA prod/);
+  }));
+
+test('a key that was replaced under the former ID is not moved to a token', () =>
+  withHost(async (host) => {
+    await host.start();
+    assert.match(await host.run('ca renew --new-key --delay 0'), /^0 /);
+    await host.stop();
+    host.settings = PROD;
+    host.keyFile = `pkcs11:object=issuing?module-path=${host.path('none.so')}`;
+    const moved = await host.run(`ca token --import ${host.path('ca/key.pem')}`);
+    assert.match(moved, /^1 .*outside the token/);
   }));
 
 test('a node that still has the old ID, and one that joins later, learn both IDs', () =>

@@ -8,6 +8,7 @@
 import type { CaFile } from '../../../core/features/ca/files.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
+import type { Config } from '../../config/config.ts';
 import type { OpenedCa } from './authority/ca.ts';
 import { isSameIssuer } from './authority/chain/chain.ts';
 import type { KeyCopy } from './authority/files/create.ts';
@@ -24,23 +25,32 @@ const SUFFIX = '/id';
 
 /** The first key and the former IDs of the CA `id`, whose `cert_file` has `current`. */
 export function identify(
+  config: Config,
   id: string,
   current: Certificate,
-  configured: readonly string[],
-  { files, metadata }: CaDatabase,
+  { files, metadata }: Omit<CaDatabase, 'records'>,
 ): Pick<CaHistory, 'first' | 'formerIds'> {
   const copyOf = (name: string) => sharedCopy(name, files) ?? localCopy(name, metadata);
   const unused = [...new Set([...idsWithLocalCopy(metadata), ...replicatedIds(files)])]
-    .filter((name) => !configured.includes(name))
+    .filter((name) => config.ca.every((ca) => ca.id !== name))
     .sort();
+  // Under `forbid_key_replication`, a replaced first key is not shared again under the new ID.
+  const [linked] = readableCertificates(idFile(id, files) ?? { pem: '' });
+  const inherited = unused
+    .flatMap((name) => sharedCopy(name, files) ?? [])
+    .find((copy) => linked !== undefined && certifies(copy, linked));
   // At its first start under a new ID, a CA whose files were once replaced needs the old copy.
   const previous = unused.find((name) =>
     localCertificates(name, metadata).some((pem) => certifies({ pem }, current)),
   );
-  const first = copyOf(id) ?? (previous === undefined ? undefined : copyOf(previous));
+  const first =
+    sharedCopy(id, files) ??
+    inherited ??
+    localCopy(id, metadata) ??
+    (previous === undefined ? undefined : copyOf(previous));
   const original = (first && readableCertificates(first)[0]) ?? current;
   const formerIds = unused.filter((name) => {
-    const copy = copyOf(name) ?? files.find(({ ca }) => ca === name + SUFFIX);
+    const copy = copyOf(name) ?? idFile(name, files);
     return copy !== undefined && certifies(copy, original);
   });
   return { first, formerIds };
@@ -68,6 +78,10 @@ export async function shareIds(
 export function replicatedIds(files: readonly CaFile[]): readonly string[] {
   const names = files.map(({ ca }) => ca).filter((name) => name.endsWith(SUFFIX));
   return [...new Set(names)].map((name) => name.slice(0, -SUFFIX.length));
+}
+
+function idFile(id: string, files: readonly CaFile[]): CaFile | undefined {
+  return files.find(({ ca }) => ca === id + SUFFIX);
 }
 
 function certifies(copy: KeyCopy, issuer: Certificate): boolean {

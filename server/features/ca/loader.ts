@@ -89,8 +89,7 @@ function historyOf(
   const { files, records, marker, secret, nextKeys, planned } = inputs;
   const { certificate } = onDisk.get(id)!.issuer;
   const remembered = { ...NO_CA_RECORDS, revocations: marker?.caRevocations ?? [] };
-  const configured = config.ca.map((ca) => ca.id);
-  const { first, formerIds } = identify(id, certificate, configured, inputs);
+  const { first, formerIds } = identify(config, id, certificate, inputs);
   const ids = [id, ...formerIds];
   return {
     formerIds,
@@ -122,10 +121,11 @@ function assertInvariants(history: KeyHistory, { first }: CaHistory): void {
 function refuseReplacedKey(
   config: Config,
   { id, certFile }: CaConfig,
-  { history: { replacement } }: LoadedCa,
+  { formerIds, history: { replacement } }: LoadedCa,
   { files, secret }: CaInputs,
 ): void {
-  if (replacement === undefined || (!replacement.next && sharedCopy(id, files))) return;
+  const isShared = [id, ...formerIds].some((each) => sharedCopy(each, files));
+  if (replacement === undefined || (!replacement.next && isShared)) return;
   const weaker = secret && weakerProtection(config.ca, id, secret);
   const obstacle =
     (config.server.forbidKeyReplication && 'forbid_key_replication is set') ||

@@ -1,7 +1,8 @@
 // Checks that a node could start with a backup's database and a given set of CA files.
 // Invariant: nothing is written, and no token is opened.
 
-import { CA_ISSUER, readCaRecords } from '../../../core/features/ca/records.ts';
+import { CA_FILE, isFileInUse, readCaFile } from '../../../core/features/ca/files.ts';
+import { CA_ISSUER, type CaIssuer, readCaRecords } from '../../../core/features/ca/records.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { readAnyPrivateKey, readCertificates } from '../../../io/pki/credentials.ts';
 import { loadKeyFile } from '../../../io/pki/signer/key-file.ts';
@@ -21,6 +22,7 @@ import {
 } from '../ca/authority/files/cluster-secret-file.ts';
 import { keyIdsOf } from '../ca/authority/files/database-match.ts';
 import { matchIssuer, parseCertificates } from '../ca/authority/files/read.ts';
+import { identify } from '../ca/former-ids.ts';
 import { localCopy } from '../ca/key-copies.ts';
 import { type CaConfig, clusterSecretFile } from '../ca/settings/cas.ts';
 import { SECRET_FINGERPRINT } from '../cluster/node-secret.ts';
@@ -49,6 +51,8 @@ export async function checkKeys(
   // A CA that was added since has nothing to match, unless no CA at all is in the backup.
   const shared = config.ca.filter(({ id }) => known.has(id));
   const cas = shared.length > 0 || known.size === 0 ? shared : config.ca;
+  const files = (await recordsIn(backup, CA_FILE.name)).filter(isFileInUse).map(readCaFile);
+  const { issuers } = readCaRecords(await recordsIn(backup, CA_ISSUER.name));
   const missing: string[] = [];
   const locked: string[] = [];
   const keys: Key[] = [];
@@ -61,7 +65,10 @@ export async function checkKeys(
     if (key === 'locked') locked.push(ca.keyFile);
     if (chain && typeof key === 'object') requireIssuingKey(ca, key, chain, meta);
     keys.push(key);
-    missing.push(...(await missingNextKeys(backup, ca, read)));
+    const identity = chain?.[0] && identify(config, ca.id, chain[0], { files, metadata: meta });
+    const ids = [ca.id, ...(identity?.formerIds ?? [])];
+    const later = issuers.filter((each) => ids.includes(each.ca));
+    missing.push(...missingNextKeys(later, ca, read));
   }
   const fingerprint = meta.get(SECRET_FINGERPRINT);
   if (fingerprint !== undefined && !hasSecret(config, fingerprint, keys, read)) {
@@ -73,6 +80,11 @@ export async function checkKeys(
 /** The key IDs of all CAs that a backup's database was used with. */
 export async function caKeyIdsIn(backup: Backup): Promise<readonly string[]> {
   return [...storedKeyIds(new Map(await backup.meta())).values()].flat();
+}
+
+async function recordsIn(backup: Backup, kind: string) {
+  const rows = await backup.select({ kind, limit: MAX_PAGE_RECORDS });
+  return rows.map((row) => rowToRecord(...row));
 }
 
 function requireSameCa(ca: CaConfig, chain: readonly Certificate[], ids: readonly string[]): void {
@@ -116,10 +128,9 @@ function readKey(location: string, ca: CaConfig, read: ReadFile): Key {
 }
 
 /** Only the newest key is required: `next_key_files` may also list retired and future ones. */
-async function missingNextKeys(backup: Backup, ca: CaConfig, read: ReadFile): Promise<string[]> {
-  const rows = await backup.select({ kind: CA_ISSUER.name, limit: MAX_PAGE_RECORDS });
-  const newest = readCaRecords(rows.map((row) => rowToRecord(...row)))
-    .issuers.filter((each) => each.ca === ca.id && !each.isWithdrawn)
+function missingNextKeys(later: readonly CaIssuer[], ca: CaConfig, read: ReadFile): string[] {
+  const newest = later
+    .filter(({ key }) => !later.some((each) => each.key === key && each.isWithdrawn))
     .filter(({ local, isDistributed }) => local === undefined || isDistributed)
     .sort((a, b) => a.number - b.number || a.atMs - b.atMs)
     .at(-1);

@@ -22,6 +22,7 @@ import {
   tokenAt,
 } from '../../../../io/pki/signer/token-key.ts';
 import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
+import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import type { CaKey } from '../../../../io/pki/x509/keys.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
@@ -39,8 +40,9 @@ import {
   readCertFile,
 } from '../authority/files/read.ts';
 import { readChainRecords } from '../authority/history/chain-record.ts';
+import { identify } from '../former-ids.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
-import { peekCaDatabase } from '../stored.ts';
+import { filesUnder, peekCaDatabase } from '../stored.ts';
 import { fetchDatabase } from './inputs.ts';
 import { approve } from './plan.ts';
 import { type CaCommand, selectCa } from './session.ts';
@@ -120,9 +122,9 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
   const certificates = certFile
     ? readCertFile('certificate file', certFile)?.certificates
     : undefined;
-  if (certificates !== undefined) matchIssuer(key, certificates, file, certFile!);
-  if (certificates !== undefined && !isRoot) {
-    await refuseReplaced(command, key, file);
+  const issuer = certificates && matchIssuer(key, certificates, file, certFile!);
+  if (issuer !== undefined && !isRoot) {
+    await refuseReplaced(command, issuer.certificate, file);
     withKeyName(uri, () => refuseLostSeed(command, key, file));
   }
   withKeyName(uri, () => refuseOtherKey(uri, key));
@@ -170,18 +172,19 @@ async function requireServiceCanUse(command: CaCommand, file: string): Promise<v
 }
 
 /** A later key signs from the database, whatever `key_file` says. */
-async function refuseReplaced(command: CaCommand, key: CaKey, file: string): Promise<void> {
+async function refuseReplaced(command: CaCommand, own: Certificate, file: string): Promise<void> {
   const { config, ca } = command;
-  const later =
-    (await fetchDatabase(command))?.later ??
-    (await peekCaDatabase(config.database)).files.filter((each) => each.ca === ca.id);
+  const database =
+    (await fetchDatabase(command))?.database ?? (await peekCaDatabase(config.database));
+  const { formerIds } = identify(config, ca.id, own, database);
+  const later = filesUnder([ca.id, ...formerIds], database.files);
   const plain = later.map((each) => ({ ...each, certificates: certificatesInPem(each.pem) }));
   const newest = [...plain, ...readChainRecords(later)]
     .filter((each) => each.key !== undefined)
     .sort((a, b) => a.atMs - b.atMs)
     .flatMap(({ certificates }) => certificates.slice(0, 1))
     .at(-1);
-  if (newest === undefined || equalBytes(newest.spki, key.publicKey.spki)) return;
+  if (newest === undefined || equalBytes(newest.spki, own.spki)) return;
   throw new OperatorError(
     `CA ${ca.id} has replaced the key in ${file}, and the new key would keep signing from the ` +
       'database, outside the token. Nothing was copied. Set key_file back to that file, add a ' +
