@@ -13,6 +13,7 @@ test('each failure of a component is a finding', async () => {
   const failure = { action: 'renew the server certificate', reason: 'no key', fix: 'add it' };
   const components = [{ failures: [] }, { failures: [failure] }];
   const [finding, ...more] = await runChecks([TASK_CHECK], { components });
+  assert.is(finding?.code, 'task-failing');
   assert.is(finding?.message, 'Node alpha cannot renew the server certificate');
   assert.equal([finding?.details, more], [['no key'], []]);
 });

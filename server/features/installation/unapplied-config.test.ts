@@ -38,9 +38,10 @@ function runningNode() {
     edit: (settings: string): void => {
       text = BASE + settings;
     },
-    found: async (): Promise<string> => {
+    /** The details of each finding, by its code. */
+    found: async (): Promise<Record<string, string>> => {
       const findings = await runChecks([UNAPPLIED_CONFIG_CHECK], { live });
-      return findings.map(({ code, details }) => `${code} ${details}`).join('; ');
+      return Object.fromEntries(findings.map(({ code, details }) => [code, String(details)]));
     },
   };
 }
@@ -48,13 +49,13 @@ function runningNode() {
 test('a failed reload is a finding until the corrected file is active', async () => {
   const { edit, reload, found } = runningNode();
   edit('nonsense = 1');
-  assert.is(await found(), '', 'an edit in progress must not be a finding');
+  assert.equal(await found(), {}, 'an edit in progress must not be a finding');
   reload();
-  assert.match(await found(), /^reload-needed akamu.toml:2: .*nonsense/);
+  assert.match((await found())['reload-needed']!, /^akamu.toml:2: .*nonsense/);
   edit(RELOADABLE);
-  assert.is(await found(), 'reload-needed log.level');
+  assert.equal(await found(), { 'reload-needed': 'log.level' });
   reload();
-  assert.is(await found(), '');
+  assert.equal(await found(), {});
 });
 
 test('a setting that needs a restart is a finding until the edit is undone', async () => {
@@ -62,11 +63,11 @@ test('a setting that needs a restart is a finding until the edit is undone', asy
   edit(`listen_addr = "127.0.0.1:9"\n${RELOADABLE}`);
   reload();
   reload();
-  assert.is(await found(), 'restart-needed listen_addr');
+  assert.equal(await found(), { 'restart-needed': 'listen_addr' });
   edit('nonsense = 1');
-  assert.match(await found(), /^reload-needed .*; restart-needed listen_addr$/);
+  assert.equal(Object.keys(await found()), ['reload-needed', 'restart-needed']);
   edit(RELOADABLE);
-  assert.is(await found(), '');
+  assert.equal(await found(), {});
 });
 
 test.run();

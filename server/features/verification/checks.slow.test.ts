@@ -160,6 +160,26 @@ test('the certificates of a removed CA are found in a database that has no index
   assert.match((await findings())[0]?.message ?? '', /^Clients reject 1 certificate from CA "lab"/);
 });
 
+test('a CRL that omits a revocation is an error, until the CA has its former ID again', async () => {
+  edit(/^ca_listen_addr.*/m, '');
+  await node.start();
+  await issue('host');
+  await run(`revoke ${serialIn('host.crt')}`);
+  await node.stop();
+  // Without its copy of the key, the node cannot recognize the CA.
+  const database = connectSqlite(node.databaseFile);
+  database.exec("DELETE FROM meta WHERE key LIKE 'ca-key/%'");
+  database.close();
+  edit('id = "default"', 'id = "prod"');
+  await node.start();
+  const [finding, ...others] = await findings();
+  assert.equal([finding?.code, finding?.severity, others], ['revocations-unlisted', 'error', []]);
+  assert.equal(await listedBy(finding!), [serialIn('host.crt')]);
+  edit('id = "prod"', 'id = "default"');
+  await restart();
+  assert.equal(await codes(), []);
+});
+
 test("a parent's CRL that is about to expire is a warning, until a new one is imported", async () => {
   const root = pki.certify('company', { days: 3000 });
   const chain = pki.certify('issuing', { by: 'company' }) + root;
@@ -185,10 +205,8 @@ test("a parent's CRL that is about to expire is a warning, until a new one is im
   await node.start();
   await issue('host');
   const [finding] = await findings();
-  assert.match(
-    `${finding?.code}: ${finding?.message}`,
-    /^chain-expiring: .*the CRL of .*company" expires/,
-  );
+  assert.is(finding?.code, 'chain-expiring');
+  assert.match(finding!.message, /the CRL of .*company" expires/);
   assert.equal(await listedBy(finding!), [serialIn('host.crt')]);
   writeFileSync(pki.path('current.pem'), chain + crl(-1, 29));
   await run('ca import @current.pem');

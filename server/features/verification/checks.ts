@@ -66,7 +66,7 @@ const served = check<Code>({
     'revocations-unlisted': {
       severity: 'error',
       scope: 'node',
-      doc: "A CRL omits revoked certificates of its key. Restore the CA's earlier `id`.",
+      doc: "A CRL omits revoked certificates of its key. Check that the key can sign, and restore the CA's `id` if it was edited.",
     },
     'revocations-unpublished': {
       severity: 'warning',

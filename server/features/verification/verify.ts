@@ -144,7 +144,9 @@ async function verifyRevocation(certificate: Certificate, offer: Offer): Promise
   if ('reason' in crl) return { outcome: 'unpublished', reason: crl.reason, fix: RESTORE_URL };
   if (crl.lists(certificate.serial)) return { outcome: 'ok', expiries: [] };
   const reason = `the CRL of ${name} omits the serial number ${certificate.serial}`;
-  return { outcome: 'unlisted', reason, fix: 'give the CA the id that it had when it issued them' };
+  // While a token is unavailable, the node serves the last CRL that it signed.
+  const fix = "check that the CA's key can sign, and restore its id if that was edited";
+  return { outcome: 'unlisted', reason, fix };
 }
 
 /** The CRL at the certificate's URL if that is ours, or else the one that we publish, if any. */

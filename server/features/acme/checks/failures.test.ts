@@ -97,6 +97,7 @@ test('server errors are reported with the most common one, until requests succee
   respond(clients(3), 500, 'new-order', 'disk\u001b full');
   respond(repeated(1000), 500, 'new-order', 'noise');
   respond(clients(100), 200, 'new-nonce');
+  assert.is((await findings())[0]?.code, 'requests-failing');
   assert.equal((await findings())[0]?.details, [
     'new-order requests failed for 4 of the last 4 clients, last at 2027-01-31 12:00:00 UTC. Most common error: 500 disk? full',
   ]);
@@ -157,6 +158,7 @@ test('validations that fail here but pass on a peer are reported here', async ()
   validate(['odd'], SELF, 'tls');
   assert.is(await message(), undefined);
   validate(clients(3, 'p'), 'peer');
+  assert.is((await findings())[0]?.code, 'validations-failing');
   assert.is(
     await message(),
     'Most http-01 validations fail on alpha, but pass on another node (DNS lookup failed)',

@@ -1,0 +1,24 @@
+// The advice about certificates that name no CRL.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { codesOf } from '../../testing/checks.ts';
+import { readConfig } from '../../testing/config.ts';
+import { VERIFICATION_CHECKS } from './checks.ts';
+
+const PUBLIC = 'base_url = "https://ca.example.com"';
+
+function codesWith(text: string): Promise<readonly string[]> {
+  const read = readConfig(text, 'akamu.toml');
+  assert.ok(read.ok);
+  return codesOf(VERIFICATION_CHECKS, { config: read.config });
+}
+
+test('a CA without a CRL URL gets advice, unless it serves only this host', async () => {
+  assert.equal(await codesWith(PUBLIC), ['no-crl-url']);
+  assert.equal(await codesWith(`${PUBLIC}\nca_listen_addr = "0.0.0.0:8080"`), []);
+  assert.equal(await codesWith(`${PUBLIC}\n[[ca]]\ncrl_url = "http://pki.example.com/a.crl"`), []);
+  assert.equal(await codesWith('base_url = "https://localhost"'), []);
+});
+
+test.run();
