@@ -44,7 +44,8 @@ async function problemsOf(node: AkamuProcess): Promise<readonly string[]> {
   const text = (await node.isReady())
     ? await getText(`${node.adminUrl}/admin/findings`)
     : undefined;
-  if (text === undefined) return [];
+  // It may have begun to stop in between.
+  if (text === undefined || !(await node.isReady())) return [];
   return (JSON.parse(text) as FindingList).findings
     .filter(({ severity }) => severity !== 'advice')
     .map(({ code, message }) => `${code}: ${message}`);
