@@ -16,6 +16,8 @@ export interface Survey {
   /** The serial numbers of the certificates that count and are unharmed. */
   readonly sound: ReadonlySet<string>;
   readonly harms: readonly Harm[];
+  /** False if the nodes have certificates that the model no longer follows. */
+  readonly isComplete: boolean;
 }
 
 /** For each type of harm, the findings that report it, and the words of a plan that warns of it. */
@@ -43,18 +45,18 @@ export async function survey(model: Model, party: RelyingParty, view: View): Pro
   const harms: Harm[] = [];
   for (const { leaf, intermediates } of model.pathsInUse) {
     const verdict = await party.verifyServed(view, leaf);
-    const isOnPurpose = verdict === REVOKED || model.revoked.has(leaf.parentKeyId);
+    const isOnPurpose = verdict === REVOKED || model.hasRevokedKey(leaf);
     const type = isOnPurpose ? 'untrusted' : 'rejected';
     if (verdict !== ACCEPTED) harms.push({ serial: leaf.serial, verdict, type });
     else if (model.revocationsOf(intermediates).length === 0) sound.add(leaf.serial);
   }
   for (const path of model.revokedPaths) {
     const { serial } = path.leaf;
-    const verdict = await party.verify(view, path);
+    const verdict = await party.verifyLeaf(view, path);
     if (verdict === REVOKED) sound.add(serial);
     else harms.push({ serial, verdict, type: 'unlisted' });
   }
-  return { sound, harms };
+  return { sound, harms, isComplete: !model.hasDroppedPaths };
 }
 
 /** The codes of the errors and warnings that `akamu status` shows, with their messages. */
@@ -68,7 +70,7 @@ export async function fetchFindings(view: View): Promise<ReadonlyMap<string, str
 
 /** If `earlier` is given, the step was harmless, and only a harm may add a finding to those. */
 export function expectAgreement(
-  harms: readonly Harm[],
+  { harms, isComplete }: Survey,
   findings: ReadonlyMap<string, string>,
   earlier: ReadonlySet<string> | undefined,
 ): void {
@@ -79,8 +81,9 @@ export function expectAgreement(
   }
   const explained: readonly string[] = harms.flatMap(({ type }) => HARMS[type].codes);
   for (const [code, message] of findings) {
-    if (explained.includes(code)) continue;
-    expect(!VERIFIER_CODES.includes(code), `OpenSSL confirms ${code}`, message);
+    const isVerdict = VERIFIER_CODES.includes(code);
+    if (explained.includes(code) || (isVerdict && !isComplete)) continue;
+    expect(!isVerdict, `OpenSSL confirms ${code}`, message);
     expect(earlier?.has(code) ?? true, `a harmless step does not raise ${code}`, message);
   }
 }

@@ -98,7 +98,7 @@ export class Judge {
         // A node cannot verify what it has lost. `#checkNodes` has it report the loss.
         const { hasLosses } = this.#model;
         this.#survey = hasLosses ? undefined : await survey(this.#model, this.#party, view);
-        if (this.#survey) expectAgreement(this.#survey.harms, findings, earlier);
+        if (this.#survey) expectAgreement(this.#survey, findings, earlier);
         for (const code of findings.keys()) codes.add(code);
       });
     }

@@ -81,6 +81,8 @@ export class Model {
   isClustered = false;
   hasSecondCa = false;
   hasUsedCrlPort = false;
+  /** An accepted loss has left certificates in the database of which nothing is expected. */
+  hasDroppedPaths = false;
 
   constructor(hierarchy: Hierarchy, protection: Protection) {
     this.first = hierarchy;
@@ -124,7 +126,7 @@ export class Model {
   /** The revoked certificates that the nodes know, unless their key is revoked too. */
   get revokedPaths(): readonly Path[] {
     return this.#storedPaths.filter(({ leaf }) => {
-      return this.revoked.has(leaf.serial) && !this.revoked.has(leaf.parentKeyId);
+      return this.revoked.has(leaf.serial) && !this.hasRevokedKey(leaf);
     });
   }
 
@@ -178,6 +180,12 @@ export class Model {
     return ids.filter((id) => this.revoked.has(id)).map((id) => `revocation ${id}` as const);
   }
 
+  /** Its issuer's key was revoked, or all that key's certificates, as when their root is retired. */
+  hasRevokedKey({ parentKeyId }: Certificate): boolean {
+    const own = [...this.intermediates].filter(({ keyId }) => keyId === parentKeyId);
+    return own.length > 0 && own.every((each) => this.revocationsOf([each]).length > 0);
+  }
+
   /** A restore lost its issuer's key, one of its revocations, or a revoked key's certificate. */
   dependsOnLostData({ leaf, intermediates }: Path): boolean {
     const ofRevokedKeys = intermediates.filter(({ keyId }) => this.revoked.has(keyId));
@@ -201,10 +209,12 @@ export class Model {
 
   /** Stops expecting anything of the chains that depend on lost data. */
   acceptLosses(): void {
+    const { length } = this.#storedPaths;
     this.paths = this.paths.filter((path) => !this.dependsOnLostData(path));
     this.paths = this.paths.filter(({ intermediates }) => {
       return intermediates.every(({ serial }) => this.stored.has(`certificate ${serial}`));
     });
+    this.hasDroppedPaths ||= this.#storedPaths.length < length;
   }
 
   /** Only the backup is left, so no node can know what happened after it. */

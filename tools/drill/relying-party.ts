@@ -28,6 +28,11 @@ export class RelyingParty {
     return this.#verify(view, [leaf, ...intermediates], root.certificate);
   }
 
+  /** The same with only the leaf's own CRL. */
+  verifyLeaf(view: View, { leaf, intermediates, root }: Path): Promise<string> {
+    return this.#verify(view, [leaf, ...intermediates], root.certificate, true);
+  }
+
   /** The verdict of a client that gets the chain and the root from the node today. */
   async verifyServed(view: View, leaf: Certificate): Promise<string> {
     const served: Certificate[] = [];
@@ -50,21 +55,27 @@ export class RelyingParty {
     return openssl.run(...query.split(' '), ...server.split(' '));
   }
 
-  async #verify(view: View, chain: readonly Certificate[], root: Certificate): Promise<string> {
+  async #verify(
+    view: View,
+    chain: readonly Certificate[],
+    root: Certificate,
+    isLeafOnly = false,
+  ): Promise<string> {
+    const checked = isLeafOnly ? chain.slice(0, 1) : chain;
     let crls = '';
-    for (const url of chain.flatMap(({ crlUrl }) => crlUrl ?? [])) {
+    for (const url of checked.flatMap(({ crlUrl }) => crlUrl ?? [])) {
       const { status, body } = await view.get(url);
       if (status !== 200) return `HTTP ${status} from ${url}`;
       const lines = body.toString('base64').match(/.{1,64}/g) ?? [];
       crls += `-----BEGIN X509 CRL-----\n${lines.join('\n')}\n-----END X509 CRL-----\n`;
     }
     // An import, or an intermediate under a self-signed CA, has no URL, so clients need the bundle.
-    if (chain.some(({ crlUrl }) => !crlUrl)) crls += (await view.get('/ca/crl.pem')).body;
+    if (checked.some(({ crlUrl }) => !crlUrl)) crls += (await view.get('/ca/crl.pem')).body;
     const pem = chain.map((each) => each.pem).join('');
-    const input = hash('sha256', pem + root.pem + crls);
+    const flags = [isLeafOnly ? '-crl_check' : '-crl_check_all', '-CRLfile', 'crls.pem'];
+    const input = hash('sha256', pem + root.pem + crls + flags);
     if (!this.#verdicts.has(input)) {
       writeFileSync(this.#openssl.path('crls.pem'), crls);
-      const flags = ['-crl_check_all', '-CRLfile', 'crls.pem'];
       this.#verdicts.set(input, this.#openssl.rejection(pem, root.pem, ...flags) ?? ACCEPTED);
     }
     return this.#verdicts.get(input)!;
