@@ -242,7 +242,14 @@ export class HealthMonitor {
       .map(({ check, error }) => `${Object.keys(check.finds).join(', ')}: ${error}`);
     if (details.length === 0) return [];
     const message = `Some health checks cannot run on ${this.self.name}`;
-    return [{ code: 'check-failed', message, details, fix: 'check the database and its disk' }];
+    return [
+      {
+        code: 'check-failed',
+        message,
+        details,
+        fix: 'fix the error shown; the cause is often the database or its disk',
+      },
+    ];
   }
 }
 

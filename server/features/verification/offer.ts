@@ -39,7 +39,7 @@ export function servedOffer(config: Config, cas: Cas, answer: RequestHandler): O
     }
     const { status, body } = response;
     if (status !== 200 || typeof body === 'string') return undefined;
-    return readCrl(body, !target.endsWith('root.crl'));
+    return crlFrom(body, !target.endsWith('root.crl'));
   });
 }
 
@@ -51,7 +51,7 @@ export function plannedOffer(config: Config, cas: Cas, samples: readonly Sample[
     const [, id, name] = CRL_PATH.exec(path) ?? [];
     if (name === 'root.crl') {
       const der = (id === undefined ? issuingCa(policy) : caById(policy, id))?.rootListDer;
-      return der === undefined ? undefined : readCrl(Buffer.from(der, 'base64'), false);
+      return der === undefined ? undefined : crlFrom(Buffer.from(der, 'base64'), false);
     }
     const ca = name && (id === undefined ? defaultCa(policy) : caById(policy, id));
     if (!ca) return undefined;
@@ -102,7 +102,7 @@ function offerOf(config: Config, all: Cas, routes: CrlRoutes): Offer {
   };
 }
 
-export function readCrl(der: Uint8Array, isAutomatic: boolean): Crl | undefined {
+export function crlFrom(der: Uint8Array, isAutomatic: boolean): Crl | undefined {
   const crl = unlessMalformed(() => parseAnyCrl(der));
   if (crl === undefined) return undefined;
   const { thisUpdateMs, nextUpdateMs = Number.POSITIVE_INFINITY } = crl;

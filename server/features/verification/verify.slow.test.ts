@@ -9,7 +9,7 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import { fromPem } from '../../../io/pki/pem.ts';
 import { OpensslPki } from '../../../tools/rig/openssl-pki.ts';
 import { parseCertificates } from '../ca/authority/files/read.ts';
-import { readCrl } from './offer.ts';
+import { crlFrom } from './offer.ts';
 import { type Offer, verify } from './verify.ts';
 
 const pki = new OpensslPki(mkdtempSync(join(tmpdir(), 'akamu-verify-')));
@@ -73,7 +73,7 @@ function judge(changes: Partial<typeof HEALTHY>, isRevoked = false) {
   const crls = { ...HEALTHY.crls, ...given.crls };
   const crlNamed = async (name: string) => {
     const file = crls[name];
-    return file === undefined ? undefined : readCrl(fromPem(pemOf([file]))[0]!.der, name === 'int');
+    return file === undefined ? undefined : crlFrom(fromPem(pemOf([file]))[0]!.der, name === 'int');
   };
   const offer: Offer = {
     roots: parse(...roots),
