@@ -173,7 +173,7 @@ async function findingOf(problem: Problem, reader: Reader, nowMs: number): Promi
     ca: sample.ca,
     message: `${effect} ${affected}: ${reason}`,
     details: [...items.map(certificateLine), ...(omitted > 0 ? [note] : [])],
-    fix: `${fix}. List them`,
+    fix: `${fix}. List the certificates`,
     command: [`akamu cert list --group ${sample.group} --state ${state}`, ...options]
       .filter(Boolean)
       .join(' '),

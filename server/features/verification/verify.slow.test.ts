@@ -115,6 +115,20 @@ for (const [title, changes, reason] of REJECTED) {
   });
 }
 
+test("a root's CRL that is missing has another next step than one that has moved", async () => {
+  pki.certify('moved', { by: 'root', csr: 'int.csr', extensions: [urlOf('gone')] });
+  const fix = async (changes: Partial<typeof HEALTHY>) => {
+    const verdict = await judge(changes).verdict;
+    return verdict.outcome === 'rejected' ? verdict.fix : verdict.outcome;
+  };
+  const missing = await fix({ crls: { root: undefined } });
+  assert.match(missing, 'akamu ca root-list');
+  assert.not.match(missing, 'crl_url');
+  const moved = await fix({ intermediates: ['moved'] });
+  assert.match(moved, 'crl_url');
+  assert.not.match(moved, 'akamu ca root-list');
+});
+
 const ACCEPTED: readonly (readonly [string, Partial<typeof HEALTHY>])[] = [
   ['as it was issued', {}],
   ['with a renewed intermediate', { intermediates: ['renewed'] }],

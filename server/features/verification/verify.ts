@@ -55,8 +55,9 @@ export type Verdict = Failure | { readonly outcome: 'ok'; readonly expiries: rea
 const MAX_PARENTS = 8;
 const REPLACE = 'renew or revoke each certificate';
 const RESTORE_CA = "restore that CA's settings and files";
-const RESTORE_URL = 'restore the settings that served it (id, is_default, crl_url, ca_listen_addr)';
-const NEW_ROOT_CRL = "run akamu ca root-list, or akamu ca import with the parent's current CRL";
+const RESTORE_URL = 'serve the CRL there (check id, is_default, crl_url and ca_listen_addr)';
+const NEW_ROOT_CRL =
+  "sign the root's CRL with akamu ca root-list, or append its current one to the chain and run akamu ca import";
 
 /** The caller leaves out expired certificates. One that is not valid yet was ordered that way. */
 export async function verify(
@@ -104,7 +105,7 @@ async function verifyChain(
     return {
       outcome: 'rejected',
       reason: `the authorityKeyIdentifier names an earlier certificate of ${formatIssuer(leaf)}, by its serial number or key identifier`,
-      fix: `have clients keep that CA certificate, and ${REPLACE}`,
+      fix: `keep that CA certificate deployed until you ${REPLACE}`,
     };
   }
   const [error] = chainErrors(parents, nowMs);
@@ -115,7 +116,10 @@ async function verifyChain(
     const crl = await findCrl(certificate, issuer, offer);
     if (crl === undefined) continue;
     if ('reason' in crl) {
-      return rejected(crl.reason, at === 0 ? RESTORE_URL : `${RESTORE_URL}, ${NEW_ROOT_CRL}`);
+      const hasMoved = at === 0 || (await offer.crlOf(issuer)) !== undefined;
+      // A renewed certificate would need the same CRL.
+      if (!hasMoved) return { outcome: 'rejected', reason: crl.reason, fix: NEW_ROOT_CRL };
+      return rejected(crl.reason, RESTORE_URL);
     }
     const name = `the CRL of ${formatSubject(issuer)}`;
     const failure = dateFailure(name, crl, nowMs);
@@ -184,7 +188,7 @@ function dateFailure(name: string, crl: Crl, nowMs: number): Failure | undefined
 function certificateExpiry(certificate: Certificate): Expiry {
   const { notBeforeMs: fromMs, notAfterMs: untilMs } = certificate;
   const reason = `the certificate of ${formatSubject(certificate)} expires on ${formatDate(untilMs)}`;
-  return { fromMs, untilMs, reason, fix: `renew it, or ${REPLACE}` };
+  return { fromMs, untilMs, reason, fix: `renew that CA certificate, or ${REPLACE}` };
 }
 
 function crlExpiry(name: string, { thisUpdateMs: fromMs, nextUpdateMs: untilMs }: Crl): Expiry {
