@@ -35,8 +35,9 @@ export async function reloadServer(values: OptionValues, context: Context): Prom
   const config = await findServer(values, context);
   try {
     const response = await callRoute(config, 'POST /admin/reload', {}, 'needRestart');
-    if (!values.has('json')) context.stderr(renderErrors(collectWarnings(own), 'warning'));
-    context.stderr(renderErrors(await breakageOnThisHost(values, context), 'warning'));
+    const warnings = values.has('json') ? [] : collectWarnings(own);
+    const breakage = await breakageOnThisHost(values, context);
+    context.stderr(renderErrors([...warnings, ...breakage], 'warning'));
     show(values, context, response, pageOf);
     return EXIT.ok;
   } catch (error) {

@@ -7,7 +7,7 @@ import type { Api } from '../../../api/route.ts';
 import type { Infer } from '../../../api/schema.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import type { Context, OptionValues } from '../../../cli/command.ts';
-import { paragraphs } from '../../../cli/layout.ts';
+import { wrapLine } from '../../../cli/layout.ts';
 import { confirm, show, warn } from '../../../cli/server-command.ts';
 import type { CA_IMPACT } from '../api/schemas.ts';
 
@@ -33,17 +33,18 @@ export async function approve(
     ...steps.map((step) => `would ${printable(step)}`),
     ...warnings.map((text) => `warning: ${text}`),
   ];
+  const page = lines.map((line) => `${wrapLine(line, true)}\n`).join('');
   if (values.has('dry-run')) {
     const { untrusted, stoppedCas } = impact;
     const plan = { dryRun: true, steps, untrusted, stoppedCas, warnings };
-    show(values, context, plan, () => paragraphs(...lines, 'dry run: nothing was changed'));
+    show(values, context, plan, () => `${page}dry run: nothing was changed\n`);
     return false;
   }
   if (warnings.length === 0 || values.has('yes') || context.prompt === undefined) {
     for (const text of warnings) warn(context, text);
     return true;
   }
-  context.stderr(paragraphs(...lines));
+  context.stderr(page);
   if (await confirm(values, context, 'Type "yes" to continue: ', 'canceled')) return true;
   throw new AdminFailure('the CA was not changed');
 }
