@@ -85,7 +85,8 @@ export class AuditFile implements AuditSink {
 
   /** Logs once per outage. */
   #report(reason: string): void {
-    const fix = 'make it writable and the missed events are appended; until then, see akamu audit';
+    const fix =
+      'check audit_log_file, its directory and the free space; the missed events follow once it is writable';
     const action = 'write the audit log file';
     if (this.#failure === undefined) this.#log.error('node', `cannot ${action}`, { reason, fix });
     this.#failure = { action, reason, fix };

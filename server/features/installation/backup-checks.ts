@@ -77,7 +77,7 @@ const age = check({
     if (lastMs === undefined || nowMs - lastMs < OLD_MS) return [];
     if (!(await hasChangedSince(reader, lastMs, nowMs))) return [];
     const message = `The last backup is ${days(nowMs - lastMs)} old`;
-    const fix = 'record backups by other means as docs/backup.md shows, or make one';
+    const fix = 'if you back up with another tool, see docs/backup.md; otherwise run';
     return [{ code: 'backup-old', message, fix, command: COMMAND }];
   },
 });
