@@ -69,6 +69,7 @@ export const CA_COMMANDS: readonly Command[] = [
       OUTPUT,
       JSON_OPTION,
       DRY_RUN,
+      YES,
     ],
     run: lazy(async () => (await import('./cli/renewal.ts')).renewCa),
   },
