@@ -135,6 +135,7 @@ a.tile:hover { border-color: var(--accent); text-decoration: none; }
 .findings li { display: flex; flex-wrap: wrap; gap: .2rem .5rem; margin-top: .6rem; padding-top: .6rem; border-top: 1px solid var(--line); }
 .findings li > span { width: 4.5rem; }
 .findings li > div { flex: 1 1 20rem; min-width: 0; }
+.findings b + .note { white-space: nowrap; }
 .findings p { max-width: none; margin: 0; }
 .nodes { display: flex; flex-wrap: wrap; gap: .2rem 1.3rem; margin: 0; padding: 0; list-style: none; overflow-wrap: anywhere; }
 .nodes i { display: inline-block; width: .5rem; height: .5rem; margin-right: .4rem; border-radius: 50%; background: var(--calm); }
