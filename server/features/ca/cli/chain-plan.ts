@@ -77,7 +77,10 @@ export async function savePlan(
 ): Promise<Plan> {
   const { steps, risks } = chainPlan(history, proposal, next);
   const rootList = newestCrl(proposal.lists.map(parseCrl));
-  const open = (files: CaFiles) => buildCa(ca, { ...history, files }, { secret, later: [] });
+  // Certificates may name CRLs by a former ID.
+  const { formerIds = [] } = history.issuers.find(({ id }) => id === ca.id) ?? {};
+  const open = (files: CaFiles) =>
+    buildCa({ ...ca, formerIds }, { ...history, files }, { secret, later: [] });
   const warnings = await context.previewCa(
     config,
     open(history.files),
