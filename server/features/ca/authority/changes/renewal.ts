@@ -30,6 +30,7 @@ import { type CaContext, type CaFiles, lifetimeMs, rootAddresses } from '../file
 import { openKey } from '../files/read.ts';
 import { keyHash } from '../history/derive.ts';
 import { generationsOf, type KeyHistory, latestGeneration } from '../history/key-history.ts';
+import { requireUnrevoked } from '../history/revoked-key.ts';
 import { urlExtensions } from '../leaves/leaf-policy.ts';
 import { type CaPlanParts, floorToSecond, positiveSerial } from '../profile.ts';
 import type { Proposal } from './proposal.ts';
@@ -110,6 +111,8 @@ export function renew(
   const isCrossSigned = crossSignedIntermediate(files) !== undefined;
   if (isCrossSigned && leadsToOldRoot(files)) requireAbandonedMove(ceremony);
   const old = files.issuer.certificate;
+  // No advice about its validity would help a revoked key.
+  if (newKey === undefined) requireUnrevoked(ceremony.history, old.spki);
   const serial = positiveSerial(caContext.random(16));
   const wantedMs = floorToSecond(caContext.nowMs) + lifetimeMs(config);
   if (isSelfIssued(old) && newKey === undefined) {
