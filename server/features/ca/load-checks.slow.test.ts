@@ -55,6 +55,22 @@ test('a CA that cannot be reloaded is an error until it can be', () =>
     assert.equal(await findings(node), []);
   }));
 
+test('files that are damaged or replaced under a running node are a warning until it can use them', () =>
+  withHost(async (host) => {
+    const node = await host.start();
+    for (const name of ['ca/cert.pem', 'ca/key.pem']) {
+      const original = readFileSync(host.path(name));
+      writeFileSync(host.path(name), 'junk');
+      assert.match(await finding(node, 'ca-files-unusable'), name);
+      writeFileSync(host.path(name), original);
+      assert.equal(await findings(node), []);
+    }
+    host.replaceFiles();
+    assert.match(await finding(node, 'ca-files-changed'), 'CA "default"');
+    await host.stop();
+    assert.equal(await findings(await host.start()), []);
+  }));
+
 test('a change that fails halfway is an error, and is applied once it can be', () =>
   withHost(async (host) => {
     const node = await host.start();

@@ -4,6 +4,7 @@
 
 import { type Check, check, type Finding } from '../../health/check.ts';
 import { failureFindings } from '../../health/failures.ts';
+import { CA_FILES_CHECK } from './files-check.ts';
 import { issuingFrom } from './issuers.ts';
 import { unavailableProfiles } from './profiles.ts';
 import { type FlawCode, startWarnings } from './start-warnings.ts';
@@ -83,4 +84,4 @@ const flaws = check<FlawCode>({
     }),
 });
 
-export const CA_LOAD_CHECKS: readonly Check[] = [reload, profiles, flaws];
+export const CA_LOAD_CHECKS: readonly Check[] = [reload, profiles, flaws, CA_FILES_CHECK];

@@ -96,7 +96,8 @@ export function tryNextKey(
   }
 }
 
-function versionOf(file: string): string {
+/** Changes whenever the file does. */
+export function versionOf(file: string): string {
   try {
     const { ctimeMs, size } = statSync(file);
     return `${ctimeMs} ${size}`;

@@ -8,6 +8,7 @@ import type { LoadedConfig } from '../../config/load.ts';
 import type { Violation } from '../../config/violation.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { peekBreakage } from '../verification/preview.ts';
+import { accessErrors } from './access-check.ts';
 import { checkCas } from './ca-check.ts';
 import { CheckReport } from './check-report.ts';
 
@@ -24,15 +25,21 @@ export async function breakageWarnings(
   });
 }
 
-/** The same for a reload. They hold once every setting applies, which may take a restart. */
-export async function reloadWarnings({
-  config,
-  text,
-  file,
-}: LoadedConfig): Promise<readonly ConfigError[]> {
+/** For a reload: the same once every setting applies, or why a restart would then fail. */
+export async function reloadWarnings(loaded: LoadedConfig): Promise<readonly ConfigError[]> {
+  // A user with only a token may be unable to read what the server reads.
+  if (accessErrors(loaded, undefined).length > 0) return [];
+  const { config, text, file } = loaded;
+  const report = new CheckReport({ isStartOnly: true });
   const nowMs = Date.now();
-  const authorities = await checkCas(config, new CheckReport({}), nowMs);
-  const found = authorities ? await breakageWarnings(config, authorities, nowMs) : [];
+  const authorities = await checkCas(config, report, nowMs);
+  const found = authorities
+    ? await breakageWarnings(config, authorities, nowMs)
+    : report.errors.map(atRestart);
   const locator = new DiagnosticLocator(config.schema, text, file ?? 'the built-in defaults');
   return locator.toErrors(found.map((each) => locator.toDiagnostic(each)));
+}
+
+function atRestart(error: Violation): Violation {
+  return { ...error, message: `a restart would fail: ${error.message}` };
 }

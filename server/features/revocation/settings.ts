@@ -13,7 +13,7 @@ import type { CaConfig } from '../ca/settings/cas.ts';
 export const settings: Settings = { warnings: [crlWarnings, ocspWarnings] };
 
 /** Checks CRL URLs on this host. A URL on another host may be a mirror. */
-function crlWarnings(config: Config): readonly Violation[] {
+export function crlWarnings(config: Config): readonly Violation[] {
   const base = new URL(config.baseUrl);
   return config.ca.flatMap((ca, index) => {
     if (ca.crlUrl === undefined) return [];

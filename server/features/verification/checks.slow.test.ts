@@ -213,4 +213,11 @@ test("a parent's CRL that is about to expire is a warning, until a new one is im
   assert.equal(await codes(), []);
 });
 
+test('a reload warns that a restart would fail, and still succeeds', async () => {
+  await node.start();
+  writeFileSync(node.issuerFile, 'junk');
+  assert.match(await run('reload'), /warning: a restart would fail: cert_file/);
+  assert.equal(await codes(), ['ca-files-unusable']);
+});
+
 test.run();

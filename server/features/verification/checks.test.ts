@@ -21,4 +21,12 @@ test('a CA without a CRL URL gets advice, unless it serves only this host', asyn
   assert.equal(await codesWith('base_url = "https://localhost"'), []);
 });
 
+test('a crl_url on this host that no listener serves gets advice', async () => {
+  const listener = 'listen_addr = "0.0.0.0:443"';
+  const ca = '[[ca]]\ncrl_url = "http://ca.example.com:8080/ca/crl"';
+  assert.equal(await codesWith(`${PUBLIC}\n${listener}\n${ca}`), ['crl-url-unserved']);
+  const plain = 'ca_listen_addr = "0.0.0.0:8080"';
+  assert.equal(await codesWith(`${PUBLIC}\n${listener}\n${plain}\n${ca}`), []);
+});
+
 test.run();

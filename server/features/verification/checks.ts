@@ -13,6 +13,7 @@ import { certificateLine } from '../acme/checks/certificates.ts';
 import { findCertificates } from '../acme/queries/certificates.ts';
 import { caAddresses } from '../ca/addresses.ts';
 import { isRetired } from '../ca/settings/profiles.ts';
+import { crlWarnings } from '../revocation/settings.ts';
 import { completeGroupIndex } from './group-index.ts';
 import { findSamples } from './groups.ts';
 import { servedOffer } from './offer.ts';
@@ -97,6 +98,24 @@ const served = check<Code>({
   },
 });
 
+const unservedUrl = check({
+  finds: {
+    // Only advice, because the node cannot tell whether a proxy serves the URL.
+    'crl-url-unserved': {
+      severity: 'advice',
+      scope: 'node',
+      doc: 'This node does not serve the port or path of `crl_url`. Correct it, unless a proxy does.',
+    },
+  },
+  run: ({ config }) =>
+    crlWarnings(config).map(({ message, fix }) => ({
+      code: 'crl-url-unserved',
+      subject: message,
+      message: `Clients may find no CRL: ${message}`,
+      fix,
+    })),
+});
+
 const crlUrl = check({
   finds: {
     'no-crl-url': {
@@ -119,7 +138,7 @@ const crlUrl = check({
   },
 });
 
-export const VERIFICATION_CHECKS: readonly Check[] = [served, crlUrl];
+export const VERIFICATION_CHECKS: readonly Check[] = [served, unservedUrl, crlUrl];
 
 function currentRound({ records }: OperatorSide, policy: Policy, nowMs: number): Round {
   const last = ROUNDS.get(records);
