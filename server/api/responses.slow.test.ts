@@ -297,13 +297,14 @@ test('the tests above called every route and saw every schema', () => {
     [],
   );
   const titles = Object.keys(DOCUMENT['components'].schemas);
-  // These need an external cosigner and a re-keyed CA. The compiler still checks their members.
+  // These need an external cosigner, or a re-keyed or removed CA. The compiler checks their members.
   assert.equal(titles.filter((title) => !coverage.schemas.has(title)).sort(), [
     'CaIssuer',
     'CaRevocation',
     'LocalCaKey',
     'LogCosigner',
     'OtherKey',
+    'Unlisted',
   ]);
 });
 
