@@ -3,14 +3,14 @@
 
 import { execFile } from 'node:child_process';
 import { hash } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'smol-toml';
 import { ServerProcess } from '../rig/server-process.ts';
 import { TransientError } from '../rig/verdict.ts';
 import { type Certificate, readCertificate } from './certificate.ts';
 import type { Administrator } from './model.ts';
-import { expect } from './violation.ts';
+import { eventually, expect } from './violation.ts';
 
 /** What all nodes of a CA share. Each has its own loopback address, so their ports are the same. */
 export interface Installation {
@@ -115,7 +115,11 @@ export class Node extends ServerProcess {
   /** The host is lost, with its disk. */
   async destroy(): Promise<void> {
     await this.kill();
-    rmSync(this.path('.'), { recursive: true });
+    // The server's child processes outlive it for a moment, and may still change the database's files.
+    await eventually(async () => {
+      rmSync(this.path('.'), { recursive: true, force: true, maxRetries: 5 });
+      expect(!existsSync(this.path('.')), "the host's directory can be deleted", this.name);
+    });
   }
 
   /** Fetches a public URL or path from this node, as if a load balancer or proxy had chosen it. */

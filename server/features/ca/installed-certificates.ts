@@ -18,21 +18,29 @@ import type { CaDatabase } from './stored.ts';
 
 /**
  * The replicated certificates, and those that the start will replicate because `current` has
- * overwritten them.
+ * overwritten them. `ids` are all of the CA's. Each certificate has the earliest time under any of
+ * them, which ends the period in which the one before it was served.
  */
 export function installedCertificates(
-  id: string,
+  ids: readonly string[],
   current: Certificate,
   { files, metadata }: CaDatabase,
   nowMs: number,
 ): readonly LaterFile[] {
-  const shared = files.filter(({ ca, key }) => ca === installedName(id) && key === undefined);
-  const overwritten = localCertificates(id, metadata).filter((pem) => {
-    const [earlier] = readableCertificates({ pem });
-    if (earlier === undefined || shared.some((file) => file.pem === pem)) return false;
-    return equalBytes(earlier.spki, current.spki) && !equalBytes(earlier.der, current.der);
-  });
-  return [...shared, ...overwritten.map((pem) => ({ pem, atMs: nowMs }))];
+  const names = ids.map(installedName);
+  const shared = files.filter(({ ca, key }) => names.includes(ca) && key === undefined);
+  const overwritten = ids
+    .flatMap((id) => localCertificates(id, metadata))
+    .filter((pem) => {
+      const [earlier] = readableCertificates({ pem });
+      if (earlier === undefined) return false;
+      return equalBytes(earlier.spki, current.spki) && !equalBytes(earlier.der, current.der);
+    });
+  const all = [
+    ...shared.toSorted((a, b) => a.atMs - b.atMs),
+    ...overwritten.map((pem) => ({ pem, atMs: nowMs })),
+  ];
+  return all.filter((file) => file === all.find(({ pem }) => pem === file.pem));
 }
 
 /** The certificates that this node has started with, in PEM. */

@@ -96,7 +96,7 @@ function historyOf(
     later: filesUnder(ids, files),
     records: mergeRecords(records, remembered),
     planned,
-    installed: ids.flatMap((each) => installedCertificates(each, certificate, inputs, nowMs)),
+    installed: installedCertificates(ids, certificate, inputs, nowMs),
     crls: [...files, ...(marker?.retirements ?? []), ...[...onDisk.values()].flatMap(crlsIn)],
     nextKeys: nextKeys.of(id),
     first,
