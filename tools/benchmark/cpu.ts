@@ -52,6 +52,9 @@ interface Run {
 const LOAD: Load = { name: '10 clients', workers: 10, accounts: 10 };
 /** After a start, V8 shrinks its heap, and the periodic jobs run for the first time. */
 const SETTLE_MS = 40_000;
+const MAX_SCRUB_MS = 3_600_000;
+/** The scrub takes about a tenth of a core. */
+const QUIET_SHARE = 0.04;
 const MEASURE = {
   command: measureCommands,
   start: measureStart,
@@ -140,6 +143,7 @@ async function measureStart(run: Run): Promise<CpuRow[]> {
 
 async function measureIdle({ options, builds }: Run): Promise<CpuRow[]> {
   await sleep(SETTLE_MS);
+  if (options.records > 0) await untilScrubbed(builds.flatMap(({ nodes }) => nodes));
   const first = builds.map(({ nodes }) => usageOf(nodes));
   await sleep(options.idleSeconds * 1000);
   const last = builds.map(({ nodes }) => usageOf(nodes));
@@ -149,6 +153,15 @@ async function measureIdle({ options, builds }: Run): Promise<CpuRow[]> {
     { name: 'idle', unit: 'ms a minute', values: perMinute('cpuMs') },
     { name: 'idle', unit: 'wake-ups a minute', values: perMinute('wakeUps') },
   ];
+}
+
+/** After a start, a node reads its whole database. Nothing but its CPU time shows when that ends. */
+async function untilScrubbed(nodes: readonly AkamuProcess[]): Promise<void> {
+  for (let waitedMs = 0; waitedMs < MAX_SCRUB_MS; waitedMs += SETTLE_MS) {
+    const startMs = usageOf(nodes).cpuMs;
+    await sleep(SETTLE_MS);
+    if (usageOf(nodes).cpuMs - startMs < QUIET_SHARE * SETTLE_MS) return;
+  }
 }
 
 async function measureLoad(run: Run): Promise<CpuRow[]> {
