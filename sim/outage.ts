@@ -4,6 +4,7 @@
 import { DURABILITIES } from '../core/gossip/contract.ts';
 import { LIMITS } from '../core/lib/limits.ts';
 import type { Pending } from './check/checker.ts';
+import { knowsWritersOf } from './check/explanation.ts';
 import { MS, SECOND } from './lib/clock.ts';
 import { stream } from './lib/prng.ts';
 import type { Options } from './plan/options.ts';
@@ -92,7 +93,10 @@ export class Outage {
       if (!node.isReady || node.distrustsClock) {
         const isNew = node.startedEmpty === true && !this.#ready.has(node);
         const sources = peers.filter(({ isReady, startedEmpty }) => isReady || !startedEmpty);
-        const hasSource = sources.some(({ index }) => mayCall(node.index, index, world.options));
+        // A restored peer may have lost the data that the node had begun to download.
+        const hasSource = sources.some(({ index, disk }) => {
+          return mayCall(node.index, index, world.options) && knowsWritersOf(node.disk, disk);
+        });
         if (world.excused('nothing-to-copy', isNew && !hasSource)) continue;
         yield { who: 'nodes', reason: `n${node.index} is not ready` };
         continue;

@@ -148,6 +148,15 @@ export function horizonOf({ metadata }: DiskView): number {
   return Number(metadata.get(HORIZON) ?? 0);
 }
 
+/** Whether the vector on `disk` knows of every node that a partial download has writes from. */
+export function knowsWritersOf(partial: DiskView, disk: DiskView): boolean {
+  const nodeOf = (origin: string) => origin.split('.', 1)[0];
+  const known = [...vectorOfDisk(disk).keys()].map(nodeOf);
+  return [...partial.metadata.keys()]
+    .filter((name) => name.startsWith(AHEAD))
+    .every((name) => known.includes(nodeOf(name.slice(AHEAD.length))));
+}
+
 /** The version vector stored on this disk. */
 export function vectorOfDisk({ metadata }: DiskView): ReadonlyMap<string, number> {
   const vector = new Map<string, number>();

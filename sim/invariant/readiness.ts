@@ -9,7 +9,7 @@ import { originalVector } from '../../core/gossip/sync/vector-codec.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
 import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
 import { isCompleteDelta, recordsIn } from '../check/deltas.ts';
-import { nodeFinding, vectorOfDisk } from '../check/explanation.ts';
+import { knowsWritersOf, nodeFinding, vectorOfDisk } from '../check/explanation.ts';
 import { storedBy } from '../check/writes.ts';
 import { MS } from '../lib/clock.ts';
 import { hasAheadKey } from '../world/disk.ts';
@@ -104,9 +104,10 @@ function describeViolation(
 ): string | undefined {
   const { disk } = world.nodes[step.node]!;
   if (at.state === 'ready') return 'was ready and now fails /readyz, although it is still a member';
-  // That peer may be a rebuilt node, which lacks the rest of an earlier download.
-  const mayLackMore = world.options.rebuilds === 1 && hasAheadKey(disk.metadata);
-  if (showsNothingMissing(step.input) && !mayLackMore) at.missingSyncs--;
+  // That peer may be a rebuilt or restored node, which lacks the rest of an earlier download.
+  const mayLackMore = () =>
+    world.options.rebuilds === 1 ? hasAheadKey(disk.metadata) : !knowsWritersOf(disk, disk);
+  if (showsNothingMissing(step.input) && !mayLackMore()) at.missingSyncs--;
   if (at.missingSyncs > 0) return undefined;
   at.sinceMs ??= step.now.monoMs;
   const { gossipIntervalMs, selectionPage, jobPauseMs, diskUs, readUs } = world.options;
