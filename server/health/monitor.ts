@@ -190,6 +190,7 @@ export class HealthMonitor {
     const { monoMs } = this.#options;
     state.startedMs = monoMs();
     state.pauseMs = 0;
+    const hadFindings = state.findings.length > 0;
     try {
       const outcome = await state.check.run(context, state.findings);
       if (outcome !== 'unknown') {
@@ -206,7 +207,15 @@ export class HealthMonitor {
       state.checkedMs = undefined;
       state.error = errorMessage(error);
     }
-    if (!this.#isClosed) this.#publish(context.nowMs);
+    // Most runs find nothing, and rebuilding the list would cost more than they do.
+    const isUnchanged = !hadFindings && state.findings.length === 0 && !this.#hasFailures;
+    if (!this.#isClosed && !isUnchanged) this.#publish(context.nowMs);
+  }
+
+  /** Whether a check has failed, or the list still says so. */
+  get #hasFailures(): boolean {
+    const isListed = this.#tracked.has(keyOf({ code: 'check-failed' }));
+    return isListed || this.#states.some(({ error }) => error !== undefined);
   }
 
   #publish(nowMs: number): void {
@@ -216,7 +225,7 @@ export class HealthMonitor {
     this.#tracked = new Map();
     for (const { findings, foundMs, asOfMs = nowMs } of [...this.#states, failures]) {
       for (const found of findings) {
-        const key = `${found.code}/${found.subject}`;
+        const key = keyOf(found);
         const { finding: previous, sinceMs = foundMs } = before.get(key) ?? {};
         const finding = {
           ...this.#types.get(found.code)!,
@@ -251,6 +260,10 @@ export class HealthMonitor {
       },
     ];
   }
+}
+
+function keyOf({ code, subject }: Pick<Finding, 'code' | 'subject'>): string {
+  return `${code}/${subject}`;
 }
 
 function isAdvice({ finds }: Check): boolean {

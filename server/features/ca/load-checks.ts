@@ -2,12 +2,24 @@
 // apply, keys that do not open, profiles that it cannot offer, and the warnings of a start.
 // Never here: expiry and revocation (checks.ts).
 
-import { type Check, check, type Finding } from '../../health/check.ts';
+import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import { type Check, type CheckContext, check, type Finding } from '../../health/check.ts';
 import { failureFindings } from '../../health/failures.ts';
 import { CA_FILES_CHECK } from './files-check.ts';
-import { issuingFrom } from './issuers.ts';
+import { type Authorities, issuingFrom } from './issuers.ts';
 import { unavailableProfiles } from './profiles.ts';
 import { type FlawCode, startWarnings } from './start-warnings.ts';
+
+interface Judged {
+  /** The config and the CAs that were judged. */
+  readonly inputs: readonly object[];
+  readonly atMs: number;
+  readonly warnings: ReturnType<typeof startWarnings>;
+}
+
+/** Judging the chains would be most of an idle node's checks, and time alone rarely changes them. */
+const JUDGED = new WeakMap<Authorities, Judged>();
+const REJUDGE_MS = 600_000;
 
 const reload = check({
   finds: {
@@ -64,8 +76,8 @@ const flaws = check<FlawCode>({
       doc: "A CA's certificates do not suit every client or purpose, or do not match its settings. `akamu config check` shows where.",
     },
   },
-  run: ({ config, authorities, nowMs }) =>
-    startWarnings(config, authorities, nowMs).flatMap((warning): Finding<FlawCode>[] => {
+  run: (context) =>
+    recentWarnings(context).flatMap((warning): Finding<FlawCode>[] => {
       const { finding: code, id, setting, message, fields = {}, fix } = warning;
       if (code === undefined) return [];
       const { reason, file, other } = fields;
@@ -85,3 +97,18 @@ const flaws = check<FlawCode>({
 });
 
 export const CA_LOAD_CHECKS: readonly Check[] = [reload, profiles, flaws, CA_FILES_CHECK];
+
+/** Warnings are judged again at every run, so that each ends as soon as its cause does. */
+function recentWarnings({ config, authorities, nowMs }: CheckContext): Judged['warnings'] {
+  const inputs = [
+    config,
+    ...[...authorities.values()].flatMap((ca) => [ca, activeIssuer(ca, nowMs)]),
+  ];
+  const last = JUDGED.get(authorities);
+  const isSame =
+    last?.inputs.length === inputs.length && last.inputs.every((each, at) => each === inputs[at]);
+  if (isSame && last.warnings.length === 0 && Math.abs(nowMs - last.atMs) < REJUDGE_MS) return [];
+  const warnings = startWarnings(config, authorities, nowMs);
+  JUDGED.set(authorities, { inputs, atMs: nowMs, warnings });
+  return warnings;
+}

@@ -29,6 +29,9 @@ const WORLD_READ = 0o004;
 /** `file` is that of `{ file = "PATH" }`, which any secret setting accepts. */
 const SECRET_SETTING = /^(?:file|\w*key_files?|key_password_file)$/;
 
+/** Each file once. Finding them takes a walk through all settings, which a check need not repeat. */
+const FILES = new WeakMap<Config, ReadonlyMap<string, SecretFile>>();
+
 export const READABLE_SECRET_CHECK: Check = check({
   finds: {
     'secret-readable': {
@@ -58,8 +61,9 @@ export function readableSecrets(
 ): readonly ReadableSecret[] {
   // Windows has access control lists, and reports a made-up mode.
   if (process.platform === 'win32') return [];
-  const byFile = new Map(secretFiles(config).map((each) => [each.file, each]));
-  return [...byFile.values()].flatMap(({ path, file }) => {
+  if (!FILES.has(config))
+    FILES.set(config, new Map(secretFiles(config).map((each) => [each.file, each])));
+  return [...FILES.get(config)!.values()].flatMap(({ path, file }) => {
     const command = isCredential(file) ? undefined : restriction(file, groups);
     return command === undefined ? [] : { path, file, command };
   });

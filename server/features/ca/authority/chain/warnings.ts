@@ -58,8 +58,12 @@ export function chainErrors(chain: readonly Certificate[], nowMs: number): reado
 function applied(checks: readonly Check[], chain: readonly Certificate[]): readonly ChainWarning[] {
   return chain.flatMap((certificate, below) => {
     const found = checks.flatMap((check) => check(certificate, below, chain) ?? []);
-    const label = `the certificate of ${formatSubject(certificate)}`;
-    return found.map((each) => ({ ...each, message: `${label} ${each.message}` }));
+    return found.map((each) => {
+      return {
+        ...each,
+        message: `the certificate of ${formatSubject(certificate)} ${each.message}`,
+      };
+    });
   });
 }
 
