@@ -6,6 +6,7 @@
 import { assert } from '../lib/assert.ts';
 import type { Json } from '../lib/json.ts';
 import type { Columns, SearchTerm } from './columns.ts';
+import type { JournalRule } from './journal-rule.ts';
 import {
   FIELD_BOUNDS,
   type First,
@@ -51,6 +52,8 @@ export interface KindSpec<F extends FieldTable = FieldTable, R extends keyof F =
   readonly fields: F;
   /** Fields that every version of a record has. */
   readonly required?: readonly R[];
+  /** What a restore must not undo. `never`: losing a version gives nothing back, and is not reported. */
+  readonly journal: JournalRule | 'never';
   /** A rule that involves the ID or several fields. It must hold for any join of valid records. */
   readonly isValid?: (record: Draft) => boolean;
   /** Records can be deleted, which leaves a tombstone. An ID is never reused after that. */

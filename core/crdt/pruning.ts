@@ -13,6 +13,7 @@ import { count } from './shape.ts';
 export const WATERMARK = kind('watermark', {
   fields: { position: field.max },
   required: ['position'],
+  journal: 'never',
   isUrgent: true,
 });
 export const WATERMARK_KEY: RecordKey = { kind: WATERMARK.name, id: 'pruning' };

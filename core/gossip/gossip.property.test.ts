@@ -21,7 +21,7 @@ import type { NodeDescriptor } from './members/descriptor.ts';
 
 const INTERVAL_MS = 1000;
 const MAX_DELIVERIES = 10_000;
-const SCORE = kind('score', { fields: { best: field.max } });
+const SCORE = kind('score', { fields: { best: field.max }, journal: 'never' });
 
 type Raise = { readonly kind: 'raise'; readonly id: string; readonly best: number };
 type Input = RuntimeInput<Scores, Raise>;

@@ -18,7 +18,11 @@ import { toHex } from '../lib/bytes.ts';
 import { LIMITS } from '../lib/limits.ts';
 
 /** A lease on something other than a record, such as a cluster-wide job. */
-export const LEASE = kind('lease', { fields: { claim: field.lease }, isUrgent: true });
+export const LEASE = kind('lease', {
+  fields: { claim: field.lease },
+  journal: 'never',
+  isUrgent: true,
+});
 
 /** The default of `ownership_ttl_secs`. */
 export const OWNERSHIP_TTL_MS = 150_000;

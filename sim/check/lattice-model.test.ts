@@ -7,7 +7,9 @@ import { isAtMost } from './lattice-model.ts';
 
 const { max, set, lease } = field;
 const fields = { status: field.status('b', 'a'), first: field.first(), last: field.last() };
-const SCHEMA = new Schema([kind('all', { fields: { ...fields, max, set, lease } })]);
+const SCHEMA = new Schema([
+  kind('all', { fields: { ...fields, max, set, lease }, journal: 'never' }),
+]);
 const [EARLY, LATE] = ['000000000001-0000-n1', '000000000002-0000-n0'];
 const CLAIM = { epoch: 1, claimedAt: LATE, node: 'n1', renewals: 0, released: false };
 

@@ -2,7 +2,7 @@
 // Invariant: a description takes no kind, field or message from the current code, so a change to
 // one meets the old rules in the simulator. release.slow.test.ts compares it with the compiled release.
 
-import type { Kind } from '../../core/crdt/kind.ts';
+import { type Kind, type KindSpec, kind } from '../../core/crdt/kind.ts';
 import type { ChallengeType } from '../../core/features/acme/contract/validation.ts';
 import type { Policy } from '../../core/features/acme/policy.ts';
 import type { WireRelease } from '../world/types.ts';
@@ -23,4 +23,12 @@ export type FieldChanges = { readonly [kind: string]: Kind['fields'] };
 
 export function withFields({ kinds }: AkamuRelease, changes: FieldChanges): readonly Kind[] {
   return kinds.map((old) => ({ ...old, fields: { ...old.fields, ...changes[old.name] } }));
+}
+
+/** No earlier release has a journal. */
+export function releasedKind(
+  name: string,
+  spec: Omit<KindSpec<Kind['fields'], string>, 'journal'>,
+): Kind {
+  return kind(name, { ...spec, journal: 'never' });
 }

@@ -1,7 +1,7 @@
 // The first release: commit fdf05c6, database format 2. The sources are core/crdt/schema.ts,
 // core/crdt/page.ts, core/acme/contents.ts and io/channel/fast-call.ts of that commit.
 
-import { field, kind } from '../../core/crdt/kind.ts';
+import { field } from '../../core/crdt/kind.ts';
 import {
   count,
   dictionary,
@@ -18,6 +18,7 @@ import {
 } from '../../core/crdt/shape.ts';
 import { identifier as canonical } from '../../core/features/acme/records/kinds.ts';
 import type { AkamuRelease } from './description.ts';
+import { releasedKind } from './description.ts';
 
 const { first, last, status, max, lease, set } = field;
 export const hash = matching(/^[A-Za-z0-9_-]{1,64}$/);
@@ -73,7 +74,7 @@ export const SPECS = {
 } as const;
 
 const KINDS = [
-  kind('account', {
+  releasedKind('account', {
     fields: {
       made: first(object({})),
       status: status('valid', 'deactivated', 'revoked'),
@@ -85,8 +86,8 @@ const KINDS = [
     required: ['made', 'status', 'key'],
     isUrgent: true,
   }),
-  kind('key', { fields: { account: first(id) }, required: ['account'], isUrgent: true }),
-  kind('order', {
+  releasedKind('key', { fields: { account: first(id) }, required: ['account'], isUrgent: true }),
+  releasedKind('order', {
     fields: {
       made: first(object(SPECS.order)),
       status: status('pending', 'processing', 'invalid', 'valid'),
@@ -97,7 +98,7 @@ const KINDS = [
     },
     required: ['made', 'status'],
   }),
-  kind('authorization', {
+  releasedKind('authorization', {
     fields: {
       made: first(object(SPECS.authorization)),
       status: status('pending', 'valid', 'invalid', 'deactivated', 'revoked'),
@@ -110,7 +111,7 @@ const KINDS = [
     },
     required: ['made', 'status'],
   }),
-  kind('certificate', {
+  releasedKind('certificate', {
     fields: {
       made: first(object(SPECS.certificate)),
       status: status('valid', 'revoked'),
@@ -124,7 +125,7 @@ const KINDS = [
     },
     isUrgent: (fields) => fields['revocation'] !== undefined,
   }),
-  kind('eab', {
+  releasedKind('eab', {
     fields: {
       made: first(),
       secret: first(text),
@@ -133,11 +134,11 @@ const KINDS = [
     },
     isUrgent: true,
   }),
-  kind('node', {
+  releasedKind('node', {
     fields: { descriptor: last(), status: status('member', 'removed'), incarnation: max },
     isUrgent: true,
   }),
-  kind('operator', {
+  releasedKind('operator', {
     fields: {
       made: first(),
       credential: last(),
@@ -147,11 +148,11 @@ const KINDS = [
     isDeletable: true,
     isUrgent: true,
   }),
-  kind('lease', { fields: { claim: lease }, isUrgent: true }),
-  kind('policy', { fields: { value: last() }, isDeletable: true, isUrgent: true }),
-  kind('crl', { fields: { number: max }, isUrgent: true }),
-  kind('log-entry', { fields: { made: first() } }),
-  kind('checkpoint', { fields: { made: first(), cosignatures: set } }),
+  releasedKind('lease', { fields: { claim: lease }, isUrgent: true }),
+  releasedKind('policy', { fields: { value: last() }, isDeletable: true, isUrgent: true }),
+  releasedKind('crl', { fields: { number: max }, isUrgent: true }),
+  releasedKind('log-entry', { fields: { made: first() } }),
+  releasedKind('checkpoint', { fields: { made: first(), cosignatures: set } }),
 ];
 
 export const cursor = { boot: true, generation: true, bulk: true, urgent: true } as const;

@@ -1,7 +1,7 @@
 // The second release, as what it added to the first: commit 06a60a9, database format 6. The sources
 // are core/record/schema.ts, core/object/contents.ts and io/channel/fast-call.ts of that commit.
 
-import { field, kind } from '../../core/crdt/kind.ts';
+import { field } from '../../core/crdt/kind.ts';
 import type { Fields } from '../../core/crdt/record.ts';
 import {
   count,
@@ -18,7 +18,7 @@ import {
   time,
 } from '../../core/crdt/shape.ts';
 import { identifier } from '../../core/features/acme/records/kinds.ts';
-import { type AkamuRelease, type FieldChanges, withFields } from './description.ts';
+import { type AkamuRelease, type FieldChanges, releasedKind, withFields } from './description.ts';
 import { base64, challenge, FORMAT_2, hash, plain, SPECS } from './format-2.ts';
 
 const { first, last, status, max, set } = field;
@@ -114,15 +114,19 @@ const ADDED_FIELDS: FieldChanges = {
 };
 
 const ADDED_KINDS = [
-  kind('compromised-key', { fields: { made: first(event) }, required: ['made'], isUrgent: true }),
-  kind('audit', {
+  releasedKind('compromised-key', {
+    fields: { made: first(event) },
+    required: ['made'],
+    isUrgent: true,
+  }),
+  releasedKind('audit', {
     fields: {
       page: last(object({ page: integer, first: integer, before: string, end: string, lines })),
     },
     required: ['page'],
   }),
-  kind('notice', { fields: { told: max, over: max } }),
-  kind('ca-file', {
+  releasedKind('notice', { fields: { told: max, over: max } }),
+  releasedKind('ca-file', {
     fields: { made: first(object({ ca: text, atMs: time, pem: text, key: optional(text) })) },
     required: ['made'],
     isUrgent: true,

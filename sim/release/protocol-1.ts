@@ -1,9 +1,9 @@
 // Release 0.3, as what it added to 0.2: commit aaf30c9, protocol 1. The sources are core/object,
 // core/modules.ts and core/gossip/protocol.ts of that commit.
 
-import { type Field, field, kind } from '../../core/crdt/kind.ts';
+import { type Field, field } from '../../core/crdt/kind.ts';
 import { count, list, object, optional, type Shape, text, time } from '../../core/crdt/shape.ts';
-import { type AkamuRelease, type FieldChanges, withFields } from './description.ts';
+import { type AkamuRelease, type FieldChanges, releasedKind, withFields } from './description.ts';
 import { hash } from './format-2.ts';
 import { FORMAT_6 } from './format-6.ts';
 
@@ -39,7 +39,7 @@ const CHANGED_FIELDS: FieldChanges = {
   operator: { rank: opaque(text), cas: opaque(text) },
 };
 
-const SECRET_SHARE = kind('secret-share', {
+const SECRET_SHARE = releasedKind('secret-share', {
   fields: { sealed: first(text), confirmed: first(time) },
   required: ['sealed'],
   isUrgent: true,

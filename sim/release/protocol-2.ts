@@ -1,9 +1,9 @@
 // Release 0.4, as what it added to 0.3: commit 84fd95a, protocol 2. The sources are
 // core/features/ca/records.ts, core/crdt/delta.ts and core/modules.ts of that commit.
 
-import { field, kind } from '../../core/crdt/kind.ts';
+import { field } from '../../core/crdt/kind.ts';
 import { count, flag, list, object, optional, text, time } from '../../core/crdt/shape.ts';
-import { type AkamuRelease, type FieldChanges, withFields } from './description.ts';
+import { type AkamuRelease, type FieldChanges, releasedKind, withFields } from './description.ts';
 import { hash, cursor as plainCursor } from './format-2.ts';
 import { PROTOCOL_1 } from './protocol-1.ts';
 
@@ -19,7 +19,7 @@ const ADDED_FIELDS: FieldChanges = {
 };
 
 const ADDED_KINDS = [
-  kind('ca-issuer', {
+  releasedKind('ca-issuer', {
     fields: {
       made: first(
         object({ ...change, delayMs: count, local: optional(object({ secretGeneration: count })) }),
@@ -32,7 +32,7 @@ const ADDED_KINDS = [
     required: ['made'],
     isUrgent: true,
   }),
-  kind('ca-chain', {
+  releasedKind('ca-chain', {
     fields: {
       made: first(object({ ...change, notAfterMs: time, isRenewal: flag, path, own: path })),
       added: action,
@@ -41,12 +41,12 @@ const ADDED_KINDS = [
     required: ['made'],
     isUrgent: true,
   }),
-  kind('ca-revocation', {
+  releasedKind('ca-revocation', {
     fields: { made: first(object({ ...certificate, atMs: time, reason: count })) },
     required: ['made'],
     isUrgent: true,
   }),
-  kind('watermark', { fields: { position: max }, required: ['position'], isUrgent: true }),
+  releasedKind('watermark', { fields: { position: max }, required: ['position'], isUrgent: true }),
 ];
 
 const checkpoint = { origin: true, revision: true, sent: true, total: true } as const;

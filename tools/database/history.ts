@@ -1,8 +1,8 @@
 // A site whose hosts renew a 24-hour certificate every day, and the work that must not slow down as its
 // history grows. The rows are written with bulk SQL and have no digest, so no node can run on them.
 
-import { SERVER } from '../../core/features/acme/records/records.ts';
 import { TERMS } from '../../core/features/acme/records/search-terms.ts';
+import { SERVER } from '../../core/features/acme/records/server-account.ts';
 import { CrlScan } from '../../core/features/revocation/crl-entries.ts';
 import { DAY_MS } from '../../core/lib/time.ts';
 import type { Reader } from '../../io/store/reader.ts';

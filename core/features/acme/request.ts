@@ -15,6 +15,7 @@ import type { ClientRequest } from './forwarding/forwarding.ts';
 import { progressOf } from './forwarding/forwarding.ts';
 import { redeem } from './forwarding/redeem.ts';
 import type { Policy } from './policy.ts';
+import { LOST_KEY } from './records/journal-rules.ts';
 import { accountKey, accountStatus } from './records/records.ts';
 import type { Outcome } from './web/answer.ts';
 import { isPostAsGet, type OuterJws, parseOuter, parsePayload, verifyJws } from './web/jws.ts';
@@ -155,6 +156,10 @@ function findAccount(tx: Transaction, kid: string): Draft {
     throw problem('accountDoesNotExist', detail, STALE);
   }
   requireValid(tx, account);
+  if (accountKey(account).thumbprint === LOST_KEY.thumbprint) {
+    const detail = `unknown account: a restore has lost the latest key of account "${id}"; ${REGISTER}`;
+    throw problem('accountDoesNotExist', detail, STALE);
+  }
   return account;
 }
 

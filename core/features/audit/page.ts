@@ -42,6 +42,7 @@ export const AUDIT = kind('audit', {
     page: field.last((value): value is AuditPage => page(value) && value.lines.every(string)),
   },
   required: ['page'],
+  journal: 'never',
   isFiltered: true,
 });
 

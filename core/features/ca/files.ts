@@ -4,6 +4,8 @@
 // Invariant: a file can be withdrawn, but never changed. The core does not parse files: it decides
 // from the records that the server derives from them (records.ts).
 
+import { registerMember } from '../../crdt/fields.ts';
+import { journaledAs } from '../../crdt/journal-rule.ts';
 import type { Value } from '../../crdt/kind.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import { first } from '../../crdt/lattice.ts';
@@ -11,6 +13,7 @@ import type { StoredRecord } from '../../crdt/record.ts';
 import { object, optional, text, time } from '../../crdt/shape.ts';
 import { featureGate } from '../../gossip/versions/gates.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
+import { CRL_LABEL } from '../../lib/pem.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { applyChanges } from './changes.ts';
@@ -36,6 +39,12 @@ export const CA_FILE = kind('ca-file', {
     withdrawn: field.first(ACTION),
   },
   required: ['made'],
+  journal: {
+    ...journaledAs('CA file'),
+    // Only a root's own CRL can retire it.
+    permanent: (file) =>
+      String(registerMember(file, 'made', 'pem')).includes(CRL_LABEL) ? file.fields : undefined,
+  },
   isUrgent: true,
 });
 

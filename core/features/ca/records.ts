@@ -2,6 +2,7 @@
 // revoked. The server derives these records from files that it has verified (files.ts).
 // Invariant: no record is ever deleted. An issuer or chain can be withdrawn, but a revocation cannot.
 
+import { journaledAs } from '../../crdt/journal-rule.ts';
 import { field, kind, type Value } from '../../crdt/kind.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { count, flag, hash, list, object, optional, text, time } from '../../crdt/shape.ts';
@@ -29,6 +30,7 @@ export const CA_ISSUER = kind('ca-issuer', {
     ...HISTORY,
   },
   required: ['made'],
+  journal: journaledAs('CA key'),
   isUrgent: true,
 });
 
@@ -51,6 +53,7 @@ export const CA_CHAIN = kind('ca-chain', {
     ...HISTORY,
   },
   required: ['made'],
+  journal: journaledAs('CA chain'),
   isUrgent: true,
 });
 
@@ -58,6 +61,7 @@ export const CA_CHAIN = kind('ca-chain', {
 export const CA_REVOCATION = kind('ca-revocation', {
   fields: { made: field.first(object({ ...CERTIFICATE, atMs: time, reason: count })) },
   required: ['made'],
+  journal: { ...journaledAs('CA revocation'), permanent: ({ fields }) => fields },
   isUrgent: true,
 });
 

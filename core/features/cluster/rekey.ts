@@ -22,6 +22,8 @@ export const MAX_SECRET_ROTATIONS = 600;
 export const SECRET_SHARE = kind('secret-share', {
   fields: { sealed: field.first(text), confirmed: field.first(time) },
   required: ['sealed'],
+  // The secret has a file of its own, which a restore leaves alone.
+  journal: 'never',
   isUrgent: true,
 });
 

@@ -28,6 +28,7 @@ const INVALID = refusal(
 
 export const ENTRY = kind('kv-entry', {
   fields: { key: field.first(isKey), value: field.first(text) },
+  journal: 'never',
   isDeletable: true,
   // A tombstone has no key, so it is not found by name.
   columns: (fields): { name: string | undefined } => ({ name: ENTRY.read({ fields }, 'key') }),

@@ -13,6 +13,7 @@ import { type Refusal, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { audit } from '../operators/events.ts';
 import { admit } from '../operators/identify.ts';
+import { isDisabledBy, lockKey, lockOf, unlock } from '../operators/lock.ts';
 import { loadOperators, OPERATOR, operatorName, ssoIssuer } from '../operators/operator.ts';
 import { changeOperator } from '../operators/operators.ts';
 import { rightsFields } from '../operators/rights.ts';
@@ -50,9 +51,10 @@ export function logIn(tx: Transaction, login: Login) {
   // Another node may have just disabled this person, or ended their sessions.
   tx.trySync('a key is bound');
   const id = toId(tx.primitives.sha256(JSON.stringify([login.issuer, login.subject])).slice(0, 16));
+  tx.need([{ kind: OPERATOR.name, id }, lockKey(id)]);
   const operator = tx.get('operator', id);
-  if (operator !== undefined && !isActive(operator)) {
-    const error = `the operator ${operatorName(operator)} is permanently disabled`;
+  if ((operator !== undefined && !isActive(operator)) || isDisabledBy(lockOf(tx, id))) {
+    const error = `the operator ${operator ? operatorName(operator) : id} is permanently disabled`;
     return refusal('permission_denied', error, 'ask an administrator for a token');
   }
   const role = roleFor(login.claims, login.mapping);
@@ -64,6 +66,7 @@ export function logIn(tx: Transaction, login: Login) {
     const refused = create(tx, id, login, role);
     if (refused !== undefined) return refused;
   } else updateRole(tx, operator, role);
+  unlock(tx, tx.get('operator', id)!);
   return admit(tx, tx.get('operator', id)!);
 }
 

@@ -6,10 +6,12 @@
 import { notReady } from '../../admin/errors.ts';
 import { registerMember, storedStatus } from '../../crdt/fields.ts';
 import type { Draft } from '../../crdt/record.ts';
+import { count } from '../../crdt/shape.ts';
 import { unreachablePeers } from '../../runtime/absence.ts';
 import { done, type Refusal, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import type { OperatorCommand, OperatorProof } from './contract.ts';
+import { isLockedBy, lockKey, lockOf } from './lock.ts';
 import {
   credentialHash,
   expiringToken,
@@ -28,6 +30,11 @@ const EXPIRED = refusal(
   'token_expired',
   'the operator token has expired',
   "have an administrator replace it, or run on a node's host: akamu operator token NAME",
+);
+const LOCKED = refusal(
+  'invalid_credentials',
+  "this operator is locked, because the node's database has lost a change to their token or role",
+  "have an administrator replace the token, or run on a node's host: akamu operator token NAME",
 );
 const UNKNOWN_ROLE = refusal(
   'permission_denied',
@@ -49,6 +56,9 @@ export function identify(
     return invalidCredentials(tx);
   }
   if (isGone(operator)) return invalidCredentials(tx);
+  if (isLockedBy(lockOf(tx, operator.id), operator)) {
+    return ssoIssuer(operator) === undefined ? LOCKED : invalidCredentials(tx);
+  }
   const { expiresMs = Infinity } = expiringToken(operator) ?? {};
   if (proof.kind !== 'certificate' && tx.now.wallMs >= expiresMs) return EXPIRED;
   return admit(tx, operator);
@@ -67,8 +77,7 @@ export function admit(tx: Transaction, operator: Draft) {
   if (role === undefined) return UNKNOWN_ROLE;
   const mark = sessionMark(operator);
   // A new session must start after those that were ended, even if this clock is behind.
-  const { ended } = operator.fields;
-  const sinceMs = Math.max(tx.now.wallMs, typeof ended === 'number' ? ended + 1 : 0);
+  const sinceMs = Math.max(tx.now.wallMs, lastLogoutMs(tx, operator) + 1);
   const name = operatorName(operator);
   return done({ id: operator.id, name, role, cas: allowedCas(operator) ?? null, mark, sinceMs });
 }
@@ -86,13 +95,22 @@ function sessionMark(operator: Draft): string {
   return credentialHash(operator, 'credential').slice(0, MARK_LENGTH);
 }
 
+/** Sessions that began up to this time have ended; -1 if none has. */
+function lastLogoutMs(tx: Transaction, operator: Draft): number {
+  const times = [operator, lockOf(tx, operator.id)].map(({ fields }) => fields['ended']);
+  return Math.max(-1, ...times.filter(count));
+}
+
 /** Disabled or deleted. Both are final, so there is no need to ask peers. */
 function isGone(operator: Draft | undefined): boolean {
   return operator !== undefined && storedStatus(operator, 'status') !== 'active';
 }
 
 function operatorOf(tx: Transaction, proof: OperatorProof): Draft | undefined {
-  if (proof.kind !== 'certificate') return tx.get('operator', proof.operator);
+  if (proof.kind !== 'certificate') {
+    tx.need([{ kind: 'operator', id: proof.operator }, lockKey(proof.operator)]);
+    return tx.get('operator', proof.operator);
+  }
   const { certificate } = proof;
   return loadOperators(tx).find((each) => {
     return certificate !== '' && credentialHash(each, 'certificate') === certificate;
@@ -105,8 +123,7 @@ function isProven(tx: Transaction, operator: Draft, proof: OperatorProof): boole
     case 'token':
       return proof.credential !== '' && credentialHash(operator, 'credential') === proof.credential;
     case 'session': {
-      const { ended } = operator.fields;
-      const isOver = typeof ended === 'number' && proof.sinceMs <= ended;
+      const isOver = proof.sinceMs <= lastLogoutMs(tx, operator);
       return !isOver && proof.mark !== '' && sessionMark(operator) === proof.mark;
     }
     case 'certificate':

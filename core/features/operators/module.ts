@@ -2,10 +2,13 @@
 
 import type { Module } from '../../runtime/module.ts';
 import { done } from '../../runtime/result.ts';
+import type { Transaction } from '../../runtime/transaction.ts';
 import { identify } from './identify.ts';
+import { HAD_OPERATOR } from './journal-rule.ts';
+import { isLockedBy, lockKey, lockOf } from './lock.ts';
 import { loadOperators, OPERATOR, shownOperator } from './operator.ts';
 import { changeOperator, createOperator } from './operators.ts';
-import { HAD_OPERATOR, noteOperators, tokenlessAccess } from './tokenless.ts';
+import { noteOperators, tokenlessAccess } from './tokenless.ts';
 
 export const operators = {
   kinds: [OPERATOR],
@@ -13,10 +16,7 @@ export const operators = {
     // Operators must be able to log in to find out why a new node is not ready.
     identify: { run: identify, runsUnready: true },
     tokenless: { run: tokenlessAccess, runsUnready: true },
-    operators: {
-      run: (tx) => done({ operators: loadOperators(tx).map(shownOperator) }),
-      runsUnready: true,
-    },
+    operators: { run: listOperators, runsUnready: true },
     'create-operator': { run: createOperator, isAcknowledged: true },
     'change-operator': { run: changeOperator, isAcknowledged: true },
     'disable-operator': { run: changeOperator, isAcknowledged: true },
@@ -27,3 +27,14 @@ export const operators = {
   committed: (_, { records }) =>
     records.some(({ kind }) => kind === OPERATOR.name) ? [HAD_OPERATOR] : [],
 } satisfies Module;
+
+function listOperators(tx: Transaction) {
+  const all = loadOperators(tx);
+  tx.need(all.map(({ id }) => lockKey(id)));
+  return done({
+    operators: all.map((each) => ({
+      ...shownOperator(each),
+      isLocked: isLockedBy(lockOf(tx, each.id), each),
+    })),
+  });
+}

@@ -10,6 +10,7 @@ import { count, hash, object, text, time } from '../../crdt/shape.ts';
 import { fromBase64Url, toHex } from '../../lib/bytes.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
+import { OPERATOR_RULE } from './journal-rule.ts';
 import { allowedCas, roleOf } from './rights.ts';
 
 /** Operators with a token, not counting deleted ones. Both sides of a partition may fill it. */
@@ -29,6 +30,7 @@ export const OPERATOR = kind('operator', {
     /** Sessions that began up to this time have ended, Unix ms. */
     ended: field.max,
   },
+  journal: OPERATOR_RULE,
   isDeletable: true,
   isUrgent: true,
   columns: (fields) => ({ name: asString(registerObject(fields['made'])['name']) }),

@@ -11,6 +11,7 @@ import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import type { OperatorCommand } from './contract.ts';
 import { audit } from './events.ts';
+import { isDisabledBy, lockOf, unlock } from './lock.ts';
 import {
   credentialHash,
   expiringToken,
@@ -173,7 +174,7 @@ function change(tx: Transaction, operator: Draft, command: Change, by: string) {
     }
     return done({ ...shownOperator(tx.get('operator', id)!), changed: isNew });
   }
-  if (storedStatus(operator, 'status') !== 'active') {
+  if (storedStatus(operator, 'status') !== 'active' || isDisabledBy(lockOf(tx, id))) {
     return refusal(
       'conflict',
       'this operator is permanently disabled',
@@ -193,19 +194,22 @@ function change(tx: Transaction, operator: Draft, command: Change, by: string) {
 /** Writes only what the command changes: a rewritten field could undo another node's change to it. */
 function edit(
   tx: Transaction,
-  operator: Draft,
+  before: Draft,
   command: Extract<Change, { kind: 'change-operator' }>,
   by: string,
 ) {
-  const { id } = operator;
-  const { credential, certificate, days = expiringToken(operator)?.days ?? 0 } = command;
+  const { id } = before;
+  const { credential, certificate, days = expiringToken(before)?.days ?? 0 } = command;
   if (credential !== undefined && !isEnforceable(tx, days)) return NO_EXPIRY_YET;
+  const changesRights = command.role !== undefined || command.cas !== undefined;
+  const role = command.role ?? roleOf(before);
+  const cas = command.cas === undefined ? allowedCas(before) : limitOf(command.cas);
+  if (changesRights && (role === undefined || !isLimitable(role, cas))) return UNLIMITED;
+  if (credential !== undefined) unlock(tx, before);
+  const operator = tx.get('operator', id)!;
   const about = { operator: operatorName(operator), id, by };
   const at = tx.timestamp();
-  if (command.role !== undefined || command.cas !== undefined) {
-    const role = command.role ?? roleOf(operator);
-    const cas = command.cas === undefined ? allowedCas(operator) : limitOf(command.cas);
-    if (role === undefined || !isLimitable(role, cas)) return UNLIMITED;
+  if (changesRights && role !== undefined) {
     const rights = rightsFields(operator, at, role, cas);
     if (rights !== undefined) {
       tx.put(OPERATOR, id, rights);

@@ -7,9 +7,12 @@
 import type { Timestamp } from '../../crdt/hlc.ts';
 import { type Last, last, registerValue } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
+import type { Json } from '../../lib/json.ts';
 import { isRole, type Role } from '../../lib/role.ts';
 
 const PARTS = ['rank', 'cas'] as const;
+/** The fields that hold an operator's rights. */
+export const RIGHTS = ['role', ...PARTS] as const;
 type Part = (typeof PARTS)[number];
 
 /** Undefined if this version does not know the role, which then allows nothing. */
@@ -41,10 +44,21 @@ export function rightsFields(
     return { role: combined, rank: parts[0]!, cas: parts[1]! };
   // After a merge the text may lack one side's change. Setting the same rights again repairs it.
   if (registerValue(operator?.fields['role']) === combined.value) return undefined;
+  return rightsAfter(operator?.fields['role'], at, role, cas);
+}
+
+/** The fields for rights that replace `previous`, a version of the `role` field, in both parts. */
+export function rightsAfter(
+  previous: Json | undefined,
+  at: Timestamp,
+  role: Role,
+  cas: readonly string[] = [],
+): Draft['fields'] {
+  const combined = last(previous, at, [role, ...cas].join(' '));
   return {
     role: combined,
     rank: { ...combined, value: role },
-    cas: { ...combined, value: values.cas },
+    cas: { ...combined, value: cas.join(' ') },
   };
 }
 

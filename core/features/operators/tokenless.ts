@@ -3,20 +3,13 @@
 // Invariant: a node that has ever held an operator never allows that again, even if every operator
 // is deleted or lost. Never here: which routes always need credentials (server/api/route.ts).
 
-import type { Draft } from '../../crdt/record.ts';
 import { done } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
+import { HAD_OPERATOR } from './journal-rule.ts';
 import { loadOperators } from './operator.ts';
 
 /** `unknown`: this node has no operator, but has not caught up with its peers either. */
 export type Tokenless = 'allowed' | 'denied' | 'unknown';
-
-/** A local record that is stored along with every operator record, and is never removed. */
-export const HAD_OPERATOR: Draft = {
-  kind: 'operator.seen',
-  id: 'ever',
-  fields: {},
-};
 
 export function tokenlessAccess(tx: Transaction) {
   const isDenied = hadOperator(tx) || loadOperators(tx).length > 0;
@@ -24,7 +17,7 @@ export function tokenlessAccess(tx: Transaction) {
   return done<{ access: Tokenless }>({ access });
 }
 
-/** Adds the marker to a database whose operators were stored by an earlier release. */
+/** Adds `HAD_OPERATOR` to a database whose operators were stored by an earlier release. */
 export function noteOperators(tx: Transaction): void {
   if (hadOperator(tx) || loadOperators(tx).length === 0) return;
   tx.write(HAD_OPERATOR, HAD_OPERATOR.fields);

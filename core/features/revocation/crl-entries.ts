@@ -1,5 +1,5 @@
 // Decides which entries a CRL holds: every revoked certificate of its CA, until well after that
-// certificate expires, and every revocation that was imported without its certificate.
+// certificate expires, and every revocation that is stored without its certificate.
 // The shell runs the queries a page at a time, and serves requests in between.
 // Invariant: the CRL has every revocation that was durable when the scan began.
 
@@ -11,7 +11,7 @@ import type { BuildCrl } from '../acme/app.ts';
 import { revocationOf } from '../acme/certificates/certificate-status.ts';
 import { isCompromised, revocationReason } from '../acme/certificates/compromise.ts';
 import { certificateSpec } from '../acme/records/records.ts';
-import { REVOKED_SERIAL, revocationBy } from '../acme/records/revoked-serial.ts';
+import { entriesOf, REVOKED_SERIAL, revocationBy } from '../acme/records/revoked-serial.ts';
 import { TERMS } from '../acme/records/search-terms.ts';
 
 export interface CrlEntry {
@@ -54,6 +54,7 @@ export class CrlScan extends RevokedScan {
   /** Up to a page of serials that an older version revoked without blocking the compromised key. */
   readonly unnoted: string[] = [];
   readonly #ids: readonly string[];
+  readonly #expiresAfterMs: number;
   readonly #listed = new Set<string>();
 
   constructor(
@@ -61,7 +62,9 @@ export class CrlScan extends RevokedScan {
     limit: number = PAGE,
   ) {
     // RFC 5280 §3.3: an entry stays until it has appeared on a CRL issued after its expiry.
-    super(Math.min(order.shownMs, order.thisUpdateMs - AFTER_EXPIRY_MS), limit);
+    const expiresAfterMs = Math.min(order.shownMs, order.thisUpdateMs - AFTER_EXPIRY_MS);
+    super(expiresAfterMs, limit);
+    this.#expiresAfterMs = expiresAfterMs;
     this.#ids = [order.ca, ...(order.aliases ?? [])];
   }
 
@@ -71,7 +74,8 @@ export class CrlScan extends RevokedScan {
     this.advance(page);
     if (kind === REVOKED_SERIAL.name) {
       return page.flatMap((record) => {
-        const revocation = !this.#listed.has(record.id) && revocationBy(this.#ids, record);
+        const isDue = !this.#listed.has(record.id) && !hasExpired(record, this.#expiresAfterMs);
+        const revocation = isDue && revocationBy(this.#ids, record);
         return revocation ? { serial: record.id, ...revocation } : [];
       });
     }
@@ -82,6 +86,10 @@ export class CrlScan extends RevokedScan {
     for (const { id } of own) this.#listed.add(id);
     return own.map((certificate) => ({ serial: certificate.id, ...revocationOf(certificate) }));
   }
+}
+
+function hasExpired(serial: StoredRecord, byMs: number): boolean {
+  return entriesOf(serial).every(({ notAfterMs = Infinity }) => notAfterMs <= byMs);
 }
 
 function isUnnoted(certificate: StoredRecord): boolean {

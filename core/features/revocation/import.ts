@@ -22,10 +22,10 @@ import {
 import {
   addRevokedSerial,
   REVOKED_SERIAL,
-  type Revocation,
   revocationBy,
   serialKeys,
 } from '../acme/records/revoked-serial.ts';
+import type { Revocation } from '../acme/records/serial-entry.ts';
 import { IMPORTED } from '../ca/imported.ts';
 import { caById, idsOf } from '../ca/policy.ts';
 import { audit } from './events.ts';

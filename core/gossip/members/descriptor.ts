@@ -3,6 +3,7 @@
 // Never here: how a descriptor is authenticated, or which ones are accepted.
 
 import { sameJson } from '../../crdt/canonical.ts';
+import { journaledAs } from '../../crdt/journal-rule.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { fromBase64Url, toUtf8 } from '../../lib/bytes.ts';
@@ -44,8 +45,16 @@ export const NODE = kind('node', {
     /** See missing-peers.ts. */
     missing: field.opaque(),
   },
+  journal: {
+    ...journaledAs('node removal', (node) => (isRemoved(node) ? { status: 'removed' } : undefined)),
+    isRoutine: (node) => !isRemoved(node),
+  },
   isUrgent: true,
 });
+
+function isRemoved({ fields }: Draft): boolean {
+  return fields['status'] === 'removed';
+}
 
 export const NODE_ID: RegExp = /^[A-Za-z0-9_-]{1,64}$/;
 const URL = /^https?:\/\/[\x21-\x7e]*[\x21-\x2e\x30-\x7e]$/;

@@ -2,7 +2,7 @@
 // Invariant: only a schedule that stops is a warning, and only for a while, because the operator may
 // have moved to backups that Akamu cannot see. Everything else is advice.
 
-import { SERVER } from '../../../core/features/acme/records/records.ts';
+import { SERVER } from '../../../core/features/acme/records/server-account.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { type Check, check } from '../../health/check.ts';

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, rmdirSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { SERVER } from '../../../core/features/acme/records/records.ts';
+import { SERVER } from '../../../core/features/acme/records/server-account.ts';
 import { isLoopback, isWildcard, parseListenAddress } from '../../../io/address.ts';
 import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';

@@ -1,7 +1,7 @@
 // Checks that a node never allows access without credentials once it has held an operator.
 // Misses: an operator that was deleted before the last restart, and left no marker.
 
-import { HAD_OPERATOR } from '../../../core/features/operators/tokenless.ts';
+import { HAD_OPERATOR } from '../../../core/features/operators/journal-rule.ts';
 import type { Checker } from '../../check/checker.ts';
 import { nodeFinding } from '../../check/explanation.ts';
 import { bodyOf } from '../../check/response-body.ts';

@@ -13,11 +13,11 @@ import type { Policy } from '../policy.ts';
 import { certificateSpec, issuedCertificate } from '../records/records.ts';
 import {
   REVOKED_SERIAL,
-  type Revocation,
   revocationBy,
   serialKeys,
   showsRevocation,
 } from '../records/revoked-serial.ts';
+import type { Revocation } from '../records/serial-entry.ts';
 import type { Call } from '../request.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { problem } from '../web/problem.ts';

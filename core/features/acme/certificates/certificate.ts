@@ -18,13 +18,9 @@ import { type Actor, audit } from '../events.ts';
 import type { Policy } from '../policy.ts';
 import { certificatePath } from '../records/creator.ts';
 import { CERTIFICATE } from '../records/kinds.ts';
-import {
-  type CertificateSpec,
-  certificateSpec,
-  issuedCertificate,
-  SERVER,
-} from '../records/records.ts';
-import type { Revocation } from '../records/revoked-serial.ts';
+import { type CertificateSpec, certificateSpec, issuedCertificate } from '../records/records.ts';
+import type { Revocation } from '../records/serial-entry.ts';
+import { SERVER } from '../records/server-account.ts';
 import type { AccountCall, SignedCall } from '../request.ts';
 import { answer, busyAnswer, type Outcome } from '../web/answer.ts';
 import { derMember, optionalMember, stringMember } from '../web/payload-members.ts';

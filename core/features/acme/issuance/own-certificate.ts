@@ -8,7 +8,7 @@ import type { IssuedCertificate } from '../../ca/issuance.ts';
 import type { Transaction } from '../app.ts';
 import { storeWithoutOrder } from '../certificates/certificate.ts';
 import { audit } from '../events.ts';
-import { SERVER } from '../records/records.ts';
+import { SERVER } from '../records/server-account.ts';
 
 export interface OwnCertificateCommand {
   readonly ca: string;

@@ -4,6 +4,7 @@
 
 import type { Columns } from '../../../crdt/columns.ts';
 import { asString, registerObject } from '../../../crdt/fields.ts';
+import { journaledAs } from '../../../crdt/journal-rule.ts';
 import { field, kind } from '../../../crdt/kind.ts';
 import type { Draft, Fields } from '../../../crdt/record.ts';
 import {
@@ -30,6 +31,14 @@ import {
 } from '../../../lib/names/identifier.ts';
 import type { CertificateTerms } from '../../ca/issuance.ts';
 import type { OfferedType } from '../contract/validation.ts';
+import {
+  ACCOUNT_RULE,
+  AUTHORIZATION_RULE,
+  CERTIFICATE_RULE,
+  EAB_RULE,
+  NOTICE_RULE,
+  ORDER_RULE,
+} from './journal-rules.ts';
 import { accountTerms, certificateTerms, failureTerms, isAccountUpdated } from './search-terms.ts';
 
 /** At most 20 bytes (RFC 5280 §4.1.2.2). */
@@ -80,6 +89,7 @@ export const ACCOUNT = kind('account', {
     keys: field.set,
   },
   required: ['made', 'status', 'key'],
+  journal: ACCOUNT_RULE,
   isUrgent: true,
   isFiltered: true,
   countedAs: 'accounts',
@@ -151,6 +161,7 @@ export const ORDER = kind('order', {
     owner: field.lease,
   },
   required: ['made', 'status'],
+  journal: ORDER_RULE,
   expiresMs,
   countedAs: 'orders',
   terms: failureTerms,
@@ -207,6 +218,7 @@ export const CERTIFICATE = kind('certificate', {
     if (made === undefined) return status === undefined && revocation === undefined;
     return status !== undefined && (status === 'revoked') === (revocation !== undefined);
   },
+  journal: CERTIFICATE_RULE,
   isUrgent: (fields) => fields['revocation'] !== undefined,
   // A revoked certificate stays, so a revocation that races the watermark wins on every node.
   prunableMs: (fields) => (fields['status'] === 'valid' ? columns(fields).expiresMs : undefined),
@@ -259,6 +271,7 @@ export const AUTHORIZATION = kind('authorization', {
     owner: field.lease,
   },
   required: ['made', 'status'],
+  journal: AUTHORIZATION_RULE,
   expiresMs,
   countedAs: 'authorizations',
   terms: failureTerms,
@@ -273,6 +286,7 @@ export const AUTHORIZATION = kind('authorization', {
 export const KEY = kind('key', {
   fields: { account: field.first(id) },
   required: ['account'],
+  journal: 'never',
   isUrgent: true,
   isFiltered: true,
 });
@@ -281,6 +295,7 @@ export const KEY = kind('key', {
 export const COMPROMISED_KEY = kind('compromised-key', {
   fields: { made: field.first(event) },
   required: ['made'],
+  journal: journaledAs('compromised key'),
   isUrgent: true,
   isFiltered: true,
 });
@@ -297,23 +312,40 @@ export const EAB = kind('eab', {
     used: field.first(object({ account: id })),
     status: field.status('active', 'revoked'),
   },
+  journal: EAB_RULE,
   isUrgent: true,
 });
 
 /** `shown` is the `thisUpdate` of the newest CRL that was served, Unix ms. */
-export const CRL = kind('crl', { fields: { number: field.max, shown: field.max }, isUrgent: true });
+export const CRL = kind('crl', {
+  fields: { number: field.max, shown: field.max },
+  // Numbers follow the clock, so they keep increasing after a restore.
+  journal: 'never',
+  isUrgent: true,
+});
 
 /**
  * When a recall last started and ended. Notifications use the same kind, for when one was last sent
  * and when its cause was last seen to be over. Never deleted.
  */
-export const NOTICE = kind('notice', { fields: { told: field.max, over: field.max } });
+export const NOTICE = kind('notice', {
+  fields: { told: field.max, over: field.max },
+  journal: NOTICE_RULE,
+});
 
 /** Nothing writes these, but released nodes know them, and all nodes must merge them alike. */
 export const RESERVED = [
-  kind('policy', { fields: { value: field.last() }, isDeletable: true, isUrgent: true }),
-  kind('log-entry', { fields: { made: field.first() } }),
-  kind('checkpoint', { fields: { made: field.first(), cosignatures: field.set } }),
+  kind('policy', {
+    fields: { value: field.last() },
+    journal: 'never',
+    isDeletable: true,
+    isUrgent: true,
+  }),
+  kind('log-entry', { fields: { made: field.first() }, journal: 'never' }),
+  kind('checkpoint', {
+    fields: { made: field.first(), cosignatures: field.set },
+    journal: 'never',
+  }),
 ];
 
 function expiresMs(fields: Fields): number | undefined {

@@ -12,14 +12,8 @@ import { mailboxOf } from '../../../lib/names/mail-address.ts';
 import type { Now } from '../../../lib/time.ts';
 import { IMPORTED } from '../../ca/imported.ts';
 import { ACCOUNT, CERTIFICATE } from './kinds.ts';
-import {
-  authorizationSpec,
-  certificateSpec,
-  issuedMsOf,
-  MANUAL,
-  orderSpec,
-  SERVER,
-} from './records.ts';
+import { authorizationSpec, certificateSpec, issuedMsOf, MANUAL, orderSpec } from './records.ts';
+import { SERVER } from './server-account.ts';
 
 /** The width of one time bucket: a twelfth of an hour. */
 const SLOT_MS = 300_000;

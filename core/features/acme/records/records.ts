@@ -24,9 +24,7 @@ export type OrderSpec = Value<typeof ORDER, 'made'>;
 export type AuthorizationSpec = Value<typeof AUTHORIZATION, 'made'>;
 export type CertificateSpec = Value<typeof CERTIFICATE, 'made'>;
 
-/** Takes the place of an account in the server's own certificates. No account has this ID. */
-export const SERVER = 'server';
-/** The same for certificates that an operator issued manually. */
+/** Takes the place of an account in certificates that an operator issued manually. */
 export const MANUAL = 'manual';
 
 /** What computing a status needs: a transaction, or records read directly from a database. */

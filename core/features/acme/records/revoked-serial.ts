@@ -1,28 +1,32 @@
-// Imported revocations whose certificates are not stored. A record's ID is the serial number, as a
-// certificate's is. Issuers can share a serial number, so the record holds a set of CRL entries.
-// Invariant: it is never deleted, because the certificate's expiry is unknown.
+// Revocations whose certificates are not stored, from an import or from the journal. A record's ID is
+// the serial number. Issuers can share a serial number, so the record holds a set of CRL entries.
+// Invariant: it is never deleted, because the certificate's expiry may be unknown.
 
 import { registerMember } from '../../../crdt/fields.ts';
 import { field, kind } from '../../../crdt/kind.ts';
 import { boundedUnion } from '../../../crdt/lattice.ts';
 import type { Draft, RecordKey } from '../../../crdt/record.ts';
-import { time } from '../../../crdt/shape.ts';
-import { isRevocationReason } from '../../../lib/revocation-reason.ts';
 import { REVOCATION_REASONS } from '../../../lib/x509.ts';
 import type { Transaction } from '../app.ts';
+import { REVOKED_SERIAL_RULE } from './journal-rules.ts';
 import { CERTIFICATE, isSerial } from './kinds.ts';
-
-export type Revocation = { readonly atMs: number; readonly reason: number };
+import {
+  type Revocation,
+  readSerialEntry,
+  type SerialEntry,
+  serialEntryText,
+} from './serial-entry.ts';
 
 export const REVOKED_SERIAL = kind('revoked-serial', {
   fields: {
-    /** Each is `ISSUER TIME REASON`. */
+    /** See serial-entry.ts. */
     entries: field.set,
     /** When the latest entry was added, Unix ms. */
     added: field.max,
   },
   required: ['entries', 'added'],
   isValid: ({ id }) => isSerial(id),
+  journal: REVOKED_SERIAL_RULE,
   isUrgent: true,
 });
 
@@ -53,12 +57,8 @@ export function revocationBy(
   return earliest && { atMs: earliest.atMs, reason: (compromise ?? earliest).reason };
 }
 
-/** Leaves out any malformed entry from a peer, which must not block a CRL. */
-export function entriesOf(record: Draft): (Revocation & { readonly ca: string })[] {
-  return REVOKED_SERIAL.read(record, 'entries')
-    .map((entry) => entry.split(' '))
-    .map(([ca = '', atMs, reason]) => ({ ca, atMs: Number(atMs), reason: Number(reason) }))
-    .filter(({ atMs, reason }) => time(atMs) && isRevocationReason(reason));
+export function entriesOf(record: Draft): SerialEntry[] {
+  return REVOKED_SERIAL.read(record, 'entries').flatMap((text) => readSerialEntry(text) ?? []);
 }
 
 export function addRevokedSerial(
@@ -70,7 +70,7 @@ export function addRevokedSerial(
   const record = tx.get(REVOKED_SERIAL.name, serial);
   const entries = REVOKED_SERIAL.stored(record, 'entries') ?? [];
   tx.put(REVOKED_SERIAL, serial, {
-    entries: boundedUnion(entries, [`${ca} ${atMs} ${reason}`]),
+    entries: boundedUnion(entries, [serialEntryText({ ca, atMs, reason })]),
     added: Math.max(REVOKED_SERIAL.stored(record, 'added') ?? 0, tx.now.wallMs),
   });
 }

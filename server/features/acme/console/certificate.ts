@@ -1,7 +1,8 @@
 // The page of one certificate: what it contains, who ordered it, and the dialog that revokes it.
 // Invariant: names in a certificate stay text, whatever they hold.
 
-import { MANUAL, SERVER } from '../../../../core/features/acme/records/records.ts';
+import { MANUAL } from '../../../../core/features/acme/records/records.ts';
+import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import {

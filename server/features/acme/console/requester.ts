@@ -1,7 +1,8 @@
 // Who ordered a certificate, in words that an operator recognizes.
 // Invariant: it links to the account only if the viewer may open it.
 
-import { MANUAL, SERVER } from '../../../../core/features/acme/records/records.ts';
+import { MANUAL } from '../../../../core/features/acme/records/records.ts';
+import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { mono } from '../../../console/format.ts';
 import { may, type Viewer } from '../../../console/frame.ts';

@@ -10,9 +10,9 @@ import {
   certificateStanding,
   issuedMsOf,
   MANUAL,
-  SERVER,
 } from '../../../../core/features/acme/records/records.ts';
 import { MAX_VALUES, TERMS } from '../../../../core/features/acme/records/search-terms.ts';
+import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import type { IssuerStanding } from '../../../../core/features/ca/standing.ts';
 import { reasonName } from '../../../../core/lib/revocation-reason.ts';

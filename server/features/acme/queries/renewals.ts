@@ -8,8 +8,9 @@
 
 import { MAX_TERM_LENGTH } from '../../../../core/crdt/columns.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
-import { certificateSpec, SERVER } from '../../../../core/features/acme/records/records.ts';
+import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import { TERMS, termOf } from '../../../../core/features/acme/records/search-terms.ts';
+import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
 import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';

@@ -4,8 +4,8 @@
 // cannot keep the database busy.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SERVER } from '../../../../core/features/acme/records/records.ts';
 import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
+import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { type IssuerStanding, standingOf } from '../../../../core/features/ca/standing.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';

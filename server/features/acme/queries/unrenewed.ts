@@ -8,8 +8,8 @@ import {
   certificateSpec,
   issuedMsOf,
   orderSpec,
-  SERVER,
 } from '../../../../core/features/acme/records/records.ts';
+import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { canceledMsOf } from '../../../../core/features/acme/star/auto-renewal.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';

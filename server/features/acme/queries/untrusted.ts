@@ -2,7 +2,7 @@
 // Invariant: the SQL agrees with `standingOf`, and reads no record while every issuer is trusted.
 
 import { MAX_TIMESTAMP_MS, timestampBound } from '../../../../core/crdt/hlc.ts';
-import { SERVER } from '../../../../core/features/acme/records/records.ts';
+import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { type IssuerStanding, isBroken } from '../../../../core/features/ca/standing.ts';
 import type { Reader } from '../../../../io/store/reader.ts';

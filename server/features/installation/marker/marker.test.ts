@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
-import { HAD_OPERATOR } from '../../../../core/features/operators/tokenless.ts';
+import { HAD_OPERATOR } from '../../../../core/features/operators/journal-rule.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { createProcessLog } from '../../../../io/log.ts';
 import { MemoryStore } from '../../../../io/store/memory.ts';

@@ -12,8 +12,8 @@ import {
   type CaRevocation,
   revocationId,
 } from '../../../../core/features/ca/records.ts';
+import { HAD_OPERATOR } from '../../../../core/features/operators/journal-rule.ts';
 import { OPERATOR } from '../../../../core/features/operators/operator.ts';
-import { HAD_OPERATOR } from '../../../../core/features/operators/tokenless.ts';
 import { RevokedScan } from '../../../../core/features/revocation/crl-entries.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import { CRL_LABEL } from '../../../../core/lib/pem.ts';

@@ -19,8 +19,8 @@ import {
   authorizationSpec,
   certificateSpec,
   orderSpec,
-  SERVER,
 } from '../../../../core/features/acme/records/records.ts';
+import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { fromBase64Url, fromUtf8, toBase64 } from '../../../../core/lib/bytes.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { type Identifier, identifierKey } from '../../../../core/lib/names/identifier.ts';

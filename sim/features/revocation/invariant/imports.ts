@@ -5,10 +5,8 @@
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
-import {
-  REVOKED_SERIAL,
-  type Revocation,
-} from '../../../../core/features/acme/records/revoked-serial.ts';
+import { REVOKED_SERIAL } from '../../../../core/features/acme/records/revoked-serial.ts';
+import type { Revocation } from '../../../../core/features/acme/records/serial-entry.ts';
 import type { ImportItem, ImportOutcome } from '../../../../core/features/revocation/import.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import type { Checker } from '../../../check/checker.ts';
