@@ -13,6 +13,7 @@ import type { Engine } from '../node/engine.ts';
 import { type Answer, withCookie, withHeader } from './answer.ts';
 import { isEncrypted, isForged, isLocalConnection, queryString } from './caller.ts';
 import { ALLOWED, DRY_RUN } from './dry-run.ts';
+import { UNREACHABLE_HEADER, WARNING_HEADER } from './headers.ts';
 import type { Refusals } from './refusals.ts';
 import {
   ANONYMOUS,
@@ -29,7 +30,6 @@ import {
 import { createRouter, type Found, type Router } from './router.ts';
 import { BadRequest, readBody, readQuery } from './shape.ts';
 import { qualified, syncFor } from './sync.ts';
-import { UNREACHABLE_HEADER } from './unreachable.ts';
 
 const MAX_BYTES = 64 * 1024;
 const FORGED = refusal(
@@ -119,7 +119,11 @@ export class OperatorRoutes {
       let response = await this.#run(call, bytes, queryString(message));
       if (unreachable.size > 0)
         response = withHeader(response, UNREACHABLE_HEADER, [...unreachable].join(' '));
-      if (message.method !== 'GET') await this.#server.audit.settled();
+      if (message.method !== 'GET') {
+        await this.#server.audit.settled();
+        const warning = this.#server.writeWarning?.();
+        if (warning !== undefined) response = withHeader(response, WARNING_HEADER, warning);
+      }
       return cookie === undefined ? response : withCookie(response, cookie);
     });
     if (typeof answer !== 'string') return answer;

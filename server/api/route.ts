@@ -62,6 +62,8 @@ export interface ServerSide {
   readonly audit: { readonly report: Report; settled(): Promise<void> };
   /** Why the node is not ready, as /readyz tells any caller. */
   readonly unreadyReason: () => string | undefined;
+  /** What to tell the caller of a route that has changed something, if anything. */
+  readonly writeWarning?: () => string | undefined;
   /** The active configuration. */
   readonly config: () => Config;
   /** Reads the node's database directly, bypassing the core. */

@@ -5,8 +5,8 @@ import * as assert from 'uvu/assert';
 import { runCommand } from '../cli/testing/command.ts';
 import type { Member } from '../testing/member.ts';
 import { untilReady, withMembers } from '../testing/members.ts';
+import { UNREACHABLE_HEADER } from './headers.ts';
 import { ApiClient, Coverage } from './testing/api-client.ts';
-import { UNREACHABLE_HEADER } from './unreachable.ts';
 
 const SEARCHES = ['certs', 'certs?format=csv', 'accounts', 'orders', 'eab', 'operators', 'audit'];
 

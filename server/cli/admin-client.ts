@@ -8,8 +8,8 @@ import { parseListenAddress } from '../../io/address.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printableData } from '../../io/printable.ts';
 import { DRY_RUN } from '../api/dry-run.ts';
+import { UNREACHABLE_HEADER, WARNING_HEADER } from '../api/headers.ts';
 import type { Api, Method } from '../api/route.ts';
-import { UNREACHABLE_HEADER } from '../api/unreachable.ts';
 import type { Config } from '../config/config.ts';
 import type { Context, SignedRequest } from './command.ts';
 import type { Remote } from './remote.ts';
@@ -51,6 +51,7 @@ export interface AdminServer extends Config, Pick<Context, 'hostProof'> {
   readonly remote?: Remote;
   /** Is given the URLs of the nodes whose records a successful response may be missing. */
   readonly onUnreachable?: (urls: readonly string[]) => void;
+  readonly onWarning?: (message: string) => void;
 }
 
 /**
@@ -102,6 +103,8 @@ export async function requestAdmin(
   if (status >= 200 && status < 300 && json !== undefined) {
     const urls = response.headers[UNREACHABLE_HEADER.toLowerCase()];
     if (typeof urls === 'string') server.onUnreachable?.(printableData(urls.split(' ')));
+    const warning = response.headers[WARNING_HEADER.toLowerCase()];
+    if (typeof warning === 'string') server.onWarning?.(printableData(warning));
     return json;
   }
   const reason = reasonIn(json) ?? (status === 404 ? UNKNOWN : `unexpected HTTP status ${status}`);

@@ -171,3 +171,8 @@ export function listOption(values: OptionValues, name: string): readonly string[
 export function lazy(load: () => Promise<Command['run']>): Command['run'] {
   return async (values, context, rest) => (await (await load())(values, context, rest)) ?? EXIT.ok;
 }
+
+/** The user who runs the command, for the audit log. */
+export function systemUser({ env }: Context): string {
+  return env['SUDO_USER'] || env['LOGNAME'] || `uid ${process.getuid?.()}`;
+}

@@ -28,7 +28,12 @@ export async function findServer(
       warn(context, `this result may be incomplete: ${unreachableText(urls)}; ${fix}`);
     hasWarned = true;
   };
-  return { ...config, remote: readRemoteOptions(values, env), hostProof, onUnreachable };
+  const warnings = new Set<string>();
+  const onWarning = (message: string): void => {
+    if (!warnings.has(message)) warn(context, message);
+    warnings.add(message);
+  };
+  return { ...config, remote: readRemoteOptions(values, env), hostProof, onUnreachable, onWarning };
 }
 
 /** Like `loadConfig`, but errors in the file fail the command. */

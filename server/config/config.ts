@@ -21,6 +21,8 @@ export interface Config {
   readonly schema: Schema;
   /** Not a setting: the settings whose values come from files or environment variables. */
   readonly externalSecrets: readonly ExternalSecret[];
+  /** Not a setting: the name of the file that this configuration was read from. */
+  readonly sourceFile: string;
   readonly server: ServerConfig;
   readonly admin: AdminConfig;
 }

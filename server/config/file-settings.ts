@@ -41,6 +41,11 @@ export function fileSettings(config: Config): readonly FileSetting[] {
   return [{ path: ['database', 'url'], file: database.path, use: 'state' }, ...found];
 }
 
+/** Whether a setting names a directory, in which the server creates files. */
+export function isDirectorySetting(path: Path): boolean {
+  return String(path.at(-1)).endsWith('_dir');
+}
+
 /** Whether a setting names files from which only certificates are read. */
 export function isCertificateSetting(path: Path): boolean {
   return /(?:cert_file|cert_pem|ca_files|_roots)$/.test(

@@ -54,6 +54,7 @@ export function readConfig(
     ...fields,
     externalSecrets,
     schema,
+    sourceFile: fileName,
   } as unknown as Config);
   const rust = checkRustSettings(parsed.table, config);
   // To the reader, these were unknown keys.

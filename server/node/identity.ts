@@ -44,7 +44,11 @@ export async function loadIdentity(
   }
   const node = known ?? toId(randomBytes(20));
   const fresh = emptyReplica(schema, `${node}.${boot}`, boot);
-  const entries = new Map([...changedMetadata(undefined, fresh), ['node', node] as const]);
+  const entries = new Map([
+    ...changedMetadata(undefined, fresh),
+    ['boot', boot] as const,
+    ['node', node] as const,
+  ]);
   await store.commit({ records: [], forget: [], meta: entries });
   return { node, replica: fresh };
 }

@@ -44,7 +44,6 @@ import { PeerWatch } from '../features/cluster/peer-watch.ts';
 import { createRotation, type KeyRotation } from '../features/cluster/rotation.ts';
 import { SecretRotation } from '../features/cluster/secret-rotation.ts';
 import { awaitStart, saveStartBudget } from '../features/cluster/start-budget.ts';
-import type { Marker } from '../features/installation/marker/marker.ts';
 import { LogReader } from '../features/issuance-log/log-reader.ts';
 import { LogSigner } from '../features/issuance-log/log-signer.ts';
 import { buildRevocationList } from '../features/revocation/crl-source.ts';
@@ -64,7 +63,8 @@ export interface EngineOptions extends Pick<SupervisorOptions<Running>, 'open' |
   readonly primitives: Primitives;
   readonly authorities: Authorities;
   readonly secret: NodeSecret;
-  readonly marker: Marker;
+  /** Called with the boot ID just before the core boots. */
+  readonly beginJournal: (boot: string) => Promise<void>;
   readonly validator: Validator;
   readonly audited: Ports['audited'];
   readonly watch: Watch;
@@ -150,6 +150,11 @@ export class ServerEngine implements Engine {
   get clockDoubt(): string | undefined {
     const { running } = this;
     return running && clockDoubt(running.node.context, running.membership?.calls.skewedPeers);
+  }
+
+  /** A time that has certainly passed, Unix ms; 0 while the clock is in doubt. */
+  get trustedMs(): number {
+    return this.clockDoubt === undefined ? (this.running?.node.context.replica.clockMs ?? 0) : 0;
   }
 
   /** Whether the node must sign nothing: its clock is wrong, and a peer can serve instead. */
@@ -285,7 +290,7 @@ export class ServerEngine implements Engine {
   }
 
   async #boot(boot: Boot): Promise<Running> {
-    const { cluster, secret, marker, unlimitedStarts, log } = this.#options;
+    const { cluster, secret, beginJournal, unlimitedStarts, log } = this.#options;
     const { store } = boot;
     const budget = cluster && !unlimitedStarts ? await awaitStart(boot, log) : undefined;
     const running = () => (this.running?.store === store ? this.running : undefined);
@@ -300,13 +305,12 @@ export class ServerEngine implements Engine {
     if (membership !== undefined) boot.defer(() => leaveCluster(membership));
     const bootId = new Uint8Array(randomBytes(4));
     const identity = await loadIdentity(store, SCHEMA, toHex(bootId), membership?.descriptor.node);
-    await marker.compare(store);
     // As late as possible: an attempt that fails before this takes no origin, and is free.
     if (budget !== undefined) await saveStartBudget(store, budget);
+    await beginJournal(toHex(bootId));
     await boot.beforeRun();
     const { node, stepper } = this.#createNode(bootId, identity, membership?.gossip);
     const driver = new Driver(stepper, this.#ports(boot, identity, membership));
-    void marker.catchUp(store);
     const rotation = membership && createRotation(driver, membership.rotation);
     const rekey = new SecretRotation({ secret, driver, store, membership, log });
     return { store, node, driver, membership, rotation, rekey, check: () => rekey.follow() };
@@ -344,7 +348,7 @@ export class ServerEngine implements Engine {
     identity: NodeIdentity,
     membership: ClusterConnection | undefined,
   ): Ports {
-    const { authorities, validator, marker, log, audited, watch, onStored } = this.#options;
+    const { authorities, validator, log, audited, watch, onStored } = this.#options;
     const { logSigner } = this;
     const notices = new PeerLog(log);
     return {
@@ -353,7 +357,6 @@ export class ServerEngine implements Engine {
       entropy,
       store,
       onCommit: (batch) => {
-        marker.noteCommit(batch);
         for (const record of batch.records) onStored(record, identity.node);
       },
       ...(membership && { peers: membership.calls }),
@@ -369,9 +372,7 @@ export class ServerEngine implements Engine {
       buildCrl: async (order) => {
         if (this.isClockWrong()) return 'unavailable';
         const signing = buildRevocationList(store, findAuthority(authorities, order.ca)!, order);
-        const crl = await this.refusedCrls.track(order.ca, signing);
-        if (crl !== 'unavailable') marker.noteCrl(order.ca, crl.der);
-        return crl;
+        return this.refusedCrls.track(order.ca, signing);
       },
       log: (line) => writeLogEffect(log, notices, line),
       audited,

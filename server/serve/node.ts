@@ -53,10 +53,10 @@ import {
   type Renewal,
   rememberInstalled,
   shareInstalled,
+  shareRetirements,
 } from '../features/ca/installed-certificates.ts';
 import { issuingFrom, serialFingerprints } from '../features/ca/issuers.ts';
 import { localCopies, saveCopies, shareCopies } from '../features/ca/key-copies.ts';
-import { markerFile } from '../features/ca/marker.ts';
 import { warnOfProfiles } from '../features/ca/profiles.ts';
 import { CaWatch } from '../features/ca/watch.ts';
 import type { ClusterOptions } from '../features/cluster/join.ts';
@@ -64,7 +64,7 @@ import { logWithNodeNames } from '../features/cluster/node-names.ts';
 import { type NodeSecret, openSecret } from '../features/cluster/node-secret.ts';
 import { advertisedUrl, sharedFingerprints } from '../features/cluster/options.ts';
 import { sharedSettings } from '../features/cluster/shared-settings.ts';
-import { Marker } from '../features/installation/marker/marker.ts';
+import { Journal } from '../features/installation/journal/journal.ts';
 import { logReader } from '../features/issuance-log/log-signer.ts';
 import { LOG_DESTINATION } from '../features/issuance-log/settings.ts';
 import { LogUpkeep } from '../features/issuance-log/upkeep.ts';
@@ -99,7 +99,7 @@ export interface NodeOptions {
 
 type OpenedCas = Awaited<ReturnType<typeof openAuthorities>> & {
   readonly secret: NodeSecret;
-  readonly marker: Marker;
+  readonly journal: Journal;
 };
 
 export class ServerNode {
@@ -111,7 +111,7 @@ export class ServerNode {
   readonly audit: AuditLog;
   readonly authorities: Map<string, OpenedCa>;
   readonly secret: NodeSecret;
-  readonly marker: Marker;
+  readonly journal: Journal;
   readonly caWatch: CaWatch;
   readonly metrics: Metrics;
   readonly validator: Validator;
@@ -141,21 +141,22 @@ export class ServerNode {
   #renewals: readonly Renewal[] = [];
 
   static async open(options: NodeOptions): Promise<ServerNode> {
-    const { config, store, log } = options;
-    const marker = new Marker(markerFile(config), log);
-    const cas = await openAuthorities(config, store, log, hasIssued, marker);
-    marker.bind([...cas.authorities.values()].flatMap(({ keyIds }) => [...keyIds]));
+    const { config, log } = options;
+    const journal = new Journal(config, log);
+    // Before the CAs open, because it may revoke their keys or bring back later ones.
+    const store = await journal.open(options.store);
+    const cas = await openAuthorities(config, store, log, hasIssued);
     const secret = await openSecret(config, store, cas.authorities, log);
     return new ServerNode(
-      options,
-      { ...cas, secret, marker },
+      { ...options, store },
+      { ...cas, secret, journal },
       await loadAttestation(config.attestation),
     );
   }
 
   private constructor(
     options: NodeOptions,
-    { authorities, source, secret, marker }: OpenedCas,
+    { authorities, source, secret, journal }: OpenedCas,
     attestation?: Attestation,
   ) {
     const { config, readConfig: read, store } = options;
@@ -169,7 +170,7 @@ export class ServerNode {
     this.log = log;
     this.authorities = authorities;
     this.secret = secret;
-    this.marker = marker;
+    this.journal = journal;
     this.metrics = createMetrics(ALL_METRICS, options.sampleProcess);
     this.#outbound = new OutboundTls({
       config,
@@ -210,7 +211,7 @@ export class ServerNode {
     this.statistics = new StatisticsService(openReader(config.database));
     this.refusedClients = new RefusedClients(audit.report);
     this.components = [
-      marker,
+      journal,
       secret,
       this.#outbound,
       this.issuanceLog,
@@ -241,7 +242,6 @@ export class ServerNode {
   async #prepare(): Promise<void> {
     const { store, authorities, log } = this;
     await rememberAuthorities(store, authorities);
-    this.marker.noteRetirements(authorities);
     await this.secret.remember(store, log);
     this.#renewals = await rememberInstalled(store, authorities);
     const copies = localCopies(this.config.ca, authorities, this.secret.current);
@@ -258,6 +258,7 @@ export class ServerNode {
     const { files } = this.caWatch.source;
     await this.#sharer.pass(view, async (share) => {
       await shareInstalled(this.#renewals, files, share);
+      await shareRetirements(authorities, files, share);
       await shareIds(authorities, files, share);
       await shareCopies(authorities, share, log, !this.live.current.server.forbidKeyReplication);
     });
@@ -294,14 +295,13 @@ export class ServerNode {
     await Promise.all([this.reader.close(), this.statistics.close()]);
     // The engine closes first, so that an aborted validation is not recorded as a failure.
     await this.engine.close();
-    await this.marker.flush();
+    await this.journal.close();
     this.validator.close();
   }
 
   #watchCas(source: CaSource): CaWatch {
     const { authorities, engine, log, metrics } = this;
     const changed = (): Promise<void> => {
-      this.marker.noteRetirements(authorities);
       this.configure();
       void this.health.refreshUrgent();
       return this.shareCopies();
@@ -317,7 +317,7 @@ export class ServerNode {
   }
 
   #createMonitor(checks: readonly Check[]): HealthMonitor {
-    const { config, engine, authorities, caWatch, refusedClients, marker, metrics, log } = this;
+    const { config, engine, authorities, caWatch, refusedClients, journal, metrics, log } = this;
     const { host } = new URL(config.gossip ? advertisedUrl(config, hostname()) : config.baseUrl);
     const isInMemory = parseDatabaseUrl(config.database.url)?.kind === 'memory';
     const context = (): CheckContext => ({
@@ -341,7 +341,7 @@ export class ServerNode {
       refusedClients,
       requestOutcomes: this.requestOutcomes,
       validationOutcomes: this.validationOutcomes,
-      marker,
+      journal,
       metrics,
     });
     return new HealthMonitor({ checks, context, log });
@@ -374,12 +374,11 @@ export class ServerNode {
     return new ServerEngine(
       {
         // A restart after a failure needs a new connection.
-        open: async (how) =>
-          how.mustExist ? await openStore(SCHEMA, config.database, how) : store,
+        open: async (how) => (how.mustExist ? await this.#reopen() : store),
         primitives: createPrimitives(readers, () => this.secret.current.keys('records')),
         authorities,
         secret: this.secret,
-        marker: this.marker,
+        beginJournal: (boot) => this.#beginJournal(boot),
         validator,
         log,
         audited: this.audit.audited,
@@ -394,6 +393,25 @@ export class ServerNode {
       },
       this.#policy,
     );
+  }
+
+  async #reopen(): Promise<Store> {
+    const store = await openStore(SCHEMA, this.config.database, { mustExist: true });
+    try {
+      return await this.journal.open(store);
+    } catch (error) {
+      await store.close().catch(() => {});
+      throw error;
+    }
+  }
+
+  #beginJournal(boot: string): Promise<void> {
+    return this.journal.begin({
+      boot,
+      caKeyIds: [...this.authorities.values()].flatMap(({ keyIds }) => [...keyIds]),
+      trustedMs: () => this.engine.trustedMs,
+      report: this.audit.report,
+    });
   }
 
   /** Undefined in single-node mode. */

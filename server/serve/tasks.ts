@@ -1,12 +1,16 @@
 // The background tasks of `akamu serve`: the features' jobs, the health checks and the watcher of
 // the CA files.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../core/lib/errors.ts';
 import { auditPendingExports } from '../features/ca/key-export.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
+import { auditForgetting } from '../features/installation/journal/journal.ts';
 import { FEATURES } from '../features.ts';
 import { runSingletonJobs } from '../node/jobs.ts';
 import type { ServerNode } from './node.ts';
+
+const READY_CHECK_MS = 500;
 
 export class BackgroundTasks {
   readonly #node: ServerNode;
@@ -21,8 +25,9 @@ export class BackgroundTasks {
     const { engine, live, caWatch, log } = this.#node;
     const config = () => live.current;
     this.#stops.push(caWatch.start());
-    auditPendingExports(config(), engine, this.#node.audit).catch((error: unknown) => {
-      log.warn('ca', 'cannot audit earlier key exports', { reason: errorMessage(error) });
+    this.#auditOfflineCommands().catch((error: unknown) => {
+      const fields = { reason: errorMessage(error) };
+      log.warn('node', 'cannot audit commands that ran while the node was stopped', fields);
     });
     const { reader, tlsFor, health, secret } = this.#node;
     const context = { config, reader, tlsFor, health, log };
@@ -37,5 +42,13 @@ export class BackgroundTasks {
   /** Safe to call after a failed start. */
   stop(): void {
     for (const stop of this.#stops) stop();
+  }
+
+  async #auditOfflineCommands(): Promise<void> {
+    const { engine, live, audit, journal } = this.#node;
+    while (engine.unreadyReason !== undefined)
+      await sleep(READY_CHECK_MS, undefined, { ref: false });
+    await auditForgetting(journal, engine, audit);
+    await auditPendingExports(live.current, engine, audit);
   }
 }

@@ -199,7 +199,7 @@ export class Member {
   }
 }
 
-/** A member's folder holds the files that nodes do not share, such as its marker and its votes. */
+/** A member's folder holds the files that nodes do not share, such as its journal and its votes. */
 function prepareFolder({ directory, name, logFounder = name }: MemberOptions): void {
   mkdirSync(join(directory, name), { recursive: true });
   if (logFounder === name) return;

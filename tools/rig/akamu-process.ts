@@ -121,9 +121,10 @@ export class AkamuProcess extends ServerProcess {
     return this.#options.gossip !== undefined;
   }
 
-  /** Copies CA files as an operator does for a new node, without the log votes and the marker. */
+  /** Copies CA files as an operator does for a new node, without the log votes and the journal. */
   copyCa(from: string): void {
-    const filter = (file: string): boolean => !/^(?:log-votes|marker-)/.test(basename(file));
+    const filter = (file: string): boolean =>
+      !/^(?:log-votes|marker-|journal-)/.test(basename(file));
     cpSync(from, this.caDirectory, { recursive: true, filter });
   }
 

@@ -41,6 +41,8 @@ export interface Backup extends Source, Pick<Store, 'load'> {
   /** The encrypted files, if it has any. */
   readonly sealed: Uint8Array | undefined;
   readonly hasChecksum: boolean;
+  /** When it was made, Unix ms. A backup from another tool or an earlier release does not say. */
+  readonly createdMs: number | undefined;
   /** Runs a query that returns one number. */
   count(sql: string, values?: readonly Cell[]): number;
 }
@@ -59,8 +61,9 @@ export async function writeBackup(
     const release = claim(file, `${unfinished}-claim`);
     try {
       for (const leftover of leftovers) rmSync(leftover, { force: true });
+      const createdMs = Date.now();
       await fill(unfinished);
-      withConnection(unfinished, (database) => finish(database, sealed));
+      withConnection(unfinished, (database) => finish(database, sealed, createdMs));
       await appendChecksum(unfinished);
       await peekBackup(unfinished, check);
       sync(unfinished);
@@ -166,7 +169,11 @@ function withConnection(file: string, use: (database: SqliteConnection) => unkno
   }
 }
 
-function finish(database: SqliteConnection, sealed: Uint8Array | undefined): void {
+function finish(
+  database: SqliteConnection,
+  sealed: Uint8Array | undefined,
+  createdMs: number,
+): void {
   // A single file, with no WAL next to it.
   database.exec('PRAGMA journal_mode = DELETE');
   const damage = findDamage(database);
@@ -177,6 +184,9 @@ function finish(database: SqliteConnection, sealed: Uint8Array | undefined): voi
   }
   // The database may have begun as a copy of a backup.
   database.exec('DROP TABLE IF EXISTS sealed_files');
+  database.exec('DROP TABLE IF EXISTS backup_info');
+  database.exec('CREATE TABLE backup_info (created_ms INTEGER NOT NULL)');
+  database.prepare('INSERT INTO backup_info VALUES (?)').run(createdMs);
   if (sealed === undefined) return;
   database.exec('CREATE TABLE sealed_files (base64 TEXT NOT NULL)');
   database
@@ -184,13 +194,10 @@ function finish(database: SqliteConnection, sealed: Uint8Array | undefined): voi
     .run(Buffer.from(sealed).toString('base64'));
 }
 
-function sealedIn(database: SqliteConnection): Uint8Array | undefined {
-  const find = "SELECT 1 FROM sqlite_schema WHERE name = 'sealed_files'";
-  if (database.prepare(find).get() === undefined) return undefined;
-  return Buffer.from(
-    String(database.prepare('SELECT base64 FROM sealed_files').get()?.[0]),
-    'base64',
-  );
+/** The value in one of the tables that only a backup has; undefined if it lacks that table. */
+function valueIn(database: SqliteConnection, table: 'sealed_files' | 'backup_info'): unknown {
+  const find = database.prepare('SELECT 1 FROM sqlite_schema WHERE name = ?');
+  return find.get(table) && database.prepare(`SELECT * FROM ${table}`).get()?.[0];
 }
 
 /** Why a restore from this database would fail, or would be incomplete. */
@@ -222,8 +229,11 @@ function backupIn(database: SqliteConnection, file: string): Backup {
   const byKey = database.prepare(
     'SELECT kind, id, origin, seq, fields FROM records WHERE kind = ? AND id = ?',
   );
+  const sealed = valueIn(database, 'sealed_files');
+  const createdMs = valueIn(database, 'backup_info');
   return {
-    sealed: sealedIn(database),
+    sealed: sealed === undefined ? undefined : Buffer.from(String(sealed), 'base64'),
+    createdMs: createdMs === undefined ? undefined : Number(createdMs),
     hasChecksum: hasChecksum(file),
     count: (sql, values = []) => Number(database.prepare(sql).get(...values)?.[0]),
     load: async (keys) =>

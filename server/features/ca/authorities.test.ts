@@ -115,7 +115,7 @@ function tests(
         [entry],
       );
       const files = [{ ...crl, ca: 'default' }];
-      const stored = { ...EMPTY_DATABASE, files, marker: undefined, planned: [] };
+      const stored = { ...EMPTY_DATABASE, files, planned: [] };
       const source = { ...stored, nextKeys: new NextKeys(log), secret: firstSecret(issuer.key) };
       const folder = join(directory, 'default');
       rmSync(folder, { recursive: true });

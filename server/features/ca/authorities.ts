@@ -23,7 +23,6 @@ import { copyOf } from './authority/history/replaced-key.ts';
 import type { Authorities } from './issuers.ts';
 import { localCopy, sharedCopy, withLocalCopy } from './key-copies.ts';
 import { type CaInputs, loadCa, loadForStart } from './loader.ts';
-import type { CaMarker } from './marker.ts';
 import { NextKeys } from './next-keys.ts';
 import { plainConfig } from './plain-config.ts';
 import { type CaConfig, clusterSecretFile, defaultFirst } from './settings/cas.ts';
@@ -48,11 +47,10 @@ export async function openAuthorities(
   store: Store,
   log: Log,
   hasIssued: HasIssued,
-  marker?: CaMarker,
 ): Promise<{ readonly authorities: Map<string, OpenedCa>; readonly source: CaSource }> {
   const metadata = await store.meta();
   const nextKeys = new NextKeys(log);
-  const stored = { ...(await readStoredCas(store)), metadata, nextKeys, marker, planned: [] };
+  const stored = { ...(await readStoredCas(store)), metadata, nextKeys, planned: [] };
   nextKeys.scan(config.ca, false);
   const onDisk = new Map<string, CaFiles>();
   const authorities = new Map<string, OpenedCa>();

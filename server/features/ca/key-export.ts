@@ -4,7 +4,6 @@
 
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type By, defineEvents, event } from '../../../core/lib/event.ts';
 import { isJsonObject, parseJson } from '../../../core/lib/json.ts';
 import { done } from '../../../core/runtime/result.ts';
@@ -16,7 +15,6 @@ import type { Engine } from '../../node/engine.ts';
 import { clusterSecretFile } from './settings/cas.ts';
 
 export const PENDING_EXPORTS_NAME = 'pending-key-exports';
-const CHECK_MS = 500;
 
 const exportEvent = defineEvents({
   'key-exported': event<{ to: string; file: string; user: string; time?: string } & By>(
@@ -64,13 +62,12 @@ export function pendingExportsFile(config: Config): string {
   return join(dirname(clusterSecretFile(config)), PENDING_EXPORTS_NAME);
 }
 
-/** Moves the pending exports into the audit log, once the node is ready. */
+/** Moves the pending exports into the audit log. Call it once the node is ready. */
 export async function auditPendingExports(
   config: Config,
   engine: Pick<Engine, 'unreadyReason'>,
   audit: ServerSide['audit'],
 ): Promise<void> {
-  while (engine.unreadyReason !== undefined) await sleep(CHECK_MS, undefined, { ref: false });
   const path = pendingExportsFile(config);
   const content = readIfPresent(path);
   if (content === undefined) return;

@@ -3,7 +3,7 @@
 // Invariant: the same inputs give the same CA, wherever they were read.
 // Never here: reading the CA's files, the database or the API.
 
-import { type CaRecords, mergeRecords, NO_CA_RECORDS } from '../../../core/features/ca/records.ts';
+import type { CaRecords } from '../../../core/features/ca/records.ts';
 import { assert } from '../../../core/lib/assert.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import type { Signer } from '../../../io/pki/x509/signer.ts';
@@ -21,15 +21,12 @@ import { identify } from './former-ids.ts';
 import { installedCertificates } from './installed-certificates.ts';
 import { sharedCopy } from './key-copies.ts';
 import { weakerProtection } from './key-protection.ts';
-import type { CaMarker } from './marker.ts';
 import { plainConfig } from './plain-config.ts';
 import type { CaConfig } from './settings/cas.ts';
 import { type CaDatabase, filesUnder } from './stored.ts';
 
 /** All that the CAs are built from, besides their own files. */
 export interface CaInputs extends CaDatabase {
-  /** Undefined if the node has none, or if a server has already applied it to `records`. */
-  readonly marker: CaMarker | undefined;
   /** Undefined only in a preview that cannot reach it. */
   readonly secret: ClusterSecret | undefined;
   /** The keys in a CA's `next_key_files`. */
@@ -86,18 +83,17 @@ function historyOf(
   inputs: CaInputs,
   nowMs: number,
 ): CaHistory {
-  const { files, records, marker, secret, nextKeys, planned } = inputs;
+  const { files, records, secret, nextKeys, planned } = inputs;
   const { certificate } = onDisk.get(id)!.issuer;
-  const remembered = { ...NO_CA_RECORDS, revocations: marker?.caRevocations ?? [] };
   const { first, formerIds } = identify(config, id, certificate, inputs);
   const ids = [id, ...formerIds];
   return {
     formerIds,
     later: filesUnder(ids, files),
-    records: mergeRecords(records, remembered),
+    records,
     planned,
     installed: installedCertificates(ids, certificate, inputs, nowMs),
-    crls: [...files, ...(marker?.retirements ?? []), ...[...onDisk.values()].flatMap(crlsIn)],
+    crls: [...files, ...[...onDisk.values()].flatMap(crlsIn)],
     nextKeys: nextKeys.of(id),
     first,
     secret,

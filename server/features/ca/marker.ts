@@ -1,63 +1,110 @@
-// Finds and reads a node's marker, whose CA revocations apply even if the database has lost them.
-// Never here: the rest of the marker, or writing it (server/features/installation/marker).
+// Reads the marker, the file in which earlier releases remembered what a restore must not undo. The
+// first journal is filled from it (server/features/installation/journal/marker.ts).
+// Invariant: its files are never changed, because a saved CRL can be the only copy of a revocation.
 
 import { hash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { count, object, type Shape, string, type TypeOf, time } from '../../../core/crdt/shape.ts';
+import { timestampBound } from '../../../core/crdt/hlc.ts';
+import { type First, first } from '../../../core/crdt/lattice.ts';
+import type { Draft } from '../../../core/crdt/record.ts';
+import {
+  count,
+  flag,
+  object,
+  optional,
+  string,
+  type TypeOf,
+  time,
+} from '../../../core/crdt/shape.ts';
+import { CA_FILE, caFileId } from '../../../core/features/ca/files.ts';
+import { CA_REVOCATION, revocationId } from '../../../core/features/ca/records.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
-import { parseDatabaseUrl } from '../../../io/address.ts';
-import { readIfPresent } from '../../../io/files/durable-files.ts';
+import { type Json, parseJson } from '../../../core/lib/json.ts';
 import type { Config } from '../../config/config.ts';
-import { clusterSecretFile } from './settings/cas.ts';
+import { isOfSameCa, unboundedList } from '../../node/journal/lines.ts';
+import { installedName } from './installed-certificates.ts';
+import { clusterSecretFile, defaultFirst } from './settings/cas.ts';
 
-export const CA_MARKER_FIELDS = {
+/** `id` is that of the record, and `label` is how an operator knows it. */
+const isEntry = object({
+  type: string,
+  id: string,
+  label: string,
+  atMs: optional(time),
+  expiresMs: optional(time),
+});
+export type MarkerEntry = TypeOf<typeof isEntry>;
+
+const isSaved = object({
+  caKeyIds: unboundedList(string),
+  hadOperator: flag,
   caRevocations: unboundedList(
     object({ parent: string, serial: string, atMs: time, reason: count }),
   ),
-  /** The CRLs in which roots have revoked themselves. A record alone cannot retire a root. */
+  /** The CRLs in which roots have revoked themselves. */
   retirements: unboundedList(object({ pem: string })),
-};
+  entries: unboundedList(isEntry),
+});
 
-const isCaMarker = object(CA_MARKER_FIELDS);
-export type CaMarker = TypeOf<typeof isCaMarker>;
-
-type Warn = (message: string) => void;
-
-/** Nodes that share a directory differ in their address, which does not change with the database. */
-export function markerName({ listenAddr }: Config): string {
-  return `marker-${hash('sha256', listenAddr).slice(0, 8)}.json`;
+export interface Marker extends TypeOf<typeof isSaved> {
+  readonly file: string;
+  /** Changes with its content. */
+  readonly fingerprint: string;
 }
 
-/** Undefined if the database is in memory, and so is meant to be lost. */
-export function markerFile(config: Config): string | undefined {
-  if (parseDatabaseUrl(config.database.url)?.kind === 'memory') return undefined;
-  const secret = config.server.clusterSecretFile ?? clusterSecretFile(config);
-  return join(dirname(secret), markerName(config));
+/** The marker itself, and the CRLs that were saved next to it. */
+export const MARKER_FILE_NAME = /^marker-[0-9a-f]{8}\..*(?:json|crl)$/;
+
+export function markerDirectory(config: Config): string {
+  return dirname(config.server.clusterSecretFile ?? clusterSecretFile(config));
 }
 
-export function readCaMarker(config: Config, warn: Warn): CaMarker | undefined {
-  return readMarkerAs(isCaMarker, markerFile(config), warn);
-}
-
-/** Undefined if there is no marker, or after a warning that it is unreadable. */
-export function readMarkerAs<T>(
-  shape: Shape<T>,
-  file: string | undefined,
-  warn: Warn,
-): T | undefined {
+/** Undefined if these CAs have none, or after a warning that it is unreadable. */
+export function readMarker(
+  config: Config,
+  caKeyIds: readonly string[],
+  warn: (message: string) => void,
+): Marker | undefined {
+  const directory = markerDirectory(config);
+  let file = join(directory, `marker-${hash('sha256', config.listenAddr).slice(0, 8)}.json`);
   try {
-    const content = file && readIfPresent(file);
-    if (content === undefined) return undefined;
-    const saved: unknown = JSON.parse(Buffer.from(content, 'latin1').toString());
-    if (shape(saved)) return saved;
-    throw new Error('unknown format');
+    if (!existsSync(file)) {
+      // The address may have changed. Nodes that share a directory each have their own marker.
+      const names = existsSync(directory) ? readdirSync(directory) : [];
+      const markers = names.filter((name) => MARKER_FILE_NAME.test(name) && name.endsWith('.json'));
+      if (markers.length !== 1) return undefined;
+      file = join(directory, markers[0]!);
+    }
+    const text = readFileSync(file, 'utf8');
+    const saved = parseJson(text);
+    if (!isSaved(saved)) throw new Error('unknown format');
+    const fingerprint = `marker/${hash('sha256', text, 'base64url')}`;
+    return isOfSameCa(saved.caKeyIds, caKeyIds) ? { ...saved, file, fingerprint } : undefined;
   } catch (error) {
     warn(`cannot check the database for lost revocations: ${file}: ${errorMessage(error)}`);
     return undefined;
   }
 }
 
-/** The `list` of a record's fields has a limit on its length. */
-export function unboundedList<T>(shape: Shape<T>): Shape<readonly T[]> {
-  return (value): value is T[] => Array.isArray(value) && value.every(shape);
+/** Its revoked intermediates and retired roots, as entries of a journal. */
+export function caEntriesIn({ caRevocations, retirements }: Marker, config: Config): Draft[] {
+  const ca = installedName(defaultFirst(config.ca)[0]!.id);
+  return [
+    ...caRevocations.map((revocation) => ({
+      kind: CA_REVOCATION.name,
+      id: revocationId(revocation),
+      fields: { made: fromMarker(revocation) },
+    })),
+    ...retirements.map(({ pem }) => ({
+      kind: CA_FILE.name,
+      id: caFileId(ca, hash('sha256', pem, 'buffer')),
+      fields: { made: fromMarker({ ca, atMs: 0, pem }) },
+    })),
+  ];
+}
+
+/** The marker has no timestamps. Under a current one, the original write wins if a peer has it. */
+export function fromMarker<T extends Json>(value: T): First<T> {
+  return first(`${timestampBound(Date.now())}-marker`, value);
 }

@@ -10,7 +10,7 @@ import type { Config } from '../../config/config.ts';
 import { fileSettings } from '../../config/file-settings.ts';
 import { databaseLocation } from '../../node/store.ts';
 import { caKeyIdsIn } from './backup-keys.ts';
-import { findMissing, type MarkerEntry, summarize } from './marker/entries.ts';
+import { hasLostData, type Loss } from './journal/loss.ts';
 
 /** Returns the path to write to: that of its target, if `file` is a symbolic link. */
 export function resolveDestination(config: Config, file: string, isForced: boolean): string {
@@ -44,15 +44,14 @@ export function resolveDestination(config: Config, file: string, isForced: boole
 export async function checkReplacement(
   file: string,
   next: Backup,
-  expected: readonly MarkerEntry[],
+  loss: Loss | undefined,
   warn: (message: string) => void,
 ): Promise<void> {
   if (!statSync(file, { throwIfNoEntry: false })?.size) return;
-  const lost = await findMissing(expected, next, Date.now());
   const earlier = await peekBackup(file, async (backup) => ({
     hasFiles: backup.sealed !== undefined,
     keyIds: await caKeyIdsIn(backup),
-    lost: await findMissing(lost, backup, Date.now()),
+    hasLostData: loss !== undefined && (await hasLostData(loss, next, backup)),
   })).catch((error: unknown) => {
     throw new OperatorError(
       `cannot read the earlier backup ${file} (${errorMessage(error)}); move it away, or choose another name`,
@@ -62,10 +61,9 @@ export async function checkReplacement(
   if (earlier.keyIds.length > 0 && !earlier.keyIds.some((id) => keyIds.includes(id))) {
     throw new OperatorError(`${file} is the backup of a different CA; choose another name`);
   }
-  const recoverable = lost.filter((entry) => !earlier.lost.includes(entry));
-  if (recoverable.length > 0) {
+  if (earlier.hasLostData) {
     throw new OperatorError(
-      `${file} has ${summarize(recoverable)} that the database has lost; restore it, or choose another name`,
+      `${file} has changes that the database has lost; restore it, or choose another name`,
     );
   }
   if (earlier.hasFiles && next.sealed === undefined) {

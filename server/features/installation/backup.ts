@@ -14,12 +14,12 @@ import { requireConfig, show, warn } from '../../cli/server-command.ts';
 import type { Config } from '../../config/config.ts';
 import { databaseLocation } from '../../node/store.ts';
 import { auditKeyExport } from '../ca/cli/key-export.ts';
-import { markerFile } from '../ca/marker.ts';
 import { checkReplacement, resolveDestination } from './backup-destination.ts';
 import { backUp } from './backup-file.ts';
 import { checkKeys } from './backup-keys.ts';
+import { prepareLossCheck } from './journal/history.ts';
+import { describeLoss } from './journal/loss.ts';
 import { saveBackupTime } from './last-backup.ts';
-import { readMarker } from './marker/file.ts';
 import { sealFiles } from './node-files.ts';
 import { thisSystem } from './systemd/system.ts';
 
@@ -43,11 +43,13 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
   } else if (context.isTerminal) {
     warn(context, 'without --ca-files, this backup has neither the CA keys nor the config file');
   }
-  // Read before the snapshot, which then has all of it unless the database has lost something.
-  const { entries } = readMarker(markerFile(config), (message) => warn(context, message));
+  const lossIn = await prepareLossCheck(config, (message) => warn(context, message));
   const check = async (backup: Backup): Promise<void> => {
     if (sealed !== undefined) await requireKeys(backup, config);
-    await checkReplacement(destination, backup, entries, (message) => warn(context, message));
+    const loss = await lossIn(backup);
+    await checkReplacement(destination, backup, loss, (message) => warn(context, message));
+    if (loss === undefined) return;
+    warn(context, `this backup is incomplete, because the database has lost ${describeLoss(loss)}`);
   };
   await withProgress(context, 'backing up', (progress) => {
     // A database server has to count its records for this.

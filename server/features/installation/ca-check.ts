@@ -27,8 +27,8 @@ import type { CaFiles } from '../ca/authority/files/create.ts';
 import { openKey } from '../ca/authority/files/read.ts';
 import { readableCertificates } from '../ca/authority/history/chain-record.ts';
 import { type Authorities, missingKeyError } from '../ca/issuers.ts';
+import { withJournal } from '../ca/journal.ts';
 import type { FilesByCa } from '../ca/loader.ts';
-import { readCaMarker } from '../ca/marker.ts';
 import { tryNextKey } from '../ca/next-keys.ts';
 import { plannedConstraints, previewCa, previewFiles } from '../ca/preview.ts';
 import { type CaConfig, clusterSecretFile, defaultFirst } from '../ca/settings/cas.ts';
@@ -47,8 +47,6 @@ export async function checkCas(
   nowMs: number,
 ): Promise<Authorities | undefined> {
   const stored = await readDatabase(config, report);
-  // A start also goes on without a marker that it cannot read.
-  const marker = readCaMarker(config, () => {});
   const saved = checkSecret(config, report);
   const { onDisk, readable } = readFiles(config, report, nowMs);
   if (stored === undefined) return undefined;
@@ -57,7 +55,7 @@ export async function checkCas(
   for (const ca of readable) {
     const open = (): void => {
       const keys = secret === undefined ? [] : openNextKeys(config, ca, report);
-      const inputs = { ...stored, marker, secret, nextKeys: { of: () => keys }, planned: [] };
+      const inputs = { ...stored, secret, nextKeys: { of: () => keys }, planned: [] };
       const opened = previewCa(config, ca, onDisk, inputs, nowMs);
       if (opened !== undefined) authorities.set(ca.id, opened);
       const planned = ownNameWarnings(config, ca.id, opened ? [] : plannedConstraints(ca));
@@ -146,14 +144,13 @@ function addWarning(
   );
 }
 
-async function readDatabase(
-  { database }: Config,
-  report: CheckReport,
-): Promise<CaDatabase | undefined> {
+async function readDatabase(config: Config, report: CheckReport): Promise<CaDatabase | undefined> {
+  const { database } = config;
   // Its TLS files are unusable.
   if (report.errors.some(({ paths }) => paths[0]?.[0] === 'database')) return undefined;
   try {
-    return await peekCaDatabase(database);
+    // A start also goes on without a journal that it cannot read.
+    return await withJournal(config, await peekCaDatabase(database), () => {});
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     const target = parseDatabaseUrl(database.url);

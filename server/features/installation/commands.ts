@@ -151,7 +151,8 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     details: [
       'First verifies the checksum, and that the backup fits the CA files and the key password.',
       'The database must be empty. In a cluster, the node catches up from its peers when it',
-      'starts. In single-node mode, changes made after the backup are lost.',
+      'starts. Otherwise later accounts and certificates are lost, but the journal on this host',
+      'keeps later revocations and other withdrawals in force.',
     ],
     argument: { name: 'FILE', doc: 'Backup file created by `akamu backup`.' },
     options: [
@@ -172,15 +173,31 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     words: ['node', 'accept-loss'],
     summary: "Accept that a node's database has lost data.",
     details: [
-      'Lists the revocations, operators and CA keys that the node had before its database was',
-      'restored or replaced, and stops reporting them. A revoked CA key stays revoked.',
+      'Shows which period the database lost when it was restored or replaced, and stops reporting',
+      'it. Whatever the journal has reapplied, such as revocations, stays in force.',
     ],
     options: [
       ...SERVER_OPTIONS,
-      { name: 'dry-run', doc: 'Only list what is missing.' },
+      { name: 'dry-run', doc: 'Only show what was lost.' },
       YES,
       JSON_OPTION,
     ],
-    run: lazy(async () => (await import('./marker/cli.ts')).acceptLoss),
+    run: lazy(async () => (await import('./journal/accept-loss.ts')).acceptLoss),
+  },
+  {
+    words: ['journal', 'forget'],
+    summary: 'Let a restore undo revocations and other withdrawals.',
+    details: [
+      "Use this to undo a thief's work. Run it after the restore, before you start the node. It",
+      'lists what the start would reapply from the journal, and removes that. A revoked CA key',
+      'stays revoked, and the admin API still requires a token.',
+    ],
+    options: [
+      ...LOCAL_OPTIONS,
+      { name: 'dry-run', doc: 'Only list what would be forgotten.' },
+      YES,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./journal/forget.ts')).forgetWithdrawals),
   },
 ];

@@ -11,7 +11,7 @@ export const installationFeature: Feature = {
   metrics: BACKUP_METRICS,
   routes: async () => [
     ...(await import('./routes.ts')).CONFIG_ROUTES,
-    ...(await import('./marker/routes.ts')).DATA_LOSS_ROUTES,
+    ...(await import('./journal/routes.ts')).DATA_LOSS_ROUTES,
   ],
   pages: async () => (await import('./page.ts')).SETTINGS_PAGES,
 };

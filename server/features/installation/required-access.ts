@@ -8,9 +8,10 @@ import { parseDatabaseUrl, parseListenAddress } from '../../../io/address.ts';
 import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { SYSTEM_ROOTS } from '../../../io/store/database-url.ts';
 import type { Config } from '../../config/config.ts';
-import { type FileSetting, fileSettings } from '../../config/file-settings.ts';
+import { type FileSetting, fileSettings, isDirectorySetting } from '../../config/file-settings.ts';
 import type { Path } from '../../config/locate.ts';
-import { markerFile } from '../ca/marker.ts';
+import { ownFile } from '../../node/journal/sources.ts';
+import { journalLocation } from '../ca/journal.ts';
 import { clusterSecretFile, isNextKeySetting } from '../ca/settings/cas.ts';
 import { logKeyFile } from '../issuance-log/settings.ts';
 import { votesFile } from '../issuance-log/vote-file.ts';
@@ -27,7 +28,7 @@ export function requiredAccess(config: Config): readonly Access[] {
   return [
     ...fileSettings(config).flatMap((setting) => settingAccess(config, setting)),
     ...ifPresent(['server', 'cluster_secret_file'], clusterSecretFile(config), 'read'),
-    ...ifPresent(['server', 'cluster_secret_file'], markerFile(config), 'read'),
+    ...journalAccess(config),
     ...logAccess(config),
     ...tokenAccess(config),
     ...databaseTlsAccess(config),
@@ -56,7 +57,7 @@ function settingAccess(config: Config, { path, file, use }: FileSetting): readon
   const create: Access = { path, file: dirname(file), mode: 'create' };
   if ((section === 'tls' || section === 'mtc') && !config[section].enabled) return [];
   if (use === 'input') return isNextKeySetting(path) ? ifPresent(path, file, 'read') : [read];
-  if (key === 'record_dir') return [{ ...create, file }];
+  if (isDirectorySetting(path)) return [{ ...create, file }];
   if (use === 'output')
     return [{ path, file: isMissing(file) ? dirname(file) : file, mode: 'write' }];
   if (section === 'database') {
@@ -68,6 +69,11 @@ function settingAccess(config: Config, { path, file, use }: FileSetting): readon
   if (!isFirstStart && (key === 'root_key_file' || section === 'admin')) return [];
   if (!isMissing(file)) return [read];
   return isFirstStart || section !== 'ca' ? [create] : [];
+}
+
+function journalAccess(config: Config): readonly Access[] {
+  const location = journalLocation(config);
+  return ifPresent(['server', 'journal_dir'], location && ownFile(location), 'read');
 }
 
 function logAccess(config: Config): readonly Access[] {

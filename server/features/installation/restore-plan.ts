@@ -6,6 +6,8 @@ import { isIP } from 'node:net';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { SERVER } from '../../../core/features/acme/records/server-account.ts';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import { SCHEMA } from '../../../core/modules.ts';
 import { isLoopback, isWildcard, parseListenAddress } from '../../../io/address.ts';
 import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
@@ -18,12 +20,12 @@ import type { Config, Schema } from '../../config/config.ts';
 import { renderErrors } from '../../config/error.ts';
 import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
 import { readConfig } from '../../config/read.ts';
-import { markerFile } from '../ca/marker.ts';
+import { previewReplay, type Withdrawal } from '../../node/journal/replay.ts';
 import { peek } from '../ca/stored.ts';
 import { logRestoreWarnings } from '../issuance-log/files.ts';
-import { caKeyIdsIn, checkKeys } from './backup-keys.ts';
-import { findMissing, type MarkerEntry } from './marker/entries.ts';
-import { readMarker } from './marker/file.ts';
+import { checkKeys } from './backup-keys.ts';
+import { readHistory } from './journal/history.ts';
+import { findLoss, type Loss, readLoss } from './journal/loss.ts';
 import { missingFiles, type SavedFiles, unsealFiles } from './node-files.ts';
 import { isCredential, type System, servicePaths } from './systemd/system.ts';
 
@@ -46,8 +48,10 @@ export interface RestorePlan {
   readonly records: number;
   /** The paths to write. */
   readonly files: readonly string[];
-  /** What the node's marker has, and the backup lacks. */
-  readonly missing: readonly MarkerEntry[];
+  /** What the backup lacks, as far as this host can tell. */
+  readonly loss: Loss | undefined;
+  /** What the next start will put back in force. Undefined if this host has no journal. */
+  readonly reapplied: readonly Withdrawal[] | undefined;
   /** How many more unexpired certificates the current database has. */
   readonly newerCertificates: number;
   /** The current database has records. */
@@ -87,8 +91,6 @@ export async function planRestore(backup: Backup, options: PlanOptions): Promise
         "the backup also has the node's files; to restore them, repeat this with --ca-files and --force",
       );
     }
-    const marker = readMarker(markerFile(config), (message) => warnings.push(message));
-    const isSameCa = (await caKeyIdsIn(backup)).some((id) => marker.caKeyIds.includes(id));
     return {
       backup,
       saved,
@@ -96,7 +98,7 @@ export async function planRestore(backup: Backup, options: PlanOptions): Promise
       config,
       records: backup.count(COUNT_RECORDS),
       files: [...files.map(({ path }) => path), ...(target.isNew ? [target.file!] : [])],
-      missing: isSameCa ? await findMissing(marker.entries, backup, Date.now()) : [],
+      ...(await compareWithJournal(backup, config, (message) => warnings.push(message))),
       ...(await compareWithCurrent(backup, schema, target)),
       warnings,
     };
@@ -174,6 +176,20 @@ async function keyWarnings(
       .filter((file) => planned.has(file))
       .map((file) => `${file} is encrypted; before you start the node, ${SET_PASSWORD}`),
   ];
+}
+
+async function compareWithJournal(
+  backup: Backup,
+  config: Config,
+  warn: (message: string) => void,
+): Promise<Pick<RestorePlan, 'loss' | 'reapplied'>> {
+  const history = await readHistory(config, backup, warn).catch((error: unknown) => {
+    warn(`cannot read the journal: ${errorMessage(error)}`);
+  });
+  if (history === undefined) return { loss: await readLoss(backup), reapplied: undefined };
+  if (history.isDamaged) warn('the journal is damaged, so it may lack some revocations');
+  const reapplied = await previewReplay(SCHEMA, history.entries, backup);
+  return { loss: await findLoss(history, backup), reapplied };
 }
 
 async function compareWithCurrent(

@@ -2,6 +2,7 @@
 // Invariant: nothing changes until the plan (restore-plan.ts) has passed its checks, and no file is
 // overwritten. The records come after the files, so a node with its data never lacks its keys.
 
+import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { pluralize } from '../../../core/lib/time.ts';
 import type { NewFile } from '../../../io/files/durable-files.ts';
@@ -12,6 +13,7 @@ import {
   withoutPublicAccess,
 } from '../../../io/files/ownership.ts';
 import { describeError, OperatorError } from '../../../io/operator-error.ts';
+import { formatSecond, truncateList } from '../../../io/printable.ts';
 import type { Progress } from '../../../io/progress.ts';
 import { backupFingerprint, copyAll } from '../../../io/store/copy.ts';
 import { readBackup } from '../../../io/store/sql/sqlite-backup.ts';
@@ -22,6 +24,7 @@ import {
   type OptionValues,
   textOption,
 } from '../../cli/command.ts';
+import { messageText } from '../../cli/layout.ts';
 import { withProgress } from '../../cli/progress.ts';
 import { requireThisHost } from '../../cli/remote.ts';
 import { confirm, requireConfig, show, warn } from '../../cli/server-command.ts';
@@ -32,7 +35,7 @@ import { thisMachine } from '../../host/machine.ts';
 import { databaseLocation } from '../../node/store.ts';
 import { passphraseOption } from './backup.ts';
 import { emptyStore } from './backup-file.ts';
-import { entryText, summarize } from './marker/entries.ts';
+import { describeLoss, lossLines, summarize, withdrawalText } from './journal/loss.ts';
 import { isCaSecret, missingCredentials, missingFiles, type SavedFiles } from './node-files.ts';
 import { planRestore, type RestorePlan, readTarget, type Target } from './restore-plan.ts';
 import { resolvePermissions } from './saved-permissions.ts';
@@ -42,6 +45,12 @@ import { InstalledService } from './systemd/installed-service.ts';
 import { createUser } from './systemd/service.ts';
 import { type System, servicePaths, thisSystem } from './systemd/system.ts';
 
+const NO_JOURNAL =
+  'this host has no journal, so whatever was withdrawn after the backup works again: revoked ' +
+  'certificates and CA keys, replaced tokens, EAB keys, deactivated accounts and removed nodes';
+const IMPORT_CRL =
+  'once the node runs, import the newest CRL that a client or a cache has, with: akamu cert import FILE';
+const MAX_LISTED = 20;
 const QUESTION = 'Restore this backup anyway? Type yes to confirm: ';
 
 export async function restoreBackup(values: OptionValues, context: Context): Promise<ExitCode> {
@@ -54,8 +63,13 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
   };
   return readBackup(textOption(values, 'FILE')!, async (backup) => {
     const plan = await planRestore(backup, options);
+    context.stderr(
+      messageText(describeBackup(plan, textOption(values, 'FILE')!), context.isTerminal),
+    );
     const losses = describeLosses(plan);
     for (const loss of losses) warn(context, loss);
+    if (plan.reapplied === undefined)
+      warn(context, `${NO_JOURNAL}${unlessPeers(plan)}; ${IMPORT_CRL}`);
     if (values.has('dry-run')) {
       showPlan(plan, values, context);
       return EXIT.ok;
@@ -71,16 +85,34 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
   });
 }
 
-function describeLosses({ config, missing, newerCertificates }: RestorePlan): readonly string[] {
-  const unless = config.gossip ? ', unless a peer still has the data' : '';
+function describeBackup(
+  { backup: { createdMs }, reapplied = [] }: RestorePlan,
+  file: string,
+): string {
+  const date =
+    createdMs === undefined
+      ? `the backup has no date; its file was last written on ${formatSecond(statSync(file).mtimeMs)}`
+      : `the backup was made on ${formatSecond(createdMs)}`;
+  if (reapplied.length === 0) return date;
+  const forget = "to undo a thief's work instead, run akamu journal forget before that start";
+  return `${date}\nthe next start will reapply ${summarize(reapplied)} from the journal; ${forget}`;
+}
+
+function unlessPeers({ config }: RestorePlan): string {
+  return config.gossip ? ', unless a peer still has the data' : '';
+}
+
+function describeLosses(plan: RestorePlan): readonly string[] {
+  const { loss, newerCertificates } = plan;
+  const unless = unlessPeers(plan);
   const losses: string[] = [];
   if (newerCertificates > 0) {
     const count = pluralize(newerCertificates, 'unexpired certificate');
     losses.push(`the backup lacks ${count}, which this node will be unable to revoke${unless}`);
   }
-  if (missing.length > 0) {
+  if (loss !== undefined) {
     losses.push(
-      `the backup lacks ${summarize(missing)} that this node had; akamu status will report an error${unless}`,
+      `the backup lacks ${describeLoss(loss)}; akamu status will report an error${unless}`,
     );
   }
   return losses;
@@ -88,15 +120,21 @@ function describeLosses({ config, missing, newerCertificates }: RestorePlan): re
 
 function showPlan(plan: RestorePlan, values: OptionValues, context: Context): void {
   const { backup, target, records, files, newerCertificates } = plan;
-  const { hasChecksum } = backup;
-  const missing = plan.missing.map(entryText);
-  show(values, context, { hasChecksum, records, files, newerCertificates, missing }, (shown) => {
+  const { hasChecksum, createdMs = null } = backup;
+  const missing = plan.loss ? lossLines(plan.loss) : [];
+  const reapplied = plan.reapplied?.map(withdrawalText) ?? null;
+  const result = { hasChecksum, createdMs, records, files, newerCertificates, missing, reapplied };
+  show(values, context, result, (shown) => {
     const lines = [
       `the backup is ${hasChecksum ? 'intact' : 'readable'}; nothing was changed`,
       `would restore ${records} records`,
       ...shown.files.map((file) => `would restore ${file}`),
       ...(target.needsService ? ['would install the service'] : []),
       ...shown.missing.map((entry) => `would lose ${entry}`),
+      ...truncateList(
+        (shown.reapplied ?? []).map((entry) => `would reapply ${entry}`),
+        MAX_LISTED,
+      ),
     ];
     return `${lines.join('\n')}\n`;
   });

@@ -1,4 +1,4 @@
-// The checks of operators: whether there is one, and whose token is about to expire.
+// The checks of operators: whether there is one, who is locked, and whose token is about to expire.
 
 import {
   expiringToken,
@@ -62,4 +62,30 @@ const operators = check({
   },
 });
 
-export const OPERATOR_CHECKS: readonly Check[] = [operators];
+const locks = check({
+  finds: {
+    'operator-locked': {
+      severity: 'warning',
+      scope: 'node',
+      minRole: 'administrator',
+      doc: "A restore has lost a change to an operator's token or role, so this node rejects them. Check their role, and replace the token.",
+    },
+  },
+  run: async ({ node, engine }) => {
+    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
+    const response = await node.command({ kind: 'operators' });
+    if (!response?.ok) return 'unknown';
+    // A person with single sign-on only has to log in again.
+    const locked = response.value.operators.filter((each) => each.isLocked && !each.ssoIssuer);
+    return locked.map(({ name }) => ({
+      code: 'operator-locked',
+      subject: name,
+      message: `Operator "${name}" is locked, because the database has lost a change to their token or role`,
+      fix: 'disable the operator, or check their role and replace the token',
+      command: `akamu operator token ${shellWord(name)}`,
+      page: '/operators',
+    }));
+  },
+});
+
+export const OPERATOR_CHECKS: readonly Check[] = [operators, locks];

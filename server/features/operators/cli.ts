@@ -128,7 +128,13 @@ function listOf(operators: readonly Operator[]): string {
   const rows = operators.map((operator) => {
     const { name, status, createdMs, createdBy } = operator;
     const created = createdMs === null ? '-' : formatDate(createdMs);
-    return [name, roleOf(operator), status, created, createdBy ?? '-'];
+    return [
+      name,
+      roleOf(operator),
+      operator.isLocked ? 'locked' : status,
+      created,
+      createdBy ?? '-',
+    ];
   });
   const [header, ...lines] = table(
     [['NAME', 'ROLE', 'STATUS', 'CREATED', 'CREATED BY'], ...rows],

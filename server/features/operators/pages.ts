@@ -37,7 +37,7 @@ function operatorsPage(
 ): Html {
   const rows = operators.map((operator) => [
     html`${operator.name}${loginMethods(operator, nowMs).map((method) => html`<span class="detail">${capitalized(method)}</span>`)}`,
-    badge(operator.status),
+    operator.isLocked ? badge('locked', 'warn') : badge(operator.status),
     capitalized(roleName(operator.role)),
     operator.cas?.join(', ') ?? 'All',
     operator.createdMs === null ? '' : day(operator.createdMs),

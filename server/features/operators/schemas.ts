@@ -23,6 +23,9 @@ const MEMBERS = {
   hasCertificate: s.flag('True if a client certificate is registered for mTLS.'),
   certificateFingerprint: s.nullable(s.text('SHA-256 fingerprint of that certificate, in hex.')),
   tokenExpiresMs: s.nullable(s.time('Expiry of the token, if it has one')),
+  isLocked: s.optional(
+    s.flag('In a list: true if a restore has locked the operator out until they get a new token.'),
+  ),
   ssoIssuer: s.optional(s.text('The identity provider, if the operator uses single sign-on.')),
 };
 

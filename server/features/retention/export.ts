@@ -14,7 +14,7 @@ import { type Context, type OptionValues, textOption } from '../../cli/command.t
 import { writeNewFile } from '../../cli/new-file.ts';
 import { withProgress } from '../../cli/progress.ts';
 import { fetchPages, formatTimestamp } from '../../cli/search-results.ts';
-import { findServer } from '../../cli/server-command.ts';
+import { findServer, warn } from '../../cli/server-command.ts';
 import { queryOf } from '../acme/cli/certificates.ts';
 import { checkFilters, fetchFirst, type Query } from '../acme/cli/filters.ts';
 
@@ -45,8 +45,21 @@ export async function exportToFile(values: OptionValues, context: Context): Prom
     return writeNewFile(file, chunks());
   });
   context.stderr(`wrote ${pluralize(count, 'certificate')} to ${printable(file)}\n`);
-  const gap = await describeGap(server, query);
-  if (gap !== undefined) context.stderr(`warning: ${gap}\n`);
+  for (const gap of [await describeDataLoss(server), await describeGap(server, query)]) {
+    if (gap !== undefined) warn(context, gap);
+  }
+}
+
+async function describeDataLoss(server: AdminServer): Promise<string | undefined> {
+  const { findings } = await callRoute(server, 'GET /admin/findings', {}, 'findings').catch(
+    (error: unknown) => {
+      // A server of an earlier release lacks the route.
+      if (error instanceof AdminFailure && error.status === 404) return { findings: [] };
+      throw error;
+    },
+  );
+  if (findings.every(({ code }) => code !== 'data-loss')) return undefined;
+  return "this archive may be incomplete, because the node's database has lost data; see akamu status";
 }
 
 /** Why the archive may be incomplete. */

@@ -13,8 +13,8 @@ import type { CaFiles } from '../authority/files/create.ts';
 import type { KeyHistory } from '../authority/history/key-history.ts';
 import { replicatedIds } from '../former-ids.ts';
 import { installedName } from '../installed-certificates.ts';
+import { withJournal } from '../journal.ts';
 import { type CaInputs, loadCa } from '../loader.ts';
-import { readCaMarker } from '../marker.ts';
 import { previewFiles } from '../preview.ts';
 import { type CaDatabase, EMPTY_DATABASE, peekCaDatabase } from '../stored.ts';
 import { fetchState, type Target } from './server-state.ts';
@@ -78,14 +78,14 @@ export async function stoppedInputs(
   { config, context }: Command,
   secret: ClusterSecret,
 ): Promise<CaInputs> {
-  const marker = readCaMarker(config, (message) => warn(context, message));
-  const database = await peekCaDatabase(config.database).catch((error: unknown) => {
+  const stored = await peekCaDatabase(config.database).catch((error: unknown) => {
     if (!(error instanceof StoreError)) throw error;
     warn(context, `cannot check whether the key was revoked: ${error.message}`);
     return EMPTY_DATABASE;
   });
+  const database = await withJournal(config, stored, (message) => warn(context, message));
   // Only a running server can add or renew a later key.
-  return { ...database, marker, secret, nextKeys: { of: () => [] }, planned: [] };
+  return { ...database, secret, nextKeys: { of: () => [] }, planned: [] };
 }
 
 /** Leaves out the certificates and keys that were added to the CAs, but not their CRLs. */

@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import { createNodeFile } from '../../../../io/files/ownership.ts';
 import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
-import type { Context } from '../../../cli/command.ts';
+import { type Context, systemUser } from '../../../cli/command.ts';
 import { warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { pendingExportsFile } from '../key-export.ts';
@@ -17,9 +17,8 @@ export async function auditKeyExport(
   to: 'backup' | 'invitation',
   file: string,
 ): Promise<void> {
-  const { env, hostProof } = context;
-  const user = env['SUDO_USER'] || env['LOGNAME'] || `uid ${process.getuid?.()}`;
-  const entry = { to, file: resolve(file), user };
+  const { hostProof } = context;
+  const entry = { to, file: resolve(file), user: systemUser(context) };
   try {
     await callRoute({ ...config, hostProof }, 'POST /admin/key-exports', entry).catch((error) => {
       if (!(error instanceof AdminFailure)) throw error;

@@ -49,8 +49,8 @@ function configure(setting: string): void {
 }
 
 async function snapshot() {
-  // The server writes its marker up to a second after a change.
-  const names = readdirSync(pki.directory).filter((name) => !name.startsWith('marker-'));
+  // The server writes to its journal up to a second after a change.
+  const names = readdirSync(pki.directory).filter((name) => !name.startsWith('journal-'));
   const files = names.map(read);
   return [files, await json('cluster changes'), await fetchText('/ca/root.crl')];
 }

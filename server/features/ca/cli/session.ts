@@ -118,7 +118,7 @@ export async function openSession(command: CaCommand): Promise<CaSession> {
   await requireCurrentSecret(config, secret);
   const { database, later } = running;
   const nextKeys = openNextKeys(command);
-  const own = { secret, nextKeys: { of: () => nextKeys }, marker: undefined, planned: [] };
+  const own = { secret, nextKeys: { of: () => nextKeys }, planned: [] };
   const history = loadHistory(command, files, { ...database, ...own });
   return { ...command, later, secret, nextKeys, history };
 }

@@ -292,6 +292,17 @@ const SERVER = {
       'Where this node keeps the cluster secret. Default: cluster-secret.pem next to the CA key. ' +
       'Set it if that directory is read-only.',
   },
+  journal_dir: {
+    type: 'text',
+    scope: 'node',
+    use: 'state',
+    format: 'path',
+    optional: true,
+    example: '/mnt/journal/akamu',
+    doc:
+      'Where this node keeps its journal, which stops a restore from undoing revocations. Default: ' +
+      'next to the cluster secret. Put it on a volume that is not restored with the database.',
+  },
   forbid_key_replication: {
     type: 'flag',
     scope: 'cluster',

@@ -10,6 +10,7 @@ import {
   existsSync,
   fsyncSync,
   openSync,
+  readdirSync,
   readSync,
   statSync,
   writeFileSync,
@@ -23,20 +24,20 @@ import {
 } from '../../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { certificatesOnly } from '../../../../io/pki/credentials.ts';
-import type { Config } from '../../../config/config.ts';
 import { type Change, withSettings } from '../../../config/edit.ts';
 import {
   type FileSetting,
   fileSettings,
   isCertificateFile,
+  isDirectorySetting,
 } from '../../../config/file-settings.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
 import { indexToml } from '../../../config/locate.ts';
+import { JOURNAL_FILE_NAME } from '../../../node/journal/sources.ts';
 import { PENDING_EXPORTS_NAME } from '../../ca/key-export.ts';
-import { markerName } from '../../ca/marker.ts';
+import { MARKER_FILE_NAME } from '../../ca/marker.ts';
 import { isNextKeySetting, SECRET_FILE_NAME } from '../../ca/settings/cas.ts';
 import { logFilesIn } from '../../issuance-log/files.ts';
-import { crlFiles } from '../marker/crl-files.ts';
 import { isHidden, isWithin, makeDirectory, type System, servicePaths } from './system.ts';
 
 export interface Move {
@@ -83,8 +84,9 @@ export function planRelocation(
     if (isInput && !existsSync(from)) {
       throw new OperatorError(`${path.join('.')} refers to ${from}, which does not exist`);
     }
-    const targets = withCompanions(loaded.config, setting, to);
-    for (const [index, source] of withCompanions(loaded.config, setting, from).entries()) {
+    const journals = journalsIn(setting, from);
+    const targets = withCompanions(setting, to, journals);
+    for (const [index, source] of withCompanions(setting, from, journals).entries()) {
       const isFile = statSync(source, { throwIfNoEntry: false })?.isFile();
       const isCertificate = isFile && isCertificateFile(loaded.config, source, directory);
       const certificates = isCertificate ? withoutKeys(source) : undefined;
@@ -117,20 +119,27 @@ export function copyFiles(moves: readonly Move[]): void {
 
 /** The file, and those that the server keeps next to it without a setting. */
 function withCompanions(
-  config: Config,
   { path, use }: FileSetting,
   file: string,
+  journals: readonly string[],
 ): readonly string[] {
   if (use !== 'state') return [file];
   // After a crash, the write-ahead log holds the latest commits.
   if (path[0] === 'database') return [file, `${file}-wal`];
+  if (isDirectorySetting(path)) return journals.map((name) => join(file, name));
   const folder = dirname(file);
-  const marker = join(folder, markerName(config));
-  const besideSecret = [join(folder, PENDING_EXPORTS_NAME), marker, ...crlFiles(marker)];
+  const besideSecret = [PENDING_EXPORTS_NAME, ...journals].map((name) => join(folder, name));
   if (path.at(-1) === 'cluster_secret_file') return [file, ...besideSecret];
   // With a key in a token, they are next to the certificate.
   if (path.at(-1) !== 'key_file' && path.at(-1) !== 'cert_file') return [file];
   return [file, join(folder, SECRET_FILE_NAME), ...besideSecret, ...logFilesIn(folder)];
+}
+
+/** The names of the journals, and of an earlier release's marker, in a directory or next to a file. */
+function journalsIn({ path, use }: FileSetting, file: string): readonly string[] {
+  const folder = isDirectorySetting(path) ? file : dirname(file);
+  const names = use === 'state' && existsSync(folder) ? readdirSync(folder) : [];
+  return names.filter((name) => JOURNAL_FILE_NAME.test(name) || MARKER_FILE_NAME.test(name));
 }
 
 /** The certificates in a file; undefined if it holds nothing else. */

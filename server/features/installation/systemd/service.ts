@@ -16,6 +16,7 @@ import { OperatorError } from '../../../../io/operator-error.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
 import type { FileSetting } from '../../../config/file-settings.ts';
+import { isDirectorySetting } from '../../../config/file-settings.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
 import { requireFree } from '../../../http/listeners.ts';
 import { isNextKeySetting } from '../../ca/settings/cas.ts';
@@ -143,13 +144,14 @@ function grantAccess(
     const { path, file, use } = setting;
     // The root key may be offline, or out of the service's reach on purpose.
     if (path.at(-1) === 'root_key_file' || isCredential(file)) continue;
-    const isWritten = use === 'output' || (use === 'state' && path[0] === 'database');
+    const isWritten =
+      use === 'output' || isDirectorySetting(path) || (use === 'state' && path[0] === 'database');
     const exists = existsSync(file);
     if (exists || (use === 'input' && !isNextKeySetting(path)))
       needs.push([isWritten ? '-w' : '-r', file]);
     const isCreated = use === 'state' && !exists && path.at(-1) !== 'root_cert_file';
     if (isWritten || isCreated || isLogKey(setting))
-      writable.add(path.at(-1) === 'record_dir' ? file : dirname(file));
+      writable.add(isDirectorySetting(path) ? file : dirname(file));
   }
   for (const socket of [listenAddr, admin.listenAddr].map(parseListenAddress)) {
     const isOutside = socket?.kind === 'unix' && !isWithin('/run/akamu', socket.path);

@@ -1,11 +1,11 @@
-// `akamu node accept-loss`: lists what a node's database has lost, and ends the error about it.
+// `akamu node accept-loss`: shows what a node's database has lost, and ends the error about it.
 
 import { callRoute } from '../../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
+import { messageText } from '../../../cli/layout.ts';
 import { confirm, findServer, report, show } from '../../../cli/server-command.ts';
 
-const QUESTION =
-  'A certificate whose revocation is lost stays valid. Accept this loss? Type yes to confirm: ';
+const QUESTION = 'Accept this loss? Type yes to confirm: ';
 
 export async function acceptLoss(values: OptionValues, context: Context): Promise<ExitCode> {
   const server = await findServer(values, context);
@@ -14,9 +14,15 @@ export async function acceptLoss(values: OptionValues, context: Context): Promis
     report(values, context, loss, () => 'nothing is missing');
     return EXIT.ok;
   }
-  show(values, context, loss, ({ missing }) => `${missing.join('\n')}\n`);
+  show(values, context, loss, ({ missing, reapplied = [] }) => {
+    const lines = [
+      ...missing.map((each) => `lost: ${each}`),
+      ...reapplied.map((each) => `reapplied from the journal: ${each}`),
+    ];
+    return lines.map((line) => messageText(line, context.isTerminal)).join('');
+  });
   if (values.has('dry-run')) {
-    context.stderr('would accept the loss of these; nothing was changed\n');
+    context.stderr('would accept this loss; nothing was changed\n');
     return EXIT.ok;
   }
   if (!(await confirm(values, context, QUESTION, 'the loss was not accepted'))) return EXIT.failure;

@@ -1,0 +1,98 @@
+// Where a node's journal is and which CAs it is for, and what it says of those CAs. Commands that run
+// while the node is stopped apply that, as the next start will.
+// Never here: writing or replaying it (server/features/installation/journal).
+
+import { hostname } from 'node:os';
+import { resolve } from 'node:path';
+import type { Draft } from '../../../core/crdt/record.ts';
+import { CA_FILE, isFileInUse, readCaFile } from '../../../core/features/ca/files.ts';
+import {
+  CA_CHAIN,
+  CA_ISSUER,
+  CA_REVOCATION,
+  mergeRecords,
+  readCaRecords,
+} from '../../../core/features/ca/records.ts';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import { SCHEMA } from '../../../core/modules.ts';
+import { parseDatabaseUrl } from '../../../io/address.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import type { Certificate } from '../../../io/pki/x509/certificate.ts';
+import type { Config } from '../../config/config.ts';
+import { findSources, type Location, readSources } from '../../node/journal/sources.ts';
+import { databaseLocation } from '../../node/store.ts';
+import { storedKeyIds } from './authorities.ts';
+import { keyIdsOf } from './authority/files/database-match.ts';
+import { readCertFile } from './authority/files/read.ts';
+import { caEntriesIn, markerDirectory, readMarker } from './marker.ts';
+import type { CaDatabase } from './stored.ts';
+
+const CA_KINDS = [CA_FILE, CA_ISSUER, CA_CHAIN, CA_REVOCATION].map(({ name }) => name);
+
+/** Undefined if the database is in memory, and so is meant to be lost. */
+export function journalLocation(config: Config): Location | undefined {
+  if (parseDatabaseUrl(config.database.url)?.kind === 'memory') return undefined;
+  const standard = resolve(markerDirectory(config));
+  return {
+    directories: [resolve(config.server.journalDir ?? standard), standard],
+    owner: {
+      host: hostname(),
+      config: resolve(config.sourceFile),
+      address: config.listenAddr,
+      database: databaseLocation(config.database),
+    },
+  };
+}
+
+/** The key IDs of the CAs that a database was used with. For a new one, those in the CA files. */
+export function caKeyIdsFor(config: Config, metadata: ReadonlyMap<string, string>): string[] {
+  const stored = [...storedKeyIds(metadata).values()].flat();
+  if (stored.length > 0) return stored;
+  return config.ca.flatMap(({ certFile }) => [...keyIdsOf(certificatesIn(certFile))]);
+}
+
+/** Opening the CAs reports a file that is missing or unusable. */
+function certificatesIn(file: string): readonly Certificate[] {
+  try {
+    return readCertFile('cert_file', file)?.certificates ?? [];
+  } catch (error) {
+    if (error instanceof OperatorError) return [];
+    throw error;
+  }
+}
+
+/** What a stopped node's database will hold once the journal has been replayed. */
+export async function withJournal(
+  config: Config,
+  database: CaDatabase,
+  warn: (message: string) => void,
+): Promise<CaDatabase> {
+  const entries = await readCaEntries(config, database, warn).catch((error: unknown) => {
+    warn(`cannot check the journal for revoked CA keys: ${errorMessage(error)}`);
+    return [];
+  });
+  const journaled = entries.filter(({ kind }) => kind === CA_FILE.name);
+  const withdrawn = journaled.filter((file) => !isFileInUse(file)).map(readCaFile);
+  const files = [...database.files, ...journaled.map(readCaFile)].filter((file, at, all) =>
+    [...withdrawn, ...all.slice(0, at)].every(({ ca, pem }) => ca !== file.ca || pem !== file.pem),
+  );
+  // Of two versions of a record, the first counts.
+  const withdrawals = readCaRecords(entries.filter(({ fields }) => 'withdrawn' in fields));
+  const records = [withdrawals, database.records, readCaRecords(entries)].reduce(mergeRecords);
+  return { ...database, files, records };
+}
+
+async function readCaEntries(
+  config: Config,
+  { metadata }: CaDatabase,
+  warn: (message: string) => void,
+): Promise<readonly Draft[]> {
+  const location = journalLocation(config);
+  if (location === undefined) return [];
+  const caKeyIds = caKeyIdsFor(config, metadata);
+  const sources = await findSources(location, { caKeyIds, stamp: undefined });
+  const { entries } = await readSources(SCHEMA, sources, CA_KINDS);
+  const marker = readMarker(config, caKeyIds, warn);
+  const all = [...entries.values(), ...(marker ? caEntriesIn(marker, config) : [])];
+  return all.filter((entry) => SCHEMA.invalid(entry) === undefined);
+}

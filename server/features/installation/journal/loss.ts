@@ -1,0 +1,180 @@
+// What a database has lost by going back: how it is found, stored and described, and when it is over.
+// Invariant: it is stored in the database as a local record, so a backup of that database has it too.
+
+import { replicaFrom } from '../../../../core/crdt/metadata.ts';
+import { NO_EVENT, type RecordKey } from '../../../../core/crdt/record.ts';
+import { storedVector, vectorOf } from '../../../../core/crdt/replica.ts';
+import { flag, object, optional, string, time } from '../../../../core/crdt/shape.ts';
+import {
+  coversAll,
+  EMPTY_VECTOR,
+  entriesAhead,
+  joinVectors,
+  type VersionVector,
+  vectorFromJson,
+  vectorToJson,
+} from '../../../../core/crdt/version-vector.ts';
+import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
+import {
+  serialKeys,
+  showsRevocation,
+} from '../../../../core/features/acme/records/revoked-serial.ts';
+import { pluralize } from '../../../../core/lib/time.ts';
+import { SCHEMA } from '../../../../core/modules.ts';
+import { formatSecond } from '../../../../io/printable.ts';
+import type { Store } from '../../../../io/store/store.ts';
+import {
+  hasReached,
+  isLostRecord,
+  type LostRecord,
+  unboundedList,
+} from '../../../node/journal/lines.ts';
+import type { Withdrawal } from '../../../node/journal/replay.ts';
+import type { Contents } from '../../../node/journal/sources.ts';
+import { readStamp } from '../../../node/journal/stamped-store.ts';
+
+/** A node's database, or a backup. */
+export interface Database extends Pick<Store, 'load'> {
+  meta(): Promise<Iterable<readonly [string, string]>>;
+}
+
+export interface Loss {
+  /** The period. It has no start if the database was empty, or older than the journal. */
+  readonly fromMs?: number | undefined;
+  readonly toMs?: number | undefined;
+  /** The last write that was lost, by origin. */
+  readonly writes: VersionVector;
+  /** The node may have written to the older database, whose version vector then claims too much. */
+  readonly isUnverifiable: boolean;
+  readonly records: readonly LostRecord[];
+  /** What each replay has put back in force, such as "2 revocations and 1 recall". */
+  readonly reapplied: readonly string[];
+}
+
+const LOSS: RecordKey = { kind: 'journal.loss', id: 'open' };
+const isStoredLoss = object({
+  fromMs: optional(time),
+  toMs: optional(time),
+  writes: (value): value is unknown => vectorFromJson(value) !== undefined,
+  isUnverifiable: flag,
+  records: unboundedList(isLostRecord),
+  reapplied: unboundedList(string),
+});
+const MAX_REPLAYS = 10;
+
+/**
+ * What a database lacks of a journal's history, together with what it is known to have lost earlier.
+ * `wasInUse`: it went back under a running node.
+ */
+export async function findLoss(
+  { written, stamp: last, lost }: Pick<Contents, 'written' | 'stamp' | 'lost'>,
+  database: Database,
+  wasInUse = false,
+): Promise<Loss | undefined> {
+  const earlier = await readLoss(database);
+  const { stamp, isMixed } = await readStamp(database);
+  const hasGoneBack = !hasReached(stamp, last);
+  const writes = hasGoneBack
+    ? entriesAhead(written, await vectorIn(database, storedVector))
+    : EMPTY_VECTOR;
+  const isUnverifiable = hasGoneBack && (wasInUse || isMixed) && writes.size === 0;
+  const records = await stillLost(lost, database);
+  if (writes.size === 0 && !isUnverifiable && records.length === 0) return earlier;
+  const isKnown = earlier && coversAll(earlier.writes, writes) && !isUnverifiable;
+  const fromMs = earlier ? earlier.fromMs : stamp?.atMs;
+  const toMs = isKnown ? earlier.toMs : last?.atMs;
+  return {
+    fromMs: fromMs !== undefined && toMs !== undefined && fromMs <= toMs ? fromMs : undefined,
+    toMs,
+    writes: joinVectors(writes, earlier?.writes ?? EMPTY_VECTOR),
+    isUnverifiable: isUnverifiable || earlier?.isUnverifiable === true,
+    records,
+    reapplied: earlier?.reapplied ?? [],
+  };
+}
+
+/** The loss that is stored, unless peers, imports or expiry have made up for it. */
+export async function readLoss(database: Database): Promise<Loss | undefined> {
+  const stored: unknown = (await database.load([LOSS]))[0]?.fields;
+  if (!isStoredLoss(stored)) return undefined;
+  const writes = entriesAhead(vectorFromJson(stored.writes)!, await vectorIn(database));
+  const records = await stillLost(stored.records, database);
+  const isOver = writes.size === 0 && records.length === 0 && !stored.isUnverifiable;
+  return isOver ? undefined : { ...stored, writes, records };
+}
+
+/** Replaces the stored loss, or removes it. */
+export function saveLoss(store: Pick<Store, 'commit'>, loss: Loss | undefined): Promise<void> {
+  const meta = new Map();
+  if (loss === undefined) return store.commit({ records: [], forget: [LOSS], meta });
+  const { fromMs, toMs, writes, isUnverifiable, records, reapplied } = loss;
+  const fields = {
+    ...(fromMs !== undefined && { fromMs }),
+    ...(toMs !== undefined && { toMs }),
+    writes: vectorToJson(writes),
+    isUnverifiable,
+    records,
+    reapplied: reapplied.slice(-MAX_REPLAYS),
+  };
+  return store.commit({ records: [{ ...LOSS, fields, dot: NO_EVENT }], forget: [], meta });
+}
+
+/** Whether `other` has any of what `database` has lost. */
+export async function hasLostData(
+  loss: Loss,
+  database: Database,
+  other: Database,
+): Promise<boolean> {
+  const { fromMs = 0, toMs = 0, writes, records, isUnverifiable } = loss;
+  const { atMs = 0 } = (await readStamp(other)).stamp ?? {};
+  if (isUnverifiable && atMs > fromMs && atMs <= toMs) return true;
+  const extra = entriesAhead(await vectorIn(other), await vectorIn(database));
+  if ([...extra.keys()].some((origin) => writes.has(origin))) return true;
+  return (await stillLost(records, other)).length < records.length;
+}
+
+/** Such as "the changes from 2026-01-31 14:05:09 UTC to …". */
+export function describeLoss({ fromMs, toMs, writes, isUnverifiable }: Loss): string {
+  if (toMs === undefined || (writes.size === 0 && !isUnverifiable)) return 'some changes';
+  const end = formatSecond(toMs);
+  return fromMs === undefined
+    ? `changes up to ${end}`
+    : `the changes from ${formatSecond(fromMs)} to ${end}`;
+}
+
+/** One line for the period, and one for each record that is known to be missing. */
+export function lossLines(loss: Loss): readonly string[] {
+  const hasPeriod = loss.writes.size > 0 || loss.isUnverifiable;
+  const period = `${describeLoss(loss)}, such as new accounts, certificates and operators`;
+  return [...(hasPeriod ? [period] : []), ...loss.records.map(({ text }) => text)];
+}
+
+/** Such as "2 revocations and 1 operator lock". */
+export function summarize(withdrawals: readonly Withdrawal[]): string {
+  const counts = new Map<string, number>();
+  for (const { noun } of withdrawals) counts.set(noun, (counts.get(noun) ?? 0) + 1);
+  const parts = [...counts].map(([noun, count]) => pluralize(count, noun));
+  return [parts.slice(0, -1).join(', '), parts.at(-1)].filter(Boolean).join(' and ');
+}
+
+export function withdrawalText({ noun, name }: Withdrawal): string {
+  return `${noun}: ${name}`;
+}
+
+export async function vectorIn(database: Database, of = vectorOf): Promise<VersionVector> {
+  const replica = replicaFrom(SCHEMA, new Map(await database.meta()), '');
+  return replica === undefined || 'broken' in replica ? EMPTY_VECTOR : of(replica);
+}
+
+async function stillLost(
+  records: readonly LostRecord[],
+  database: Database,
+): Promise<LostRecord[]> {
+  const lost: LostRecord[] = [];
+  for (const record of records.filter(({ untilMs = Infinity }) => Date.now() <= untilMs)) {
+    const isRevocation = record.kind === CERTIFICATE.name;
+    const rows = await database.load(isRevocation ? serialKeys(record.id) : [record]);
+    if (!rows.some(isRevocation ? showsRevocation : Boolean)) lost.push(record);
+  }
+  return lost;
+}

@@ -1,0 +1,59 @@
+// Brings a database that may have gone back up to date with the node's history, before the core boots.
+// Invariant: the loss is stored before the replay changes anything, so a crash cannot hide it.
+
+import { randomBytes } from 'node:crypto';
+import { keyText } from '../../../../core/crdt/record.ts';
+import { SCHEMA } from '../../../../core/modules.ts';
+import { addEntry, type JournalEntries } from '../../../../core/runtime/journal.ts';
+import type { Log } from '../../../../io/log.ts';
+import type { Progress } from '../../../../io/progress.ts';
+import type { Store } from '../../../../io/store/store.ts';
+import { loadIdentity } from '../../../node/identity.ts';
+import { replayInto, type Withdrawal } from '../../../node/journal/replay.ts';
+import type { History } from './history.ts';
+import { describeLoss, findLoss, saveLoss, summarize } from './loss.ts';
+import { SOME_OPERATOR } from './marker.ts';
+
+const PROGRESS_MS = 2_000;
+
+/** Returns the history that is still open, and a summary of what was put back in force. */
+export async function recover(
+  store: Store,
+  history: History,
+  wasInUse: boolean,
+  log: Log,
+): Promise<{ readonly history: History; readonly reapplied: string }> {
+  const loss = await findLoss(history, store, wasInUse);
+  await saveLoss(store, loss);
+  if (loss) log.warn('node', `the database has lost ${describeLoss(loss)}`);
+  // The damaged lines may have been the only ones of an operator.
+  if (history.isDamaged) addEntry(SCHEMA, history.entries, SOME_OPERATOR);
+  const reapplied = summarize(await replayAll(store, history.entries, logProgress(log)));
+  if (loss && reapplied !== '') {
+    await saveLoss(store, { ...loss, reapplied: [...loss.reapplied, reapplied] });
+  }
+  return { history: { ...history, lost: loss?.records ?? [] }, reapplied };
+}
+
+/** Assumes the worst of a journal that cannot be read: the database went back, and had an operator. */
+export async function recoverWithoutJournal(store: Store): Promise<void> {
+  await replayAll(store, new Map([[keyText(SOME_OPERATOR), SOME_OPERATOR]]), () => {});
+}
+
+async function replayAll(
+  store: Store,
+  entries: JournalEntries,
+  progress: Progress,
+): Promise<readonly Withdrawal[]> {
+  const { replica } = await loadIdentity(store, SCHEMA, randomBytes(4).toString('hex'));
+  return replayInto(store, replica, entries, progress);
+}
+
+function logProgress(log: Log): Progress {
+  let loggedMs = performance.now();
+  return (done, total) => {
+    if (performance.now() - loggedMs < PROGRESS_MS) return;
+    loggedMs = performance.now();
+    log.info('node', 'replaying the journal', { done, total });
+  };
+}

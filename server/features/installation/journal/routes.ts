@@ -1,0 +1,65 @@
+// Admin routes that show what this node's database has lost, and accept that loss.
+
+import { done } from '../../../../core/runtime/result.ts';
+import { StoreError } from '../../../../io/store/store.ts';
+import { route } from '../../../api/route.ts';
+import * as s from '../../../api/schema.ts';
+import { journalEvent } from './events.ts';
+import { describeLoss, type Loss, lossLines } from './loss.ts';
+
+declare module '../../../api/route.ts' {
+  interface RouteLists {
+    dataLoss: typeof DATA_LOSS_ROUTES;
+  }
+}
+
+const DATA_LOSS = s.object('DataLoss', 'What this node had, and its database lacks.', {
+  missing: s.texts(
+    'One line for the period that was lost, and for each record known to be missing.',
+  ),
+  fromMs: s.addedLater(s.nullable(s.time('Start of that period, if known'))),
+  toMs: s.addedLater(s.nullable(s.time('End of that period, if known'))),
+  reapplied: s.addedLater(s.texts('What each replay of the journal has put back in force.')),
+});
+
+export const DATA_LOSS_ROUTES = [
+  route({
+    method: 'GET',
+    path: '/admin/data-loss',
+    syncsFirst: false,
+    minRole: 'administrator',
+    description: "Show what this node's database has lost, and what the journal has reapplied.",
+    returns: DATA_LOSS,
+    run: ({ server }) => server.journal.loss().then((loss) => done(shownLoss(loss)), unlessStopped),
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/data-loss/accept',
+    minRole: 'administrator',
+    tokenless: 'never',
+    description: "Stop reporting what this node's database has lost.",
+    returns: DATA_LOSS,
+    run: async ({ caller, server: { journal, audit, unreadyReason } }) => {
+      // Peers may still fill the gap, and the audit entry might not be stored.
+      if (unreadyReason() !== undefined) return undefined;
+      const loss = await journal.loss();
+      if (loss !== undefined) {
+        await journal.acceptLoss();
+        audit.report(
+          journalEvent({ kind: 'loss-accepted', lost: describeLoss(loss), by: caller.name }),
+        );
+      }
+      return done(shownLoss(loss));
+    },
+  }),
+];
+
+function shownLoss(loss: Loss | undefined) {
+  const { fromMs = null, toMs = null, reapplied = [] } = loss ?? {};
+  return { missing: loss ? lossLines(loss) : [], fromMs, toMs, reapplied };
+}
+
+function unlessStopped(error: unknown): undefined {
+  if (error instanceof StoreError) return undefined;
+  throw error;
+}

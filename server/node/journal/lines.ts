@@ -1,0 +1,123 @@
+// The format of a journal file: a header, then entries and stamps in the order of their commits. Each
+// line is the CRC-32 of a JSON array, a space, and that array.
+// Invariant: lines are independent, so damage costs only the lines that it touches.
+
+import { crc32 } from 'node:zlib';
+import type { Draft } from '../../../core/crdt/record.ts';
+import {
+  count,
+  object,
+  optional,
+  type Shape,
+  string,
+  type TypeOf,
+  time,
+} from '../../../core/crdt/shape.ts';
+import { type VersionVector, vectorToJson } from '../../../core/crdt/version-vector.ts';
+import { parseJson } from '../../../core/lib/json.ts';
+
+/** Record kinds contain no period, so these cannot be mistaken for entries. */
+export const HEADER = 'journal.header';
+export const STAMP = 'journal.stamp';
+
+/** What tells nodes apart that keep their journals in one directory. */
+const isOwner = object({ host: string, config: string, address: string, database: string });
+export type Owner = TypeOf<typeof isOwner>;
+
+/** Something that an earlier release has reported as lost, and that a replay cannot bring back. */
+export const isLostRecord = object({
+  kind: string,
+  id: string,
+  text: string,
+  untilMs: optional(time),
+});
+export type LostRecord = TypeOf<typeof isLostRecord>;
+
+export const isHeader = object({
+  /** Random. The database's stamp names it. */
+  id: string,
+  owner: isOwner,
+  /** The CAs that it was written for. It says nothing about a CA that shares no key with them. */
+  caKeyIds: unboundedList(string),
+  /** The other files that it includes, such as a journal by its last stamp. */
+  merged: unboundedList(string),
+  lost: unboundedList(isLostRecord),
+  /** Runs of `akamu journal forget` that have yet to be audited. */
+  forgotten: unboundedList(object({ withdrawals: string, user: string, time: string })),
+});
+export type Header = TypeOf<typeof isHeader>;
+
+/** A point in a database's history. The database and the journal each hold the latest one. */
+export const isStamp = object({
+  journal: string,
+  /** The boot of the core that wrote it, and its number within that boot. */
+  boot: string,
+  count,
+  /** The database had all of the node's writes up to this time. */
+  atMs: time,
+});
+export type Stamp = TypeOf<typeof isStamp>;
+
+const CHECKSUM_LENGTH = 8;
+const JOURNAL_LINE = Buffer.from('["journal.');
+
+export function headerLine(header: Header): string {
+  return lineOf([HEADER, header]);
+}
+
+export function entryLine({ kind, id, fields }: Draft): string {
+  return lineOf([kind, id, fields]);
+}
+
+/**
+ * `written` has the dots of the data that was committed since the last stamp. `isComplete` is false
+ * while the journal may lack withdrawals that the database has.
+ */
+export function stampLine(stamp: Stamp, written: VersionVector, isComplete: boolean): string {
+  return lineOf([STAMP, stamp, vectorToJson(written), isComplete]);
+}
+
+export function stampText({ journal, boot, count }: Stamp): string {
+  return `${journal}/${boot}/${count}`;
+}
+
+/** Whether a database with the first stamp has everything up to the second. */
+export function hasReached(stamp: Stamp | undefined, other: Stamp | undefined): boolean {
+  return stamp !== undefined && stamp.boot === other?.boot && stamp.count >= other.count;
+}
+
+export function isOfSameCa(caKeyIds: readonly string[], others: readonly string[]): boolean {
+  return caKeyIds.some((id) => others.includes(id));
+}
+
+/** The JSON of a line without its line break; undefined if the line is damaged. */
+export function verifyLine(line: Buffer): Buffer | undefined {
+  const json = line.subarray(CHECKSUM_LENGTH + 1);
+  const isIntact =
+    json.length > 0 && line.toString('latin1', 0, CHECKSUM_LENGTH) === checksum(json);
+  return isIntact ? json : undefined;
+}
+
+/** Tells without parsing, so that a start need not parse any entry. */
+export function isEntry(json: Buffer): boolean {
+  return !JOURNAL_LINE.equals(json.subarray(0, JOURNAL_LINE.length));
+}
+
+export function parseLine(json: Buffer): readonly unknown[] {
+  const parsed = parseJson(json.toString());
+  return Array.isArray(parsed) ? parsed : [];
+}
+
+/** The `list` of a record's fields has a limit on its length. */
+export function unboundedList<T>(shape: Shape<T>): Shape<readonly T[]> {
+  return (value): value is T[] => Array.isArray(value) && value.every(shape);
+}
+
+function lineOf(parts: readonly unknown[]): string {
+  const json = JSON.stringify(parts);
+  return `${checksum(json)} ${json}\n`;
+}
+
+function checksum(json: string | Buffer): string {
+  return crc32(json).toString(16).padStart(CHECKSUM_LENGTH, '0');
+}

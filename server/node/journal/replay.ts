@@ -1,0 +1,96 @@
+// Merges a journal's entries into a database, a page at a time, or works out what that would change.
+// The decisions are in core/runtime/journal.ts.
+// Invariant: each page commits with the replica's state, so an interrupted replay can be repeated.
+
+import { changedMetadata } from '../../../core/crdt/metadata.ts';
+import { keyText, type StoredRecord } from '../../../core/crdt/record.ts';
+import type { ReplicaState } from '../../../core/crdt/replica.ts';
+import type { Schema } from '../../../core/crdt/schema.ts';
+import {
+  beginReplay,
+  isMissing,
+  type JournalEntries,
+  planReplay,
+  type ReplayWrite,
+  replay,
+} from '../../../core/runtime/journal.ts';
+import type { Progress } from '../../../io/progress.ts';
+import type { Store } from '../../../io/store/store.ts';
+
+/** A withdrawal that a database lacks. `entry` is its key in `JournalEntries`. */
+export interface Withdrawal {
+  readonly entry: string;
+  readonly noun: string;
+  readonly name: string;
+}
+
+/** The writes of a page that would change something, and the stored versions of their records. */
+interface Page {
+  readonly writes: readonly ReplayWrite[];
+  readonly rows: readonly (StoredRecord | undefined)[];
+  /** The entries so far. */
+  readonly done: number;
+}
+
+const PAGE_ENTRIES = 2000;
+
+/** What a replay would put back in force. */
+export async function previewReplay(
+  schema: Schema,
+  entries: JournalEntries,
+  database: Pick<Store, 'load'>,
+): Promise<readonly Withdrawal[]> {
+  const found: (readonly Withdrawal[])[] = [];
+  for await (const { writes } of pagesOf(schema, entries, database)) found.push(reported(writes));
+  return found.flat();
+}
+
+/** `stored` is the database's replica state. Returns what was put back in force. */
+export async function replayInto(
+  store: Pick<Store, 'load' | 'commit'>,
+  stored: ReplicaState,
+  entries: JournalEntries,
+  progress: Progress,
+): Promise<readonly Withdrawal[]> {
+  let state = beginReplay(stored);
+  await store.commit({ records: [], forget: [], meta: changedMetadata(stored, state) });
+  const found: (readonly Withdrawal[])[] = [];
+  for await (const { writes, rows, done } of pagesOf(state.schema, entries, store)) {
+    progress(done, entries.size);
+    if (writes.length === 0) continue;
+    const { put, local, state: next } = replay(state, writes, rows);
+    const meta = changedMetadata(state, next);
+    await store.commit({ records: [...put, ...local], forget: [], meta });
+    state = next;
+    found.push(reported(writes));
+  }
+  return found.flat();
+}
+
+async function* pagesOf(
+  schema: Schema,
+  entries: JournalEntries,
+  database: Pick<Store, 'load'>,
+): AsyncGenerator<Page> {
+  // By key, because a database stores its rows in that order.
+  const keys = [...entries.keys()].sort();
+  for (let start = 0; start < keys.length; start += PAGE_ENTRIES) {
+    const page = keys.slice(start, start + PAGE_ENTRIES).map((key) => entries.get(key)!);
+    const own = await database.load(page);
+    const planned = planReplay(schema, page, own, Date.now());
+    const stored = new Map(page.map((entry, at) => [keyText(entry), own[at]]));
+    const others = planned.filter((write) => !stored.has(keyText(write)));
+    for (const [at, row] of (await database.load(others)).entries()) {
+      stored.set(keyText(others[at]!), row);
+    }
+    const writes = planned.filter((write) => isMissing(schema, write, stored.get(keyText(write))));
+    const rows = writes.map((write) => stored.get(keyText(write)));
+    yield { writes, rows, done: start + page.length };
+  }
+}
+
+function reported(writes: readonly ReplayWrite[]): readonly Withdrawal[] {
+  return writes.flatMap(({ entry, noun, id, name = id }) =>
+    noun === undefined ? [] : { entry: keyText(entry), noun, name },
+  );
+}

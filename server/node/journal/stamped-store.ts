@@ -1,0 +1,200 @@
+// A store that journals its commits, and notices if its database goes back while it is open.
+//
+// The database holds the last two stamps, in two rows. A commit with a withdrawal writes the next
+// stamp, and other data is stamped within a second. Every read also fetches a stamp, and fails if that
+// is not the expected one. A commit cannot hide a restore, because it overwrites only one of the rows.
+// Invariant: a commit resolves only once its entries are in the journal, or the journal has failed.
+// Requests still resolve in order.
+
+import type { Selection } from '../../../core/crdt/columns.ts';
+import {
+  type Dot,
+  type Draft,
+  NO_EVENT,
+  type RecordKey,
+  type StoredRecord,
+} from '../../../core/crdt/record.ts';
+import type { Schema } from '../../../core/crdt/schema.ts';
+import type { Loaded } from '../../../core/runtime/contract.ts';
+import { countsAsData, entriesFor } from '../../../core/runtime/journal.ts';
+import {
+  type Batch,
+  type Query,
+  type SqliteInfo,
+  type Store,
+  StoreError,
+} from '../../../io/store/store.ts';
+import { isStamp, STAMP, type Stamp } from './lines.ts';
+
+/** The journal's side. `append` never rejects. */
+export interface Recorder {
+  /** The database has committed data under this dot. */
+  noteWrite(dot: Dot): void;
+  append(entries: readonly Draft[], stamp: Stamp): Promise<void>;
+}
+
+export interface StoredStamp {
+  readonly stamp: Stamp | undefined;
+  /** The rows are from different times: the node has written to a database that had gone back. */
+  readonly isMixed: boolean;
+}
+
+const STAMP_KEYS = [0, 1].map(stampKey);
+const STAMP_ROWS: Selection = { kind: STAMP, limit: STAMP_KEYS.length };
+const STAMP_DELAY_MS = 1_000;
+const NO_READS: Query = { keys: [], selections: [], ranges: [] };
+const NO_CHANGES: Batch = { records: [], forget: [], meta: new Map() };
+
+/** If the rows are mixed, the stamp is the earlier one. */
+export async function readStamp(database: Pick<Store, 'load'>): Promise<StoredStamp> {
+  const rows = await database.load(STAMP_KEYS);
+  const stamps = rows.map((row): unknown => row?.fields).filter(isStamp);
+  const [earlier, later] = stamps.sort((a, b) =>
+    a.boot === b.boot ? a.count - b.count : a.atMs - b.atMs,
+  );
+  const isPair = later?.boot === earlier?.boot && later?.count === (earlier?.count ?? 0) + 1;
+  return isPair ? { stamp: later, isMixed: false } : { stamp: earlier, isMixed: stamps.length > 0 };
+}
+
+export class StampedStore implements Store {
+  readonly sqlite?: SqliteInfo;
+  readonly vacuum?: () => Promise<void>;
+  readonly #store: Store;
+  readonly #schema: Schema;
+  /** Both are undefined before `begin`, while the store only passes requests on. */
+  #recorder: Recorder | undefined;
+  #stamp: Stamp | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  /** Resolves once the last commit that wrote a stamp has been verified and journaled. */
+  #stamping: Promise<void> | undefined;
+  #hasGoneBack = false;
+
+  constructor(store: Store, schema: Schema) {
+    this.#store = store;
+    this.#schema = schema;
+    if (store.sqlite) this.sqlite = store.sqlite;
+    if (store.vacuum) this.vacuum = store.vacuum.bind(store);
+  }
+
+  get hasGoneBack(): boolean {
+    return this.#hasGoneBack;
+  }
+
+  /** Writes the first stamps of a boot. Returns the later one. */
+  async begin(start: Omit<Stamp, 'count'>, recorder: Recorder): Promise<Stamp> {
+    const stamps = [0, 1].map((count) => ({ ...start, count }));
+    this.#recorder = recorder;
+    this.#stamp = stamps[1]!;
+    await this.#store.commit({ ...NO_CHANGES, records: stamps.map(stampRecord) });
+    return stamps[1]!;
+  }
+
+  async commit(batch: Batch): Promise<void> {
+    this.#requireCurrent();
+    if (this.#recorder === undefined) return this.#store.commit(batch);
+    const entries = entriesFor(this.#schema, batch, Date.now());
+    if (entries.length > 0) return await this.#commitStamped(batch, entries);
+    const stamping = this.#stamping;
+    await this.#store.commit(batch);
+    if (this.#noteWrites(batch))
+      this.#timer ??= setTimeout(this.#stampLater, STAMP_DELAY_MS).unref();
+    await stamping;
+  }
+
+  /** A database server reads keys before selections, so the stamp must not come earlier than those. */
+  async read(query: Query): Promise<Loaded> {
+    const stamp = this.#stamp;
+    if (stamp === undefined) return this.#store.read(query);
+    const stamping = this.#stamping;
+    const { keys, selections, ranges } = query;
+    const isByKey = selections.length === 0;
+    const loaded = await this.#store.read(
+      isByKey
+        ? { keys: [...keys, stampKey(stamp.count)], selections, ranges }
+        : { keys, selections: [...selections, STAMP_ROWS], ranges },
+    );
+    await stamping;
+    this.#verify(isByKey ? loaded.records.slice(-1) : loaded.selections.at(-1)!, stamp);
+    return {
+      records: loaded.records.slice(0, keys.length),
+      selections: loaded.selections.slice(0, selections.length),
+      ranges: loaded.ranges,
+    };
+  }
+
+  async load(keys: readonly RecordKey[]): Promise<(StoredRecord | undefined)[]> {
+    return [...(await this.read({ ...NO_READS, keys })).records];
+  }
+
+  async select(selection: Selection): Promise<StoredRecord[]> {
+    return (await this.read({ ...NO_READS, selections: [selection] })).selections.flat();
+  }
+
+  async after(origin: string, afterSeq: number, limit: number): Promise<StoredRecord[]> {
+    return (await this.read({ ...NO_READS, ranges: [{ origin, afterSeq, limit }] })).ranges.flat();
+  }
+
+  async check(): Promise<void> {
+    await (this.#stamp === undefined ? this.#store.check() : this.read(NO_READS));
+  }
+
+  readonly meta: Store['meta'] = () => this.#store.meta();
+  readonly stats: Store['stats'] = () => this.#store.stats();
+
+  async close(): Promise<void> {
+    if (this.#timer !== undefined) this.#stampLater();
+    clearTimeout(this.#timer);
+    await this.#stamping?.catch(() => {});
+    await this.#store.close();
+  }
+
+  /** If this fails, so does the next request. */
+  readonly #stampLater = (): void => {
+    if (!this.#hasGoneBack) this.#commitStamped(NO_CHANGES, []).catch(() => {});
+  };
+
+  #commitStamped(batch: Batch, entries: readonly Draft[]): Promise<void> {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    const previous = this.#stamp!;
+    const stamp = { ...previous, count: previous.count + 1, atMs: Date.now() };
+    this.#stamp = stamp;
+    const stamping = Promise.all([
+      this.#store.commit({ ...batch, records: [...batch.records, stampRecord(stamp)] }),
+      this.#store.load(STAMP_KEYS),
+      this.#stamping,
+    ]).then(([, rows]) => {
+      this.#noteWrites(batch);
+      this.#verify(rows, previous, stamp);
+      return this.#recorder!.append(entries, stamp);
+    });
+    this.#stamping = stamping;
+    return stamping;
+  }
+
+  /** Returns whether the batch had any data. */
+  #noteWrites({ records }: Batch): boolean {
+    const data = records.filter((record) => countsAsData(this.#schema, record));
+    for (const { dot } of data) this.#recorder!.noteWrite(dot);
+    return data.length > 0;
+  }
+
+  #verify(rows: readonly (StoredRecord | undefined)[], ...expected: readonly Stamp[]): void {
+    const isStored = ({ boot, count }: Stamp): boolean =>
+      rows.some((row) => row?.fields['boot'] === boot && row.fields['count'] === count);
+    if (!expected.every(isStored)) this.#hasGoneBack = true;
+    this.#requireCurrent();
+  }
+
+  #requireCurrent(): void {
+    if (this.#hasGoneBack) throw new StoreError('failed', 'it was replaced by an older copy');
+  }
+}
+
+function stampKey(count: number): RecordKey {
+  return { kind: STAMP, id: String(count % 2) };
+}
+
+function stampRecord(stamp: Stamp): StoredRecord {
+  return { ...stampKey(stamp.count), fields: { ...stamp }, dot: NO_EVENT };
+}

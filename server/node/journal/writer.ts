@@ -1,0 +1,256 @@
+// Keeps a running node's journal up to date: appends what is committed, fills in what the database
+// already had, compacts the file, and writes it again after a failure.
+// Invariant: nothing here fails a commit. What cannot be written stays in memory, and is a failure
+// until it is in the file.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Dot, type Draft, keyText } from '../../../core/crdt/record.ts';
+import type { Schema } from '../../../core/crdt/schema.ts';
+import { meetVectors, type VersionVector } from '../../../core/crdt/version-vector.ts';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import {
+  addEntry,
+  countsAsData,
+  entriesFor,
+  isMissing,
+  isObsolete,
+  type JournalEntries,
+} from '../../../core/runtime/journal.ts';
+import type { Log } from '../../../io/log.ts';
+import { type Store, StoreError } from '../../../io/store/store.ts';
+import { within } from '../../../io/timeout.ts';
+import { scanRecords } from '../scan-records.ts';
+import { JournalFile } from './file.ts';
+import { entryLine, type Header, headerLine, isOfSameCa, type Stamp, stampLine } from './lines.ts';
+import { readHeader, readJournal, type Summary } from './reader.ts';
+import type { Recorder } from './stamped-store.ts';
+
+export interface WriterOptions {
+  readonly schema: Schema;
+  readonly path: string;
+  readonly store: Pick<Store, 'select'>;
+  readonly log: Log;
+  /** A time that has passed by a trusted clock; 0 if there is none. */
+  readonly trustedMs: () => number;
+}
+
+export const WRITE_ACTION = 'write its journal, so a restore could undo revocations';
+export const WRITE_FIX =
+  'make its directory writable, or set [server] journal_dir to one that is and restart the node';
+
+/** Less than a commit may take, so that a hung disk does not take the node out of service. */
+const APPEND_MS = 5_000;
+const RETRY_MS = 5_000;
+/** The scan pauses this often, so that requests go first. */
+const SCAN = { records: 1000, pauseMs: 20 };
+
+export class JournalWriter implements Recorder {
+  readonly #options: WriterOptions;
+  readonly #file: JournalFile;
+  #header: Header;
+  #stamp: Stamp | undefined;
+  #written: Map<string, number>;
+  /** What the file has yet to get. */
+  #pending: JournalEntries;
+  readonly #unstamped = new Map<string, number>();
+  #isComplete = false;
+  #error: string | undefined;
+  #upkeep: Promise<void> = Promise.resolve();
+  #isCompacting = false;
+  #scans = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(
+    options: WriterOptions,
+    header: Header,
+    { entries, written }: { readonly entries: JournalEntries; readonly written: VersionVector },
+  ) {
+    this.#options = options;
+    this.#file = new JournalFile(options.path);
+    this.#header = header;
+    this.#pending = entries;
+    this.#written = new Map(written);
+  }
+
+  get header(): Header {
+    return this.#header;
+  }
+
+  /** Why the file cannot be written, if it cannot. */
+  get error(): string | undefined {
+    return this.#error;
+  }
+
+  /** What the next boot must know, in case the file does not have it. */
+  get memory(): { entries: JournalEntries; written: VersionVector; stamp: Stamp | undefined } {
+    return { entries: this.#pending, written: this.#written, stamp: this.#stamp };
+  }
+
+  /** Continues a file that has all of the database's withdrawals. */
+  async resume(summary: Summary, stamp: Stamp): Promise<void> {
+    this.#file.resume(summary);
+    this.#isComplete = true;
+    await this.append([], stamp);
+  }
+
+  /** Writes the file again, and then adds the database's withdrawals in the background. */
+  rebuild(stamp: Stamp | undefined = this.#stamp): Promise<void> {
+    this.#stamp ??= stamp;
+    return this.#rewrite(true);
+  }
+
+  noteWrite({ origin, seq }: Dot): void {
+    if (seq <= (this.#written.get(origin) ?? 0)) return;
+    this.#written.set(origin, seq);
+    this.#unstamped.set(origin, seq);
+  }
+
+  async append(entries: readonly Draft[], stamp: Stamp): Promise<void> {
+    this.#stamp = stamp;
+    for (const entry of entries) addEntry(this.#options.schema, this.#pending, entry);
+    await this.#flush();
+    if (this.#file.isBloated && !this.#isCompacting) void this.#compact();
+  }
+
+  /** Changes the header. With `vector`, also gives up on the writes beyond it. */
+  amend(changes: Partial<Header>, vector?: VersionVector): Promise<void> {
+    this.#header = { ...this.#header, ...changes };
+    if (vector) this.#written = new Map(meetVectors(this.#written, vector));
+    return this.#rewrite(this.#error !== undefined);
+  }
+
+  /** Notices a file that has been deleted or changed while nothing was written, and repairs it. */
+  async verify(): Promise<void> {
+    if (this.#error !== undefined) return;
+    const verified = this.#file.verify().catch((error: unknown) => {
+      this.#fail(errorMessage(error));
+      return this.rebuild();
+    });
+    await within(APPEND_MS, verified);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+    await within(APPEND_MS, this.#upkeep);
+  }
+
+  async #flush(): Promise<void> {
+    if (this.#error !== undefined) return;
+    const entries = this.#takePending();
+    const text = [...entries.values()].map(entryLine).join('');
+    const stamp = stampLine(this.#stamp!, new Map(this.#unstamped), this.#isComplete);
+    this.#unstamped.clear();
+    const appended = this.#file.append(text + stamp).then(() => '', errorMessage);
+    const error = (await within(APPEND_MS, appended)) ?? 'its disk is not responding';
+    if (error === '') return;
+    this.#putBack(entries);
+    this.#fail(error);
+  }
+
+  async #compact(): Promise<void> {
+    this.#isCompacting = true;
+    await this.#rewrite(false);
+    this.#isCompacting = this.#error !== undefined;
+  }
+
+  /** Never rejects. */
+  #rewrite(mustScan: boolean): Promise<void> {
+    this.#upkeep = this.#upkeep.then(async () => {
+      if (this.#isClosed) return;
+      if (mustScan) this.#isComplete = false;
+      const entries = this.#takePending();
+      try {
+        await this.#file.replace(
+          headerLine(this.#header),
+          (bytes) => this.#entriesToKeep(entries, bytes),
+          () => stampLine(this.#stamp!, new Map(this.#written), this.#isComplete),
+        );
+      } catch (error) {
+        this.#putBack(entries);
+        return this.#fail(errorMessage(error));
+      }
+      if (this.#error !== undefined) this.#options.log.info('node', 'the journal is written again');
+      this.#error = undefined;
+      this.#isCompacting = false;
+      if (this.#pending.size > 0) await this.#flush();
+      if (!this.#isComplete) void this.#scan(entries);
+    });
+    return this.#upkeep;
+  }
+
+  /** Adds the entries in the first `bytes` of the file to `entries`, and returns those that still matter. */
+  async #entriesToKeep(
+    entries: JournalEntries,
+    bytes: number | undefined,
+  ): Promise<readonly Draft[]> {
+    const { schema, path, trustedMs } = this.#options;
+    const header = bytes === undefined ? undefined : await readHeader(path);
+    if (header && !isOfSameCa(header.caKeyIds, this.#header.caKeyIds)) {
+      await this.#file.setAside('foreign');
+    } else if (bytes !== undefined) {
+      const { damagedLines } = await readJournal(path, { schema, entries }, bytes);
+      if (header === undefined || damagedLines > 0) {
+        await this.#file.setAside('damaged');
+        this.#isComplete = false;
+      }
+    }
+    const nowMs = trustedMs();
+    return [...entries.values()].filter((entry) => !isObsolete(schema, entry, nowMs));
+  }
+
+  /** Adds the withdrawals in the database that are not among `known`. A later scan takes over. */
+  async #scan(known: JournalEntries): Promise<void> {
+    const { schema, store, trustedMs } = this.#options;
+    const scan = ++this.#scans;
+    const isFirst = this.#written.size === 0;
+    let count = 0;
+    try {
+      for (const { name } of schema.kinds.filter(({ journal }) => journal !== 'never')) {
+        for await (const record of scanRecords(store, name)) {
+          if (isFirst && countsAsData(schema, record)) this.noteWrite(record.dot);
+          for (const entry of entriesFor(schema, { records: [record], forget: [] }, 0)) {
+            const isNew = isMissing(schema, entry, known.get(keyText(entry)));
+            if (isNew && !isObsolete(schema, entry, trustedMs()))
+              addEntry(schema, this.#pending, entry);
+          }
+          if (++count % SCAN.records !== 0) continue;
+          if (this.#pending.size > 0) await this.#flush();
+          await sleep(SCAN.pauseMs, undefined, { ref: false });
+          if (this.#isClosed || scan !== this.#scans) return;
+        }
+      }
+    } catch (error) {
+      // The node reports a failed database itself, and then boots again.
+      if (!(error instanceof StoreError)) this.#fail(errorMessage(error));
+      return;
+    }
+    if (this.#isClosed || scan !== this.#scans) return;
+    this.#isComplete = true;
+    await this.#flush();
+  }
+
+  #takePending(): JournalEntries {
+    const entries = this.#pending;
+    this.#pending = new Map();
+    return entries;
+  }
+
+  #putBack(entries: JournalEntries): void {
+    for (const entry of entries.values()) addEntry(this.#options.schema, this.#pending, entry);
+  }
+
+  #fail(reason: string): void {
+    const { log, path } = this.#options;
+    if (this.#error === undefined) {
+      log.warn('node', `cannot ${WRITE_ACTION}`, { file: path, reason, fix: WRITE_FIX });
+    }
+    this.#error = reason;
+    clearTimeout(this.#timer);
+    if (this.#isClosed) return;
+    this.#timer = setTimeout(() => {
+      if (this.#error !== undefined) void this.rebuild();
+    }, RETRY_MS).unref();
+  }
+}
