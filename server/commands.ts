@@ -19,7 +19,7 @@ const GROUPS = Object.entries({
     'recall',
     'stats',
   ],
-  'Run a node': ['config', 'reload', 'backup', 'restore', 'ready', 'notify'],
+  'Run a node': ['config', 'reload', 'backup', 'restore', 'journal', 'ready', 'notify'],
   'Run a cluster': ['cluster', 'node'],
   'Manage keys and access': ['ca', 'operator', 'audit'],
 });

@@ -35,7 +35,7 @@ test('akamu.example.toml matches the schema', () => {
 
 test('the example parses to the defaults', () => {
   const example = readConfig(EXAMPLE, 'akamu.example.toml');
-  const defaults = readConfig('', 'defaults');
+  const defaults = readConfig('', 'akamu.example.toml');
   assert.ok(example.ok && defaults.ok);
   assert.equal(example.config, defaults.config);
 });

@@ -127,7 +127,50 @@ test('a wrong key password is refused before anything is restored', async () => 
   assert.equal(readdirSync('.'), []);
 });
 
-test('a restore says what it loses, and the node reports it until it is repaired', async () => {
+async function restore(backup: string): Promise<string> {
+  await node.stop();
+  rmSync(`${node.databaseFile}.before-restore`, { force: true });
+  return akamu(`restore ${backup} --force`);
+}
+
+async function logIn(token: string): Promise<number> {
+  const headers = { Authorization: `Bearer ${token}` };
+  return (await fetch(`${node.adminUrl}/admin/session`, { headers })).status;
+}
+
+async function tokenFrom(line: string): Promise<string> {
+  return JSON.parse((await runCommand(`${line} --json`.split(' '))).out).token;
+}
+
+test("after `journal forget`, a restore undoes a thief's work, and the audit log says so", async () => {
+  const owner = await tokenFrom('operator create owner --role administrator');
+  await akamu('backup ../dawn');
+  await akamu(`revoke ${serial} --reason keyCompromise`);
+  const stolen = await tokenFrom('operator token owner');
+  assert.match(await akamu('journal forget --yes', 1), 'the node is running');
+  assert.match(await restore('../dawn'), /will reapply .*1 operator lock.*akamu journal forget/);
+  await node.start();
+  assert.equal([await logIn(owner), await logIn(stolen)], [401, 401]);
+  assert.match(await status(), 'operator-locked');
+  assert.match(await akamu('operator list'), /owner +administrator +locked/);
+  await node.stop();
+  assert.match(await akamu('journal forget --yes'), 'nothing to forget');
+  await restore('../dawn');
+  assert.match(await akamu('journal forget --dry-run'), `forget revocation: ${serial}`);
+  assert.match(await akamu('journal forget', 1), /forget operator lock: owner.*pass --yes/s);
+  await akamu('journal forget --yes');
+  await node.start();
+  assert.equal([await logIn(owner), await logIn(stolen)], [200, 401]);
+  assert.match(await akamu(`cert show ${serial}`), /state +valid/);
+  assert.not.match(await status(), 'operator-locked');
+  await node.until('audit it', async () =>
+    /withdrawals forgotten/.test(await akamu('audit list --json')),
+  );
+  await akamu('node accept-loss --yes');
+  await akamu(`backup ../night ${WITH_KEYS} --force`);
+});
+
+test('a restore says what it loses, and the node reports that until it is accepted', async () => {
   await akamu(`revoke ${serial}`);
   await akamu('operator create jane --role administrator');
   await akamu('operator delete former');
@@ -140,24 +183,32 @@ test('a restore says what it loses, and the node reports it until it is repaired
     prompt: async () => 'no',
   });
   assert.match(declined.err, /unexpired certificate.*nothing was restored/s);
+  const output = await restore('../night');
   assert.match(
-    await akamu('restore ../night --force'),
-    '1 CA key, 2 CA chains, 1 CA revocation, 1 operator, 1 operator removal and 1 revocation',
+    output,
+    /the backup was made on .*1 CA revocation, 1 revocation and 1 operator removal/s,
   );
-  await node.start();
-  assert.match(await status(), 'data-loss');
-  assert.match(await akamu('cert create b.example.com', 1), 'revoked');
+  assert.match(output, /the backup lacks the changes from .* UTC to /);
   assert.match(await akamu('backup ../noon --force', 1), 'that the database has lost');
-  assert.match(await akamu('node accept-loss --dry-run'), `revocation: ${serial}`);
-  await akamu(`revoke ${serial}`);
-  assert.not.match(await akamu('node accept-loss', 1), serial);
+  await node.start();
+  assert.match(await status(), /data-loss.*reapplied from the journal: .*1 CA key/s);
+  assert.match(await akamu(`cert show ${serial}`), 'revoked');
+  assert.not.match(await akamu('operator list'), /former|jane/);
+  await issue();
+  const { issuer } = new X509Certificate(readFileSync(`issued-${issued}.crt`));
+  assert.is.not(issuer, new X509Certificate(readFileSync(node.issuerFile)).subject);
+  assert.match(await akamu('backup ../noon --force', 1), 'that the database has lost');
+  assert.match(await akamu('backup ../evening'), 'warning: this backup is incomplete');
+  assert.match(await akamu('node accept-loss', 1), /lost: the changes from.*pass --yes/s);
   await akamu('node accept-loss --yes');
   assert.not.match(await status(), 'data-loss');
-  assert.match(await akamu('audit list --json'), 'node: data loss accepted');
+  assert.not.match(await akamu('backup ../noon --force'), 'incomplete');
+  assert.match(await akamu('audit list --json'), /data loss accepted.*journal replayed/s);
 });
 
-test('with an empty database, the key stays revoked and the admin API stays closed', async () => {
-  await node.stop();
+test('even after forgetting, the key stays revoked and the admin API stays closed', async () => {
+  await restore('../night');
+  assert.match(await akamu('journal forget --yes'), /forget CA key.*keep CA revocation/s);
   rmSync(node.databaseFile);
   assert.match(await akamu('config check', 1), 'revoked');
   for (const line of ['ca renew', 'ca csr']) {
@@ -169,7 +220,6 @@ test('with an empty database, the key stays revoked and the admin API stays clos
   assert.match(await akamu('cert create b.example.com', 1), 'revoked');
   await akamu('ca renew --new-key');
   assert.ok(await issue());
-  assert.not.match(await akamu('node accept-loss --dry-run'), 'CA revocation');
 });
 
 test.run();

@@ -115,7 +115,12 @@ test('a restore without the vote file says that the issuance log stalls, and wha
   enter(join(root, 'log'), { 'akamu.toml': '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"' });
   assert.match(await restore(), /log-votes,.*stall.*log-key\.pem.*trust_anchor_id/s);
   put({ 'data/ca/log-votes': '' });
-  assert.is(await restore(), '');
+  const output = await restore();
+  assert.not.match(output, 'log-votes');
+  assert.match(
+    output,
+    /^the backup was made on 20.*\nwarning: this host has no journal.*cert import/,
+  );
 });
 
 test('an owner is found by name, whatever its ID on the new host', () => {

@@ -50,7 +50,7 @@ export type Header = TypeOf<typeof isHeader>;
 /** A point in a database's history. The database and the journal each hold the latest one. */
 export const isStamp = object({
   journal: string,
-  /** The boot of the core that wrote it, and its number within that boot. */
+  /** The boot of the core that wrote it. A restored database repeats counts, but not with this. */
   boot: string,
   count,
   /** The database had all of the node's writes up to this time. */

@@ -49,11 +49,10 @@ const NO_CHANGES: Batch = { records: [], forget: [], meta: new Map() };
 export async function readStamp(database: Pick<Store, 'load'>): Promise<StoredStamp> {
   const rows = await database.load(STAMP_KEYS);
   const stamps = rows.map((row): unknown => row?.fields).filter(isStamp);
-  const [earlier, later] = stamps.sort((a, b) =>
-    a.boot === b.boot ? a.count - b.count : a.atMs - b.atMs,
-  );
-  const isPair = later?.boot === earlier?.boot && later?.count === (earlier?.count ?? 0) + 1;
-  return isPair ? { stamp: later, isMixed: false } : { stamp: earlier, isMixed: stamps.length > 0 };
+  const [earlier, later] = stamps.sort((a, b) => a.count - b.count);
+  if (earlier === undefined || later === undefined) return { stamp: earlier, isMixed: false };
+  const isMixed = later.count !== earlier.count + 1;
+  return { stamp: isMixed ? earlier : later, isMixed };
 }
 
 export class StampedStore implements Store {
@@ -61,15 +60,21 @@ export class StampedStore implements Store {
   readonly vacuum?: () => Promise<void>;
   readonly #store: Store;
   readonly #schema: Schema;
-  /** Both are undefined before `begin`, while the store only passes requests on. */
+  /** Undefined before `begin`, while commits are not journaled. */
   #recorder: Recorder | undefined;
+  /** The latest one, once all commits so far are done. A new database has none. */
   #stamp: Stamp | undefined;
   #timer: NodeJS.Timeout | undefined;
   /** Resolves once the last commit that wrote a stamp has been verified and journaled. */
   #stamping: Promise<void> | undefined;
   #hasGoneBack = false;
 
-  constructor(store: Store, schema: Schema) {
+  static async open(store: Store, schema: Schema): Promise<StampedStore> {
+    return new StampedStore(store, schema, (await readStamp(store)).stamp);
+  }
+
+  private constructor(store: Store, schema: Schema, stamp: Stamp | undefined) {
+    this.#stamp = stamp;
     this.#store = store;
     this.#schema = schema;
     if (store.sqlite) this.sqlite = store.sqlite;
@@ -80,13 +85,20 @@ export class StampedStore implements Store {
     return this.#hasGoneBack;
   }
 
-  /** Writes the first stamps of a boot. Returns the later one. */
-  async begin(start: Omit<Stamp, 'count'>, recorder: Recorder): Promise<Stamp> {
-    const stamps = [0, 1].map((count) => ({ ...start, count }));
+  get stamp(): Stamp | undefined {
+    return this.#stamp;
+  }
+
+  /** Call this before a replay, so that loading the same dump again cannot undo it unnoticed. */
+  async mark(boot: string): Promise<void> {
+    if (this.#stamp !== undefined) await this.#commitStamped(NO_CHANGES, [], { boot });
+  }
+
+  /** Writes and returns the first stamp of a boot. Later commits are journaled. */
+  async begin(journal: string, boot: string, recorder: Recorder | undefined): Promise<Stamp> {
+    await this.#commitStamped(NO_CHANGES, [], { journal, boot, atMs: Date.now() });
     this.#recorder = recorder;
-    this.#stamp = stamps[1]!;
-    await this.#store.commit({ ...NO_CHANGES, records: stamps.map(stampRecord) });
-    return stamps[1]!;
+    return this.#stamp!;
   }
 
   async commit(batch: Batch): Promise<void> {
@@ -153,11 +165,15 @@ export class StampedStore implements Store {
     if (!this.#hasGoneBack) this.#commitStamped(NO_CHANGES, []).catch(() => {});
   };
 
-  #commitStamped(batch: Batch, entries: readonly Draft[]): Promise<void> {
+  #commitStamped(
+    batch: Batch,
+    entries: readonly Draft[],
+    changes: Partial<Stamp> = { atMs: Date.now() },
+  ): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    const previous = this.#stamp!;
-    const stamp = { ...previous, count: previous.count + 1, atMs: Date.now() };
+    const previous = this.#stamp;
+    const stamp = { ...previous, count: (previous?.count ?? 0) + 1, ...changes } as Stamp;
     this.#stamp = stamp;
     const stamping = Promise.all([
       this.#store.commit({ ...batch, records: [...batch.records, stampRecord(stamp)] }),
@@ -165,8 +181,8 @@ export class StampedStore implements Store {
       this.#stamping,
     ]).then(([, rows]) => {
       this.#noteWrites(batch);
-      this.#verify(rows, previous, stamp);
-      return this.#recorder!.append(entries, stamp);
+      this.#verify(rows, previous ?? stamp, stamp);
+      return this.#recorder?.append(entries, stamp);
     });
     this.#stamping = stamping;
     return stamping;

@@ -55,8 +55,9 @@ export class JournalWriter implements Recorder {
   readonly #unstamped = new Map<string, number>();
   #isComplete = false;
   #error: string | undefined;
-  #upkeep: Promise<void> = Promise.resolve();
-  #isCompacting = false;
+  #lastRewrite: Promise<void> = Promise.resolve();
+  /** Those that are running or waiting. */
+  #rewrites = 0;
   #scans = 0;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -110,7 +111,8 @@ export class JournalWriter implements Recorder {
     this.#stamp = stamp;
     for (const entry of entries) addEntry(this.#options.schema, this.#pending, entry);
     await this.#flush();
-    if (this.#file.isBloated && !this.#isCompacting) void this.#compact();
+    if (this.#file.isBloated && this.#rewrites === 0 && this.#error === undefined)
+      void this.#rewrite(false);
   }
 
   /** Changes the header. With `vector`, also gives up on the writes beyond it. */
@@ -133,7 +135,7 @@ export class JournalWriter implements Recorder {
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    await within(APPEND_MS, this.#upkeep);
+    await within(APPEND_MS, this.#lastRewrite);
   }
 
   async #flush(): Promise<void> {
@@ -149,35 +151,33 @@ export class JournalWriter implements Recorder {
     this.#fail(error);
   }
 
-  async #compact(): Promise<void> {
-    this.#isCompacting = true;
-    await this.#rewrite(false);
-    this.#isCompacting = this.#error !== undefined;
+  /** Runs after any earlier rewrite. Never rejects. */
+  #rewrite(mustScan: boolean): Promise<void> {
+    this.#rewrites++;
+    this.#lastRewrite = this.#lastRewrite.then(async () => {
+      if (mustScan) this.#isComplete = false;
+      if (!this.#isClosed) await this.#replaceFile();
+      this.#rewrites--;
+    });
+    return this.#lastRewrite;
   }
 
-  /** Never rejects. */
-  #rewrite(mustScan: boolean): Promise<void> {
-    this.#upkeep = this.#upkeep.then(async () => {
-      if (this.#isClosed) return;
-      if (mustScan) this.#isComplete = false;
-      const entries = this.#takePending();
-      try {
-        await this.#file.replace(
-          headerLine(this.#header),
-          (bytes) => this.#entriesToKeep(entries, bytes),
-          () => stampLine(this.#stamp!, new Map(this.#written), this.#isComplete),
-        );
-      } catch (error) {
-        this.#putBack(entries);
-        return this.#fail(errorMessage(error));
-      }
-      if (this.#error !== undefined) this.#options.log.info('node', 'the journal is written again');
-      this.#error = undefined;
-      this.#isCompacting = false;
-      if (this.#pending.size > 0) await this.#flush();
-      if (!this.#isComplete) void this.#scan(entries);
-    });
-    return this.#upkeep;
+  async #replaceFile(): Promise<void> {
+    const entries = this.#takePending();
+    try {
+      await this.#file.replace(
+        headerLine(this.#header),
+        (bytes) => this.#entriesToKeep(entries, bytes),
+        () => stampLine(this.#stamp!, new Map(this.#written), this.#isComplete),
+      );
+    } catch (error) {
+      this.#putBack(entries);
+      return this.#fail(errorMessage(error));
+    }
+    if (this.#error !== undefined) this.#options.log.info('node', 'the journal is written again');
+    this.#error = undefined;
+    if (this.#pending.size > 0) await this.#flush();
+    if (!this.#isComplete) void this.#scan(entries);
   }
 
   /** Adds the entries in the first `bytes` of the file to `entries`, and returns those that still matter. */

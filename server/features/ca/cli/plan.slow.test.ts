@@ -182,13 +182,24 @@ test('a retired root is neither offered nor trusted, even after a restore', asyn
   assert.is(await (await operator('new'))(), 200);
   assert.match((await run('ca switch-root --back', 1)).text, 'only one root');
 
+  const restore = async (backup: string): Promise<void> => {
+    await node.stop();
+    await run(`restore @${backup} --force`);
+    rmSync(`${node.databaseFile}.before-restore`);
+  };
+  await restore('before-move');
+  await node.start();
+  await issue('restored');
+  assert.equal([await logIn(), await stateOf('restored')], [401, 'valid']);
+  assert.is(await fetchText('/ca/roots'), root);
+
+  // Forgetting undoes the move to the new root, but not the retirement of the old one.
   for (const [backup, rootKey, repair] of [
     ['before-switch', 'next.key', 'switch-root'],
     ['before-move', 'root.key', 'new-root --new-root-key @third.key'],
   ] as const) {
-    await node.stop();
-    await run(`restore @${backup} --force`);
-    rmSync(`${node.databaseFile}.before-restore`);
+    await restore(backup);
+    await run('journal forget --yes');
     await node.start();
     assert.is(await logIn(), 401);
     const { text } = await run(`ca renew --new-key --root-key @${rootKey}`, 1);

@@ -27,7 +27,7 @@ import { JournalWriter, WRITE_ACTION, WRITE_FIX } from '../../../node/journal/wr
 import { journalLocation } from '../../ca/journal.ts';
 import { journalEvent } from './events.ts';
 import { type History, headerFor, lineageOf, readHistory } from './history.ts';
-import { type Loss, readLoss, saveLoss, vectorIn } from './loss.ts';
+import { isLossStored, type Loss, readLoss, saveLoss, vectorIn } from './loss.ts';
 import { recover, recoverWithoutJournal } from './recovery.ts';
 
 declare module '../../../api/route.ts' {
@@ -58,7 +58,6 @@ export interface JournalBoot {
 
 /** A dump is loaded table by table, and would overwrite a replay that came in between. */
 const SETTLE_MS = 2_000;
-const NO_RECORDER = { noteWrite: () => {}, append: async () => {} };
 
 export class Journal implements Fallible {
   readonly #config: Config;
@@ -69,6 +68,7 @@ export class Journal implements Fallible {
   #opened: Opened | undefined;
   #writer: JournalWriter | undefined;
   #readError: string | undefined;
+  #mayHaveLoss = false;
 
   constructor(config: Config, log: Log) {
     this.#config = config;
@@ -101,10 +101,10 @@ export class Journal implements Fallible {
   async open(database: Store): Promise<Store> {
     if (this.#location === undefined) return database;
     const wasInUse = this.#store?.hasGoneBack === true;
-    const store = new StampedStore(database, SCHEMA);
     await this.#writer?.close();
     const last = this.#writer?.memory.stamp;
-    if (last && !hasReached((await readStamp(store)).stamp, last)) await sleep(SETTLE_MS);
+    if (last && !hasReached((await readStamp(database)).stamp, last)) await sleep(SETTLE_MS);
+    const store = await StampedStore.open(database, SCHEMA);
     try {
       this.#opened = (await this.#current(store)) ?? (await this.#replay(store, wasInUse));
     } catch (error) {
@@ -113,6 +113,7 @@ export class Journal implements Fallible {
       await recoverWithoutJournal(store);
     }
     this.#store = store;
+    this.#mayHaveLoss = await isLossStored(store);
     return store;
   }
 
@@ -127,7 +128,7 @@ export class Journal implements Fallible {
     if (opened.kind === 'unreadable') {
       for (const { action, ...fields } of this.failures)
         this.#log.warn('node', `cannot ${action}`, fields);
-      await store.begin({ journal: '', boot, atMs: Date.now() }, NO_RECORDER);
+      await store.begin(store.stamp?.journal ?? '', boot, undefined);
       return;
     }
     const path = ownFile(location);
@@ -140,7 +141,7 @@ export class Journal implements Fallible {
       history ?? { entries: new Map(), written: EMPTY_VECTOR },
     );
     this.#writer = writer;
-    const stamp = await store.begin({ journal: header.id, boot, atMs: Date.now() }, writer);
+    const stamp = await store.begin(header.id, boot, writer);
     if (opened.kind === 'current' && isDeepStrictEqual(header, opened.header)) {
       return writer.resume(opened.summary, stamp);
     }
@@ -153,7 +154,11 @@ export class Journal implements Fallible {
 
   /** What the database has lost and not regained. Rejects with a StoreError. */
   async loss(): Promise<Loss | undefined> {
-    return this.#store && readLoss(this.#store);
+    if (!this.#mayHaveLoss) return undefined;
+    const loss = await readLoss(this.#store!);
+    // Otherwise a record that is deleted later would look lost again.
+    if (loss === undefined) await this.acceptLoss();
+    return loss;
   }
 
   /** Stops reporting the loss. Whatever was put back in force stays so. */
@@ -161,6 +166,7 @@ export class Journal implements Fallible {
     const store = this.#store!;
     await this.#writer?.amend({ lost: [] }, await vectorIn(store));
     await saveLoss(store, undefined);
+    this.#mayHaveLoss = false;
   }
 
   async markAudited(): Promise<void> {
@@ -194,16 +200,16 @@ export class Journal implements Fallible {
     if (stamp?.boot !== (await store.meta()).get('boot')) return undefined;
     const summary = await readJournal(only.file);
     const isSame = hasReached(stamp, summary.stamp) && hasReached(summary.stamp, stamp);
-    const hasMore = !!this.#writer && this.#writer.error !== undefined;
+    const hasMore = this.#writer?.error !== undefined;
     if (!isSame || hasMore || !summary.isComplete || summary.damagedLines > 0) return undefined;
     return { kind: 'current', header: only.header, summary };
   }
 
-  async #replay(store: Store, wasInUse: boolean): Promise<Opened> {
+  async #replay(store: StampedStore, wasInUse: boolean): Promise<Opened> {
     const warn = (message: string): void => this.#log.warn('node', message);
     const history = this.#withMemory(await readHistory(this.#config, store, warn));
     if (history === undefined) {
-      if ((await readStamp(store)).stamp !== undefined) {
+      if (store.stamp !== undefined) {
         warn('this host has no journal for the database; if that was restored, see docs/backup.md');
       }
       return { kind: 'replayed', history, reapplied: '' };

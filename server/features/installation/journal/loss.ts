@@ -103,6 +103,10 @@ export async function readLoss(database: Database): Promise<Loss | undefined> {
   return isOver ? undefined : { ...stored, writes, records };
 }
 
+export async function isLossStored(database: Database): Promise<boolean> {
+  return (await database.load([LOSS]))[0] !== undefined;
+}
+
 /** Replaces the stored loss, or removes it. */
 export function saveLoss(store: Pick<Store, 'commit'>, loss: Loss | undefined): Promise<void> {
   const meta = new Map();

@@ -7,9 +7,9 @@ import { SCHEMA } from '../../../../core/modules.ts';
 import { addEntry, type JournalEntries } from '../../../../core/runtime/journal.ts';
 import type { Log } from '../../../../io/log.ts';
 import type { Progress } from '../../../../io/progress.ts';
-import type { Store } from '../../../../io/store/store.ts';
 import { loadIdentity } from '../../../node/identity.ts';
 import { replayInto, type Withdrawal } from '../../../node/journal/replay.ts';
+import type { StampedStore } from '../../../node/journal/stamped-store.ts';
 import type { History } from './history.ts';
 import { describeLoss, findLoss, saveLoss, summarize } from './loss.ts';
 import { SOME_OPERATOR } from './marker.ts';
@@ -18,7 +18,7 @@ const PROGRESS_MS = 2_000;
 
 /** Returns the history that is still open, and a summary of what was put back in force. */
 export async function recover(
-  store: Store,
+  store: StampedStore,
   history: History,
   wasInUse: boolean,
   log: Log,
@@ -36,16 +36,18 @@ export async function recover(
 }
 
 /** Assumes the worst of a journal that cannot be read: the database went back, and had an operator. */
-export async function recoverWithoutJournal(store: Store): Promise<void> {
+export async function recoverWithoutJournal(store: StampedStore): Promise<void> {
   await replayAll(store, new Map([[keyText(SOME_OPERATOR), SOME_OPERATOR]]), () => {});
 }
 
 async function replayAll(
-  store: Store,
+  store: StampedStore,
   entries: JournalEntries,
   progress: Progress,
 ): Promise<readonly Withdrawal[]> {
-  const { replica } = await loadIdentity(store, SCHEMA, randomBytes(4).toString('hex'));
+  const boot = randomBytes(4).toString('hex');
+  await store.mark(boot);
+  const { replica } = await loadIdentity(store, SCHEMA, boot);
   return replayInto(store, replica, entries, progress);
 }
 

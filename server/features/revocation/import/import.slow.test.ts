@@ -250,24 +250,21 @@ test('revoking a file imports it, and never revokes another with its serial numb
   );
 });
 
-test('after a restore, the finding names the last CRL, and an archive brings back the rest', async () => {
+test('a restore keeps the CRL, and an archive brings back the certificates', async () => {
   const entries = await crlEntries();
   await akamu('cert export archive.gz --name example.com');
   await node.stop();
   await akamu('restore empty.backup --force');
   await node.start();
-  assert.equal(await crlEntries(), []);
-  await node.stop();
-  await node.start();
-  const [command] = /cert import [^"]+/.exec(await status())!;
-  assert.match(await akamu(command), 'imported 0 certificates and 3 revocations');
   assert.equal(await crlEntries(), entries);
-  assert.not.match(await status(), 'data-loss');
+  assert.match(await status(), 'data-loss');
+  assert.match(await akamu('cert export partial.gz'), 'warning: this archive may be incomplete');
   assert.match(
     await akamu('cert import archive.gz'),
     'imported 5 certificates and 0 revocations\nalready had 0 certificates and 2 revocations',
   );
   assert.match(await akamu(`cert show ${LONG}`), /revoked since 2024-01-02.*keyCompromise/);
+  await akamu('node accept-loss --yes');
   await node.stop();
   await node.start();
   assert.equal(await crlEntries(), entries);

@@ -1,0 +1,405 @@
+// The journal of a server in this process: damaged and unwritable files, databases that go back while
+// it runs, and peers that fill the gap. ../recovery.slow.test.ts has the commands.
+
+import { X509Certificate } from 'node:crypto';
+import {
+  appendFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { type Callback, test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import { copySqlite } from '../../../../io/store/sql/sqlite-backup.ts';
+import { connectSqlite } from '../../../../io/store/sql/sqlite-driver.ts';
+import { MARIADB, POSTGRES, suiteOn } from '../../../../io/store/testing/test-database.ts';
+import { until } from '../../../../tools/rig/until.ts';
+import { AcmeClient } from '../../../testing/acme-client.ts';
+import type { Member } from '../../../testing/member.ts';
+import { type Start, withMembers } from '../../../testing/members.ts';
+
+const TABLES = ['records', 'meta', 'search_terms'];
+
+const forTables = (sql: (table: string) => string, separator = '; ') =>
+  TABLES.map(sql).join(separator);
+const REFILL = forTables(
+  (table) => `DELETE FROM ${table}; INSERT INTO ${table} SELECT * FROM kept_${table}`,
+);
+/** Each puts the copies in place at once, so that the node's own writes cannot get in between. */
+const PUT_BACK = {
+  sqlite: `BEGIN IMMEDIATE; ${REFILL}; COMMIT`,
+  postgres: `BEGIN; LOCK TABLE ${TABLES.join()}; ${REFILL}; COMMIT`,
+  mariadb: `RENAME TABLE ${forTables((table) => `${table} TO lost_${table}, kept_${table} TO ${table}`, ', ')}`,
+};
+
+interface Database {
+  readonly kind: keyof typeof PUT_BACK;
+  readonly sql: (text: string) => Promise<unknown>;
+}
+
+/** The files of the member `a`. */
+class Host {
+  readonly folder: string;
+  readonly database: string;
+
+  constructor(directory: string) {
+    this.folder = join(directory, 'a');
+    this.database = join(directory, 'a.db');
+  }
+
+  get journal(): string {
+    return join(this.folder, readdirSync(this.folder).find((name) => name.endsWith('.log'))!);
+  }
+
+  backUp(): Promise<void> {
+    return copySqlite(this.database, `${this.database}.backup`);
+  }
+
+  restore(): void {
+    writeFileSync(this.database, readFileSync(`${this.database}.backup`));
+  }
+}
+
+function onHost(run: (start: Start, host: Host) => Promise<void>): Callback {
+  return () => withMembers((start, _, directory) => run(start, new Host(directory)));
+}
+
+async function issue(member: Member): Promise<string> {
+  const client = new AcmeClient();
+  await client.register(member);
+  const { pem } = await client.certificate([member], 'a.test');
+  return new X509Certificate(pem).serialNumber.toLowerCase();
+}
+
+async function post(member: Member, path: string, body: object = {}): Promise<Response> {
+  const text = JSON.stringify(body);
+  const headers = { ...member.asHost('POST', path, text), 'Content-Type': 'application/json' };
+  const response = await fetch(member.url + path, { method: 'POST', headers, body: text });
+  assert.is(response.status, 200, await response.text());
+  return response;
+}
+
+const revoke = (member: Member, serial: string) => post(member, '/admin/revoke', { serial });
+
+/** Undefined if the node does not serve its CRL. */
+async function crlOf(member: Member): Promise<string[] | undefined> {
+  const response = await fetch(`${member.acmeUrl}/ca/crl`);
+  const der = new Uint8Array(await response.arrayBuffer());
+  return response.ok ? parseCrl(der).revoked.map(({ serial }) => serial) : undefined;
+}
+
+async function findings({ health }: Member, ...codes: string[]): Promise<string[]> {
+  await health.refresh();
+  const found = health.findings.filter(({ code }) => codes.includes(code));
+  return found.map(({ message, details = [] }) => [message, ...details].join('\n'));
+}
+
+const problems = (member: Member) =>
+  findings(member, 'data-loss', 'journal-replaced', 'task-failing');
+
+async function needsToken(member: Member): Promise<boolean> {
+  return (await fetch(`${member.url}/admin/config`)).status === 401;
+}
+
+/** A stopped node whose backup lacks one revocation. */
+async function withLaterRevocation(start: Start, host: Host): Promise<string> {
+  const member = await start('a');
+  const serial = await issue(member);
+  await host.backUp();
+  await revoke(member, serial);
+  await member.close();
+  return serial;
+}
+
+test(
+  'a restart replays nothing, and a restore that loses nothing is no finding',
+  onHost(async (start, host) => {
+    const first = await start('a');
+    await revoke(first, await issue(first));
+    await host.backUp();
+    await first.close();
+    const before = readFileSync(host.journal, 'utf8');
+    const second = await start('a');
+    await second.close();
+    assert.ok(readFileSync(host.journal, 'utf8').startsWith(before), 'a start must only append');
+    host.restore();
+    const third = await start('a');
+    assert.equal([await problems(third), await needsToken(third)], [[], false]);
+  }),
+);
+
+test(
+  'the loss of a certificate alone is reported with its period, until a newer backup is restored',
+  onHost(async (start, host) => {
+    const first = await start('a');
+    await host.backUp();
+    await issue(first);
+    await first.close();
+    renameSync(host.database, `${host.database}.newer`);
+    host.restore();
+    for (let starts = 0; starts < 2; starts++) {
+      const member = await start('a');
+      assert.match(
+        (await problems(member))[0]!,
+        /lost the changes from 20.* UTC to 20.*nothing was needed/s,
+      );
+      await member.close();
+    }
+    renameSync(`${host.database}.newer`, host.database);
+    assert.equal(await problems(await start('a')), []);
+  }),
+);
+
+test(
+  'an acknowledged revocation is already in the journal',
+  onHost(async (start, host) => {
+    const member = await start('a');
+    const serial = await issue(member);
+    await revoke(member, serial);
+    assert.match(readFileSync(host.journal, 'utf8'), serial);
+  }),
+);
+
+const DAMAGE = {
+  'a torn line': (text: string) => `${text}12345678 ["certificate","0`,
+  'a flipped bit in an entry': (text: string) =>
+    `${text}${text.split('\n').at(-3)!.replace('"', '#')}\n`,
+  'a lost header': (text: string) => text.slice(20),
+};
+
+for (const [name, damage] of Object.entries(DAMAGE)) {
+  test(
+    `${name} is a finding, and the other lines are replayed`,
+    onHost(async (start, host) => {
+      const serial = await withLaterRevocation(start, host);
+      const damaged = damage(readFileSync(host.journal, 'utf8'));
+      writeFileSync(host.journal, damaged);
+      host.restore();
+      const member = await start('a');
+      assert.equal([await crlOf(member), await needsToken(member)], [[serial], true]);
+      assert.match((await findings(member, 'journal-replaced'))[0]!, 'was damaged');
+      const copy = join(
+        host.folder,
+        readdirSync(host.folder).find((each) => each.endsWith('.damaged'))!,
+      );
+      assert.is(readFileSync(copy, 'utf8'), damaged);
+      rmSync(copy);
+      assert.equal(await findings(member, 'journal-replaced'), []);
+    }),
+  );
+}
+
+test(
+  'a journal that is emptied, deleted or edited is filled from the database again',
+  onHost(async (start, host) => {
+    const serial = await withLaterRevocation(start, host);
+    const { journal } = host;
+    const isFilled = () =>
+      until(
+        () => readFileSync(journal, 'utf8').includes(serial),
+        () => 'not filled',
+      );
+    writeFileSync(journal, '');
+    const member = await start('a');
+    await isFilled();
+    rmSync(journal);
+    assert.is((await problems(member)).length, 1);
+    await isFilled();
+    appendFileSync(journal, 'a note\n');
+    assert.is((await problems(member)).length, 2);
+  }),
+);
+
+test(
+  'an unreadable journal is a finding, closes the admin API, and is replayed once it can be read',
+  onHost(async (start, host) => {
+    const serial = await withLaterRevocation(start, host);
+    const { journal } = host;
+    renameSync(journal, `${journal}.kept`);
+    mkdirSync(journal);
+    host.restore();
+    const blind = await start('a');
+    assert.match((await problems(blind))[0]!, /cannot read its journal.*EISDIR/s);
+    assert.ok(await needsToken(blind));
+    await issue(blind);
+    await blind.close();
+    rmSync(journal, { recursive: true });
+    renameSync(`${journal}.kept`, journal);
+    const member = await start('a');
+    assert.equal(await crlOf(member), [serial]);
+    assert.match((await problems(member))[0]!, 'has lost');
+  }),
+);
+
+test(
+  'a revocation that cannot be journaled succeeds with a warning, and is written later',
+  onHost(async (start, host) => {
+    const member = await start('a');
+    const serial = await issue(member);
+    const { journal } = host;
+    rmSync(journal);
+    mkdirSync(`${journal}.new`);
+    const response = await revoke(member, serial);
+    assert.match(response.headers.get('Akamu-Warning')!, 'cannot write its journal');
+    assert.equal(await crlOf(member), [serial]);
+    assert.match((await problems(member))[0]!, 'cannot write its journal');
+    rmSync(`${journal}.new`, { recursive: true });
+    await member.logged(/the journal is written again/);
+    assert.match(readFileSync(journal, 'utf8'), serial);
+    assert.equal(await problems(member), []);
+  }),
+);
+
+test(
+  "a new CA sets its predecessor's journal aside, which applies again if that CA returns",
+  onHost(async (start, host) => {
+    const serial = await withLaterRevocation(start, host);
+    rmSync(host.database);
+    const other = await start('a', { caDirectory: join(host.folder, 'other') });
+    assert.equal([await crlOf(other), await needsToken(other)], [[], false]);
+    assert.match((await problems(other)).join(), /^[^,]*belonged to a different CA[^\n]*$/);
+    await other.close();
+    host.restore();
+    rmSync(join(host.folder, 'cluster-secret.pem'));
+    assert.equal(await crlOf(await start('a')), [serial]);
+  }),
+);
+
+test(
+  'a test restore next to production applies its journal, and adds nothing to it',
+  onHost(async (start, host) => {
+    const first = await start('a');
+    const [revoked, valid] = [await issue(first), await issue(first)];
+    await host.backUp();
+    await revoke(first, revoked!);
+    await first.close();
+    const { journal } = host;
+    const before = readFileSync(journal);
+    const copy = await start('a', {
+      host: '127.0.0.2',
+      databaseUrl: `sqlite://${host.database}.backup`,
+    });
+    assert.equal(await crlOf(copy), [revoked]);
+    await revoke(copy, valid!);
+    await copy.close();
+    assert.ok(before.equals(readFileSync(journal)));
+    const production = await start('a');
+    assert.equal([await crlOf(production), await problems(production)], [[revoked], []]);
+  }),
+);
+
+test(
+  'the journal follows a node to another address, and to another database',
+  onHost(async (start, host) => {
+    const serial = await withLaterRevocation(start, host);
+    rmSync(host.database);
+    const moved = await start('a', { host: '127.0.0.2' });
+    assert.equal(await crlOf(moved), [serial]);
+    await moved.close();
+    assert.is(readdirSync(host.folder).filter((name) => name.startsWith('journal-')).length, 1);
+    const databaseUrl = `sqlite://${host.database}.other`;
+    assert.equal(await crlOf(await start('a', { host: '127.0.0.3', databaseUrl })), [serial]);
+  }),
+);
+
+test(
+  'a loss ends when a peer supplies the data',
+  onHost(async (start, host) => {
+    const b = await start('b', { gossip: {} });
+    const gossip = { peers: [b.url] };
+    const first = await start('a', { gossip });
+    await first.ready();
+    await host.backUp();
+    const serial = await issue(first);
+    await revoke(first, serial);
+    await first.engine.leave();
+    await first.close();
+    await b.close();
+    host.restore();
+    const a = await start('a', { gossip, port: first.port });
+    await a.ready();
+    assert.match((await findings(a, 'data-loss'))[0]!, 'reapplied from the journal: 1 revocation');
+    await start('b', { gossip: {}, port: b.port });
+    await until(
+      async () => (await findings(a, 'data-loss')).length === 0,
+      () => a.lines.join('\n'),
+    );
+    assert.equal(await crlOf(a), [serial]);
+  }),
+);
+
+/** Loads an older copy of the tables over the open connections, as a dump does. */
+async function goesBackWhileRunning(
+  member: Member,
+  { kind, sql }: Database,
+  writesFirst: boolean,
+): Promise<void> {
+  const [lost, later] = [await issue(member), await issue(member)];
+  const jane = await post(member, '/admin/operators', { name: 'jane', role: 'administrator' });
+  assert.is(jane.headers.get('Akamu-Warning'), null);
+  for (const table of TABLES) {
+    const shape = kind === 'mariadb' ? `LIKE ${table}` : `AS SELECT * FROM ${table} LIMIT 0`;
+    await sql(`CREATE TABLE kept_${table} ${shape}`);
+    await sql(`INSERT INTO kept_${table} SELECT * FROM ${table}`);
+  }
+  await revoke(member, lost!);
+  const view = member.engine.operator();
+  assert.ok(view !== 'stopped');
+  await sql(PUT_BACK[kind]);
+  if (writesFirst) await view.command({ kind: 'revoke', serial: later! });
+  const served = await crlOf(member);
+  assert.ok(served === undefined || served.includes(lost!), 'no CRL may lack the revocation');
+  await member.logged(/recovered/);
+  assert.ok((await crlOf(member))!.includes(lost!));
+  assert.match(
+    (await findings(member, 'data-loss'))[0]!,
+    /has lost the changes from.*1 revocation/s,
+  );
+  await post(member, '/admin/data-loss/accept');
+  assert.equal(await problems(member), []);
+}
+
+for (const writesFirst of [false, true]) {
+  const title = `a database that goes back is repaired, if a ${writesFirst ? 'write' : 'read'} comes first`;
+  test(
+    `sqlite: ${title}`,
+    onHost(async (start, host) => {
+      const member = await start('a');
+      const connection = connectSqlite(host.database, 5000);
+      try {
+        await goesBackWhileRunning(
+          member,
+          { kind: 'sqlite', sql: async (text) => connection.exec(text) },
+          writesFirst,
+        );
+      } finally {
+        connection.close();
+      }
+    }),
+  );
+  for (const server of [POSTGRES, MARIADB]) {
+    suiteOn(server, title, (test) => {
+      test(title, async () => {
+        const database = await server.create();
+        try {
+          await withMembers(async (start) => {
+            await goesBackWhileRunning(
+              await start('a', { databaseUrl: database.url }),
+              { kind: server.kind, sql: database.sql },
+              writesFirst,
+            );
+          });
+        } finally {
+          await database.dispose();
+        }
+      });
+    }).run();
+  }
+}
+
+test.run();

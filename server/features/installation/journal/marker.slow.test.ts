@@ -1,0 +1,93 @@
+// A node of release 0.5 that is upgraded in the middle of a loss, and rolled back and forth.
+
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
+import { unpackRelease } from '../../../../tools/rig/upgrade.ts';
+
+const RELEASE = fileURLToPath(new URL('../../../../../.ci/released/2d32f56.tgz', import.meta.url));
+const root = mkdtempSync(join(tmpdir(), 'akamu-marker-'));
+let node: AkamuProcess;
+let issued = 0;
+
+const akamu = (line: string) => node.command(...line.split(' '));
+
+async function issue(): Promise<string> {
+  const file = join(root, `${++issued}.crt`);
+  await akamu(`cert create a.example.com --out ${file}`);
+  return new X509Certificate(readFileSync(file)).serialNumber.toLowerCase();
+}
+
+async function crl(): Promise<Record<string, number>> {
+  const der = new Uint8Array(await (await fetch(`${node.origin}/ca/crl`)).arrayBuffer());
+  return Object.fromEntries(parseCrl(der).revoked.map(({ serial, reason }) => [serial, reason]));
+}
+
+function markerFiles(): string[][] {
+  const names = readdirSync(node.caDirectory).filter((name) => name.startsWith('marker-'));
+  return names.map((name) => [name, readFileSync(join(node.caDirectory, name), 'latin1')]);
+}
+
+test.after(async () => {
+  await node.kill();
+  rmSync(root, { recursive: true });
+});
+
+test('what the marker reported is repaired or stays reported, and its files stay', async () => {
+  const validation = { dnsAddress: '127.0.0.1:1', httpPort: 1, tlsAlpnPort: 1 };
+  const program = unpackRelease(RELEASE, root);
+  node = await AkamuProcess.create({
+    directory: join(root, 'node'),
+    validation,
+    program,
+    tls: false,
+  });
+  await node.start();
+  const stored = await issue();
+  for (const name of ['root', 'former'])
+    await akamu(`operator create ${name} --role administrator`);
+  await akamu(`backup ${root}/backup`);
+  const [listed, unlisted] = [await issue(), await issue()];
+  await akamu(`revoke ${listed} --reason superseded`);
+  await crl();
+  await akamu(`revoke ${stored} --reason keyCompromise`);
+  await akamu(`revoke ${unlisted}`);
+  await akamu('operator create jane --role auditor');
+  await akamu('operator delete former');
+  await node.stop();
+  await akamu(`restore ${root}/backup --force`);
+  await node.start();
+  assert.match(await akamu('status --json'), 'data-loss');
+  await node.stop();
+  const files = markerFiles();
+
+  node.upgrade();
+  for (let starts = 0; starts < 2; starts++) {
+    await node.start();
+    assert.equal(await crl(), { [stored]: 1, [listed!]: 4 });
+    assert.match(await akamu('operator list'), /former +administrator +disabled/);
+    const { missing } = JSON.parse(
+      (await akamu('node accept-loss --dry-run --json')).split('would')[0]!,
+    );
+    assert.equal(missing.sort(), ['operator: jane', `revocation: ${unlisted}`]);
+    await node.stop();
+  }
+  await node.start();
+  await akamu(`revoke ${root}/3.crt`);
+  assert.not.match(await akamu('node accept-loss --yes'), unlisted!);
+  await node.stop();
+  rmSync(`${node.databaseFile}.before-restore`);
+  await akamu(`restore ${root}/backup --force`);
+  await node.start();
+  assert.is(Object.keys(await crl()).length, 3);
+  assert.not.match(await akamu('node accept-loss --dry-run'), 'jane');
+  assert.equal(markerFiles(), files);
+});
+
+test.run();
