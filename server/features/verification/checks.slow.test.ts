@@ -44,9 +44,17 @@ const edit = (from: RegExp | string, to: string) =>
   writeFileSync(node.configFile, readFileSync(node.configFile, 'utf8').replace(from, to));
 const restart = () => node.stop().then(() => node.start());
 
+/** On a busy machine the check is slow, and then pauses for a while. */
 async function findings(): Promise<readonly ShownFinding[]> {
-  const { out } = await runCommand(['status', '--json', '--config', node.configFile]);
-  return JSON.parse(out).findings.filter(({ severity }: ShownFinding) => severity !== 'advice');
+  let found: readonly ShownFinding[] = [];
+  const isCurrent = async (): Promise<boolean> => {
+    const { out } = await runCommand(['status', '--json', '--config', node.configFile]);
+    const { findings, findingsAsOfMs, unfinishedChecks } = JSON.parse(out);
+    found = findings;
+    return !findingsAsOfMs && !unfinishedChecks;
+  };
+  await node.until('run its checks', isCurrent, 120_000);
+  return found.filter(({ severity }) => severity !== 'advice');
 }
 
 const codes = async () => (await findings()).map(({ code }) => code);
