@@ -288,6 +288,17 @@ test('a new token does not bring back a replaced client certificate', () => {
   );
 });
 
+test('a certificate that is registered after a restore does not lock the operator at the next', () => {
+  const rig = withOperators();
+  const backup = backUp(rig);
+  for (const certificate of [THIRD!, ''])
+    run(rig, { kind: 'change-operator', operator: 'jane', certificate });
+  const restored = restore(rig, backup);
+  run(restored, { kind: 'change-operator', operator: 'jane', certificate: NEW! });
+  const again = restore(restored, backUp(restored), journalOf(restored, journalOf(rig)));
+  assert.equal([identify(restored, OLD!).status, identify(again, OLD!).status], [200, 200]);
+});
+
 for (const kind of ['disable-operator', 'delete-operator'] as const) {
   test(`${kind} stays in force, even if a peer that is behind supplies the operator`, () => {
     const empty = backUp(new Rig());

@@ -10,7 +10,7 @@ import { type Refusal, type Result, refusal } from '../../core/runtime/result.ts
 import { Intake } from '../../io/peer/intake.ts';
 import { describeCaller, describeSender } from '../http/client-address.ts';
 import type { Engine } from '../node/engine.ts';
-import { type Answer, withCookie, withHeader } from './answer.ts';
+import { type Answer, rendered, withCookie, withHeader } from './answer.ts';
 import { isEncrypted, isForged, isLocalConnection, queryString } from './caller.ts';
 import { ALLOWED, DRY_RUN } from './dry-run.ts';
 import { UNREACHABLE_HEADER, WARNING_HEADER } from './headers.ts';
@@ -121,7 +121,8 @@ export class OperatorRoutes {
         response = withHeader(response, UNREACHABLE_HEADER, [...unreachable].join(' '));
       if (message.method !== 'GET') {
         await this.#server.audit.settled();
-        const warning = this.#server.writeWarning?.();
+        const hasChanged = minRole !== 'nobody' && rendered(response).status === 200;
+        const warning = hasChanged ? this.#server.writeWarning?.() : undefined;
         if (warning !== undefined) response = withHeader(response, WARNING_HEADER, warning);
       }
       return cookie === undefined ? response : withCookie(response, cookie);

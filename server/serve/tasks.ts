@@ -5,7 +5,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../core/lib/errors.ts';
 import { auditPendingExports } from '../features/ca/key-export.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
-import { auditForgetting } from '../features/installation/journal/journal.ts';
 import { FEATURES } from '../features.ts';
 import { runSingletonJobs } from '../node/jobs.ts';
 import type { ServerNode } from './node.ts';
@@ -48,7 +47,7 @@ export class BackgroundTasks {
     const { engine, live, audit, journal } = this.#node;
     while (engine.unreadyReason !== undefined)
       await sleep(READY_CHECK_MS, undefined, { ref: false });
-    await auditForgetting(journal, engine, audit);
+    await journal.auditForgetting(engine, audit);
     await auditPendingExports(live.current, engine, audit);
   }
 }

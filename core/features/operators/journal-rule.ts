@@ -9,11 +9,14 @@ import { type JournalRule, pickFields, type Reapplied } from '../../crdt/journal
 import type { Last } from '../../crdt/lattice.ts';
 import type { Draft, Fields } from '../../crdt/record.ts';
 import { mayAct } from '../../lib/role.ts';
-import { isLockedBy, lockKey } from './lock.ts';
+import { isBehind, isLockedBy, lockKey } from './lock.ts';
 import { allowedCas, RIGHTS, roleOf } from './rights.ts';
 
 /** A local record that is stored along with every operator record, and is never removed. */
 export const HAD_OPERATOR: Draft = { kind: 'operator.seen', id: 'ever', fields: {} };
+
+/** The entry that says only that an operator has existed. */
+export const SOME_OPERATOR: Draft = { kind: 'operator', id: 'unknown', fields: {} };
 
 export const OPERATOR_RULE: JournalRule = {
   entry: ({ fields }) => {
@@ -24,8 +27,7 @@ export const OPERATOR_RULE: JournalRule = {
     };
   },
   reapply: (entry, stored) => [HAD_OPERATOR, ...withdrawals(entry, stored)],
-  // That an operator has existed.
-  permanent: () => ({}),
+  permanent: () => SOME_OPERATOR.fields,
 };
 
 function withoutValue({ version, at }: Last): Last {
@@ -37,9 +39,9 @@ function withdrawals(entry: Draft, stored: Draft | undefined): readonly Reapplie
   if (stored === undefined) return ofAbsent(entry);
   const name = String(registerMember(stored, 'made', 'name') ?? stored.id);
   const change = (noun: string, fields: Fields): Reapplied => ({ ...entry, name, noun, fields });
-  if ('deleted' in entry.fields) return [change('operator removal', entry.fields)];
+  if ('deleted' in entry.fields) return [change('operator deletion', entry.fields)];
   if (entry.fields['status'] === 'disabled') {
-    return [change('operator removal', { status: 'disabled' })];
+    return [change('disabled operator', { status: 'disabled' })];
   }
   const rights = hasNoMoreRights(entry, stored) ? pickFields(entry.fields, ...RIGHTS) : {};
   const lock = { ...lockKey(entry.id), fields: lockFields(entry) };
@@ -49,6 +51,8 @@ function withdrawals(entry: Draft, stored: Draft | undefined): readonly Reapplie
     change('operator demotion', rights),
     change('logout', pickFields(entry.fields, 'ended')),
     ...(isLocked ? [{ ...lock, name, noun: 'operator lock' }] : []),
+    // A certificate that is registered later must be written above the lost ones.
+    ...(isBehind(lock, stored, 'certificate') ? [lock] : []),
   ];
 }
 
@@ -63,7 +67,7 @@ function ofAbsent(entry: Draft): readonly Reapplied[] {
   // No node can have deleted a person with single sign-on.
   const name = String(registerMember(entry, 'made', 'name'));
   const kept = pickFields(fields, 'made', 'status', 'born', ...RIGHTS);
-  return [{ ...entry, name, noun: 'operator removal', fields: kept }];
+  return [{ ...entry, name, noun: 'disabled operator', fields: kept }];
 }
 
 function lockFields({ fields }: Draft): Fields {

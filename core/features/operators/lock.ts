@@ -7,6 +7,7 @@ import { registerMember } from '../../crdt/fields.ts';
 import { timestampMs } from '../../crdt/hlc.ts';
 import { LATTICES, type Last, last } from '../../crdt/lattice.ts';
 import type { Draft, RecordKey } from '../../crdt/record.ts';
+import type { Json } from '../../lib/json.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { allowedCas, RIGHTS, rightsAfter, roleOf } from './rights.ts';
 
@@ -48,7 +49,7 @@ export function unlock(tx: Transaction, operator: Draft): void {
   const at = tx.timestamp();
   const cleared = (name: string, hash: '' | null) =>
     isBehind(lock, operator, name) && { [name]: last(lock.fields[name], at, { hash }) };
-  const latest = (isBehind(lock, operator, 'role') ? lock : operator).fields['role'];
+  const latest = latestVersion(lock, operator, 'role');
   // Rewriting the rights without need could undo another node's change to them.
   const hasOldRights =
     wasDropped(lock, operator) || RIGHTS.some((name) => isBehind(lock, operator, name));
@@ -59,7 +60,12 @@ export function unlock(tx: Transaction, operator: Draft): void {
   });
 }
 
-function isBehind(lock: Lock, operator: Draft, register: string): boolean {
+/** The version of a register that a new one must replace: the operator's, or a later one that was lost. */
+export function latestVersion(lock: Lock, operator: Draft, register: string): Json | undefined {
+  return (isBehind(lock, operator, register) ? lock : operator).fields[register];
+}
+
+export function isBehind(lock: Lock, operator: Draft, register: string): boolean {
   const lost = lock.fields[register] as Last | undefined;
   const stored = operator.fields[register] as Last | undefined;
   if (!LATTICES.last.validate(lost)) return false;

@@ -11,7 +11,7 @@ import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import type { OperatorCommand } from './contract.ts';
 import { audit } from './events.ts';
-import { isDisabledBy, lockOf, unlock } from './lock.ts';
+import { isDisabledBy, latestVersion, lockOf, unlock } from './lock.ts';
 import {
   credentialHash,
   expiringToken,
@@ -224,7 +224,7 @@ function edit(
   if (certificate !== undefined && certificate !== credentialHash(operator, 'certificate')) {
     const value = { hash: certificate || null };
     tx.put(OPERATOR, id, {
-      certificate: last(OPERATOR.stored(operator, 'certificate'), at, value),
+      certificate: last(latestVersion(lockOf(tx, id), operator, 'certificate'), at, value),
     });
     audit(tx, { kind: 'operator-certificate-changed', ...about });
   }

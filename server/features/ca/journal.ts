@@ -24,7 +24,8 @@ import { databaseLocation } from '../../node/store.ts';
 import { storedKeyIds } from './authorities.ts';
 import { keyIdsOf } from './authority/files/database-match.ts';
 import { readCertFile } from './authority/files/read.ts';
-import { caEntriesIn, markerDirectory, readMarker } from './marker.ts';
+import { caEntriesIn, readMarker } from './marker.ts';
+import { secretDirectory } from './settings/cas.ts';
 import type { CaDatabase } from './stored.ts';
 
 const CA_KINDS = [CA_FILE, CA_ISSUER, CA_CHAIN, CA_REVOCATION].map(({ name }) => name);
@@ -32,7 +33,7 @@ const CA_KINDS = [CA_FILE, CA_ISSUER, CA_CHAIN, CA_REVOCATION].map(({ name }) =>
 /** Undefined if the database is in memory, and so is meant to be lost. */
 export function journalLocation(config: Config): Location | undefined {
   if (parseDatabaseUrl(config.database.url)?.kind === 'memory') return undefined;
-  const standard = resolve(markerDirectory(config));
+  const standard = resolve(secretDirectory(config));
   return {
     directories: [resolve(config.server.journalDir ?? standard), standard],
     owner: {
@@ -41,6 +42,7 @@ export function journalLocation(config: Config): Location | undefined {
       address: config.listenAddr,
       database: databaseLocation(config.database),
     },
+    isInCluster: config.gossip !== undefined,
   };
 }
 

@@ -4,7 +4,7 @@
 
 import { hash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { timestampBound } from '../../../core/crdt/hlc.ts';
 import { type First, first } from '../../../core/crdt/lattice.ts';
 import type { Draft } from '../../../core/crdt/record.ts';
@@ -24,7 +24,7 @@ import { type Json, parseJson } from '../../../core/lib/json.ts';
 import type { Config } from '../../config/config.ts';
 import { isOfSameCa, unboundedList } from '../../node/journal/lines.ts';
 import { installedName } from './installed-certificates.ts';
-import { clusterSecretFile, defaultFirst } from './settings/cas.ts';
+import { defaultFirst, secretDirectory } from './settings/cas.ts';
 
 /** `id` is that of the record, and `label` is how an operator knows it. */
 const isEntry = object({
@@ -56,17 +56,13 @@ export interface Marker extends TypeOf<typeof isSaved> {
 /** The marker itself, and the CRLs that were saved next to it. */
 export const MARKER_FILE_NAME = /^marker-[0-9a-f]{8}\..*(?:json|crl)$/;
 
-export function markerDirectory(config: Config): string {
-  return dirname(config.server.clusterSecretFile ?? clusterSecretFile(config));
-}
-
 /** Undefined if these CAs have none, or after a warning that it is unreadable. */
 export function readMarker(
   config: Config,
   caKeyIds: readonly string[],
   warn: (message: string) => void,
 ): Marker | undefined {
-  const directory = markerDirectory(config);
+  const directory = secretDirectory(config);
   let file = join(directory, `marker-${hash('sha256', config.listenAddr).slice(0, 8)}.json`);
   try {
     if (!existsSync(file)) {

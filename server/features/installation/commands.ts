@@ -198,6 +198,6 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
       YES,
       JSON_OPTION,
     ],
-    run: lazy(async () => (await import('./journal/forget.ts')).forgetWithdrawals),
+    run: lazy(async () => (await import('./journal/forget-command.ts')).forgetWithdrawals),
   },
 ];

@@ -154,7 +154,7 @@ test("after `journal forget`, a restore undoes a thief's work, and the audit log
   assert.match(await status(), 'operator-locked');
   assert.match(await akamu('operator list'), /owner +administrator +locked/);
   await node.stop();
-  assert.match(await akamu('journal forget --yes'), 'nothing to forget');
+  assert.match(await akamu('journal forget --yes', 1), 'already replayed');
   await restore('../dawn');
   assert.match(await akamu('journal forget --dry-run'), `forget revocation: ${serial}`);
   assert.match(await akamu('journal forget', 1), /forget operator lock: owner.*pass --yes/s);
@@ -186,7 +186,7 @@ test('a restore says what it loses, and the node reports that until it is accept
   const output = await restore('../night');
   assert.match(
     output,
-    /the backup was made on .*1 CA revocation, 1 revocation and 1 operator removal/s,
+    /the backup was made on .*1 CA revocation, 1 revocation and 1 operator deletion/s,
   );
   assert.match(output, /the backup lacks the changes from .* UTC to /);
   assert.match(await akamu('backup ../noon --force', 1), 'that the database has lost');
@@ -209,6 +209,8 @@ test('a restore says what it loses, and the node reports that until it is accept
 test('even after forgetting, the key stays revoked and the admin API stays closed', async () => {
   await restore('../night');
   assert.match(await akamu('journal forget --yes'), /forget CA key.*keep CA revocation/s);
+  await node.start();
+  await node.stop();
   rmSync(node.databaseFile);
   assert.match(await akamu('config check', 1), 'revoked');
   for (const line of ['ca renew', 'ca csr']) {

@@ -187,7 +187,7 @@ async function compareWithJournal(
     warn(`cannot read the journal: ${errorMessage(error)}`);
   });
   if (history === undefined) return { loss: await readLoss(backup), reapplied: undefined };
-  if (history.isDamaged) warn('the journal is damaged, so it may lack some revocations');
+  if (history.damaged.length > 0) warn('the journal is damaged, so it may lack some revocations');
   const reapplied = await previewReplay(SCHEMA, history.entries, backup);
   return { loss: await findLoss(history, backup), reapplied };
 }

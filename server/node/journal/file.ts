@@ -3,7 +3,7 @@
 // atomically, and whatever a replacement would lose is first kept under another name.
 
 import { constants, existsSync } from 'node:fs';
-import { copyFile, type FileHandle, mkdir, open, rename, stat } from 'node:fs/promises';
+import { copyFile, type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Draft } from '../../../core/crdt/record.ts';
 import { pendingPath } from '../../../io/files/durable-files.ts';
@@ -87,13 +87,15 @@ export class JournalFile {
     } finally {
       this.#appended = undefined;
       await handle.close();
+      // On a full disk, it would hold the space that the database needs.
+      await rm(pendingPath(this.path), { force: true });
     }
   }
 
-  /** Keeps a copy of the file, which `asideReason` recognizes. */
-  async setAside(reason: AsideReason): Promise<void> {
-    const copy = `${stemOf(this.path)}.${Date.now()}.${reason}`;
-    await copyFile(this.path, copy, constants.COPYFILE_EXCL);
+  /** Keeps a copy of this file or another, which `asideReason` recognizes. A retry makes no second. */
+  async setAside(reason: AsideReason, file: string = this.path): Promise<void> {
+    const copy = `${stemOf(this.path)}.${Math.floor((await stat(file)).mtimeMs)}.${reason}`;
+    await copyFile(file, copy);
     await syncPath(copy);
   }
 

@@ -39,11 +39,9 @@ export const isHeader = object({
   owner: isOwner,
   /** The CAs that it was written for. It says nothing about a CA that shares no key with them. */
   caKeyIds: unboundedList(string),
-  /** The other files that it includes, such as a journal by its last stamp. */
+  /** The other files that it includes, such as a journal by its ID and last stamp. */
   merged: unboundedList(string),
   lost: unboundedList(isLostRecord),
-  /** Runs of `akamu journal forget` that have yet to be audited. */
-  forgotten: unboundedList(object({ withdrawals: string, user: string, time: string })),
 });
 export type Header = TypeOf<typeof isHeader>;
 
@@ -77,8 +75,8 @@ export function stampLine(stamp: Stamp, written: VersionVector, isComplete: bool
   return lineOf([STAMP, stamp, vectorToJson(written), isComplete]);
 }
 
-export function stampText({ journal, boot, count }: Stamp): string {
-  return `${journal}/${boot}/${count}`;
+export function stampText(stamp: Stamp | undefined): string {
+  return stamp === undefined ? 'none' : `${stamp.boot}/${stamp.count}`;
 }
 
 /** Whether a database with the first stamp has everything up to the second. */

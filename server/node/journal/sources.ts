@@ -1,8 +1,8 @@
 // Finds the journals that apply to a node, and reads them as one.
 //
 // A node writes one file, named for its host, config file and address. A test restore differs in one
-// of these, and so never writes to production's journal. A node also reads the journal that its
-// database was last used with, so that nothing is lost if any of them changes.
+// of these, and so never writes to production's journal. A node also reads the journals that its
+// database was used with, so that nothing is lost if any of them changes.
 // Invariant: nothing here changes a file.
 
 import { hash } from 'node:crypto';
@@ -16,7 +16,14 @@ import {
 } from '../../../core/crdt/version-vector.ts';
 import { errorCode, errorMessage } from '../../../core/lib/errors.ts';
 import type { JournalEntries } from '../../../core/runtime/journal.ts';
-import { type Header, isOfSameCa, type Owner, type Stamp, stampText } from './lines.ts';
+import {
+  type Header,
+  isOfSameCa,
+  type LostRecord,
+  type Owner,
+  type Stamp,
+  stampText,
+} from './lines.ts';
 import { readHeader, readJournal } from './reader.ts';
 
 /** Where a node keeps its journal, and who it is. */
@@ -24,6 +31,7 @@ export interface Location {
   /** It writes to the first. */
   readonly directories: readonly [string, ...string[]];
   readonly owner: Owner;
+  readonly isInCluster: boolean;
 }
 
 /** What the node's database says of itself. */
@@ -34,7 +42,7 @@ export interface Lineage {
 
 export interface Source {
   readonly file: string;
-  /** Only the node's own file is read without one. */
+  /** Undefined if it is damaged. */
   readonly header: Header | undefined;
   /** The node's own file, or one that it wrote under another name and can delete once it is merged. */
   readonly role: 'own' | 'former' | 'related';
@@ -47,13 +55,12 @@ export interface Contents {
   readonly stamp: Stamp | undefined;
   readonly merged: readonly string[];
   readonly lost: Header['lost'];
-  readonly forgotten: Header['forgotten'];
-  readonly isDamaged: boolean;
+  /** The files that have damaged lines. */
+  readonly damaged: readonly string[];
 }
 
 /** A journal, or one that was set aside as another CA's, which may be this one's again. */
 export const JOURNAL_FILE_NAME: RegExp = /^journal-[0-9a-f]{12}(?:\.log|\.\d+\.foreign)$/;
-const MAX_MERGED = 100;
 
 export function ownFile({ directories: [directory], owner }: Location): string {
   const name = hash('sha256', JSON.stringify([owner.host, owner.config, owner.address]));
@@ -70,31 +77,36 @@ function journalFilesIn(directory: string): readonly string[] {
   }
 }
 
-/** Rejects if a directory or the node's own file cannot be read. */
+/** Rejects if a directory cannot be read, or a file that is or may be the node's. */
 export async function findSources(
   location: Location,
   lineage: Lineage,
 ): Promise<readonly Source[]> {
   const own = ownFile(location);
-  const files = [...new Set(location.directories)].flatMap(journalFilesIn);
-  const all = await Promise.all(
-    files.map(async (file) => ({
-      file,
-      // Another node's file may belong to another user.
-      header: await readHeader(file).catch((error: unknown) => {
-        if (file === own) throw new Error(`${file}: ${errorMessage(error)}`);
-        return undefined;
-      }),
-    })),
-  );
-  const ofThisCa = all.filter(({ file, header }) =>
-    header ? isOfSameCa(header.caKeyIds, lineage.caKeyIds) : file === own,
-  );
-  const hasOwn = ofThisCa.some(({ file }) => file === own);
-  return ofThisCa.flatMap(({ file, header }) => {
-    const role = file === own ? 'own' : roleOf(header!, location.owner, lineage, hasOwn);
-    return role === undefined ? [] : ({ file, header, role } as const);
+  const readable: Omit<Source, 'role'>[] = [];
+  const errors = new Map<string, Error>();
+  for (const file of [...new Set(location.directories)].flatMap(journalFilesIn)) {
+    try {
+      const header = await readHeader(file);
+      if (!header || isOfSameCa(header.caKeyIds, lineage.caKeyIds)) readable.push({ file, header });
+    } catch (error) {
+      errors.set(file, new Error(`${file}: ${errorMessage(error)}`));
+    }
+  }
+  const isFormer = ({ header }: Omit<Source, 'role'>): boolean =>
+    header?.owner.host === location.owner.host && header.owner.database === location.owner.database;
+  const hasOwn = readable.some((each) => each.file === own || isFormer(each));
+  const sources = readable.flatMap((each): Source[] => {
+    if (each.file === own) return [{ ...each, role: 'own' }];
+    if (isFormer(each)) return [{ ...each, role: 'former' }];
+    const isInStamp = each.header !== undefined && each.header.id === lineage.stamp?.journal;
+    return isInStamp || (!hasOwn && mayBeOf(location, each)) ? [{ ...each, role: 'related' }] : [];
   });
+  // Another node's file may belong to another user.
+  const isMissing = sources.length === 0 && lineage.stamp !== undefined;
+  const error = errors.get(own) ?? (isMissing ? [...errors.values()][0] : undefined);
+  if (error !== undefined) throw error;
+  return sources;
 }
 
 /** Joins the sources. With `kinds`, it keeps only entries of those. */
@@ -104,43 +116,36 @@ export async function readSources(
   kinds?: readonly string[],
 ): Promise<Contents> {
   const entries: JournalEntries = new Map();
-  const merged = [...new Set(sources.flatMap(({ header }) => header?.merged ?? []))];
-  const headers: Header[] = [];
+  const merged = new Set(sources.flatMap(({ header }) => header?.merged ?? []));
+  const lost: LostRecord[] = [];
   const stamps: Stamp[] = [];
+  const damaged: string[] = [];
   let written = EMPTY_VECTOR;
-  let isDamaged = false;
   for (const { file, header, role } of sources) {
-    // Merging it twice would bring back what an operator has since accepted or forgotten.
-    const last = role === 'own' ? undefined : (await readJournal(file)).stamp;
-    if (last && merged.includes(stampText(last))) continue;
-    if (last) merged.push(stampText(last));
+    if (role !== 'own') {
+      // Merging it twice would bring back what an operator has since accepted or forgotten.
+      const version = `${header?.id ?? file} ${stampText((await readJournal(file)).stamp)}`;
+      if (merged.has(version)) continue;
+      merged.add(version);
+    }
     const summary = await readJournal(file, { schema, entries, ...(kinds && { kinds }) });
     written = joinVectors(written, summary.written);
     if (summary.stamp) stamps.push(summary.stamp);
-    if (header) headers.push(header);
-    isDamaged ||= header === undefined || summary.damagedLines > 0;
+    lost.push(...(header?.lost ?? []));
+    if (header === undefined || summary.damagedLines > 0) damaged.push(file);
   }
   const [stamp] = stamps.sort((a, b) => b.atMs - a.atMs);
-  return {
-    entries,
-    written,
-    stamp,
-    merged: merged.slice(-MAX_MERGED),
-    lost: headers.flatMap(({ lost }) => lost),
-    forgotten: headers.flatMap(({ forgotten }) => forgotten),
-    isDamaged,
-  };
+  return { entries, written, stamp, merged: [...merged], lost, damaged };
 }
 
-function roleOf(
-  { id, owner }: Header,
-  self: Owner,
-  { stamp }: Lineage,
-  hasOwn: boolean,
-): Source['role'] | undefined {
-  const isInStamp = id === stamp?.journal;
-  // Containers can have different databases under one path.
-  if (owner.database === self.database && (isInStamp || owner.host === self.host)) return 'former';
-  const isAlike = owner.config === self.config || owner.address === self.address;
-  return isInStamp || (isAlike && !hasOwn) ? 'related' : undefined;
+/** Whether a journal may be that of a node that has none under its present name. */
+function mayBeOf(
+  { owner: self, isInCluster }: Location,
+  { header }: Omit<Source, 'role'>,
+): boolean {
+  if (header === undefined) return true;
+  const { host, config, address } = header.owner;
+  // The containers of a cluster may share a directory, and differ only in their host names.
+  if (isInCluster && host !== self.host) return false;
+  return config === self.config || address === self.address;
 }

@@ -50,7 +50,13 @@ export async function readStamp(database: Pick<Store, 'load'>): Promise<StoredSt
   const rows = await database.load(STAMP_KEYS);
   const stamps = rows.map((row): unknown => row?.fields).filter(isStamp);
   const [earlier, later] = stamps.sort((a, b) => a.count - b.count);
-  if (earlier === undefined || later === undefined) return { stamp: earlier, isMixed: false };
+  if (earlier === undefined) return { stamp: undefined, isMixed: false };
+  // Only the very first stamp is alone, unless the older database had none.
+  if (later === undefined) {
+    return earlier.count === 1
+      ? { stamp: earlier, isMixed: false }
+      : { stamp: undefined, isMixed: true };
+  }
   const isMixed = later.count !== earlier.count + 1;
   return { stamp: isMixed ? earlier : later, isMixed };
 }
@@ -96,7 +102,8 @@ export class StampedStore implements Store {
 
   /** Writes and returns the first stamp of a boot. Later commits are journaled. */
   async begin(journal: string, boot: string, recorder: Recorder | undefined): Promise<Stamp> {
-    await this.#commitStamped(NO_CHANGES, [], { journal, boot, atMs: Date.now() });
+    const forget = this.#stamp === undefined ? [stampKey(0)] : [];
+    await this.#commitStamped({ ...NO_CHANGES, forget }, [], { journal, boot, atMs: Date.now() });
     this.#recorder = recorder;
     return this.#stamp!;
   }

@@ -3,6 +3,7 @@
 // Invariant: nothing here fails a commit. What cannot be written stays in memory, and is a failure
 // until it is in the file.
 
+import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Dot, type Draft, keyText } from '../../../core/crdt/record.ts';
 import type { Schema } from '../../../core/crdt/schema.ts';
@@ -23,6 +24,7 @@ import { scanRecords } from '../scan-records.ts';
 import { JournalFile } from './file.ts';
 import { entryLine, type Header, headerLine, isOfSameCa, type Stamp, stampLine } from './lines.ts';
 import { readHeader, readJournal, type Summary } from './reader.ts';
+import type { Contents } from './sources.ts';
 import type { Recorder } from './stamped-store.ts';
 
 export interface WriterOptions {
@@ -52,6 +54,8 @@ export class JournalWriter implements Recorder {
   #written: Map<string, number>;
   /** What the file has yet to get. */
   #pending: JournalEntries;
+  /** Set until the file has been written from these, whose entries are then all in `#pending`. */
+  #replaces: Pick<Contents, 'damaged'> | undefined;
   readonly #unstamped = new Map<string, number>();
   #isComplete = false;
   #error: string | undefined;
@@ -62,16 +66,14 @@ export class JournalWriter implements Recorder {
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  constructor(
-    options: WriterOptions,
-    header: Header,
-    { entries, written }: { readonly entries: JournalEntries; readonly written: VersionVector },
-  ) {
+  /** `contents` is all that the file should hold. Without it, the file has that already. */
+  constructor(options: WriterOptions, header: Header, written: VersionVector, contents?: Contents) {
     this.#options = options;
     this.#file = new JournalFile(options.path);
     this.#header = header;
-    this.#pending = entries;
     this.#written = new Map(written);
+    this.#pending = contents?.entries ?? new Map();
+    this.#replaces = contents;
   }
 
   get header(): Header {
@@ -84,8 +86,13 @@ export class JournalWriter implements Recorder {
   }
 
   /** What the next boot must know, in case the file does not have it. */
-  get memory(): { entries: JournalEntries; written: VersionVector; stamp: Stamp | undefined } {
+  get memory(): Pick<Contents, 'entries' | 'written' | 'stamp'> {
     return { entries: this.#pending, written: this.#written, stamp: this.#stamp };
+  }
+
+  /** The dots of the data that was committed after the last stamp. */
+  get unstamped(): VersionVector {
+    return new Map(this.#unstamped);
   }
 
   /** Continues a file that has all of the database's withdrawals. */
@@ -142,7 +149,7 @@ export class JournalWriter implements Recorder {
     if (this.#error !== undefined) return;
     const entries = this.#takePending();
     const text = [...entries.values()].map(entryLine).join('');
-    const stamp = stampLine(this.#stamp!, new Map(this.#unstamped), this.#isComplete);
+    const stamp = stampLine(this.#stamp!, this.unstamped, this.#isComplete);
     this.#unstamped.clear();
     const appended = this.#file.append(text + stamp).then(() => '', errorMessage);
     const error = (await within(APPEND_MS, appended)) ?? 'its disk is not responding';
@@ -155,7 +162,7 @@ export class JournalWriter implements Recorder {
   #rewrite(mustScan: boolean): Promise<void> {
     this.#rewrites++;
     this.#lastRewrite = this.#lastRewrite.then(async () => {
-      if (mustScan) this.#isComplete = false;
+      if (mustScan) this.#requireScan();
       if (!this.#isClosed) await this.#replaceFile();
       this.#rewrites--;
     });
@@ -168,7 +175,12 @@ export class JournalWriter implements Recorder {
       await this.#file.replace(
         headerLine(this.#header),
         (bytes) => this.#entriesToKeep(entries, bytes),
-        () => stampLine(this.#stamp!, new Map(this.#written), this.#isComplete),
+        () =>
+          stampLine(
+            this.#stamp!,
+            new Map(this.#written),
+            this.#isComplete && this.#pending.size === 0,
+          ),
       );
     } catch (error) {
       this.#putBack(entries);
@@ -176,6 +188,7 @@ export class JournalWriter implements Recorder {
     }
     if (this.#error !== undefined) this.#options.log.info('node', 'the journal is written again');
     this.#error = undefined;
+    this.#replaces = undefined;
     if (this.#pending.size > 0) await this.#flush();
     if (!this.#isComplete) void this.#scan(entries);
   }
@@ -186,14 +199,17 @@ export class JournalWriter implements Recorder {
     bytes: number | undefined,
   ): Promise<readonly Draft[]> {
     const { schema, path, trustedMs } = this.#options;
+    for (const file of this.#replaces?.damaged ?? []) {
+      if (existsSync(file)) await this.#file.setAside('damaged', file);
+    }
     const header = bytes === undefined ? undefined : await readHeader(path);
     if (header && !isOfSameCa(header.caKeyIds, this.#header.caKeyIds)) {
       await this.#file.setAside('foreign');
-    } else if (bytes !== undefined) {
+    } else if (bytes !== undefined && this.#replaces === undefined) {
       const { damagedLines } = await readJournal(path, { schema, entries }, bytes);
       if (header === undefined || damagedLines > 0) {
         await this.#file.setAside('damaged');
-        this.#isComplete = false;
+        this.#requireScan();
       }
     }
     const nowMs = trustedMs();
@@ -229,6 +245,12 @@ export class JournalWriter implements Recorder {
     if (this.#isClosed || scan !== this.#scans) return;
     this.#isComplete = true;
     await this.#flush();
+  }
+
+  /** Also ends a scan that is running, which may have passed what is now missing. */
+  #requireScan(): void {
+    this.#isComplete = false;
+    this.#scans++;
   }
 
   #takePending(): JournalEntries {

@@ -349,6 +349,11 @@ export function clusterSecretFile({ server, ca }: Pick<Config, 'server' | 'ca'>)
   return files.find((file) => existsSync(file)) ?? files[0]!;
 }
 
+/** Where the node writes the cluster secret, which it may first have read from elsewhere. */
+export function secretDirectory(config: Pick<Config, 'server' | 'ca'>): string {
+  return dirname(config.server.clusterSecretFile ?? clusterSecretFile(config));
+}
+
 function complete(config: Config): Config {
   const ca = config.ca.map((each) => ({
     ...each,

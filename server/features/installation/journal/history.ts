@@ -46,7 +46,7 @@ export async function readHistory(
   if (marker === undefined || history.merged.includes(marker.fingerprint)) {
     return sources.length === 0 ? undefined : history;
   }
-  const { entries, lost } = await convertMarker(marker, config, database);
+  const { entries, lost } = await convertMarker(marker, config, database, warn);
   for (const entry of entries) addEntry(SCHEMA, history.entries, entry);
   return { ...history, lost, merged: [...history.merged, marker.fingerprint] };
 }
@@ -80,11 +80,11 @@ export async function prepareLossCheck(
 export function headerFor(
   { owner }: Location,
   caKeyIds: readonly string[],
-  history: Pick<History, 'sources' | 'merged' | 'lost' | 'forgotten'> | undefined,
+  history: Pick<History, 'sources' | 'merged' | 'lost'> | undefined,
 ): Header {
-  const { sources = [], merged = [], lost = [], forgotten = [] } = history ?? {};
+  const { sources = [], merged = [], lost = [] } = history ?? {};
   const own = sources.find(({ role }) => role === 'own')?.header;
   const earlier = sources.flatMap(({ header }) => header?.caKeyIds ?? []);
   const id = own?.id ?? randomBytes(8).toString('hex');
-  return { id, owner, caKeyIds: [...new Set([...earlier, ...caKeyIds])], merged, lost, forgotten };
+  return { id, owner, caKeyIds: [...new Set([...earlier, ...caKeyIds])], merged, lost };
 }

@@ -245,7 +245,7 @@ test(
     rmSync(journal);
     mkdirSync(`${journal}.new`);
     const response = await revoke(member, serial);
-    assert.match(response.headers.get('Akamu-Warning')!, 'cannot write its journal');
+    assert.match(response.headers.get('Akamu-Warning')!, 'cannot use its journal');
     assert.equal(await crlOf(member), [serial]);
     assert.match((await problems(member))[0]!, 'cannot write its journal');
     rmSync(`${journal}.new`, { recursive: true });
@@ -307,6 +307,33 @@ test(
   }),
 );
 
+for (const [name, damage] of Object.entries(DAMAGE)) {
+  test(
+    `${name} is also a finding after a change of address`,
+    onHost(async (start, host) => {
+      const serial = await withLaterRevocation(start, host);
+      writeFileSync(host.journal, damage(readFileSync(host.journal, 'utf8')));
+      host.restore();
+      const member = await start('a', { host: '127.0.0.2' });
+      assert.equal(await crlOf(member), [serial]);
+      assert.match((await findings(member, 'journal-replaced'))[0]!, 'was damaged');
+    }),
+  );
+}
+
+test(
+  'a loss stays accepted while the journal cannot be written',
+  onHost(async (start, host) => {
+    await withLaterRevocation(start, host);
+    mkdirSync(`${host.journal}.new`);
+    host.restore();
+    const first = await start('a');
+    await post(first, '/admin/data-loss/accept');
+    await first.close();
+    assert.equal(await findings(await start('a'), 'data-loss'), []);
+  }),
+);
+
 test(
   'a loss ends when a peer supplies the data',
   onHost(async (start, host) => {
@@ -363,6 +390,25 @@ async function goesBackWhileRunning(
   await post(member, '/admin/data-loss/accept');
   assert.equal(await problems(member), []);
 }
+
+test(
+  'a write does not hide a dump that has no stamps, as one of an earlier release',
+  onHost(async (start, host) => {
+    const member = await start('a');
+    const serial = await issue(member);
+    const view = member.engine.operator();
+    assert.ok(view !== 'stopped');
+    const connection = connectSqlite(host.database, 5000);
+    connection.exec("DELETE FROM records WHERE kind = 'journal.stamp'");
+    connection.close();
+    await view.command({ kind: 'revoke', serial });
+    await member.logged(/recovered/);
+    assert.is((await findings(member, 'data-loss')).length, 1);
+    await post(member, '/admin/data-loss/accept');
+    await member.close();
+    assert.equal(await problems(await start('a')), []);
+  }),
+);
 
 for (const writesFirst of [false, true]) {
   const title = `a database that goes back is repaired, if a ${writesFirst ? 'write' : 'read'} comes first`;

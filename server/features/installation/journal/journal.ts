@@ -7,7 +7,8 @@ import { readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { EMPTY_VECTOR } from '../../../../core/crdt/version-vector.ts';
+import { storedVector } from '../../../../core/crdt/replica.ts';
+import { coversAll, EMPTY_VECTOR } from '../../../../core/crdt/version-vector.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import type { Report } from '../../../../core/lib/event.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
@@ -26,8 +27,9 @@ import { readStamp, StampedStore } from '../../../node/journal/stamped-store.ts'
 import { JournalWriter, WRITE_ACTION, WRITE_FIX } from '../../../node/journal/writer.ts';
 import { journalLocation } from '../../ca/journal.ts';
 import { journalEvent } from './events.ts';
+import { auditForgetting } from './forgetting.ts';
 import { type History, headerFor, lineageOf, readHistory } from './history.ts';
-import { isLossStored, type Loss, readLoss, saveLoss, vectorIn } from './loss.ts';
+import { type Loss, readLoss, saveLoss, storedLoss, vectorIn } from './loss.ts';
 import { recover, recoverWithoutJournal } from './recovery.ts';
 
 declare module '../../../api/route.ts' {
@@ -89,31 +91,28 @@ export class Journal implements Fallible {
   /** For the operator who has just changed something. */
   get warning(): string | undefined {
     if (this.failures.length === 0) return undefined;
-    return 'this node cannot write its journal, so a restore could undo this change; see akamu status';
-  }
-
-  /** Runs of `akamu journal forget` that have yet to be audited. */
-  get forgotten(): Header['forgotten'] {
-    return this.#writer?.header.forgotten ?? [];
+    return 'this node cannot use its journal, so a restore could undo this change; see akamu status';
   }
 
   /** Call with each new connection, before anything reads from it. Returns the store to use. */
   async open(database: Store): Promise<Store> {
     if (this.#location === undefined) return database;
-    const wasInUse = this.#store?.hasGoneBack === true;
     await this.#writer?.close();
+    const wasInUse = await this.#hasGoneBack(database);
     const last = this.#writer?.memory.stamp;
     if (last && !hasReached((await readStamp(database)).stamp, last)) await sleep(SETTLE_MS);
     const store = await StampedStore.open(database, SCHEMA);
     try {
-      this.#opened = (await this.#current(store)) ?? (await this.#replay(store, wasInUse));
+      this.#opened =
+        (wasInUse ? undefined : await this.#current(store)) ??
+        (await this.#replay(store, wasInUse));
     } catch (error) {
       if (error instanceof StoreError) throw error;
       this.#opened = { kind: 'unreadable', reason: errorMessage(error) };
       await recoverWithoutJournal(store);
     }
     this.#store = store;
-    this.#mayHaveLoss = await isLossStored(store);
+    this.#mayHaveLoss = (await storedLoss(store))?.isAccepted !== true;
     return store;
   }
 
@@ -131,24 +130,29 @@ export class Journal implements Fallible {
       await store.begin(store.stamp?.journal ?? '', boot, undefined);
       return;
     }
-    const path = ownFile(location);
-    const history = opened.kind === 'current' ? contentsOf(path, opened) : opened.history;
+    const options = { schema: SCHEMA, path: ownFile(location), store, log: this.#log, trustedMs };
+    if (opened.kind === 'current') {
+      const { header: before, summary } = opened;
+      const header = {
+        ...before,
+        owner: location.owner,
+        caKeyIds: [...new Set([...before.caKeyIds, ...caKeyIds])],
+      };
+      const writer = (this.#writer = new JournalWriter(options, header, summary.written));
+      await writer.resume(summary, await store.begin(header.id, boot, writer));
+      if (!isDeepStrictEqual(header, before)) await writer.amend(header);
+      return;
+    }
+    const { history, reapplied } = opened;
     const header = headerFor(location, caKeyIds, history);
-    const options = { schema: SCHEMA, path, store, log: this.#log, trustedMs };
-    const writer = new JournalWriter(
+    const writer = (this.#writer = new JournalWriter(
       options,
       header,
-      history ?? { entries: new Map(), written: EMPTY_VECTOR },
-    );
-    this.#writer = writer;
-    const stamp = await store.begin(header.id, boot, writer);
-    if (opened.kind === 'current' && isDeepStrictEqual(header, opened.header)) {
-      return writer.resume(opened.summary, stamp);
-    }
-    await writer.rebuild(stamp);
-    if (opened.kind === 'replayed' && opened.reapplied !== '') {
-      report(journalEvent({ kind: 'journal-replayed', reapplied: opened.reapplied }));
-    }
+      history?.written ?? EMPTY_VECTOR,
+      history,
+    ));
+    await writer.rebuild(await store.begin(header.id, boot, writer));
+    if (reapplied !== '') report(journalEvent({ kind: 'journal-replayed', reapplied }));
     if (writer.error === undefined) this.#removeFormer(history);
   }
 
@@ -164,13 +168,21 @@ export class Journal implements Fallible {
   /** Stops reporting the loss. Whatever was put back in force stays so. */
   async acceptLoss(): Promise<void> {
     const store = this.#store!;
-    await this.#writer?.amend({ lost: [] }, await vectorIn(store));
-    await saveLoss(store, undefined);
+    const loss = await storedLoss(store);
+    if (loss !== undefined) {
+      await saveLoss(store, { ...loss, isAccepted: true });
+      await this.#writer?.amend({ lost: [] }, await vectorIn(store));
+    }
     this.#mayHaveLoss = false;
   }
 
-  async markAudited(): Promise<void> {
-    await this.#writer?.amend({ forgotten: [] });
+  /** Audits a run of `akamu journal forget`, once the journal has forgotten. Call it when ready. */
+  async auditForgetting(
+    engine: Pick<Engine, 'unreadyReason'>,
+    audit: ServerSide['audit'],
+  ): Promise<void> {
+    if (this.#store && this.failures.length === 0)
+      await auditForgetting(this.#store, engine, audit);
   }
 
   /** The copies of the journal that were kept because it was damaged or another CA's. */
@@ -188,6 +200,13 @@ export class Journal implements Fallible {
 
   async close(): Promise<void> {
     await this.#writer?.close();
+  }
+
+  /** Whether the last connection saw the database go back, or it lacks that one's last commits. */
+  async #hasGoneBack(database: Store): Promise<boolean> {
+    if (this.#store?.hasGoneBack) return true;
+    const unstamped = this.#writer?.unstamped;
+    return unstamped !== undefined && !coversAll(await vectorIn(database, storedVector), unstamped);
   }
 
   /** An ordinary start: one intact journal, which has seen the database's last commit. */
@@ -221,13 +240,13 @@ export class Journal implements Fallible {
   #withMemory(history: History | undefined): History | undefined {
     if (this.#writer === undefined) return history;
     const { entries, written, stamp } = this.#writer.memory;
-    const { merged, lost, forgotten } = this.#writer.header;
-    const known = history ?? { sources: [], entries: new Map(), written, isDamaged: false };
+    const { merged, lost } = this.#writer.header;
+    const known = history ?? { sources: [], entries: new Map(), damaged: [] };
     for (const entry of entries.values()) addEntry(SCHEMA, known.entries, entry);
-    return { ...known, written, stamp, merged, lost, forgotten };
+    return { ...known, written, stamp, merged, lost };
   }
 
-  #removeFormer(history: Pick<History, 'sources'> | undefined): void {
+  #removeFormer(history: History | undefined): void {
     for (const { file, role } of history?.sources ?? []) {
       try {
         if (role === 'former') rmSync(file, { force: true });
@@ -237,24 +256,4 @@ export class Journal implements Fallible {
       }
     }
   }
-}
-
-/** Moves the runs of `akamu journal forget` into the audit log. Call it once the node is ready. */
-export async function auditForgetting(
-  journal: Journal,
-  engine: Pick<Engine, 'unreadyReason'>,
-  audit: ServerSide['audit'],
-): Promise<void> {
-  if (journal.forgotten.length === 0) return;
-  for (const run of journal.forgotten) {
-    audit.report(journalEvent({ kind: 'withdrawals-forgotten', ...run, by: 'local operator' }));
-  }
-  await audit.settled();
-  if (engine.unreadyReason === undefined) await journal.markAudited();
-}
-
-/** The history of a journal that needs no replay, without its entries. */
-function contentsOf(file: string, { header, summary }: Extract<Opened, { kind: 'current' }>) {
-  const sources = [{ file, header, role: 'own' } as const];
-  return { ...header, sources, entries: new Map(), written: summary.written };
 }

@@ -49,6 +49,8 @@ export interface Loss {
   readonly records: readonly LostRecord[];
   /** What each replay has put back in force, such as "2 revocations and 1 recall". */
   readonly reapplied: readonly string[];
+  /** An accepted loss stays stored, because an unwritable journal would report it again. */
+  readonly isAccepted?: boolean;
 }
 
 const LOSS: RecordKey = { kind: 'journal.loss', id: 'open' };
@@ -59,6 +61,7 @@ const isStoredLoss = object({
   isUnverifiable: flag,
   records: unboundedList(isLostRecord),
   reapplied: unboundedList(string),
+  isAccepted: optional(flag),
 });
 const MAX_REPLAYS = 10;
 
@@ -72,17 +75,22 @@ export async function findLoss(
   wasInUse = false,
 ): Promise<Loss | undefined> {
   const earlier = await readLoss(database);
+  const stored = await storedLoss(database);
+  const accepted = stored?.isAccepted ? stored : undefined;
   const { stamp, isMixed } = await readStamp(database);
-  const hasGoneBack = !hasReached(stamp, last);
-  const writes = hasGoneBack
-    ? entriesAhead(written, await vectorIn(database, storedVector))
-    : EMPTY_VECTOR;
-  const isUnverifiable = hasGoneBack && (wasInUse || isMixed) && writes.size === 0;
-  const records = await stillLost(lost, database);
+  const hasGoneBack = wasInUse || isMixed || !hasReached(stamp, last);
+  const held = joinVectors(
+    await vectorIn(database, storedVector),
+    accepted?.writes ?? EMPTY_VECTOR,
+  );
+  const writes = hasGoneBack ? entriesAhead(written, held) : EMPTY_VECTOR;
+  const isUnverifiable = (wasInUse || isMixed) && writes.size === 0;
+  const open = lost.filter(({ id }) => !accepted?.records.some((each) => each.id === id));
+  const records = await stillLost(open, database);
   if (writes.size === 0 && !isUnverifiable && records.length === 0) return earlier;
   const isKnown = earlier && coversAll(earlier.writes, writes) && !isUnverifiable;
   const fromMs = earlier ? earlier.fromMs : stamp?.atMs;
-  const toMs = isKnown ? earlier.toMs : last?.atMs;
+  const toMs = isKnown ? earlier.toMs : wasInUse ? Date.now() : last?.atMs;
   return {
     fromMs: fromMs !== undefined && toMs !== undefined && fromMs <= toMs ? fromMs : undefined,
     toMs,
@@ -93,34 +101,36 @@ export async function findLoss(
   };
 }
 
-/** The loss that is stored, unless peers, imports or expiry have made up for it. */
+/** The loss that is stored, unless it was accepted, or peers, imports or expiry have made up for it. */
 export async function readLoss(database: Database): Promise<Loss | undefined> {
-  const stored: unknown = (await database.load([LOSS]))[0]?.fields;
-  if (!isStoredLoss(stored)) return undefined;
-  const writes = entriesAhead(vectorFromJson(stored.writes)!, await vectorIn(database));
+  const stored = await storedLoss(database);
+  if (stored === undefined || stored.isAccepted) return undefined;
+  const writes = entriesAhead(stored.writes, await vectorIn(database));
   const records = await stillLost(stored.records, database);
   const isOver = writes.size === 0 && records.length === 0 && !stored.isUnverifiable;
   return isOver ? undefined : { ...stored, writes, records };
 }
 
-export async function isLossStored(database: Database): Promise<boolean> {
-  return (await database.load([LOSS]))[0] !== undefined;
+/** The loss as it was found. */
+export async function storedLoss(database: Database): Promise<Loss | undefined> {
+  const stored: unknown = (await database.load([LOSS]))[0]?.fields;
+  return isStoredLoss(stored) ? { ...stored, writes: vectorFromJson(stored.writes)! } : undefined;
 }
 
-/** Replaces the stored loss, or removes it. */
-export function saveLoss(store: Pick<Store, 'commit'>, loss: Loss | undefined): Promise<void> {
-  const meta = new Map();
-  if (loss === undefined) return store.commit({ records: [], forget: [LOSS], meta });
-  const { fromMs, toMs, writes, isUnverifiable, records, reapplied } = loss;
+export function saveLoss(store: Pick<Store, 'commit'>, loss: Loss): Promise<void> {
+  const { fromMs, toMs, writes, reapplied, ...rest } = loss;
   const fields = {
+    ...rest,
     ...(fromMs !== undefined && { fromMs }),
     ...(toMs !== undefined && { toMs }),
     writes: vectorToJson(writes),
-    isUnverifiable,
-    records,
     reapplied: reapplied.slice(-MAX_REPLAYS),
   };
-  return store.commit({ records: [{ ...LOSS, fields, dot: NO_EVENT }], forget: [], meta });
+  return store.commit({
+    records: [{ ...LOSS, fields, dot: NO_EVENT }],
+    forget: [],
+    meta: new Map(),
+  });
 }
 
 /** Whether `other` has any of what `database` has lost. */

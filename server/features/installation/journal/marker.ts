@@ -18,19 +18,21 @@ import {
 } from '../../../../core/features/acme/records/serial-entry.ts';
 import { CA_FILE, caFileId, readCaFile } from '../../../../core/features/ca/files.ts';
 import { CA_CHAIN, CA_ISSUER } from '../../../../core/features/ca/records.ts';
+import { SOME_OPERATOR } from '../../../../core/features/operators/journal-rule.ts';
 import { OPERATOR } from '../../../../core/features/operators/operator.ts';
+import { errorMessage } from '../../../../core/lib/errors.ts';
 import { ownValue } from '../../../../core/lib/json.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { entriesFor } from '../../../../core/runtime/journal.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
-import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 import type { Store } from '../../../../io/store/store.ts';
 import type { Config } from '../../../config/config.ts';
 import type { LostRecord } from '../../../node/journal/lines.ts';
 import { caEntriesIn, fromMarker, type Marker, type MarkerEntry } from '../../ca/marker.ts';
 
 type Database = Pick<Store, 'load'>;
+type Warn = (message: string) => void;
 
 export interface Converted {
   readonly entries: readonly Draft[];
@@ -49,15 +51,13 @@ const RECORDS: { readonly [type: string]: readonly [kind: string, noun: string] 
 };
 const PAGE = 500;
 
-/** The entry that says only that an operator has existed. */
-export const SOME_OPERATOR: Draft = { kind: OPERATOR.name, id: 'unknown', fields: {} };
-
 export async function convertMarker(
   marker: Marker,
   config: Config,
   database: Database,
+  warn: Warn,
 ): Promise<Converted> {
-  const revocations = await revocationEntries(marker, database);
+  const revocations = await revocationEntries(knownRevocations(marker, warn), database);
   const repaired = new Set(revocations.map(({ id }) => id));
   return {
     entries: [
@@ -107,8 +107,11 @@ async function withdrawalEntries(
   return [...operators, ...stored.map((row) => ({ ...row, fields: { withdrawn, ...row.fields } }))];
 }
 
-async function revocationEntries(marker: Marker, database: Database): Promise<Draft[]> {
-  const all = [...knownRevocations(marker)];
+async function revocationEntries(
+  known: ReadonlyMap<string, KnownRevocation>,
+  database: Database,
+): Promise<Draft[]> {
+  const all = [...known];
   const entries: Draft[] = [];
   for (let start = 0; start < all.length; start += PAGE) {
     const page = all.slice(start, start + PAGE);
@@ -146,7 +149,10 @@ function revokedRecords(
 }
 
 /** By serial number. A CRL has the date, reason and issuer, but may be older than the marker. */
-function knownRevocations({ file, entries }: Marker): ReadonlyMap<string, KnownRevocation> {
+function knownRevocations(
+  { file, entries }: Marker,
+  warn: Warn,
+): ReadonlyMap<string, KnownRevocation> {
   const known = new Map<string, KnownRevocation>();
   const prefix = `${basename(file, '.json')}.`;
   for (const name of readdirSync(dirname(file))) {
@@ -154,9 +160,13 @@ function knownRevocations({ file, entries }: Marker): ReadonlyMap<string, KnownR
     const [, ca] =
       (name.startsWith(prefix) && /^(.+)\.\w+\.crl$/.exec(name.slice(prefix.length))) || [];
     if (ca === undefined) continue;
-    const crl = unlessMalformed(() => parseCrl(readFileSync(join(dirname(file), name))));
-    for (const { serial, atMs, reason } of crl?.revoked ?? [])
-      known.set(serial, { ca, atMs, reason });
+    const path = join(dirname(file), name);
+    try {
+      const { revoked } = parseCrl(readFileSync(path));
+      for (const { serial, atMs, reason } of revoked) known.set(serial, { ca, atMs, reason });
+    } catch (error) {
+      warn(`cannot read the saved CRL ${path}: ${errorMessage(error)}`);
+    }
   }
   for (const { type, id, label, atMs = Date.now(), expiresMs } of entries) {
     if (type !== 'revocation') continue;

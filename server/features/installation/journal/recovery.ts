@@ -3,6 +3,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { keyText } from '../../../../core/crdt/record.ts';
+import { SOME_OPERATOR } from '../../../../core/features/operators/journal-rule.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { addEntry, type JournalEntries } from '../../../../core/runtime/journal.ts';
 import type { Log } from '../../../../io/log.ts';
@@ -10,9 +11,9 @@ import type { Progress } from '../../../../io/progress.ts';
 import { loadIdentity } from '../../../node/identity.ts';
 import { replayInto, type Withdrawal } from '../../../node/journal/replay.ts';
 import type { StampedStore } from '../../../node/journal/stamped-store.ts';
+import { applyRequest } from './forgetting.ts';
 import type { History } from './history.ts';
 import { describeLoss, findLoss, saveLoss, summarize } from './loss.ts';
-import { SOME_OPERATOR } from './marker.ts';
 
 const PROGRESS_MS = 2_000;
 
@@ -24,15 +25,18 @@ export async function recover(
   log: Log,
 ): Promise<{ readonly history: History; readonly reapplied: string }> {
   const loss = await findLoss(history, store, wasInUse);
-  await saveLoss(store, loss);
-  if (loss) log.warn('node', `the database has lost ${describeLoss(loss)}`);
+  if (loss) {
+    await saveLoss(store, loss);
+    log.warn('node', `the database has lost ${describeLoss(loss)}`);
+  }
+  const entries = await applyRequest(store, history, (message) => log.warn('node', message));
   // The damaged lines may have been the only ones of an operator.
-  if (history.isDamaged) addEntry(SCHEMA, history.entries, SOME_OPERATOR);
-  const reapplied = summarize(await replayAll(store, history.entries, logProgress(log)));
+  if (history.damaged.length > 0) addEntry(SCHEMA, entries, SOME_OPERATOR);
+  const reapplied = summarize(await replayAll(store, entries, logProgress(log)));
   if (loss && reapplied !== '') {
     await saveLoss(store, { ...loss, reapplied: [...loss.reapplied, reapplied] });
   }
-  return { history: { ...history, lost: loss?.records ?? [] }, reapplied };
+  return { history: { ...history, entries, lost: loss?.records ?? [] }, reapplied };
 }
 
 /** Assumes the worst of a journal that cannot be read: the database went back, and had an operator. */
