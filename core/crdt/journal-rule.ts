@@ -10,6 +10,8 @@ export interface Reapplied extends Draft {
   readonly noun?: string;
   /** How operators know the object, if not by its ID. */
   readonly name?: string;
+  /** Nor is the write noticeable if the database already includes this. */
+  readonly equivalent?: Draft;
 }
 
 export interface JournalRule {

@@ -44,12 +44,16 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
     warn(context, 'without --ca-files, this backup has neither the CA keys nor the config file');
   }
   const lossIn = await prepareLossCheck(config, (message) => warn(context, message));
+  // These wait until the line of progress is gone.
+  const warnings: string[] = [];
   const check = async (backup: Backup): Promise<void> => {
     if (sealed !== undefined) await requireKeys(backup, config);
     const loss = await lossIn(backup);
-    await checkReplacement(destination, backup, loss, (message) => warn(context, message));
-    if (loss === undefined) return;
-    warn(context, `this backup is incomplete, because the database has lost ${describeLoss(loss)}`);
+    await checkReplacement(destination, backup, loss, (message) => warnings.push(message));
+    if (loss)
+      warnings.push(
+        `this backup is incomplete, because the database has lost ${describeLoss(loss)}`,
+      );
   };
   await withProgress(context, 'backing up', (progress) => {
     // A database server has to count its records for this.
@@ -61,6 +65,7 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
       check,
     );
   });
+  for (const warning of warnings) warn(context, warning);
   try {
     saveBackupTime(config, sealed === undefined ? 'data' : 'keys', startedMs);
   } catch (error) {

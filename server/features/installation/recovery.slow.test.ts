@@ -188,7 +188,7 @@ test('a restore says what it loses, and the node reports that until it is accept
     output,
     /the backup was made on .*1 CA revocation, 1 revocation and 1 operator deletion/s,
   );
-  assert.match(output, /the backup lacks the changes from .* UTC to /);
+  assert.match(output, /the backup is missing changes made between .* UTC and /);
   assert.match(await akamu('backup ../noon --force', 1), 'that the database has lost');
   await node.start();
   assert.match(await status(), /data-loss.*reapplied from the journal: .*1 CA key/s);
@@ -199,7 +199,7 @@ test('a restore says what it loses, and the node reports that until it is accept
   assert.is.not(issuer, new X509Certificate(readFileSync(node.issuerFile)).subject);
   assert.match(await akamu('backup ../noon --force', 1), 'that the database has lost');
   assert.match(await akamu('backup ../evening'), 'warning: this backup is incomplete');
-  assert.match(await akamu('node accept-loss', 1), /lost: the changes from.*pass --yes/s);
+  assert.match(await akamu('node accept-loss', 1), /lost: changes made between.*pass --yes/s);
   await akamu('node accept-loss --yes');
   assert.not.match(await status(), 'data-loss');
   assert.not.match(await akamu('backup ../noon --force'), 'incomplete');

@@ -52,6 +52,7 @@ export interface RestorePlan {
   readonly loss: Loss | undefined;
   /** What the next start will put back in force. Undefined if this host has no journal. */
   readonly reapplied: readonly Withdrawal[] | undefined;
+  readonly isJournalDamaged: boolean;
   /** How many more unexpired certificates the current database has. */
   readonly newerCertificates: number;
   /** The current database has records. */
@@ -182,14 +183,18 @@ async function compareWithJournal(
   backup: Backup,
   config: Config,
   warn: (message: string) => void,
-): Promise<Pick<RestorePlan, 'loss' | 'reapplied'>> {
+): Promise<Pick<RestorePlan, 'loss' | 'reapplied' | 'isJournalDamaged'>> {
   const history = await readHistory(config, backup, warn).catch((error: unknown) => {
     warn(`cannot read the journal: ${errorMessage(error)}`);
   });
-  if (history === undefined) return { loss: await readLoss(backup), reapplied: undefined };
-  if (history.damaged.length > 0) warn('the journal is damaged, so it may lack some revocations');
-  const reapplied = await previewReplay(SCHEMA, history.entries, backup);
-  return { loss: await findLoss(history, backup), reapplied };
+  if (history === undefined) {
+    return { loss: await readLoss(backup), reapplied: undefined, isJournalDamaged: false };
+  }
+  return {
+    loss: await findLoss(history, backup),
+    reapplied: await previewReplay(SCHEMA, history.entries, backup),
+    isJournalDamaged: history.damaged.length > 0,
+  };
 }
 
 async function compareWithCurrent(

@@ -35,7 +35,8 @@ import { thisMachine } from '../../host/machine.ts';
 import { databaseLocation } from '../../node/store.ts';
 import { passphraseOption } from './backup.ts';
 import { emptyStore } from './backup-file.ts';
-import { describeLoss, lossLines, summarize, withdrawalText } from './journal/loss.ts';
+import { describeLoss, lossLines } from './journal/loss.ts';
+import { summarize, withdrawalLines } from './journal/withdrawals.ts';
 import { isCaSecret, missingCredentials, missingFiles, type SavedFiles } from './node-files.ts';
 import { planRestore, type RestorePlan, readTarget, type Target } from './restore-plan.ts';
 import { resolvePermissions } from './saved-permissions.ts';
@@ -45,11 +46,11 @@ import { InstalledService } from './systemd/installed-service.ts';
 import { createUser } from './systemd/service.ts';
 import { type System, servicePaths, thisSystem } from './systemd/system.ts';
 
-const NO_JOURNAL =
-  'this host has no journal, so whatever was withdrawn after the backup works again: revoked ' +
-  'certificates and CA keys, replaced tokens, EAB keys, deactivated accounts and removed nodes';
+const WHAT_RETURNS =
+  'whatever was withdrawn after the backup works again, such as revoked certificates and CA keys, ' +
+  'replaced tokens, EAB keys, deactivated accounts and removed nodes';
 const IMPORT_CRL =
-  'once the node runs, import the newest CRL that a client or a cache has, with: akamu cert import FILE';
+  'once the node runs, get the newest CRL from a client or a cache, and run: akamu cert import FILE';
 const MAX_LISTED = 20;
 const QUESTION = 'Restore this backup anyway? Type yes to confirm: ';
 
@@ -68,8 +69,7 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
     );
     const losses = describeLosses(plan);
     for (const loss of losses) warn(context, loss);
-    if (plan.reapplied === undefined)
-      warn(context, `${NO_JOURNAL}${unlessPeers(plan)}; ${IMPORT_CRL}`);
+    if (plan.reapplied === undefined) warn(context, describeMissingJournal(plan));
     if (values.has('dry-run')) {
       showPlan(plan, values, context);
       return EXIT.ok;
@@ -98,6 +98,12 @@ function describeBackup(
   return `${date}\nthe next start will reapply ${summarize(reapplied)} from the journal; ${forget}`;
 }
 
+function describeMissingJournal(plan: RestorePlan): string {
+  const { journalDir } = plan.config.server;
+  const where = journalDir === undefined ? '' : ` in ${journalDir} (is its volume mounted?)`;
+  return `this host has no journal${where}, so ${WHAT_RETURNS}${unlessPeers(plan)}; ${IMPORT_CRL}`;
+}
+
 function unlessPeers({ config }: RestorePlan): string {
   return config.gossip ? ', unless a peer still has the data' : '';
 }
@@ -108,13 +114,16 @@ function describeLosses(plan: RestorePlan): readonly string[] {
   const losses: string[] = [];
   if (newerCertificates > 0) {
     const count = pluralize(newerCertificates, 'unexpired certificate');
-    losses.push(`the backup lacks ${count}, which this node will be unable to revoke${unless}`);
+    losses.push(
+      `the backup is missing ${count}, which this node can then revoke only from a file${unless}`,
+    );
   }
   if (loss !== undefined) {
     losses.push(
-      `the backup lacks ${describeLoss(loss)}; akamu status will report an error${unless}`,
+      `the backup is missing ${describeLoss(loss)}; akamu status will report an error${unless}`,
     );
   }
+  if (plan.isJournalDamaged) losses.push('the journal is damaged, so some revocations may be lost');
   return losses;
 }
 
@@ -122,7 +131,7 @@ function showPlan(plan: RestorePlan, values: OptionValues, context: Context): vo
   const { backup, target, records, files, newerCertificates } = plan;
   const { hasChecksum, createdMs = null } = backup;
   const missing = plan.loss ? lossLines(plan.loss) : [];
-  const reapplied = plan.reapplied?.map(withdrawalText) ?? null;
+  const reapplied = plan.reapplied ? withdrawalLines(plan.reapplied) : null;
   const result = { hasChecksum, createdMs, records, files, newerCertificates, missing, reapplied };
   show(values, context, result, (shown) => {
     const lines = [
@@ -136,7 +145,7 @@ function showPlan(plan: RestorePlan, values: OptionValues, context: Context): vo
         MAX_LISTED,
       ),
     ];
-    return `${lines.join('\n')}\n`;
+    return messageText(lines.join('\n'), context.isTerminal);
   });
   for (const warning of plan.warnings) warn(context, warning);
   if (plan.isOccupied && !values.has('force')) {

@@ -3,13 +3,23 @@
 // atomically, and whatever a replacement would lose is first kept under another name.
 
 import { constants, existsSync } from 'node:fs';
-import { copyFile, type FileHandle, mkdir, open, rename, rm, stat } from 'node:fs/promises';
+import {
+  copyFile,
+  type FileHandle,
+  mkdir,
+  open,
+  rename,
+  rm,
+  stat,
+  writeFile,
+} from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Draft } from '../../../core/crdt/record.ts';
 import { pendingPath } from '../../../io/files/durable-files.ts';
 import { entryLine } from './lines.ts';
 
-export type AsideReason = 'damaged' | 'foreign';
+const ASIDE_REASONS = ['damaged', 'foreign', 'missing'] as const;
+export type AsideReason = (typeof ASIDE_REASONS)[number];
 
 /** What a file may grow by, beyond twice its entries, before it is compacted. */
 const SLACK_BYTES = 1024 * 1024;
@@ -99,6 +109,11 @@ export class JournalFile {
     await syncPath(copy);
   }
 
+  /** Leaves an empty file in place of a copy, to say that there was no journal to keep. */
+  async noteMissing(): Promise<void> {
+    await writeFile(`${stemOf(this.path)}.missing`, '', { mode: 0o600 });
+  }
+
   #requireSize(bytes: number): number {
     if (bytes !== this.#bytes) throw new Error(`another program has changed ${this.path}`);
     return bytes;
@@ -114,7 +129,7 @@ export class JournalFile {
 /** Why `path` is a copy of this journal, if it is one. */
 export function asideReason(journal: string, path: string): AsideReason | undefined {
   if (!path.startsWith(`${stemOf(journal)}.`)) return undefined;
-  return (['damaged', 'foreign'] as const).find((reason) => path.endsWith(`.${reason}`));
+  return ASIDE_REASONS.find((reason) => path.endsWith(`.${reason}`));
 }
 
 function stemOf(journal: string): string {

@@ -3,7 +3,7 @@
 // Invariant: each page commits with the replica's state, so an interrupted replay can be repeated.
 
 import { changedMetadata } from '../../../core/crdt/metadata.ts';
-import { keyText, type StoredRecord } from '../../../core/crdt/record.ts';
+import { type Draft, keyText, type StoredRecord } from '../../../core/crdt/record.ts';
 import type { ReplicaState } from '../../../core/crdt/replica.ts';
 import type { Schema } from '../../../core/crdt/schema.ts';
 import {
@@ -20,6 +20,7 @@ import type { Store } from '../../../io/store/store.ts';
 /** A withdrawal that a database lacks. `entry` is its key in `JournalEntries`. */
 export interface Withdrawal {
   readonly entry: string;
+  readonly id: string;
   readonly noun: string;
   readonly name: string;
 }
@@ -28,6 +29,7 @@ export interface Withdrawal {
 interface Page {
   readonly writes: readonly ReplayWrite[];
   readonly rows: readonly (StoredRecord | undefined)[];
+  readonly withdrawals: readonly Withdrawal[];
   /** The entries so far. */
   readonly done: number;
 }
@@ -41,7 +43,7 @@ export async function previewReplay(
   database: Pick<Store, 'load'>,
 ): Promise<readonly Withdrawal[]> {
   const found: (readonly Withdrawal[])[] = [];
-  for await (const { writes } of pagesOf(schema, entries, database)) found.push(reported(writes));
+  for await (const page of pagesOf(schema, entries, database)) found.push(page.withdrawals);
   return found.flat();
 }
 
@@ -55,14 +57,14 @@ export async function replayInto(
   let state = beginReplay(stored);
   await store.commit({ records: [], forget: [], meta: changedMetadata(stored, state) });
   const found: (readonly Withdrawal[])[] = [];
-  for await (const { writes, rows, done } of pagesOf(state.schema, entries, store)) {
+  for await (const { writes, rows, withdrawals, done } of pagesOf(state.schema, entries, store)) {
     progress(done, entries.size);
     if (writes.length === 0) continue;
     const { put, local, state: next } = replay(state, writes, rows);
     const meta = changedMetadata(state, next);
     await store.commit({ records: [...put, ...local], forget: [], meta });
     state = next;
-    found.push(reported(writes));
+    found.push(withdrawals);
   }
   return found.flat();
 }
@@ -79,18 +81,21 @@ async function* pagesOf(
     const own = await database.load(page);
     const planned = planReplay(schema, page, own, Date.now());
     const stored = new Map(page.map((entry, at) => [keyText(entry), own[at]]));
-    const others = planned.filter((write) => !stored.has(keyText(write)));
-    for (const [at, row] of (await database.load(others)).entries()) {
-      stored.set(keyText(others[at]!), row);
+    const needed = planned.flatMap((write) => [write, write.equivalent ?? write]);
+    const others = new Map(needed.map((record) => [keyText(record), record]));
+    const absent = [...others.values()].filter((record) => !stored.has(keyText(record)));
+    for (const [at, row] of (await database.load(absent)).entries()) {
+      stored.set(keyText(absent[at]!), row);
     }
-    const writes = planned.filter((write) => isMissing(schema, write, stored.get(keyText(write))));
+    const isNew = (record: Draft): boolean =>
+      isMissing(schema, record, stored.get(keyText(record)));
+    const writes = planned.filter(isNew);
+    const withdrawals = writes.flatMap(({ entry, noun, id, name = id, equivalent }) =>
+      noun === undefined || (equivalent && !isNew(equivalent))
+        ? []
+        : { entry: keyText(entry), id, noun, name },
+    );
     const rows = writes.map((write) => stored.get(keyText(write)));
-    yield { writes, rows, done: start + page.length };
+    yield { writes, rows, withdrawals, done: start + page.length };
   }
-}
-
-function reported(writes: readonly ReplayWrite[]): readonly Withdrawal[] {
-  return writes.flatMap(({ entry, noun, id, name = id }) =>
-    noun === undefined ? [] : { entry: keyText(entry), noun, name },
-  );
 }

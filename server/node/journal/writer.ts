@@ -139,10 +139,18 @@ export class JournalWriter implements Recorder {
     await within(APPEND_MS, verified);
   }
 
+  /** Says in a file that the database had been used with a journal, which was not found. */
+  async noteMissing(): Promise<void> {
+    if (this.#error === undefined)
+      await this.#file.noteMissing().catch((error) => this.#fail(errorMessage(error)));
+  }
+
+  /** Tries once more to write a file that has failed. */
   async close(): Promise<void> {
+    if (this.#isClosed) return;
+    await within(APPEND_MS, this.#error === undefined ? this.#lastRewrite : this.rebuild());
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    await within(APPEND_MS, this.#lastRewrite);
   }
 
   async #flush(): Promise<void> {

@@ -3,17 +3,12 @@
 // Invariant: no entry holds a certificate, a contact or an EAB secret, and no replay makes a key work.
 
 import { registerMember, registerObject } from '../../../crdt/fields.ts';
-import {
-  type JournalRule,
-  journaledAs,
-  pickFields,
-  type Reapplied,
-} from '../../../crdt/journal-rule.ts';
+import { type JournalRule, pickFields, type Reapplied } from '../../../crdt/journal-rule.ts';
 import { type First, first, type Last } from '../../../crdt/lattice.ts';
 import type { Draft, Fields } from '../../../crdt/record.ts';
 import { time } from '../../../crdt/shape.ts';
-import { isRevocationReason } from '../../../lib/revocation-reason.ts';
-import { DAY_MS } from '../../../lib/time.ts';
+import { isRevocationReason, reasonName } from '../../../lib/revocation-reason.ts';
+import { DAY_MS, formatTime } from '../../../lib/time.ts';
 import { REVOCATION_REASONS } from '../../../lib/x509.ts';
 import { readSerialEntry, serialEntryText } from './serial-entry.ts';
 import { SERVER } from './server-account.ts';
@@ -70,20 +65,28 @@ export const CERTIFICATE_RULE: JournalRule = {
 };
 
 export const REVOKED_SERIAL_RULE: JournalRule = {
-  ...journaledAs('revocation'),
+  entry: ({ fields }) => fields,
+  reapply: (entry) => [{ ...entry, noun: 'revocation', equivalent: revokedCertificate(entry.id) }],
   untilMs: ({ fields }) => {
     const entries = (fields['entries'] as readonly string[]).map(readSerialEntry);
     return Math.max(...entries.map((each) => each?.notAfterMs ?? Infinity)) + AFTER_EXPIRY_MS;
   },
 };
 
-export const EAB_RULE: JournalRule = journaledAs('spent EAB key', ({ fields }) => {
-  // A node's second entry says that its config file has dropped the key, or changed its secret.
-  const listed = (fields['listed'] ?? []) as readonly string[];
-  const isRelisted = listed.some((each) => each.split(':')[1] !== '1');
-  const isSpent = fields['status'] === 'revoked' || 'used' in fields || isRelisted;
-  return isSpent ? pickFields(fields, 'status', 'used', 'listed') : undefined;
-});
+export const EAB_RULE: JournalRule = {
+  entry: ({ fields }) => {
+    // A node's second entry says that its config file has dropped the key, or changed its secret.
+    const listed = (fields['listed'] ?? []) as readonly string[];
+    const isRelisted = listed.some((each) => each.split(':')[1] !== '1');
+    const isSpent = fields['status'] === 'revoked' || 'used' in fields || isRelisted;
+    return isSpent ? pickFields(fields, 'status', 'used', 'listed') : undefined;
+  },
+  reapply: (entry) => {
+    const { status, used } = entry.fields;
+    const state = status === 'revoked' ? 'revoked' : used === undefined ? 'changed' : 'used';
+    return [{ ...entry, noun: `${state} EAB key` }];
+  },
+};
 
 export const NOTICE_RULE: JournalRule = {
   entry: (record) => (isOfRecall(record) ? record.fields : undefined),
@@ -128,15 +131,39 @@ function revocationWrites(entry: Draft, stored: Draft | undefined): readonly Rea
   const serial = revoked && readSerialEntry(revoked.value);
   if (!revoked || !serial) return [];
   const { ca, atMs, reason } = serial;
-  const noun = 'revocation';
   const compromise = pickFields(fields, 'compromise');
+  const final = 'compromise' in fields ? REVOCATION_REASONS.keyCompromise : reason;
+  const details = [...namesIn(stored), formatTime(atMs), reasonName(final)];
+  const about = { id, noun: 'revocation', name: `${id} (${details.join(', ')})` };
   if (stored === undefined || registerMember(stored, 'made', 'ca') !== ca) {
-    const final = 'compromise' in fields ? REVOCATION_REASONS.keyCompromise : reason;
     const entries = [serialEntryText({ ...serial, reason: final })];
-    return [{ kind: 'revoked-serial', id, noun, fields: { entries, added: atMs } }];
+    const key = { kind: 'revoked-serial', id };
+    return [
+      { ...about, ...key, fields: { entries, added: atMs }, equivalent: { ...key, fields: {} } },
+    ];
   }
   const revocation = first(revoked.at, { atMs, reason });
-  return [{ kind, id, noun, fields: { ...compromise, status: 'revoked', revocation } }];
+  const isNewCompromise = 'compromise' in fields && !('compromise' in stored.fields);
+  return [
+    {
+      ...about,
+      kind,
+      fields: { ...compromise, status: 'revoked', revocation },
+      ...(!isNewCompromise && { equivalent: revokedCertificate(id) }),
+    },
+  ];
+}
+
+function revokedCertificate(serial: string): Draft {
+  return { kind: 'certificate', id: serial, fields: { status: 'revoked' } };
+}
+
+/** The first name of a certificate, if it is stored and has one. */
+function namesIn(certificate: Draft | undefined): readonly string[] {
+  const identifiers = certificate && registerMember(certificate, 'made', 'identifiers');
+  return Array.isArray(identifiers)
+    ? identifiers.slice(0, 1).map(({ value }) => String(value))
+    : [];
 }
 
 /** The recall of a lost certificate applies again once a peer or an import supplies it. */

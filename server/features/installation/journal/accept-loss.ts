@@ -17,7 +17,7 @@ export async function acceptLoss(values: OptionValues, context: Context): Promis
   show(values, context, loss, ({ missing, reapplied = [] }) => {
     const lines = [
       ...missing.map((each) => `lost: ${each}`),
-      ...reapplied.map((each) => `reapplied from the journal: ${each}`),
+      `reapplied from the journal: ${reapplied.join(', ') || 'nothing'}`,
     ];
     return lines.map((line) => messageText(line, context.isTerminal)).join('');
   });

@@ -3,6 +3,7 @@
 import { shellWord, truncateList } from '../../../../io/printable.ts';
 import { type Check, check } from '../../../health/check.ts';
 import { describeLoss } from './loss.ts';
+import { countTexts } from './withdrawals.ts';
 
 const MAX_DETAILS = 10;
 
@@ -20,9 +21,9 @@ const dataLoss = check({
     if (loss === undefined) return [];
     // The first sync usually brings it all back.
     if (config.gossip !== undefined && engine.unreadyReason !== undefined) return 'unknown';
-    const reapplied = loss.reapplied.join('; ') || 'nothing was needed';
+    const reapplied = countTexts(loss.reapplied).join(', ') || 'nothing';
     const missing = loss.records.map(({ text }) => `missing ${text}`);
-    const peers = config.gossip?.peers.length ? 'start any node that is down, ' : '';
+    const peers = config.gossip?.peers.length ? 'start any node that is down, or ' : '';
     return [
       {
         code: 'data-loss',
@@ -31,7 +32,7 @@ const dataLoss = check({
           [`reapplied from the journal: ${reapplied}`, ...missing],
           MAX_DETAILS,
         ),
-        fix: `${peers}check [database] url or restore a newer backup; otherwise accept the loss`,
+        fix: `${peers}use a newer database if there is one; otherwise see "What a restore loses" in docs/backup.md, then accept the loss`,
         command: 'akamu node accept-loss',
       },
     ];
@@ -39,8 +40,18 @@ const dataLoss = check({
 });
 
 const PROBLEMS = {
-  damaged: 'was damaged, and has been rebuilt from its intact lines and the database',
-  foreign: 'belonged to a different CA, and a new one has been started',
+  damaged: {
+    state: 'was damaged, and has been rebuilt from its intact lines and the database',
+    fix: 'if the database was restored too, repeat any revocations that are missing; then delete the old copy',
+  },
+  foreign: {
+    state: 'belonged to a different CA, so a new one has been started',
+    fix: 'check the CA files; if you meant to replace the CA, delete the old journal',
+  },
+  missing: {
+    state: 'was missing, so a restore may have undone revocations and other withdrawals',
+    fix: 'mount its volume and restart, or import the newest CRL and repeat other withdrawals; then dismiss this',
+  },
 } as const;
 
 const journalCopies = check({
@@ -48,15 +59,15 @@ const journalCopies = check({
     'journal-replaced': {
       severity: 'warning',
       scope: 'node',
-      doc: "The [journal](backup.md#the-journal) was damaged or another CA's, so the node kept a copy and wrote a new one. Delete the copy once you know why.",
+      doc: "The [journal](backup.md#the-journal) was missing, damaged or another CA's, so the node wrote a new one. After a restore, repeat the withdrawals that were lost.",
     },
   },
   run: async ({ journal, self }) =>
     (await journal.copies()).map(({ file, reason }) => ({
       code: 'journal-replaced',
       subject: file,
-      message: `The journal of node ${self.name} ${PROBLEMS[reason]}`,
-      fix: 'if the database was restored too, repeat any revocations that it lacks; then delete the old copy',
+      message: `The journal of node ${self.name} ${PROBLEMS[reason].state}`,
+      fix: PROBLEMS[reason].fix,
       command: `rm ${shellWord(file)}`,
     })),
 });

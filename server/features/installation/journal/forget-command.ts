@@ -21,10 +21,13 @@ import { stampText } from '../../../node/journal/lines.ts';
 import { openStore } from '../../../node/store.ts';
 import { planForgetting, saveRequest } from './forgetting.ts';
 import { readHistory } from './history.ts';
-import { readLoss, summarize, withdrawalText } from './loss.ts';
+import { readLoss } from './loss.ts';
+import { summarize, withdrawalLines } from './withdrawals.ts';
 
-const QUESTION = 'Whatever these took away will work again. Forget them? Type yes to confirm: ';
+const QUESTION =
+  'These certificates, keys and tokens will be valid again. Forget this? Type yes to confirm: ';
 const TOO_LATE = 'restore the backup again, and run this command before you start the node';
+const AFTERWARDS = 'then replace any stolen token, and repeat your own changes';
 const PEERS_REMEMBER =
   'other nodes still have these changes, and will send them back unless you restore and forget there too';
 
@@ -39,9 +42,9 @@ export async function forgetWithdrawals(values: OptionValues, context: Context):
   try {
     const history = await readHistory(config, store, (message) => warn(context, message));
     const { forgotten, kept } = await planForgetting(history?.entries ?? new Map(), store);
-    const plan = { forgotten: forgotten.map(withdrawalText), kept: kept.map(withdrawalText) };
+    const plan = { forgotten: withdrawalLines(forgotten), kept: withdrawalLines(kept) };
     if (history === undefined || forgotten.length === 0) {
-      if ((await readLoss(store))?.reapplied.length) {
+      if (Object.keys((await readLoss(store))?.reapplied ?? {}).length > 0) {
         throw new OperatorError(`the node has already replayed its journal; ${TOO_LATE}`);
       }
       const reason = history
@@ -66,7 +69,9 @@ export async function forgetWithdrawals(values: OptionValues, context: Context):
     if (!(await confirm(values, context, QUESTION, 'nothing was forgotten'))) return EXIT.failure;
     const run = { withdrawals, user: systemUser(context), time: new Date().toISOString() };
     await saveRequest(store, { ...run, stamp: stampText(history.stamp), isDone: false });
-    context.stderr(messageText(`the next start will forget ${withdrawals}`, context.isTerminal));
+    context.stderr(
+      messageText(`the next start will forget ${withdrawals}; ${AFTERWARDS}`, context.isTerminal),
+    );
     return EXIT.ok;
   } finally {
     await store.close();

@@ -146,7 +146,7 @@ test(
       const member = await start('a');
       assert.match(
         (await problems(member))[0]!,
-        /lost the changes from 20.* UTC to 20.*nothing was needed/s,
+        /lost changes made between 20.* UTC and 20.*journal: nothing/s,
       );
       await member.close();
     }
@@ -322,6 +322,32 @@ for (const [name, damage] of Object.entries(DAMAGE)) {
 }
 
 test(
+  'a database that starts without its journal is a finding',
+  onHost(async (start, host) => {
+    await withLaterRevocation(start, host);
+    rmSync(host.journal);
+    host.restore();
+    assert.match(
+      (await problems(await start('a'))).join(),
+      'was missing, so a restore may have undone',
+    );
+  }),
+);
+
+test(
+  'a stop writes what could not be written before',
+  onHost(async (start, host) => {
+    const member = await start('a');
+    const serial = await issue(member);
+    const { journal } = host;
+    rmSync(journal);
+    await revoke(member, serial);
+    await member.close();
+    assert.match(readFileSync(journal, 'utf8'), serial);
+  }),
+);
+
+test(
   'a loss stays accepted while the journal cannot be written',
   onHost(async (start, host) => {
     await withLaterRevocation(start, host);
@@ -385,7 +411,7 @@ async function goesBackWhileRunning(
   assert.ok((await crlOf(member))!.includes(lost!));
   assert.match(
     (await findings(member, 'data-loss'))[0]!,
-    /has lost the changes from.*1 revocation/s,
+    /has lost changes made between.*1 revocation/s,
   );
   await post(member, '/admin/data-loss/accept');
   assert.equal(await problems(member), []);

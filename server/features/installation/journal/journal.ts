@@ -151,7 +151,9 @@ export class Journal implements Fallible {
       history?.written ?? EMPTY_VECTOR,
       history,
     ));
+    const wasMissing = history === undefined && (store.stamp?.count ?? 0) > 1;
     await writer.rebuild(await store.begin(header.id, boot, writer));
+    if (wasMissing) await writer.noteMissing();
     if (reapplied !== '') report(journalEvent({ kind: 'journal-replayed', reapplied }));
     if (writer.error === undefined) this.#removeFormer(history);
   }
@@ -185,7 +187,7 @@ export class Journal implements Fallible {
       await auditForgetting(this.#store, engine, audit);
   }
 
-  /** The copies of the journal that were kept because it was damaged or another CA's. */
+  /** The files that say that the journal was missing, damaged or another CA's. */
   async copies(): Promise<readonly { readonly file: string; readonly reason: AsideReason }[]> {
     if (this.#location === undefined || this.failures.length > 0) return [];
     await this.#writer?.verify();
@@ -227,12 +229,7 @@ export class Journal implements Fallible {
   async #replay(store: StampedStore, wasInUse: boolean): Promise<Opened> {
     const warn = (message: string): void => this.#log.warn('node', message);
     const history = this.#withMemory(await readHistory(this.#config, store, warn));
-    if (history === undefined) {
-      if (store.stamp !== undefined) {
-        warn('this host has no journal for the database; if that was restored, see docs/backup.md');
-      }
-      return { kind: 'replayed', history, reapplied: '' };
-    }
+    if (history === undefined) return { kind: 'replayed', history, reapplied: '' };
     return { kind: 'replayed', ...(await recover(store, history, wasInUse, this.#log)) };
   }
 

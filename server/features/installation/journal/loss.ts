@@ -4,7 +4,7 @@
 import { replicaFrom } from '../../../../core/crdt/metadata.ts';
 import { NO_EVENT, type RecordKey } from '../../../../core/crdt/record.ts';
 import { storedVector, vectorOf } from '../../../../core/crdt/replica.ts';
-import { flag, object, optional, string, time } from '../../../../core/crdt/shape.ts';
+import { count, dictionary, flag, object, optional, time } from '../../../../core/crdt/shape.ts';
 import {
   coversAll,
   EMPTY_VECTOR,
@@ -19,7 +19,6 @@ import {
   serialKeys,
   showsRevocation,
 } from '../../../../core/features/acme/records/revoked-serial.ts';
-import { pluralize } from '../../../../core/lib/time.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { formatSecond } from '../../../../io/printable.ts';
 import type { Store } from '../../../../io/store/store.ts';
@@ -29,9 +28,9 @@ import {
   type LostRecord,
   unboundedList,
 } from '../../../node/journal/lines.ts';
-import type { Withdrawal } from '../../../node/journal/replay.ts';
 import type { Contents } from '../../../node/journal/sources.ts';
 import { readStamp } from '../../../node/journal/stamped-store.ts';
+import type { Counts } from './withdrawals.ts';
 
 /** A node's database, or a backup. */
 export interface Database extends Pick<Store, 'load'> {
@@ -47,8 +46,8 @@ export interface Loss {
   /** The node may have written to the older database, whose version vector then claims too much. */
   readonly isUnverifiable: boolean;
   readonly records: readonly LostRecord[];
-  /** What each replay has put back in force, such as "2 revocations and 1 recall". */
-  readonly reapplied: readonly string[];
+  /** What replays have put back in force. */
+  readonly reapplied: Counts;
   /** An accepted loss stays stored, because an unwritable journal would report it again. */
   readonly isAccepted?: boolean;
 }
@@ -60,10 +59,9 @@ const isStoredLoss = object({
   writes: (value): value is unknown => vectorFromJson(value) !== undefined,
   isUnverifiable: flag,
   records: unboundedList(isLostRecord),
-  reapplied: unboundedList(string),
+  reapplied: dictionary(count),
   isAccepted: optional(flag),
 });
-const MAX_REPLAYS = 10;
 
 /**
  * What a database lacks of a journal's history, together with what it is known to have lost earlier.
@@ -97,7 +95,7 @@ export async function findLoss(
     writes: joinVectors(writes, earlier?.writes ?? EMPTY_VECTOR),
     isUnverifiable: isUnverifiable || earlier?.isUnverifiable === true,
     records,
-    reapplied: earlier?.reapplied ?? [],
+    reapplied: earlier?.reapplied ?? {},
   };
 }
 
@@ -118,13 +116,12 @@ export async function storedLoss(database: Database): Promise<Loss | undefined> 
 }
 
 export function saveLoss(store: Pick<Store, 'commit'>, loss: Loss): Promise<void> {
-  const { fromMs, toMs, writes, reapplied, ...rest } = loss;
+  const { fromMs, toMs, writes, ...rest } = loss;
   const fields = {
     ...rest,
     ...(fromMs !== undefined && { fromMs }),
     ...(toMs !== undefined && { toMs }),
     writes: vectorToJson(writes),
-    reapplied: reapplied.slice(-MAX_REPLAYS),
   };
   return store.commit({
     records: [{ ...LOSS, fields, dot: NO_EVENT }],
@@ -147,13 +144,13 @@ export async function hasLostData(
   return (await stillLost(records, other)).length < records.length;
 }
 
-/** Such as "the changes from 2026-01-31 14:05:09 UTC to …". */
+/** Such as "changes made between 2026-01-31 14:05:09 UTC and …". */
 export function describeLoss({ fromMs, toMs, writes, isUnverifiable }: Loss): string {
   if (toMs === undefined || (writes.size === 0 && !isUnverifiable)) return 'some changes';
   const end = formatSecond(toMs);
   return fromMs === undefined
-    ? `changes up to ${end}`
-    : `the changes from ${formatSecond(fromMs)} to ${end}`;
+    ? `changes made before ${end}`
+    : `changes made between ${formatSecond(fromMs)} and ${end}`;
 }
 
 /** One line for the period, and one for each record that is known to be missing. */
@@ -161,18 +158,6 @@ export function lossLines(loss: Loss): readonly string[] {
   const hasPeriod = loss.writes.size > 0 || loss.isUnverifiable;
   const period = `${describeLoss(loss)}, such as new accounts, certificates and operators`;
   return [...(hasPeriod ? [period] : []), ...loss.records.map(({ text }) => text)];
-}
-
-/** Such as "2 revocations and 1 operator lock". */
-export function summarize(withdrawals: readonly Withdrawal[]): string {
-  const counts = new Map<string, number>();
-  for (const { noun } of withdrawals) counts.set(noun, (counts.get(noun) ?? 0) + 1);
-  const parts = [...counts].map(([noun, count]) => pluralize(count, noun));
-  return [parts.slice(0, -1).join(', '), parts.at(-1)].filter(Boolean).join(' and ');
-}
-
-export function withdrawalText({ noun, name }: Withdrawal): string {
-  return `${noun}: ${name}`;
 }
 
 export async function vectorIn(database: Database, of = vectorOf): Promise<VersionVector> {

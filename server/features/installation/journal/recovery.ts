@@ -13,7 +13,8 @@ import { replayInto, type Withdrawal } from '../../../node/journal/replay.ts';
 import type { StampedStore } from '../../../node/journal/stamped-store.ts';
 import { applyRequest } from './forgetting.ts';
 import type { History } from './history.ts';
-import { describeLoss, findLoss, saveLoss, summarize } from './loss.ts';
+import { describeLoss, findLoss, saveLoss } from './loss.ts';
+import { countWithdrawals, summarize } from './withdrawals.ts';
 
 const PROGRESS_MS = 2_000;
 
@@ -32,10 +33,10 @@ export async function recover(
   const entries = await applyRequest(store, history, (message) => log.warn('node', message));
   // The damaged lines may have been the only ones of an operator.
   if (history.damaged.length > 0) addEntry(SCHEMA, entries, SOME_OPERATOR);
-  const reapplied = summarize(await replayAll(store, entries, logProgress(log)));
-  if (loss && reapplied !== '') {
-    await saveLoss(store, { ...loss, reapplied: [...loss.reapplied, reapplied] });
-  }
+  const withdrawals = await replayAll(store, entries, logProgress(log));
+  if (loss)
+    await saveLoss(store, { ...loss, reapplied: countWithdrawals(withdrawals, loss.reapplied) });
+  const reapplied = summarize(withdrawals);
   return { history: { ...history, entries, lost: loss?.records ?? [] }, reapplied };
 }
 

@@ -6,6 +6,7 @@ import { route } from '../../../api/route.ts';
 import * as s from '../../../api/schema.ts';
 import { journalEvent } from './events.ts';
 import { describeLoss, type Loss, lossLines } from './loss.ts';
+import { countTexts } from './withdrawals.ts';
 
 declare module '../../../api/route.ts' {
   interface RouteLists {
@@ -19,7 +20,9 @@ const DATA_LOSS = s.object('DataLoss', 'What this node had, and its database lac
   ),
   fromMs: s.addedLater(s.nullable(s.time('Start of that period, if known'))),
   toMs: s.addedLater(s.nullable(s.time('End of that period, if known'))),
-  reapplied: s.addedLater(s.texts('What each replay of the journal has put back in force.')),
+  reapplied: s.addedLater(
+    s.texts('What the journal has put back in force, such as `2 revocations`.'),
+  ),
 });
 
 export const DATA_LOSS_ROUTES = [
@@ -55,8 +58,8 @@ export const DATA_LOSS_ROUTES = [
 ];
 
 function shownLoss(loss: Loss | undefined) {
-  const { fromMs = null, toMs = null, reapplied = [] } = loss ?? {};
-  return { missing: loss ? lossLines(loss) : [], fromMs, toMs, reapplied };
+  const { fromMs = null, toMs = null, reapplied = {} } = loss ?? {};
+  return { missing: loss ? lossLines(loss) : [], fromMs, toMs, reapplied: countTexts(reapplied) };
 }
 
 function unlessStopped(error: unknown): undefined {

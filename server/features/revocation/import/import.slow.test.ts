@@ -266,6 +266,7 @@ test('a restore keeps the CRL, and an archive brings back the certificates', asy
   assert.match(await akamu(`cert show ${LONG}`), /revoked since 2024-01-02.*keyCompromise/);
   await akamu('node accept-loss --yes');
   await node.stop();
+  assert.match(await akamu('journal forget --yes'), 'nothing to forget');
   await node.start();
   assert.equal(await crlEntries(), entries);
   assert.not.match(await status(), 'data-loss');
