@@ -27,6 +27,7 @@ import { CLUSTER } from './features/cluster/feature.ts';
 import { planConfirmations, planRotations } from './features/cluster/operations.ts';
 import type { Feature } from './features/feature.ts';
 import { ISSUANCE_LOG } from './features/issuance-log/feature.ts';
+import { JOURNAL } from './features/journal/feature.ts';
 import { NOTIFICATIONS } from './features/notifications/feature.ts';
 import { OIDC } from './features/oidc/feature.ts';
 import { planOidc } from './features/oidc/people.ts';
@@ -60,6 +61,7 @@ export const FEATURES: readonly Feature[] = [
   RETENTION,
   NOTIFICATIONS,
   OIDC,
+  JOURNAL,
 ];
 
 /** If several checkers object to one event, the first in this list is reported first. */
@@ -136,6 +138,7 @@ const REQUIRED_MARKS: readonly MarkName[] = [
   'stalled storage recovered',
   'a backup was restored',
   'a node restarted with an empty disk',
+  'a journal was replayed',
   'a disk lost a record',
   'a repair fetched records by key',
   'tombstones were purged',

@@ -10,6 +10,9 @@ import type { Invariant } from './invariants.ts';
 
 export type Observed<K extends ObservationKind> = Extract<Observation, { kind: K }>;
 
+/** A commit of a process, or of the replay that precedes it. */
+export type Commit = Observed<'durable' | 'replayed'>;
+
 /** A violation as a checker reports it. */
 export interface Finding {
   /** A new invariant needs an entry in invariants.ts. */
@@ -104,12 +107,11 @@ export function perProcess<State>(
 
 /** The hooks of a checker that judges each row that a commit changes. */
 export function perRow(
-  judge: (change: RowChange, commit: Observed<'durable'>, world: WorldView) => Finding | undefined,
+  judge: (change: RowChange, commit: Commit, world: WorldView) => Finding | undefined,
 ): Hooks {
-  return on({
-    durable: (seen, world) =>
-      world.ledger.lastCommit.map((row) => judge(row, seen, world)).find(Boolean),
-  });
+  const judgeRows: Handler<Commit> = (seen, world) =>
+    world.ledger.lastCommit.map((row) => judge(row, seen, world)).find(Boolean);
+  return on({ durable: judgeRows, replayed: judgeRows });
 }
 
 /** State that lasts as long as a machine's disk. It is created on first use. */

@@ -170,7 +170,7 @@ export function vectorOfDisk({ metadata }: DiskView): ReadonlyMap<string, number
 }
 
 function changes(seen: Observation, id: string): boolean {
-  if (seen.kind !== 'step' && seen.kind !== 'durable') return false;
+  if (seen.kind !== 'step' && seen.kind !== 'durable' && seen.kind !== 'replayed') return false;
   const removed = seen.kind === 'durable' ? seen.changes.flatMap(({ forget }) => forget) : [];
   return [...storedBy(seen), ...removed].some((key) => key.id === id);
 }
@@ -197,10 +197,12 @@ function lineOf(observation: Observation, id: string): string {
   const node = 'node' in observation ? ` n${observation.node}` : '';
   switch (observation.kind) {
     case 'durable':
+    case 'replayed':
     case 'step': {
       const record = storedBy(observation).findLast((one) => one.id === id);
       if (record === undefined) return `${time}${node} deletes the record`;
       if (observation.kind === 'durable') return `${time}${node} commits ${versionText(record)}`;
+      if (observation.kind === 'replayed') return `${time}${node} replays ${versionText(record)}`;
       const verb = observation.effects.some((one, at) => {
         return (
           one.kind === 'persist' &&

@@ -203,6 +203,10 @@ export const SYMPTOMS = {
     'Someone who uses single sign-on would have rights on {node} that they were not given.',
   'a disabled operator is refused':
     'An operator who is disabled or logged out would still have access to {node}.',
+  'nothing withdrawn comes back':
+    'After a restore, {node} would honour {record} again, although it was revoked or replaced.',
+  'a replay never grants access':
+    'After a restore, {node} would give access through {record}, which its database did not give.',
   'credentials are required once there has been an operator':
     'Any program on the host of {node} could use the admin API without credentials.',
   'a problem is reported once, and again only after it was over':

@@ -12,7 +12,7 @@ import { DAY_MS } from '../../core/lib/time.ts';
 import type { LedgerView, RowChange, Volume, Write } from '../world/ledger-view.ts';
 import type { DiskExchange, DiskView, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
-import type { Observed } from './checker.ts';
+import type { Commit, Observed } from './checker.ts';
 import { includes, trueMs } from './content.ts';
 import { highestSeq, horizonOf, watermarkSeq } from './explanation.ts';
 import { SustainedClocks } from './sustained-clocks.ts';
@@ -41,7 +41,7 @@ export class Ledger implements LedgerView {
 
   observe(seen: Observation): void {
     this.#clocks.observe(seen);
-    if (seen.kind === 'durable') this.#commit(seen);
+    if (seen.kind === 'durable' || seen.kind === 'replayed') this.#commit(seen);
     else if (seen.kind === 'disk') this.#replace(seen);
     else if (seen.kind === 'start') {
       const volume = this.volume(seen.node);
@@ -125,7 +125,7 @@ export class Ledger implements LedgerView {
     return !this.holders(record).some((one) => one.node === node && one.past.length > since);
   }
 
-  #commit({ node, changes }: Observed<'durable'>): void {
+  #commit({ node, changes }: Commit): void {
     const volume = this.volume(node);
     const rows: RowChange[] = [];
     for (const { records, forget } of changes) {

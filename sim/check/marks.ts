@@ -47,6 +47,7 @@ export const MARKS = {
   'the cluster secret was rotated': 'a node without its share fails every handshake',
   'a KEM key was rotated': 'peers use the previous key until they receive the new one',
   'a KEM key rotation was postponed': 'a peer still uses the previous key',
+  'a journal was replayed': 'a restore must not give back what was withdrawn',
   'a restored node got a new KEM key': 'it could not decrypt any message',
   'a duplicate node stopped': 'its copy must keep serving',
   'a duplicate node resumed': 'it must have caught up, and its copy must have stopped',

@@ -18,7 +18,7 @@ export function situationsChecker(
   };
   return {
     name: 'situations',
-    watches: ['start', 'step', 'durable', 'crash', 'stop', 'disk', 'dropped', 'reply'],
+    watches: ['start', 'step', 'durable', 'crash', 'stop', 'disk', 'replayed', 'dropped', 'reply'],
     observe: (observation, world) => {
       see(observation, count);
       seeMore?.(observation, count, world);
@@ -48,6 +48,9 @@ function see(observation: Observation, count: Count): void {
       if (observation.how === 'restored') count('a backup was restored');
       if (observation.how === 'damaged') count('a disk lost a record');
       if (observation.how === 'emptied') count('a node restarted with an empty disk');
+      return;
+    case 'replayed':
+      count('a journal was replayed');
       return;
     case 'dropped':
       count('a message was lost');

@@ -5,7 +5,7 @@ import type { WebResponse } from '../../core/lib/web.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { Effect, Input } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
-import { type Finding, type Hooks, type Observed, perProcess } from './checker.ts';
+import { type Commit, type Finding, type Hooks, type Observed, perProcess } from './checker.ts';
 
 /** The records that one transaction stores. */
 export interface Write {
@@ -75,8 +75,8 @@ export function perWrite(start: (node: number, world: WorldView) => WriteJudge):
 }
 
 /** The records that a step or a commit stores. */
-export function storedBy(seen: Observed<'step' | 'durable'>): readonly StoredRecord[] {
-  if (seen.kind === 'durable') return seen.changes.flatMap(({ records }) => records);
+export function storedBy(seen: Observed<'step'> | Commit): readonly StoredRecord[] {
+  if (seen.kind !== 'step') return seen.changes.flatMap(({ records }) => records);
   const stored: StoredRecord[] = [];
   for (const effect of seen.effects) if (effect.kind === 'persist') stored.push(...effect.records);
   return stored;

@@ -7,7 +7,7 @@
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { keyText } from '../../core/crdt/record.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
-import type { Checker, Finding, Observed } from '../check/checker.ts';
+import type { Checker, Commit, Finding, Observed } from '../check/checker.ts';
 import { DigestModel, NEVER, type Term, ZERO } from '../check/digest-model.ts';
 import {
   explainRecord,
@@ -42,13 +42,16 @@ export function digests(): Checker {
   const latest = new Map<string, Term>();
   return {
     name: 'digests',
-    watches: ['start', 'disk', 'durable'],
+    watches: ['start', 'disk', 'durable', 'replayed'],
     observe: (seen, world) => {
       if (world.options.nodes === 1) return undefined;
       if (seen.kind === 'disk') replicas.delete(seen.node);
       if (seen.kind === 'start' && !replicas.has(seen.node)) {
         replicas.set(seen.node, replicaOn(seen, new DigestModel(seen.disk, world, latest)));
       }
+      // An earlier release may have run on this disk before the replay.
+      if (seen.kind === 'replayed' && replicas.has(seen.node))
+        follow(replicas.get(seen.node)!, seen);
       if (seen.kind !== 'durable') return undefined;
       world.judged();
       const replica = replicas.get(seen.node)!;
@@ -72,7 +75,7 @@ function replicaOn({ node, disk }: Observed<'start'>, model: DigestModel): Repli
 }
 
 /** Applies a commit. Returns the days whose records or stored sums it touched. */
-function follow(replica: Replica, { changes }: Observed<'durable'>): Iterable<number> {
+function follow(replica: Replica, { changes }: Commit): Iterable<number> {
   const days = new Set<number>();
   let isAll = replica.isWrong;
   for (const { records, forget, metadata } of changes) {

@@ -13,13 +13,14 @@ export function dots(): Checker {
   return {
     name: 'dots',
     assumesHonestPeers: true,
-    watches: ['durable', 'start'],
+    watches: ['durable', 'replayed', 'start'],
     observe: (observation, world) => {
       if (observation.kind === 'start') {
         const { disk } = observation;
         const origin = originOf(disk);
         counters[observation.node] = { origin, seq: origin ? seenSeq(disk, origin) : 0 };
       }
+      if (observation.kind === 'replayed') return reused(world, observation.node);
       if (observation.kind !== 'durable') return undefined;
       let finding = reused(world, observation.node);
       for (const { records, metadata } of observation.changes) {

@@ -1,7 +1,8 @@
 // Checks that a node with a new database finishes its initial sync before it serves: by then it
 // must hold everything that some peer held when both were first up. A restart does not move that
 // time, because a sync that a peer began for one process can reach the next in reverse.
-// Detects: serving partway through the first sync. Misses: nodes without configured peers.
+// Detects: serving partway through the first sync, or with only the journal's records.
+// Misses: nodes without configured peers.
 // A peer that is removed or unlisted, or whose disk is replaced meanwhile, counts as empty.
 
 import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
@@ -27,6 +28,10 @@ export function firstContact(): Checker {
     ...on({
       start: (seen, world) => begin(seen, had, world),
       durable: (seen, world) => judge(seen, had, world),
+      replayed: ({ node, changes }, world) => {
+        if (!changes.some(({ metadata }) => metadata.get(ESTABLISHED) === '1')) return undefined;
+        return nodeFinding(world, INVARIANT, node, 'skips its initial sync after a replay');
+      },
     }),
   };
 }

@@ -3,7 +3,7 @@
 // neither a delta nor the scrub would find it.
 // Misses: whether the records behind a vector are there (vector.ts).
 
-import { type Checker, type Finding, type Observed, perDisk } from '../check/checker.ts';
+import { type Checker, type Commit, type Finding, perDisk } from '../check/checker.ts';
 import {
   highestSeq,
   nodeFinding,
@@ -36,10 +36,10 @@ export function watermarks(): Checker {
   });
   return {
     name: 'watermarks',
-    watches: ['start', 'durable'],
+    watches: ['start', 'disk', 'durable', 'replayed'],
     observe: (seen, world) => {
-      if (seen.kind === 'start') reachedOn(seen.node, world);
-      if (seen.kind !== 'durable') return undefined;
+      if (seen.kind === 'start' || seen.kind === 'disk') reachedOn(seen.node, world);
+      if (seen.kind !== 'durable' && seen.kind !== 'replayed') return undefined;
       world.judged();
       const { node, changes } = seen;
       const { disk } = world.nodes[node]!;
@@ -79,7 +79,7 @@ function raise(reached: Reached, disk: DiskView, names: Iterable<string>): strin
   return lowered;
 }
 
-function untracked({ node, changes }: Observed<'durable'>, world: WorldView): Finding | undefined {
+function untracked({ node, changes }: Commit, world: WorldView): Finding | undefined {
   const { disk } = world.nodes[node]!;
   const origins = new Set<string>();
   for (const { records, metadata } of changes) {

@@ -15,6 +15,7 @@ const UNSUPPORTED = {
     'serverFailPpm',
     'signerFailPpm',
     'removals',
+    'journal',
     'rotationsPerHour',
     'secretsPerHour',
     'older',

@@ -452,6 +452,13 @@ export const RUN_OPTIONS = {
     swarm: [0, 0, 0, 6],
     about: 'Restarts with an empty disk, per node.',
   },
+  journal: {
+    default: 0,
+    min: 0,
+    max: 1,
+    swarm: [0, 1, 1, 1],
+    about: 'Keep a journal on each host, and replay it into a restored or emptied disk.',
+  },
   rebuilds: {
     default: 0,
     min: 0,

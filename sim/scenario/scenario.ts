@@ -56,6 +56,7 @@ const KINDS: { readonly [K in ObservationKind]: true } = {
   start: true,
   step: true,
   durable: true,
+  replayed: true,
   visible: true,
   crash: true,
   stop: true,

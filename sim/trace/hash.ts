@@ -36,6 +36,7 @@ export function foldObservation(
       for (const effect of seen.effects) foldEffect(hash, effect, tracers);
       return;
     case 'durable':
+    case 'replayed':
       hash.number(seen.node);
       foldChanges(hash, seen.changes);
       return;

@@ -44,6 +44,7 @@ export const TRACE_LEGEND: readonly string[] = [
   '# durable a commit is on disk      visible  an effect was performed',
   '# sent, delivered, dropped  a message, by number    call, reply  a request as its client sees it',
   '# fault   a fault starts or ends    disk  the disk was replaced    mark  a probe was reached',
+  '# replayed  the journal was merged into a restored or emptied disk',
 ];
 
 /** `index` is 0-based. */
@@ -73,6 +74,7 @@ export function describe(seen: Observation, tracers: readonly Tracer[]): EventTe
         seen.effects.map((effect) => effectText(effect, tracers)).join(', '),
       );
     case 'durable':
+    case 'replayed':
       return at(seen.node, pluralize(seen.changes.length, 'commit'), changesText(seen.changes));
     case 'visible':
       return at(seen.node, effectText(seen.effect, tracers), '');

@@ -25,6 +25,7 @@ export function symbol(
       cross(pen, x, y, 5, colour);
       return;
     case 'durable':
+    case 'replayed':
       pen.fillRect(x - 2, y + 5, 4, 4);
       return;
     case 'start':

@@ -22,6 +22,7 @@ export interface State {
 export const SHAPES = {
   step: 'step',
   durable: 'durable',
+  replayed: 'durable',
   visible: 'note',
   crash: 'crash',
   stop: 'crash',

@@ -67,7 +67,10 @@ export function runtimeOptions(
 }
 
 /** The replica state on the disk; a fresh database gets an origin that was never used. */
-function replicaAtStart({ disk, id, index, boot }: Machine, { schema }: Environment): ReplicaState {
+export function replicaAtStart(
+  { disk, id, index, boot }: Machine,
+  { schema }: Environment,
+): ReplicaState {
   const name = `${id}-${index}-${boot}`;
   const known = replicaFrom(schema, disk.metadata, name);
   if (known !== undefined) {

@@ -1,6 +1,6 @@
 // One simulated machine: its clocks, its disk and the process that runs on it. The process can
 // crash between events or at any boundary of the executor (core/runtime/executor.ts).
-// Invariant: only the disk and the sidecar file survive a process.
+// Invariant: only the disk, the sidecar file and the journal survive a process.
 
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { OwnClock } from '../../core/gossip/clocks/peer-clocks.ts';
@@ -9,17 +9,19 @@ import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { ownClock } from '../../core/runtime/clock-guard.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
-import type { NodeClock } from '../lib/clock.ts';
+import { EPOCH_MS, MS, type NodeClock } from '../lib/clock.ts';
 import type { Limits } from '../plan/limits.ts';
 import type { Options } from '../plan/options.ts';
 import type { CrashDecision, PeerList, ReloadDecision } from '../plan/plan.ts';
+import { replicaAtStart } from './build.ts';
 import type { PollLies } from './byzantine-messages.ts';
 import { ClusterSecret } from './cluster-secret.ts';
 import { Disk, ESTABLISHED } from './disk.ts';
 import type { Environment, SimNode } from './environment.ts';
+import { Journal, type ReplaySteps } from './journal.ts';
 import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
-import type { CrashPoint, DiskExchange } from './observation.ts';
+import type { Changes, CrashPoint, DiskExchange } from './observation.ts';
 import { machineAt, peersOf } from './peer-urls.ts';
 import { releaseAt } from './release.ts';
 import type { Services } from './shell.ts';
@@ -40,6 +42,7 @@ type Death =
 export type Build = Parts & {
   /** Creates a node from the contents of the machine's disk. */
   createNode(machine: Machine, env: Environment): SimNode;
+  readonly replaySteps?: ReplaySteps;
 };
 
 /** What the engine needs to know about the software on its nodes, such as sim/akamu/application.ts. */
@@ -115,6 +118,7 @@ export class Machine implements NodeView, Platform {
   /** Runs when the process dies next. */
   onDeath: (() => void) | undefined;
   readonly #env: MachineEnvironment;
+  #journal: Journal;
   #running: Process | undefined;
   #armed: ArmedCrash | undefined;
   #boundariesLeft = 0;
@@ -123,6 +127,7 @@ export class Machine implements NodeView, Platform {
     this.#env = env;
     this.index = index;
     this.disk = new Disk(env.schema);
+    this.#journal = new Journal(env.schema);
     this.clock = clock;
     this.policy = policy;
     this.id = env.nodeName(index);
@@ -186,6 +191,7 @@ export class Machine implements NodeView, Platform {
     this.startedEmpty = !disk.metadata.has(ESTABLISHED);
     this.release = releaseAt(this, this.#env);
     this.policy = this.inEffect(this.policy);
+    if (this.#keepsJournal) this.#openJournal();
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });
     this.node = this.#env.build.createNode(this, this.#env);
     this.#running = new Process(this.#env, this, this.node, (running) => {
@@ -239,6 +245,9 @@ export class Machine implements NodeView, Platform {
   replaceDisk(disk: Disk, how: DiskExchange, ofUs: number): void {
     assert(!this.isUp, "a machine's process must be stopped before its disk is replaced");
     this.disk = disk;
+    // A clone is a new host.
+    if (how === 'cloned') this.#journal = new Journal(this.#env.schema);
+    else if (how !== 'damaged') this.#journal.needsReplay = true;
     const atUs = this.#env.queue.nowUs;
     this.#env.observe({ kind: 'disk', atUs, node: this.index, how, disk, ofUs });
   }
@@ -274,6 +283,10 @@ export class Machine implements NodeView, Platform {
     if (refusal) this.#env.network.send(this.index, message.from, refusal);
   }
 
+  committed(changes: readonly Changes[]): void {
+    if (this.#keepsJournal) this.#journal.append(changes, this.now().wallMs);
+  }
+
   reached(point: Boundary): void {
     if (this.#armed === undefined) return;
     const isSafe = point.at === 'effect' && this.#running!.host.executor.log.isClean();
@@ -298,7 +311,27 @@ export class Machine implements NodeView, Platform {
     return application.inEffect?.(policy, this, options) ?? policy;
   }
 
+  /** Earlier releases leave the file alone. */
+  get #keepsJournal(): boolean {
+    return this.#env.options.journal === 1 && this.release === undefined;
+  }
+
+  #openJournal(): void {
+    const { disk, index: node } = this;
+    const env = this.#env;
+    const atUs = env.queue.nowUs;
+    if (this.#journal.needsReplay) {
+      const replica = replicaAtStart(this, env);
+      const stored = { ...replica, boot: `${replica.boot}-replay` };
+      const { wallMs } = this.now();
+      const changes = this.#journal.replayInto(disk, stored, wallMs, env.build.replaySteps);
+      if (changes.length > 0) env.observe({ kind: 'replayed', atUs, node, changes });
+    }
+    this.#journal.catchUp([...disk.records()], EPOCH_MS + Math.floor(atUs / MS));
+  }
+
   #die(how: Death): void {
+    if (how.kind === 'crash' && how.point.at === 'durable') this.#journal.loseLatest();
     const lost = this.#running!.unsynced;
     const downUs = this.#armed?.downUs ?? 0;
     this.#env.observe({ ...how, atUs: this.#env.queue.nowUs, node: this.index, lost });

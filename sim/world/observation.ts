@@ -5,9 +5,9 @@
 // `node` and `client` count from 0, `boot` counts a node's starts from 1, and times are virtual
 // microseconds. Kinds: step (the core got an input and returned effects), durable (a commit is on
 // disk), visible (an effect was performed), crash / stop (a process was killed / stopped itself),
-// start (a process starts from its disk), disk (a disk was replaced), sent / delivered / dropped (a
-// message), call / reply (a request as its client sees it), fault (a planned fault starts or ends),
-// phase, mark (a coverage mark), note.
+// start (a process starts from its disk), disk (a disk was replaced), replayed (the journal was merged
+// into it), sent / delivered / dropped (a message), call / reply (a request as its client sees it),
+// fault (a planned fault starts or ends), phase, mark (a coverage mark), note.
 
 import type { RangeQuery, Selection } from '../../core/crdt/columns.ts';
 import type { StoredRecord } from '../../core/crdt/record.ts';
@@ -71,6 +71,8 @@ export type Observation =
     })
   /** The disk already holds the changes. */
   | (AtNode & { readonly kind: 'durable'; readonly changes: readonly Changes[] })
+  /** The same for a replay of the journal, just before a process starts. */
+  | (AtNode & { readonly kind: 'replayed'; readonly changes: readonly Changes[] })
   | (AtNode & { readonly kind: 'visible'; readonly effect: Effect })
   /** `lost`: changes that were not durable, oldest first. */
   | (AtNode & {

@@ -22,6 +22,8 @@ export interface Hardware {
   readonly slowdown: number;
   readonly diskFails: boolean;
   readonly diskHangs: boolean;
+  /** A commit is on the disk, and the process has not heard of it yet. */
+  committed(changes: readonly Changes[]): void;
 }
 
 export interface StorageUser {
@@ -119,6 +121,7 @@ export class Storage {
       disk.apply(change);
       this.#unwritten = change.sidecar ?? this.#unwritten;
     }
+    this.#machine.committed(changes);
     this.#env.observe({ kind: 'durable', atUs: this.#env.queue.nowUs, node, changes });
     this.#commits.shift();
     if (this.#commits.length > 0) this.#begin();

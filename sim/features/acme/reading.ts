@@ -12,6 +12,7 @@ import type { Answer } from '../../invariant/history.ts';
 import type { WorldView } from '../../world/world.ts';
 import { headerOf, idOf, metadataOf, problemOf } from './client/exchange-metadata.ts';
 import { type CaCommand, isAct, targetRecord } from './commands.ts';
+import { hasLostKey } from './model/status.ts';
 
 export interface Reading {
   /** The ID is empty for an account that the request does not name. */
@@ -41,12 +42,12 @@ const STATUSES: { readonly [kind: string]: readonly unknown[] } = {
   authorization: ['pending', 'valid', 'expired', 'invalid', 'deactivated', 'revoked'],
 };
 
-export function readingOf(answer: Answer, { schema }: WorldView): Reading | undefined {
+export function readingOf(answer: Answer, world: WorldView): Reading | undefined {
   const { input, response, server } = answer;
   const body = bodyOf(response);
   if (input.kind === 'command')
     return isAct(input.command.kind) ? change(input.command as CaCommand, body, answer) : undefined;
-  if (response.status >= 300) return denial(input.web, answer);
+  if (response.status >= 300) return denial(input.web, answer, world);
   const { route, ids } = metadataOf(input.web);
   const kind = KINDS[route];
   const status = body['status'];
@@ -60,16 +61,25 @@ export function readingOf(answer: Answer, { schema }: WorldView): Reading | unde
     if (STATUSES[kind]!.indexOf(status) < STATUSES[kind]!.indexOf(stored)) return true;
     if (kind !== 'account' || hasContacts(version)) return false;
     const latest = server.held(key);
-    return !(includes(schema, latest, version) && hasContacts(latest!));
+    return !(includes(world.schema, latest, version) && hasContacts(latest!));
   };
   return { key, status, predates };
 }
 
-function denial(web: WebRequest, { response, server }: Answer): Reading | undefined {
+function denial(
+  web: WebRequest,
+  { response, server }: Answer,
+  { schema }: WorldView,
+): Reading | undefined {
   const { route, ids, account = '', defect } = metadataOf(web);
   if (problemOf(response) === 'accountDoesNotExist') {
     const key = { kind: 'account', id: defect === undefined ? account : '' };
-    return { key, status: 'missing', predates: () => true };
+    // An account whose latest key was lost stays unknown until the node gets that key.
+    const predates = (version: StoredRecord): boolean => {
+      const held = server.held(key);
+      return !(held && hasLostKey(held) && includes(schema, held, version));
+    };
+    return { key, status: 'missing', predates };
   }
   const kind = KINDS[route];
   const id = ids[0];

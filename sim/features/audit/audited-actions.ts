@@ -12,6 +12,7 @@ import { formatTime } from '../../../core/lib/time.ts';
 import type { EffectOf } from '../../../core/modules.ts';
 import { type Checker, on } from '../../check/checker.ts';
 import { recordFinding } from '../../check/explanation.ts';
+import { storedBy } from '../../check/writes.ts';
 import { isExempt } from '../../world/release.ts';
 
 const INVARIANT = 'an action and its audit line commit together';
@@ -103,6 +104,13 @@ export function auditedActions(): Checker {
   const hooks = on({
     // A run may begin with records on a disk.
     start: ({ boot, disk }) => void (boot === 1 && [...disk.records()].forEach(newIn)),
+    // The journal repeats a certificate's revocation, which had its line, as a serial number.
+    replayed: (replay) => {
+      for (const record of storedBy(replay)) {
+        const wasRevoked = seen.has(`${record.id} ca: certificate revoked revoked`);
+        if (record.kind === 'revoked-serial' && wasRevoked) newIn(record);
+      }
+    },
     step: ({ node, now, effects }, world) => {
       for (const effect of effects) {
         if (effect.kind !== 'persist') continue;

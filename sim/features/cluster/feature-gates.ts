@@ -61,6 +61,12 @@ export function featureGates(): Checker {
     name: 'feature-gates',
     assumesHonestPeers: true,
     ...on({
+      // A lost revocation returns as its serial number whatever the gates say. Earlier releases
+      // store that record and pass it on.
+      replayed: (seen) => {
+        for (const record of storedBy(seen))
+          if (record.kind === 'revoked-serial') created.add(keyText(record));
+      },
       step: (seen, world) => {
         const records = world.options.nodes > 1 ? storedBy(seen) : [];
         return records.map((record) => judge(record, world.nodes[seen.node]!, world)).find(Boolean);

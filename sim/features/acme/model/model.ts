@@ -44,7 +44,13 @@ import {
   rateLimitOutcomes,
   refusedNames,
 } from './rules.ts';
-import { authorizationStatus, challengeStatus, isDelisted, isValidating } from './status.ts';
+import {
+  authorizationStatus,
+  challengeStatus,
+  hasLostKey,
+  isDelisted,
+  isValidating,
+} from './status.ts';
 import type { ModelStore, StatusText } from './types.ts';
 
 export const ANY: readonly StatusText[] = ['*'];
@@ -80,6 +86,8 @@ function refusalsOf(metadata: RequestMetadata, model: ModelStore): readonly Stat
   if (defect === 'signature' && isUnknown) return ['400 accountDoesNotExist'];
   // §7.3.6: a deactivated account authorizes nothing.
   const isGone = holder !== undefined && accountStatusOf(model, holder) !== 'valid';
+  if (holder !== undefined && !isGone && hasLostKey(holder))
+    return [...(defect === undefined ? [] : [DEFECT_ERRORS[defect]]), '400 accountDoesNotExist'];
   if (defect !== undefined)
     return isGone ? [DEFECT_ERRORS[defect], '401 unauthorized'] : [DEFECT_ERRORS[defect]];
   if (account === undefined) return [];

@@ -1,12 +1,14 @@
 // The reference model for the statuses that a record implies: of authorizations and challenges
 // (RFC 8555 §7.1.6), recalls and EAB keys. The rules in model.ts apply.
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import { MAX_SET_MEMBERS } from '../../../../core/crdt/lattice.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import {
   CHALLENGE_TYPES,
   type OfferedType,
 } from '../../../../core/features/acme/contract/validation.ts';
+import { LOST_KEY } from '../../../../core/features/acme/records/journal-rules.ts';
 import { AUTHORIZATION, CERTIFICATE, EAB } from '../../../../core/features/acme/records/kinds.ts';
 import type { Recall } from '../../../../core/features/acme/records/recall.ts';
 
@@ -45,4 +47,9 @@ export function isDelisted(key: StoredRecord): boolean {
   });
   const secrets = new Set(latest.map(([, , fingerprint]) => fingerprint));
   return secrets.size > 1 || secrets.has('') || entries.length >= MAX_SET_MEMBERS;
+}
+
+/** A restore has lost the account's latest key, and the journal has withdrawn the one before it. */
+export function hasLostKey(account: StoredRecord): boolean {
+  return registerMember(account, 'key', 'thumbprint') === LOST_KEY.thumbprint;
 }

@@ -1,6 +1,6 @@
 // Compares each CRL with the disk that it was built from. It must list exactly the revoked
 // certificates of its CA, with their times and reasons, but may omit those that expired long ago.
-// It also lists the revocations that were imported without a certificate.
+// It also lists the revocations that were imported or replayed without a certificate.
 // CRLs in real DER are not checked.
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
@@ -84,6 +84,7 @@ function errorIn(
     const stored = serialEntries(record, order.ca);
     if (stored.length === 0) continue;
     const entry = unmatched.get(record.id);
+    if (entry === undefined && mayDrop(record, order)) continue;
     if (entry === undefined) return [record.id, `omits the imported ${record.id}`];
     const hasTime = stored.some(({ atMs }) => atMs === entry.atMs);
     if (hasTime && stored.some(({ reason }) => reason === entry.reason)) imported.add(record.id);
@@ -102,6 +103,14 @@ function errorIn(
   const extra = [...unmatched.keys()].find((serial) => !imported.has(serial));
   if (extra === undefined) return undefined;
   return [extra, `lists ${extra}, which is not a revoked certificate of CA ${order.ca}`];
+}
+
+/** A replayed entry ends with the certificate's expiry, and so leaves the CRL like a certificate. */
+function mayDrop({ fields }: StoredRecord, { shownMs, thisUpdateMs }: Ordered['order']): boolean {
+  return (fields['entries'] as readonly string[]).every((entry) => {
+    const notAfterMs = Number(entry.split(' ')[3]);
+    return notAfterMs <= shownMs && notAfterMs + 2 * DAY_MS <= thisUpdateMs;
+  });
 }
 
 function matches({ atMs, reason }: CrlEntry, certificate: StoredRecord): boolean {

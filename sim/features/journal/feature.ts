@@ -1,0 +1,8 @@
+// The journal in the simulator. The machines keep and replay it (sim/world/journal.ts).
+
+import type { Feature } from '../feature.ts';
+import { replayGrants } from './invariant/replay-grants.ts';
+import { withdrawals } from './invariant/withdrawals.ts';
+import { MUTANTS } from './mutants.ts';
+
+export const JOURNAL: Feature = { checkers: [withdrawals, replayGrants], mutants: MUTANTS };

@@ -1,0 +1,152 @@
+// Checks that whatever took authority away on a host with a journal stays in force after its database
+// is restored or emptied. Operators are judged by the node's answers to logins. All else is judged by
+// the disk, at each start and whenever the record changes; other checkers tie answers to the disk.
+// Detects: a withdrawal that is not journaled or not replayed, or that yields to a peer's old version.
+// Misses: an operator who comes back but never logs in; keys that a config file no longer lists.
+
+import { keyText, type RecordKey, type StoredRecord } from '../../../../core/crdt/record.ts';
+import type { ValueOf } from '../../../../core/modules.ts';
+import { type Checker, type Finding, type Observed, on } from '../../../check/checker.ts';
+import { includes, trueMs } from '../../../check/content.ts';
+import { recordFinding, recordText } from '../../../check/explanation.ts';
+import { bodyOf } from '../../../check/response-body.ts';
+import { perWrite, type Reply } from '../../../check/writes.ts';
+import type { RowChange } from '../../../world/ledger-view.ts';
+import type { WorldView } from '../../../world/world.ts';
+import { refusalBy, undoneField, withdraws } from './in-force.ts';
+import { isBehind } from './rights.ts';
+
+const INVARIANT = 'nothing withdrawn comes back';
+
+/** By key, the versions that no other one includes. */
+type Versions = Map<string, readonly StoredRecord[]>;
+
+class Host {
+  /** The withdrawals that its processes have stored, on any of its disks. */
+  readonly stored: Versions = new Map();
+  /** Those from before its database was last restored or emptied. */
+  owed: Versions = new Map();
+  /** The live operators that it dropped as deleted, without seeing a tombstone. */
+  readonly dropped = new Set<StoredRecord>();
+  /** The latest commit, which the process may not have acknowledged. */
+  latest: readonly RowChange[] = [];
+  startedMs = 0;
+  shownMs = 0;
+
+  note(record: StoredRecord, { schema }: WorldView): void {
+    if (!withdraws(record)) return;
+    const known = this.stored.get(keyText(record)) ?? [];
+    if (known.some((other) => includes(schema, other, record))) return;
+    const others = known.filter((other) => !includes(schema, record, other));
+    this.stored.set(keyText(record), [...others, record]);
+  }
+
+  acknowledge(world: WorldView): void {
+    for (const { key, before, after } of this.latest) {
+      if (after !== undefined) this.note(after, world);
+      else if (before !== undefined && key.kind === 'operator') {
+        for (const version of this.stored.get(keyText(key)) ?? []) this.dropped.add(version);
+      }
+    }
+    this.latest = [];
+  }
+}
+
+export function withdrawals(): Checker {
+  const hosts: Host[] = [];
+  const hostOf = (node: number): Host => (hosts[node] ??= new Host());
+  const disks = on({
+    start: (seen, world) =>
+      hasJournal(seen, world) ? begin(hostOf(seen.node), seen, world) : undefined,
+    durable: (seen, world) => {
+      if (!hasJournal(seen, world)) return undefined;
+      const host = hostOf(seen.node);
+      host.acknowledge(world);
+      host.latest = world.ledger.lastCommit;
+      const keys = host.latest.flatMap(({ after }) => after ?? []);
+      return judgeDisk(host, seen.node, keys, world);
+    },
+    crash: ({ node, point }) => {
+      if (point.at === 'durable') hostOf(node).latest = [];
+    },
+    disk: ({ node, how }, world) => {
+      const host = hostOf(node);
+      host.acknowledge(world);
+      // A clone is a new host.
+      if (how === 'cloned') hosts[node] = new Host();
+      else if (how !== 'damaged') host.owed = new Map(host.stored);
+    },
+  });
+  const logins = perWrite((node, world) => ({
+    reply: (reply) =>
+      hasJournal({ node }, world) ? judgeLogin(hostOf(node), node, reply, world) : undefined,
+  }));
+  return {
+    name: 'withdrawals',
+    assumesHonestPeers: true,
+    watches: [...new Set([...disks.watches, ...logins.watches])],
+    observe: (seen, world) => logins.observe(seen, world) ?? disks.observe(seen, world),
+  };
+}
+
+function hasJournal({ node }: { readonly node: number }, { options, nodes }: WorldView): boolean {
+  return options.journal === 1 && nodes[node]!.release === undefined;
+}
+
+function begin(host: Host, { node, disk }: Observed<'start'>, world: WorldView) {
+  host.acknowledge(world);
+  host.startedMs = trueMs(world.nowUs);
+  host.shownMs = Math.max(host.shownMs, host.startedMs, world.nodes[node]!.now().wallMs);
+  for (const record of disk.records()) host.note(record, world);
+  const keys = [...host.owed.values()].map(([version]) => version!);
+  return judgeDisk(host, node, keys, world);
+}
+
+function judgeDisk(
+  { owed, startedMs, shownMs }: Host,
+  node: number,
+  keys: readonly RecordKey[],
+  world: WorldView,
+): Finding | undefined {
+  if (owed.size === 0) return undefined;
+  const { schema, ledger } = world;
+  const database = { schema, disk: world.nodes[node]!.disk, startedMs, shownMs };
+  for (const version of keys.flatMap((key) => owed.get(keyText(key)) ?? [])) {
+    if (version.kind === 'operator') continue;
+    world.judged();
+    const field = undoneField(version, database);
+    if (field === undefined) continue;
+    const rows = [keyText(version), `revoked-serial/${version.id}`];
+    const isDamaged = rows.some((key) => ledger.damagedKeys.has(key));
+    if (world.excused('lost-disk', isDamaged)) continue;
+    const what = `had stored ${recordText(version)}, but its "${field}" is no longer in force`;
+    return recordFinding(world, INVARIANT, node, version, what);
+  }
+  return undefined;
+}
+
+function judgeLogin(
+  { owed, dropped }: Host,
+  node: number,
+  { input, response, after }: Reply,
+  world: WorldView,
+): Finding | undefined {
+  if (input.kind !== 'command' || response.status !== 200) return undefined;
+  const { command } = input;
+  if (command.kind !== 'identify' && command.kind !== 'oidc-login') return undefined;
+  const proof = command.kind === 'identify' ? command.proof : undefined;
+  const admitted = bodyOf(response) as ValueOf<'oidc-login'>;
+  const key = { kind: 'operator', id: admitted.id };
+  const held = after(key);
+  for (const version of owed.get(keyText(key)) ?? []) {
+    world.judged();
+    // An administrator can still give rights to an operator who was only dropped.
+    const isDeleted = !held || (dropped.has(version) && !isBehind(version, held, 'role'));
+    const why = isDeleted ? 'was deleted' : refusalBy(version, held, proof, admitted);
+    if (why === undefined) continue;
+    if (world.excused('lost-disk', world.ledger.damagedKeys.has(keyText(key)))) continue;
+    const what = `admits operator ${key.id}, who ${why} before its database went back`;
+    return recordFinding(world, INVARIANT, node, key, what);
+  }
+  return undefined;
+}
