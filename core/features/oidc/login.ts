@@ -13,9 +13,9 @@ import { type Refusal, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { audit } from '../operators/events.ts';
 import { admit } from '../operators/identify.ts';
-import { isDisabledBy, lockKey, lockOf, unlock } from '../operators/lock.ts';
+import { isDisabledBy, lockKey, lockOf } from '../operators/lock.ts';
 import { loadOperators, OPERATOR, operatorName, ssoIssuer } from '../operators/operator.ts';
-import { changeOperator } from '../operators/operators.ts';
+import { changeOperator, unlockOperator } from '../operators/operators.ts';
 import { rightsFields } from '../operators/rights.ts';
 import { type Claims, displayName, type RoleMapping, roleFor } from './claims.ts';
 
@@ -66,7 +66,7 @@ export function logIn(tx: Transaction, login: Login) {
     const refused = create(tx, id, login, role);
     if (refused !== undefined) return refused;
   } else updateRole(tx, operator, role);
-  unlock(tx, tx.get('operator', id)!);
+  unlockOperator(tx, tx.get('operator', id)!, BY);
   return admit(tx, tx.get('operator', id)!);
 }
 

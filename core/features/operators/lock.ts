@@ -6,7 +6,7 @@
 import { registerMember } from '../../crdt/fields.ts';
 import { timestampMs } from '../../crdt/hlc.ts';
 import { LATTICES, type Last, last } from '../../crdt/lattice.ts';
-import type { Draft, RecordKey } from '../../crdt/record.ts';
+import type { Draft, Fields, RecordKey } from '../../crdt/record.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { allowedCas, RIGHTS, rightsAfter, roleOf } from './rights.ts';
 
@@ -39,12 +39,13 @@ export function isDisabledBy(lock: Lock): boolean {
 
 /**
  * Ends a lock by writing versions above the lost ones, which therefore also lose if a peer has them.
- * The role stays. The token, and a certificate that was replaced, stop working.
+ * The role stays. The token, and a certificate that was replaced, stop working. Returns the fields
+ * that it wrote, which the caller must audit.
  */
-export function unlock(tx: Transaction, operator: Draft): void {
+export function unlock(tx: Transaction, operator: Draft): Fields {
   const lock = lockOf(tx, operator.id);
   const role = roleOf(operator);
-  if (!isLockedBy(lock, operator) || role === undefined) return;
+  if (!isLockedBy(lock, operator) || role === undefined) return {};
   const at = tx.timestamp();
   const cleared = (name: string, hash: '' | null) =>
     isBehind(lock, operator, name) && { [name]: last(lock.fields[name], at, { hash }) };
@@ -52,11 +53,13 @@ export function unlock(tx: Transaction, operator: Draft): void {
   // Rewriting the rights without need could undo another node's change to them.
   const hasOldRights =
     wasDropped(lock, operator) || RIGHTS.some((name) => isBehind(lock, operator, name));
-  tx.putUntyped(operator, {
+  const fields = {
     ...(hasOldRights && rightsAfter(latest, at, role, allowedCas(operator))),
     ...cleared('credential', ''),
     ...cleared('certificate', null),
-  });
+  };
+  tx.putUntyped(operator, fields);
+  return fields;
 }
 
 function isBehind(lock: Lock, operator: Draft, register: string): boolean {

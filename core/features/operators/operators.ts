@@ -205,7 +205,7 @@ function edit(
   const role = command.role ?? roleOf(before);
   const cas = command.cas === undefined ? allowedCas(before) : limitOf(command.cas);
   if (changesRights && (role === undefined || !isLimitable(role, cas))) return UNLIMITED;
-  if (credential !== undefined) unlock(tx, before);
+  if (credential !== undefined) unlockOperator(tx, before, by);
   const operator = tx.get('operator', id)!;
   const about = { operator: operatorName(operator), id, by };
   const at = tx.timestamp();
@@ -229,6 +229,17 @@ function edit(
     audit(tx, { kind: 'operator-certificate-changed', ...about });
   }
   return done(shownOperator(tx.get('operator', id)!));
+}
+
+/** Ends an operator's lock, if any. That overrides the lost changes, so it is audited like a change. */
+export function unlockOperator(tx: Transaction, operator: Draft, by: string): void {
+  const written = unlock(tx, operator);
+  const about = { operator: operatorName(operator), id: operator.id, by };
+  if ('role' in written) {
+    const rights = { role: roleOf(operator)!, cas: allowedCas(operator)?.join(' ') };
+    audit(tx, { kind: 'operator-role-changed', ...about, ...rights });
+  }
+  if ('certificate' in written) audit(tx, { kind: 'operator-certificate-changed', ...about });
 }
 
 function isEnforceable(tx: Transaction, days: number): boolean {
