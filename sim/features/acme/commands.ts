@@ -96,5 +96,7 @@ export function targetRecord(
   model: { get(kind: string, id: string): StoredRecord | undefined },
   command: CaCommand,
 ): StoredRecord | undefined {
-  return model.get(ACTS[command.kind].record, idOf(command));
+  const record = model.get(ACTS[command.kind].record, idOf(command));
+  // A recall or a replacement can be stored without its certificate.
+  return record?.kind === 'certificate' && !('made' in record.fields) ? undefined : record;
 }

@@ -1,12 +1,29 @@
 // Defects in the replay of the journal. The rules in sim/check/mutant.ts apply.
 
 import type { Mutant, Mutation } from '../../check/mutant.ts';
+import { SECOND } from '../../lib/clock.ts';
+import type { Decision } from '../../plan/plan.ts';
 import { REPLAY_STEPS, type ReplaySteps } from '../../world/journal.ts';
 
 const { planReplay, replay } = REPLAY_STEPS;
-const COMMON = { nodes: 3, clients: 2, journal: 1, operatorsPerHour: 1200, faultSecs: 2 };
+const COMMON = {
+  nodes: 3,
+  clients: 2,
+  journal: 1,
+  operatorsPerHour: 1200,
+  faultSecs: 2,
+  livenessSecs: 200,
+};
 const RESTORES = { ...COMMON, restoresPerHour: 240 };
 const WIPES = { ...COMMON, emptiesPerHour: 120 };
+
+/** Values of `pick`: see sim/features/operators/accounts.ts. */
+const NEW_TOKEN = 1;
+const FIRST_TOKEN = 3;
+
+function act(atSecs: number, operation: string, pick: number): Decision {
+  return { kind: 'operator', atUs: atSecs * SECOND, node: 0, operation, with: { pick } };
+}
 
 function onReplay(steps: Partial<ReplaySteps>): Mutation {
   return (base) => ({ ...base, replaySteps: { ...REPLAY_STEPS, ...steps } });
@@ -70,10 +87,16 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'does not lock an operator in a replay',
-    what: 'a replaced token or role works again until a peer supplies the change',
+    what: 'a replaced token works again until a peer supplies the new one',
     catchers: ['withdrawals'],
-    seeds: 12,
-    options: { ...RESTORES, nodes: 1, clients: 0, operatorsPerHour: 3600 },
+    seeds: 1,
+    options: { nodes: 1, clients: 0, journal: 1 },
+    script: [
+      act(1, 'create-operator', 7),
+      act(10, 'change-operator', NEW_TOKEN),
+      { kind: 'restore', atUs: 20 * SECOND, node: 0, backupUs: 5 * SECOND, downUs: SECOND },
+      act(30, 'identify', FIRST_TOKEN),
+    ],
     build: skipping('operator.lock'),
   },
 ];

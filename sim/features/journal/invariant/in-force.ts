@@ -57,7 +57,9 @@ export function undoneField(version: StoredRecord, database: Database): string |
     if (field === 'revocation') return !isRevoked(version, database);
     if (field === 'entries') return !hasEntries(version, database);
     if (field === 'key') return held === undefined || isBehind(held, version, 'key');
+    // A recall has done its work once the certificate is revoked.
     if (field === 'recall' && ('revocation' in fields || held?.fields['revocation'])) return false;
+    if (field === 'recall' && database.disk.get('revoked-serial', id)) return false;
     // These give no authority while they are missing, or once they have expired.
     if (['certificate', 'authorization', 'order'].includes(kind)) {
       if (held === undefined || endMs(version) < database.shownMs) return false;
