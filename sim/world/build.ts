@@ -2,10 +2,7 @@
 // Invariant: a process starts from the disk and the configuration, with no other past state.
 // Effects are performed in shell.ts.
 
-import { changedMetadata, replicaFrom } from '../../core/crdt/metadata.ts';
-import { emptyReplica, type ReplicaState } from '../../core/crdt/replica.ts';
 import { DURABILITIES, type Durability } from '../../core/gossip/contract.ts';
-import { assert } from '../../core/lib/assert.ts';
 import { CLOCK_DOUBT } from '../../core/runtime/clock-guard.ts';
 import type { Options as NodeOptions } from '../../core/runtime/contract.ts';
 import { stream } from '../lib/prng.ts';
@@ -15,12 +12,11 @@ import type { Environment } from './environment.ts';
 import type { Machine } from './machine.ts';
 import { peersOf } from './peer-urls.ts';
 import { hasFeature } from './release.ts';
+import { replicaAtStart } from './replica.ts';
 import type { NodeView } from './world.ts';
 
 /** The randomness that a process gets when it starts. */
 export const BOOT = stream('node.boot');
-/** Incarnations a node can take between two fresh databases. */
-const INCARNATIONS = 1000;
 
 /** The first two releases wait only for their own disk. */
 export function durabilityOf(node: NodeView, { durability }: Options): Durability {
@@ -64,20 +60,4 @@ export function runtimeOptions(
     }),
     limits: { cacheRecords: options.cacheRecords, parkedInputs: options.parkedInputs },
   };
-}
-
-/** The replica state on the disk; a fresh database gets an origin that was never used. */
-export function replicaAtStart(
-  { disk, id, index, boot }: Machine,
-  { schema }: Environment,
-): ReplicaState {
-  const name = `${id}-${index}-${boot}`;
-  const known = replicaFrom(schema, disk.metadata, name);
-  if (known !== undefined) {
-    assert('origin' in known, `the replica metadata of ${id} must be readable`);
-    return known;
-  }
-  const fresh = emptyReplica(schema, `${id}.${boot * INCARNATIONS}`, name);
-  disk.apply({ records: [], forget: [], metadata: changedMetadata(undefined, fresh) });
-  return fresh;
 }
