@@ -7,6 +7,7 @@ import { parseAccountId } from '../../../core/features/acme/accounts/account-url
 import { readGrant } from '../../../core/features/acme/contract/grant.ts';
 import { aLabelError } from '../../../core/features/acme/orders/a-label.ts';
 import { parseTaggedTarget } from '../../../core/features/acme/records/creator.ts';
+import { readSerialEntry } from '../../../core/features/acme/records/serial-entry.ts';
 import { parseOuter, parsePayload } from '../../../core/features/acme/web/jws.ts';
 import { CHAIN_LABEL } from '../../../core/features/ca/files.ts';
 import { parseOrderName, readLogged } from '../../../core/features/issuance-log/rows.ts';
@@ -150,6 +151,7 @@ export const TEXT_PARSERS: readonly Parser[] = [
   ),
   text('search cursor', parseCursor, '«1».«a»'),
   text('search date', (date) => parseTimeParameter('since', date), '2027-01-31T12:00:00.«0»Z'),
+  text('serial entry', readSerialEntry, '«a» 1«0» 1« 2»'),
   text('revocation reason', parseReason, 'super«s»eded'),
   text('CSV cell', (cell) => toCsv([[cell]]), '«;»« »«"»=a'),
 
