@@ -70,6 +70,7 @@ import { readToken } from '../../../server/features/operators/token.ts';
 import { parseDays } from '../../../server/features/retention/limits.ts';
 import { clientAddress } from '../../../server/http/client-address.ts';
 import { parseProxyHeader } from '../../../server/http/proxy-header.ts';
+import { parseLine } from '../../../server/node/journal/lines.ts';
 import { ROUTES } from '../../../server/routes.ts';
 import { readConfig } from '../../../server/testing/config.ts';
 import { built, type Parser, text, utf8 } from './growing-inputs.ts';
@@ -152,6 +153,7 @@ export const TEXT_PARSERS: readonly Parser[] = [
   text('search cursor', parseCursor, '«1».«a»'),
   text('search date', (date) => parseTimeParameter('since', date), '2027-01-31T12:00:00.«0»Z'),
   text('serial entry', readSerialEntry, '«a» 1«0» 1« 2»'),
+  text('journal line', (line) => parseLine(Buffer.from(line)), '["a","«b»"«,1»]'),
   text('revocation reason', parseReason, 'super«s»eded'),
   text('CSV cell', (cell) => toCsv([[cell]]), '«;»« »«"»=a'),
 

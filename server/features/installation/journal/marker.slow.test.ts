@@ -13,6 +13,13 @@ import { unpackRelease } from '../../../../tools/rig/upgrade.ts';
 
 const RELEASE = fileURLToPath(new URL('../../../../../.ci/released/2d32f56.tgz', import.meta.url));
 const root = mkdtempSync(join(tmpdir(), 'akamu-marker-'));
+const validation = { dnsAddress: '127.0.0.1:1', httpPort: 1, tlsAlpnPort: 1 };
+const OLD = {
+  directory: join(root, 'node'),
+  validation,
+  program: unpackRelease(RELEASE, root),
+  tls: false,
+} as const;
 let node: AkamuProcess;
 let issued = 0;
 
@@ -40,14 +47,7 @@ test.after(async () => {
 });
 
 test('what the marker reported is repaired or stays reported, and its files stay', async () => {
-  const validation = { dnsAddress: '127.0.0.1:1', httpPort: 1, tlsAlpnPort: 1 };
-  const program = unpackRelease(RELEASE, root);
-  node = await AkamuProcess.create({
-    directory: join(root, 'node'),
-    validation,
-    program,
-    tls: false,
-  });
+  node = await AkamuProcess.create(OLD);
   await node.start();
   const stored = await issue();
   for (const name of ['root', 'former'])
@@ -88,6 +88,24 @@ test('what the marker reported is repaired or stays reported, and its files stay
   assert.is(Object.keys(await crl()).length, 3);
   assert.not.match(await akamu('node accept-loss --dry-run'), 'jane');
   assert.equal(markerFiles(), files);
+});
+
+test('what an earlier release has withdrawn after a rollback is journaled at the next upgrade', async () => {
+  await akamu('node accept-loss --yes');
+  await akamu(`backup ${root}/backup --force`);
+  await node.stop();
+  node = await AkamuProcess.create(OLD);
+  await node.start();
+  await akamu('eab create --kid lab');
+  await akamu('eab revoke lab');
+  await node.stop();
+  node.upgrade();
+  await node.start();
+  const plan = () => akamu(`restore ${root}/backup --dry-run`);
+  await node.until('journal it', async () =>
+    (await plan()).includes('reapply revoked EAB key: lab'),
+  );
+  assert.not.match(await akamu('status --json'), /data-loss|journal-replaced/);
 });
 
 test.run();
