@@ -60,7 +60,9 @@ export async function survey(model: Model, party: RelyingParty, view: View): Pro
 }
 
 /** The codes of the errors and warnings that `akamu status` shows, with their messages. */
-export async function fetchFindings(view: View): Promise<ReadonlyMap<string, string>> {
+export async function fetchFindings(
+  view: Pick<View, 'name' | 'admin'>,
+): Promise<Map<string, string>> {
   const { findings } = (await (await view.admin('/admin/findings')).json()) as {
     findings: readonly Record<'code' | 'severity' | 'message', string>[];
   };

@@ -2,12 +2,12 @@
 // Invariant: it registers again only if the model says that its account was lost.
 
 import { requestFor } from '../load/csr-pool.ts';
-import { AcmeClient, http01Solver, type Solver } from '../rig/acme-client.ts';
-import { connectTo } from '../rig/session.ts';
+import type { AcmeClient, CertificateRequest } from '../rig/acme-client.ts';
 import { SigningKey } from '../rig/signing-key.ts';
 import { ariId, type Certificate, readChain } from './certificate.ts';
 import type { Model } from './model.ts';
 import type { Node } from './node.ts';
+import type { Site } from './site.ts';
 
 export interface Renewal {
   readonly certificate: Certificate;
@@ -18,36 +18,53 @@ export interface Renewal {
 export class Host {
   #certificate: Certificate | undefined;
   readonly #name: string;
-  readonly #directoryUrl: string;
-  readonly #solver: Solver;
+  readonly #site: Pick<Site, 'asClient'>;
   readonly #key = new SigningKey();
+  /** By the serial number of the certificate that each was for. */
+  readonly #requests = new Map<string, CertificateRequest>();
   #kid: string | undefined;
 
-  constructor(name: string, baseUrl: string, keyAuthorizations: Map<string, string>) {
+  constructor(name: string, site: Pick<Site, 'asClient'>) {
     this.#name = name;
-    this.#directoryUrl = `${baseUrl}/acme/directory`;
-    this.#solver = http01Solver(keyAuthorizations);
+    this.#site = site;
+  }
+
+  get serials(): readonly string[] {
+    return [...this.#requests.keys()];
   }
 
   /** Gets a certificate from this node, and adds its chains to the model. */
-  async renew(model: Model, node: Node): Promise<Renewal> {
-    const client = new AcmeClient(this.#directoryUrl, {
-      key: this.#key,
-      solver: this.#solver,
-      transport: connectTo([node.origin]),
-      // A revoked issuer is expected to return 503.
-      failFast: model.isHalted,
+  renew(model: Model, node: Node): Promise<Renewal> {
+    return this.#withAccount(model, node, async (client) => {
+      const certificate = await this.#order(model, client);
+      return { certificate, outages: [...client.session.takeOutages().values()] };
     });
-    try {
+  }
+
+  /** Orders a certificate for the key of an earlier one. Returns why that failed, if it did. */
+  reuseKey(model: Model, node: Node, serial: string): Promise<string | undefined> {
+    return this.#withAccount(model, node, (client) =>
+      client.issue(this.#requests.get(serial)!).then(
+        () => undefined,
+        (error: Error) => error.message,
+      ),
+    );
+  }
+
+  #withAccount<T>(
+    model: Model,
+    node: Node,
+    action: (client: AcmeClient) => Promise<T>,
+  ): Promise<T> {
+    const run = async (client: AcmeClient): Promise<T> => {
       if (model.stored.has(`account ${this.#kid}`)) client.kid = this.#kid;
       else await client.register();
       this.#kid = client.kid;
       model.stored.add(`account ${this.#kid}`);
-      const certificate = await this.#order(model, client);
-      return { certificate, outages: [...client.session.takeOutages().values()] };
-    } finally {
-      client.close();
-    }
+      return action(client);
+    };
+    // A revoked issuer is expected to return 503.
+    return this.#site.asClient(node, this.#key, run, model.isHalted);
   }
 
   async #order(model: Model, client: AcmeClient): Promise<Certificate> {
@@ -57,6 +74,7 @@ export class Host {
     const chain = readChain(pem);
     const { root, oldRoot, isMoving } = model.hierarchy;
     this.#certificate = chain[0]!;
+    this.#requests.set(this.#certificate.serial, { order, csr });
     model.addPath(chain, isMoving ? oldRoot! : root);
     if (oldRoot !== undefined) {
       const { body } = await client.step('alternate chain', url.replace(/\?|$/, '/alternate$&'));

@@ -1,9 +1,10 @@
 // Compares the CA with the model after each step, from outside, as its clients and hosts see it.
-// Invariant: harm is excused only if the model expects it and `akamu status` reports it.
+// Invariant: no restore excuses a violation. The model says what must hold after one.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TransientError } from '../rig/verdict.ts';
 import { ariId } from './certificate.ts';
+import { isAccepted } from './credentials.ts';
 import { expectAgreement, expectWarnings, fetchFindings, type Survey, survey } from './findings.ts';
 import type { Host } from './host.ts';
 import type { Model, Path } from './model.ts';
@@ -11,7 +12,7 @@ import type { Node } from './node.ts';
 import { ACCEPTED, issuerId, REVOKED, RelyingParty, type View, viewOf } from './relying-party.ts';
 import type { Site } from './site.ts';
 import type { Step } from './steps/step.ts';
-import { eventually, expect, Violation } from './violation.ts';
+import { eventually, expect } from './violation.ts';
 
 /** A step that has just run, and what its commands printed. */
 export interface Performed extends Pick<Step, 'isHarmless' | 'isUnplanned'> {
@@ -26,6 +27,8 @@ export class Judge {
   #survey: Survey | undefined;
   #findings: ReadonlySet<string> = new Set();
   #renewedMs = 0;
+  /** A node has rightly refused one of the judge's own requests. */
+  #wasDenied = false;
 
   constructor(model: Model, site: Site) {
     this.#model = model;
@@ -38,6 +41,7 @@ export class Judge {
     const before = this.#survey;
     const earlier = step.isHarmless ? this.#findings : undefined;
     await this.#checkNodes();
+    await this.#checkCredentials();
     await this.#checkFindings(earlier);
     if (before && this.#survey && !step.isUnplanned)
       expectWarnings(before, this.#survey, step.output);
@@ -48,7 +52,8 @@ export class Judge {
       await this.#checkRenewal(hosts[turn % hosts.length]!, nodes[turn % nodes.length]!);
     }
     this.#renewedMs = Date.now();
-    await this.#checkNodes(true);
+    await this.#checkCompromisedKeys();
+    await this.#checkNodes();
     await this.#checkFindings(earlier);
   }
 
@@ -60,7 +65,7 @@ export class Judge {
 
   async #checkRenewal(host: Host, node: Node): Promise<void> {
     const model = this.#model;
-    if (model.isHalted) await eventually(() => expectError(node, ['ca-revoked']));
+    if (model.isHalted) await eventually(() => expectError(node, 'ca-revoked'));
     const result = await host.renew(model, node).catch((error: Error) => error);
     if (result instanceof TransientError) throw result;
     if (result instanceof Error) {
@@ -77,15 +82,41 @@ export class Judge {
       throw new TransientError(`a renewal was retried\n${outages.join('\n')}`);
   }
 
-  async #checkNodes(checksStatus = false): Promise<void> {
+  async #checkNodes(): Promise<void> {
     await this.#site.converge();
     for (const node of this.#site.nodes) {
       await eventually(async () => {
         expect(await node.isReady(), 'every node is ready', node.name);
-        const excused = await this.#checkPaths(viewOf(node));
-        if (excused && checksStatus)
-          await expectError(node, ['data-loss', 'root-crl-incomplete'], excused.message);
+        await this.#checkPaths(viewOf(node));
       });
+    }
+  }
+
+  async #checkCredentials(): Promise<void> {
+    for (const node of this.#site.nodes) {
+      for (const credential of this.#model.credentials) {
+        const isValid = this.#model.accepts(credential);
+        const { type, id, holder } = credential;
+        const rule = isValid ? `a valid ${type} works` : `a withdrawn or lost ${type} is refused`;
+        const works = await isAccepted(credential, node);
+        expect(works === isValid, rule, `${node.name}: ${id} of ${holder}`);
+        this.#wasDenied ||= !works;
+      }
+    }
+  }
+
+  async #checkCompromisedKeys(): Promise<void> {
+    const model = this.#model;
+    if (model.isHalted) return;
+    for (const host of this.#site.hosts) {
+      for (const serial of host.serials.filter((each) => model.revoked.has(`key of ${each}`))) {
+        for (const node of this.#site.nodes) {
+          const error = (await host.reuseKey(model, node, serial)) ?? 'it was certified';
+          const evidence = `${node.name}, the key of ${serial}: ${error}`;
+          expect(error.includes('compromised'), 'a compromised key is refused', evidence);
+          this.#wasDenied = true;
+        }
+      }
     }
   }
 
@@ -95,35 +126,36 @@ export class Judge {
       await eventually(async () => {
         const view = viewOf(node);
         const findings = await fetchFindings(view);
-        // A node cannot verify what it has lost. `#checkNodes` has it report the loss.
-        const { hasLosses } = this.#model;
-        this.#survey = hasLosses ? undefined : await survey(this.#model, this.#party, view);
-        if (this.#survey) expectAgreement(this.#survey, findings, earlier);
+        if (this.#wasDenied) findings.delete('requests-denied');
+        const { hasDataLoss } = this.#model;
+        expect(
+          findings.has('data-loss') === hasDataLoss,
+          `akamu status reports ${hasDataLoss ? '' : 'no '}data-loss`,
+          findings.get('data-loss') ?? node.name,
+        );
+        this.#survey = await survey(this.#model, this.#party, view);
+        expectAgreement(this.#survey, findings, earlier);
         for (const code of findings.keys()) codes.add(code);
       });
     }
     this.#findings = codes;
   }
 
-  /** Returns a violation that a restore explains, and throws any other. */
-  async #checkPaths(view: View): Promise<Violation | undefined> {
+  async #checkPaths(view: View): Promise<void> {
     const model = this.#model;
-    let excused: Violation | undefined;
     for (const path of model.paths.filter((each) => !model.hasDeadUrl(each))) {
       const isRevoked = model.revocationsOf([path.leaf, ...path.intermediates]).length > 0;
-      try {
-        await (isRevoked ? this.#checkRevoked(view, path) : this.#checkLive(view, path));
-      } catch (error) {
-        if (!(error instanceof Violation && model.dependsOnLostData(path))) throw error;
-        excused = error;
-      }
+      await (isRevoked ? this.#checkRevoked(view, path) : this.#checkLive(view, path));
     }
-    return excused;
   }
 
   async #checkLive(view: View, path: Path): Promise<void> {
     const verdict = await this.#party.verify(view, path);
     expect(verdict === ACCEPTED, 'a live certificate verifies', describe(view, path, verdict));
+    const { serial } = path.leaf;
+    const { revoked, stored } = this.#model;
+    if (revoked.has(`recall of ${serial}`) && stored.has(`certificate ${serial}`))
+      await expectDue(view, path, 'a recalled certificate');
   }
 
   async #checkRevoked(view: View, path: Path): Promise<void> {
@@ -131,18 +163,11 @@ export class Judge {
     const { revoked, stored } = this.#model;
     const verdict = await this.#party.verify(view, path);
     expect(verdict === REVOKED, 'the CRLs show a revocation', describe(view, path, verdict));
-    if (path.isAlternate || !stored.has(`certificate ${leaf.serial}`)) return;
-    const renewal = `${(await view.get(`/acme/renewal-info/${ariId(leaf)}`)).body}`;
-    const isDue = Date.parse(JSON.parse(renewal).suggestedWindow?.start) <= Date.now();
-    expect(isDue, 'ARI says to replace a revoked chain', describe(view, path, renewal));
-    const listing = await view.admin(`/admin/certs?serial=${leaf.serial}`);
-    const { items } = (await listing.json()) as { items: { state: string }[] };
-    const state = items[0]?.state ?? 'not listed';
-    expect(
-      ['revoked', 'untrusted'].includes(state),
-      'operators can list a revoked chain',
-      describe(view, path, state),
-    );
+    if (path.isAlternate) return;
+    if (stored.has(`certificate ${leaf.serial}`)) {
+      await expectDue(view, path, 'a revoked chain');
+      await expectListed(view, path);
+    } else if (!revoked.has(leaf.serial)) return;
     // The status URL and OCSP ignore a superseded intermediate, whose key is not revoked.
     if (!revoked.has(leaf.serial) && !revoked.has(leaf.parentKeyId)) return;
     const id = issuerId(view, leaf);
@@ -157,13 +182,28 @@ export class Judge {
   }
 }
 
-async function expectError(node: Node, codes: readonly string[], harm = ''): Promise<void> {
+async function expectDue(view: View, path: Path, description: string): Promise<void> {
+  const renewal = `${(await view.get(`/acme/renewal-info/${ariId(path.leaf)}`)).body}`;
+  const isDue = Date.parse(JSON.parse(renewal).suggestedWindow?.start) <= Date.now();
+  expect(isDue, `ARI says to replace ${description}`, describe(view, path, renewal));
+}
+
+async function expectListed(view: View, path: Path): Promise<void> {
+  const listing = await view.admin(`/admin/certs?serial=${path.leaf.serial}`);
+  const { items } = (await listing.json()) as { items: { state: string }[] };
+  const state = items[0]?.state ?? 'not listed';
+  expect(
+    ['revoked', 'untrusted'].includes(state),
+    'operators can list a revoked chain',
+    describe(view, path, state),
+  );
+}
+
+async function expectError(node: Node, expected: string): Promise<void> {
   const { code, stdout } = await node.attempt('status --json');
   const findings: readonly { code: string; severity: string }[] = JSON.parse(stdout).findings ?? [];
-  const isReported = findings.some(
-    (each) => each.severity === 'error' && codes.includes(each.code),
-  );
-  expect(code === 1 && isReported, `akamu status reports ${codes.join(' or ')}`, harm);
+  const isReported = findings.some((each) => each.severity === 'error' && each.code === expected);
+  expect(code === 1 && isReported, `akamu status reports ${expected}`);
 }
 
 function describe({ name }: View, { leaf, intermediates, root }: Path, result: string): string {

@@ -1,8 +1,9 @@
 // What an operator who has read the manual expects of the CA after the steps so far.
-// Invariant: `revoked` is what was done, and `stored` is what the databases still know of it.
+// Invariant: `revoked` is what must stay in force, and `stored` is what the databases still have.
 // Never here: I/O.
 
 import { type Certificate, isRoot } from './certificate.ts';
+import type { Credential } from './credentials.ts';
 
 export interface Root {
   /** The certificate that clients installed. They keep it when the root is renewed. */
@@ -52,6 +53,7 @@ export interface Backup {
   readonly nodeName: string;
   readonly address: string;
   readonly hasCaFiles: boolean;
+  readonly hasDataLoss: boolean;
   readonly hierarchy: Hierarchy;
   readonly protection: Protection;
   readonly stored: ReadonlySet<Fact>;
@@ -59,21 +61,23 @@ export interface Backup {
 }
 
 /** Keys go by their identifier, and certificates by their serial number. */
-export type Fact = `${'account' | 'certificate' | 'key' | 'revocation'} ${string}`;
+export type Fact = `${'account' | 'certificate' | 'credential' | 'key'} ${string}`;
 
 export class Model {
   readonly first: Hierarchy;
   readonly roots: Root[];
-  readonly retiredRoots = new Set<Root>();
   readonly intermediates = new Set<Certificate>();
-  /** Serial numbers and key identifiers. */
+  /** Serial numbers, the IDs of keys, credentials and nodes, `key of SERIAL` and `recall of SERIAL`. */
   revoked = new Set<string>();
   hierarchy: Hierarchy;
   protection: Protection;
   nodeNames: readonly string[] = [];
   paths: Path[] = [];
+  credentials: Credential[] = [];
   stored = new Set<Fact>();
   backup: Backup | undefined;
+  /** The only node has lost certificates, and the operator has not accepted that. */
+  hasDataLoss = false;
   /** The beginnings of the CRL URLs that an edit of the config file has left unserved. */
   readonly deadUrls = new Set<string>();
   /** These stay set, even if the edit is undone or the other nodes are removed. */
@@ -81,7 +85,7 @@ export class Model {
   isClustered = false;
   hasSecondCa = false;
   hasUsedCrlPort = false;
-  /** An accepted loss has left certificates in the database of which nothing is expected. */
+  /** A restore without the journal has left certificates in the database of which nothing is expected. */
   hasDroppedPaths = false;
 
   constructor(hierarchy: Hierarchy, protection: Protection) {
@@ -106,8 +110,12 @@ export class Model {
     return this.hierarchy.oldRoot?.canSignRoots === false;
   }
 
-  get hasLosses(): boolean {
-    return this.paths.some((path) => this.dependsOnLostData(path));
+  /** Replacements that a restore has lost. Their operators are locked. */
+  get lostTokens(): readonly Credential[] {
+    return this.credentials.filter((each) => {
+      const isLost = !this.stored.has(`credential ${each.id}`) && !this.revoked.has(each.id);
+      return each.type === 'token' && isLost && this.knowsHolderOf(each);
+    });
   }
 
   /** The intermediates that the nodes know, and that are not revoked. */
@@ -153,6 +161,21 @@ export class Model {
     this.stored.add(`certificate ${leaf.serial}`).add(`key ${leaf.parentKeyId}`);
   }
 
+  addCredential(credential: Credential): void {
+    this.credentials.push(credential);
+    this.stored.add(`credential ${credential.id}`);
+  }
+
+  accepts({ id }: Credential): boolean {
+    return this.stored.has(`credential ${id}`) && !this.revoked.has(id);
+  }
+
+  knowsHolderOf({ holder }: Credential): boolean {
+    return this.credentials.some((each) => {
+      return each.holder === holder && this.stored.has(`credential ${each.id}`);
+    });
+  }
+
   /** The model cannot follow a restore across an edit, so the operator needs a new backup. */
   noteEdit(): void {
     this.isEdited = true;
@@ -170,14 +193,14 @@ export class Model {
     });
   }
 
-  revoke(serialOrKeyId: string): void {
-    this.revoked.add(serialOrKeyId);
-    this.stored.add(`revocation ${serialOrKeyId}`);
+  revoke(id: string): void {
+    this.revoked.add(id);
   }
 
-  revocationsOf(chain: readonly Certificate[]): readonly Fact[] {
-    const ids = chain.flatMap(({ serial, keyId }) => [serial, keyId]);
-    return ids.filter((id) => this.revoked.has(id)).map((id) => `revocation ${id}` as const);
+  revocationsOf(chain: readonly Certificate[]): readonly string[] {
+    return chain
+      .flatMap(({ serial, keyId }) => [serial, keyId])
+      .filter((id) => this.revoked.has(id));
   }
 
   /** Its issuer's key was revoked, or all that key's certificates, as when their root is retired. */
@@ -186,43 +209,61 @@ export class Model {
     return own.length > 0 && own.every((each) => this.revocationsOf([each]).length > 0);
   }
 
-  /** A restore lost its issuer's key, one of its revocations, or a revoked key's certificate. */
-  dependsOnLostData({ leaf, intermediates }: Path): boolean {
-    const ofRevokedKeys = intermediates.filter(({ keyId }) => this.revoked.has(keyId));
-    const facts: Fact[] = [
-      `key ${leaf.parentKeyId}`,
-      ...this.revocationsOf([leaf, ...intermediates]),
-      ...ofRevokedKeys.map(({ serial }) => `certificate ${serial}` as const),
-    ];
-    return facts.some((fact) => !this.stored.has(fact));
-  }
-
   parentOf({ parentKeyId }: Certificate): Root {
     return this.roots.find(({ certificate }) => certificate.keyId === parentKeyId)!;
   }
 
-  /** The last database was replaced by an older one. */
-  rollBack({ hierarchy, stored }: Pick<Backup, 'hierarchy' | 'stored'>): void {
-    this.hierarchy = hierarchy;
-    this.stored = new Set(stored);
+  /** The last database was replaced by an older one. The journal has the CA, and all of `revoked`. */
+  rollBack(older: ReadonlySet<Fact>): void {
+    const known = this.#storedPaths;
+    this.stored = new Set([...older, ...this.#caFacts]);
+    this.hasDataLoss = known.some(({ leaf }) => !this.stored.has(`certificate ${leaf.serial}`));
   }
 
-  /** Stops expecting anything of the chains that depend on lost data. */
-  acceptLosses(): void {
-    const { length } = this.#storedPaths;
-    this.paths = this.paths.filter((path) => !this.dependsOnLostData(path));
-    this.paths = this.paths.filter(({ intermediates }) => {
-      return intermediates.every(({ serial }) => this.stored.has(`certificate ${serial}`));
-    });
-    this.hasDroppedPaths ||= this.#storedPaths.length < length;
+  /** Whether the CA has had no new key, certificate or root since the backup. */
+  hasSameCa({ hierarchy, stored }: Backup): boolean {
+    const names = ['root', 'oldRoot', 'isMoving'] as const;
+    const hasSameRoots = names.every((name) => hierarchy[name] === this.hierarchy[name]);
+    return hasSameRoots && this.#caFacts.every((fact) => stored.has(fact));
+  }
+
+  /** Of the withdrawals after the backup, only the revocations of CA certificates stay. */
+  forget(backup: Backup): void {
+    const permanent = this.revocationsOf([...this.intermediates]);
+    this.#rewind(backup);
+    for (const id of permanent) this.revoke(id);
   }
 
   /** Only the backup is left, so no node can know what happened after it. */
   startOver(backup: Backup): void {
-    this.rollBack(backup);
+    this.hierarchy = backup.hierarchy;
     this.protection = backup.protection;
-    this.revoked = new Set(backup.revoked);
-    this.acceptLosses();
+    this.hasDataLoss = backup.hasDataLoss;
+    this.stored = new Set(backup.stored);
+    this.#rewind(backup);
+    const { length } = this.#storedPaths;
+    this.paths = this.paths.filter(({ leaf, intermediates }) => {
+      const serials = intermediates.map(({ serial }) => `certificate ${serial}` as const);
+      return [`key ${leaf.parentKeyId}` as const, ...serials].every((fact) =>
+        this.stored.has(fact),
+      );
+    });
+    this.hasDroppedPaths ||= this.#storedPaths.length < length;
+  }
+
+  /** The keys and certificates of the CA itself that the nodes have. */
+  get #caFacts(): readonly Fact[] {
+    const issuers = [this.first.issuer, ...this.intermediates];
+    const chains = this.paths.flatMap(({ intermediates }) => intermediates);
+    return [...issuers, ...chains]
+      .flatMap(({ keyId, serial }): Fact[] => [`key ${keyId}`, `certificate ${serial}`])
+      .filter((fact) => this.stored.has(fact));
+  }
+
+  #rewind({ revoked, stored }: Backup): void {
+    this.revoked = new Set(revoked);
+    // The others are refused, and no longer lock their operator.
+    this.credentials = this.credentials.filter(({ id }) => stored.has(`credential ${id}`));
   }
 
   #addIssuer(issuer: Certificate): void {

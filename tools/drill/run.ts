@@ -9,6 +9,7 @@ import type { Model } from './model.ts';
 import type { Setup } from './sequence.ts';
 import { setUp } from './setup.ts';
 import { type Environment, Site } from './site.ts';
+import { ACCESS_STEPS } from './steps/access.ts';
 import { BACKUP_STEPS } from './steps/backups.ts';
 import { EDIT_STEPS } from './steps/edits.ts';
 import { IMPORT_STEPS } from './steps/imports.ts';
@@ -27,6 +28,7 @@ export const STEPS: readonly Step[] = [
   ...ROLLOVER_STEPS,
   ...PROTECTION_STEPS,
   ...INCIDENT_STEPS,
+  ...ACCESS_STEPS,
   ...BACKUP_STEPS,
   ...NODE_STEPS,
   ...EDIT_STEPS,

@@ -5,7 +5,10 @@ import { randomUUID } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SoftToken } from '../../io/pki/signer/testing/softhsm.ts';
+import { AcmeClient, http01Solver } from '../rig/acme-client.ts';
 import { OpensslPki } from '../rig/openssl-pki.ts';
+import { connectTo } from '../rig/session.ts';
+import type { SigningKey } from '../rig/signing-key.ts';
 import type { Testbed } from '../rig/testbed.ts';
 import { Host } from './host.ts';
 import type { Administrator } from './model.ts';
@@ -23,6 +26,7 @@ interface ClusterStatus {
   readonly node: string;
   readonly digest: { readonly sum: string };
   readonly members: readonly { readonly node: string; readonly url: string }[];
+  readonly removed: readonly string[];
 }
 
 export class Site implements Installation {
@@ -117,10 +121,27 @@ export class Site implements Installation {
   }
 
   addHost(): void {
-    const { keyAuthorizations } = this.#environment.testbed.responder;
-    this.hosts.push(
-      new Host(`${this.uniqueName('host')}.drill.test`, this.baseUrl, keyAuthorizations),
-    );
+    this.hosts.push(new Host(`${this.uniqueName('host')}.drill.test`, this));
+  }
+
+  /** Lends out an ACME client that talks only to this node. By default it does not retry a 503. */
+  async asClient<T>(
+    node: Node,
+    key: SigningKey,
+    action: (client: AcmeClient) => Promise<T>,
+    failFast = true,
+  ): Promise<T> {
+    const client = new AcmeClient(`${this.baseUrl}/acme/directory`, {
+      key,
+      solver: http01Solver(this.#environment.testbed.responder.keyAuthorizations),
+      transport: connectTo([node.origin]),
+      failFast,
+    });
+    try {
+      return await action(client);
+    } finally {
+      client.close();
+    }
   }
 
   async addAdministrator(node: Node): Promise<void> {

@@ -2,7 +2,7 @@
 
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { Model } from '../model.ts';
-import { CERT_FILE, KEY_FILE } from '../node.ts';
+import { CERT_FILE, KEY_FILE, type Node } from '../node.ts';
 import { expect } from '../violation.ts';
 import { hasPeers, removeLostMembers } from './nodes.ts';
 import { awaitSameKey } from './rollover.ts';
@@ -30,6 +30,14 @@ export const BACKUP_STEPS: readonly Step[] = [
     run: onBackedUpNode(restoreDatabase),
   },
   {
+    name: 'restore and forget',
+    isUnplanned: true,
+    weight: 3,
+    isPossible: (model) =>
+      hasBackedUpNode(model) && !hasPeers(model) && model.hasSameCa(model.backup!),
+    run: onBackedUpNode(restoreAndForget),
+  },
+  {
     name: 'restore while running',
     isUnplanned: true,
     isPossible: hasBackedUpNode,
@@ -51,30 +59,19 @@ export const BACKUP_STEPS: readonly Step[] = [
   {
     name: 'lose the database',
     isUnplanned: true,
-    isPossible: (model) =>
-      !hasPeers(model) &&
-      !model.isEdited &&
-      !model.first.root.isImported &&
-      !losesRetirement(model, model.first),
+    isPossible: (model) => !hasPeers(model) && !model.isEdited,
     run: loseDatabase,
   },
   {
     name: 'accept the loss',
     weight: 3,
-    isPossible: (model) => model.hasLosses,
+    isPossible: (model) => model.hasDataLoss,
     run: acceptLoss,
   },
 ];
 
-function hasBackedUpNode(model: Model): boolean {
-  const { backup, nodeNames } = model;
-  if (backup === undefined || losesRetirement(model, backup.hierarchy)) return false;
-  return nodeNames.includes(backup.nodeName);
-}
-
-/** The model cannot follow that. server/features/ca/cli/plan.slow.test.ts covers it. */
-function losesRetirement(model: Model, { root, oldRoot = root }: Model['hierarchy']): boolean {
-  return !hasPeers(model) && [root, oldRoot].some((each) => model.retiredRoots.has(each));
+function hasBackedUpNode({ backup, nodeNames }: Model): boolean {
+  return backup !== undefined && nodeNames.includes(backup.nodeName);
 }
 
 function onBackedUpNode(run: Step['run']): Step['run'] {
@@ -106,6 +103,7 @@ async function backUp(context: Context, hasCaFiles = true): Promise<void> {
     nodeName: node.name,
     address: node.address,
     hasCaFiles,
+    hasDataLoss: model.hasDataLoss,
     hierarchy: model.hierarchy,
     protection: model.protection,
     stored: new Set(model.stored),
@@ -127,9 +125,9 @@ async function backUpWithoutKey(context: Context): Promise<void> {
   await backUp(context);
 }
 
-async function restoreDatabase(context: Context): Promise<void> {
-  const { model, site, node } = context;
-  const line = `restore ${backupFile(context)} --force`;
+/** Leaves the node stopped. */
+export async function restoreFile(node: Node, file: string): Promise<void> {
+  const line = `restore ${file} --force`;
   const previous = node.path('data/akamu.db.before-restore');
   await node.stop();
   if (existsSync(previous)) {
@@ -138,12 +136,42 @@ async function restoreDatabase(context: Context): Promise<void> {
   }
   await node.dryRun(line);
   await node.run(line);
+}
+
+/**
+ * The model knows only of lost certificates, so it has any other loss accepted at once. Peers must make
+ * up for a loss, unless it is older than the backup.
+ */
+export async function settleLoss({ model, node }: Context, isInBackup: boolean): Promise<void> {
+  const mayBeReported = hasPeers(model) ? isInBackup : !model.hasDataLoss;
+  if (mayBeReported) await node.run('node accept-loss --yes');
+}
+
+async function restoreDatabase(context: Context): Promise<void> {
+  await restoreFile(context.node, backupFile(context));
+  await startRestored(context);
+}
+
+async function restoreAndForget(context: Context): Promise<void> {
+  const { model, node } = context;
+  await node.refuse('journal forget --yes', /stop it/);
+  await restoreFile(node, backupFile(context));
+  await node.dryRun('journal forget');
+  await node.run('journal forget --yes');
+  model.forget(model.backup!);
+  await startRestored(context);
+}
+
+async function startRestored(context: Context): Promise<void> {
+  const { model, site, node } = context;
+  const backup = model.backup!;
   await node.start();
   if (!hasPeers(model)) {
-    model.rollBack(model.backup!);
-    site.administrator = model.backup!.administrator;
-    await removeLostMembers(site);
+    model.rollBack(backup.stored);
+    site.administrator = backup.administrator;
+    await removeLostMembers(context);
   }
+  await settleLoss(context, backup.hasDataLoss);
   await awaitSameKey(context);
 }
 
@@ -184,7 +212,7 @@ async function restoreOnEmptyHost(context: Context): Promise<void> {
   model.startOver(backup);
   site.administrator = backup.administrator;
   if (isOnline(model.first.root)) model.first.root.passwordFile = passwordFile;
-  await removeLostMembers(site);
+  await removeLostMembers(context);
   await awaitSameKey({ model, site, node });
 }
 
@@ -198,11 +226,13 @@ async function loseDatabase(context: Context): Promise<void> {
   const { status } = await node.admin('/admin/config', '');
   expect(status === 401, 'the admin API still needs a token', `HTTP ${status}`);
   await site.addAdministrator(node);
-  model.rollBack({ hierarchy: model.first, stored: new Set() });
+  model.rollBack(new Set());
+  await removeLostMembers(context);
+  await settleLoss(context, false);
   await awaitSameKey(context);
 }
 
 async function acceptLoss({ model, site }: Context): Promise<void> {
   for (const node of site.nodes) await node.run('node accept-loss --yes');
-  model.acceptLosses();
+  model.hasDataLoss = false;
 }

@@ -2,6 +2,7 @@
 
 import type { Model } from '../model.ts';
 import { eventually, expect } from '../violation.ts';
+import { restoreFile, settleLoss } from './backups.ts';
 import { hasPeers } from './nodes.ts';
 import { awaitSameKey } from './rollover.ts';
 import type { Context, Step } from './step.ts';
@@ -14,6 +15,11 @@ export const INCIDENT_STEPS: readonly Step[] = [
   { name: 'undo', weight: 3, run: undoOwnChanges },
   { name: "undo a thief's credentials", run: undoCredentials },
   { name: "undo a thief's key", isPossible: acceptsReplicatedKeys, run: undoForeignKey },
+  {
+    name: "restore a backup with a thief's key",
+    isPossible: (model) => acceptsReplicatedKeys(model) && !model.hasDataLoss,
+    run: restoreForeignKey,
+  },
 ];
 
 function acceptsReplicatedKeys({ protection }: Model): boolean {
@@ -32,8 +38,12 @@ async function rekeyWithoutPeer({ site, node }: Context): Promise<void> {
 }
 
 /** The period covers all earlier steps. Nodes, and keys that our own roots certified, must stay. */
-function undoOwnChanges(context: Context): Promise<void> {
-  return undoSince(context, context.site.administrator.since);
+async function undoOwnChanges(context: Context): Promise<void> {
+  const { model, site } = context;
+  await undoSince(context, site.administrator.since);
+  for (const each of model.credentials) {
+    if (each.type !== 'account key' && model.knowsHolderOf(each)) model.revoke(each.id);
+  }
 }
 
 async function undoCredentials(context: Context): Promise<void> {
@@ -54,10 +64,28 @@ async function undoCredentials(context: Context): Promise<void> {
   }
 }
 
-/** The thief stores a key for later, and installs another under a root of their own. */
 async function undoForeignKey(context: Context): Promise<void> {
+  const since = new Date().toISOString();
+  await installForeignKey(context);
+  await undoSince(context, since);
+}
+
+/** The backup lacks only the withdrawal, so the model does not go back. */
+async function restoreForeignKey(context: Context): Promise<void> {
   const { site, node } = context;
   const since = new Date().toISOString();
+  const file = site.safe.path(`${site.uniqueName('stolen')}.backup`);
+  await installForeignKey(context);
+  await node.run(`backup ${file}`);
+  await undoSince(context, since);
+  await restoreFile(node, file);
+  await node.start();
+  await settleLoss(context, false);
+  await awaitSameKey(context);
+}
+
+/** The thief stores a key for later, and installs another under a root of their own. */
+async function installForeignKey({ site, node }: Context): Promise<void> {
   const root = site.uniqueName('foreign');
   const issuer = site.uniqueName('foreign');
   site.safe.certify(root);
@@ -67,7 +95,6 @@ async function undoForeignKey(context: Context): Promise<void> {
   await node.run(
     `ca import ${file}.pem --key ${file}.key --chain ${site.safe.path(root)}.pem --new-root --delay 0`,
   );
-  await undoSince(context, since);
 }
 
 async function undoSince(context: Context, since: string): Promise<void> {

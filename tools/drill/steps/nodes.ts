@@ -2,8 +2,8 @@
 // Never here: copies of a node, or changes that a node misses while it is down.
 
 import type { Model } from '../model.ts';
-import { clusterStatus, type Site } from '../site.ts';
-import { eventually } from '../violation.ts';
+import { clusterStatus } from '../site.ts';
+import { eventually, expect } from '../violation.ts';
 import { saveRootKey } from './root-key.ts';
 import type { Context, Step } from './step.ts';
 
@@ -27,11 +27,11 @@ export function hasPeers({ nodeNames }: Model): boolean {
 }
 
 /**
- * A new node has no marker, so it could not report what an earlier restore has lost. And no node of a
- * cluster reports a closed port, because another one may serve it.
+ * The model follows a loss only on a single node. And no node of a cluster reports a closed port,
+ * because another one may serve it.
  */
-function canGrow({ nodeNames, hasLosses, hasUsedCrlPort }: Model): boolean {
-  return nodeNames.length < MAX_NODES && !hasLosses && !hasUsedCrlPort;
+function canGrow({ nodeNames, hasDataLoss, hasUsedCrlPort }: Model): boolean {
+  return nodeNames.length < MAX_NODES && !hasDataLoss && !hasUsedCrlPort;
 }
 
 export async function joinNode({ model, site, node }: Context, address?: string): Promise<void> {
@@ -51,13 +51,19 @@ export async function joinNode({ model, site, node }: Context, address?: string)
 }
 
 /** Removes the members that no longer exist, once they count as unreachable. */
-export async function removeLostMembers(site: Site): Promise<void> {
+export async function removeLostMembers({ model, site }: Context): Promise<void> {
   const node = site.nodes[0]!;
   if (node.settings.gossip === undefined) return;
   const statuses = await Promise.all(site.nodes.map(clusterStatus));
   for (const member of statuses[0]!.members) {
     if (statuses.some((status) => status.node === member.node)) continue;
+    expect(!model.revoked.has(`node ${member.node}`), 'a removed node is no member', member.node);
     await eventually(() => node.run(`node remove -- ${member.node}`));
+    model.revoke(`node ${member.node}`);
+  }
+  const { removed } = await clusterStatus(node);
+  for (const id of [...model.revoked].filter((each) => each.startsWith('node '))) {
+    expect(removed.includes(id.slice('node '.length)), 'a removed node stays removed', id);
   }
 }
 
@@ -66,7 +72,7 @@ async function replaceNode(context: Context): Promise<void> {
   saveRootKey(context);
   await site.destroyNode(node);
   await joinNode({ ...context, node: site.nodes[0]! }, node.address);
-  await removeLostMembers(site);
+  await removeLostMembers(context);
 }
 
 async function removeNode(context: Context): Promise<void> {
@@ -75,5 +81,5 @@ async function removeNode(context: Context): Promise<void> {
   await node.stop();
   saveRootKey(context);
   await site.destroyNode(node);
-  await removeLostMembers(site);
+  await removeLostMembers(context);
 }

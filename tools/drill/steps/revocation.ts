@@ -18,6 +18,12 @@ export const REVOCATION_STEPS: readonly Step[] = [
   },
   revocation('revoke the newest certificate', (model) => validLeaves(model).at(-1), revokeLeaf),
   revocation('revoke the oldest certificate', (model) => validLeaves(model)[0], revokeLeaf),
+  revocation(
+    'revoke a superseded certificate',
+    (model) => validLeaves(model)[0],
+    (context, leaf) => revokeLeaf(context, leaf, 'superseded'),
+  ),
+  revocation('recall a certificate', recallableLeaf, recallLeaf),
   { ...revocation('revoke the previous key', previousIssuer, revokeKey), weight: 6 },
   revocation('revoke the previous key by a short prefix', previousIssuer, revokeByPrefix),
   revocation('revoke the current key', currentIssuer, revokeKey),
@@ -56,13 +62,15 @@ function revocation(
   };
 }
 
-/** Includes those whose revocation a restore has lost, which the manual says to revoke again. */
-function validLeaves({ paths, stored }: Model): readonly Certificate[] {
+function validLeaves({ paths, stored, revoked }: Model): readonly Certificate[] {
   return paths
     .map(({ leaf }) => leaf)
-    .filter(
-      ({ serial }) => stored.has(`certificate ${serial}`) && !stored.has(`revocation ${serial}`),
-    );
+    .filter(({ serial }) => stored.has(`certificate ${serial}`) && !revoked.has(serial));
+}
+
+/** The oldest, which a backup is most likely to have. */
+function recallableLeaf(model: Model): Certificate | undefined {
+  return validLeaves(model).find(({ serial }) => !model.revoked.has(`recall of ${serial}`));
 }
 
 function currentIssuer({ hierarchy: { issuer }, isHalted }: Model): Certificate | undefined {
@@ -84,14 +92,24 @@ function supersededIssuer({
   });
 }
 
-async function revokeLeaf({ model, node }: Context, leaf: Certificate): Promise<void> {
+async function revokeLeaf(
+  { model, node }: Context,
+  leaf: Certificate,
+  reason = 'keyCompromise',
+): Promise<void> {
   const { serial, crlUrl } = leaf;
-  const line = `revoke ${serial} --reason keyCompromise`;
+  const line = `revoke ${serial} --reason ${reason}`;
   if (crlUrl?.includes(`/ca/${SECOND_CA.id}/`) && node.settings.ca.length === 1) {
     const { code, text } = await node.attempt(line);
     expect(code === 1 && text.includes('no CRL lists it'), 'a missing CRL is reported', text);
   } else await node.run(line);
   model.revoke(serial);
+  if (reason === 'keyCompromise') model.revoke(`key of ${serial}`);
+}
+
+async function recallLeaf({ model, node }: Context, { serial }: Certificate): Promise<void> {
+  await node.run(`recall start --serial ${serial} --yes`);
+  model.revoke(`recall of ${serial}`);
 }
 
 /** Names only the key's latest certificate from each root that has signed it. */
@@ -135,7 +153,6 @@ async function retireRoot(context: Context): Promise<void> {
     if (model.parentOf(each) === oldRoot && model.stored.has(`certificate ${each.serial}`))
       model.revoke(each.serial);
   }
-  model.retiredRoots.add(oldRoot);
   model.hierarchy = { ...model.hierarchy, oldRoot: undefined };
 }
 

@@ -1,0 +1,108 @@
+// The steps that give operators and clients their credentials, and take them away (docs/operators.md).
+// Invariant: a step withdraws the oldest credential that works, which a backup is most likely to have.
+
+import { SigningKey } from '../../rig/signing-key.ts';
+import { accountKey, type Credential, eabKey, operatorToken } from '../credentials.ts';
+import { fetchFindings } from '../findings.ts';
+import type { Model } from '../model.ts';
+import { eventually, expect } from '../violation.ts';
+import type { Context, Step } from './step.ts';
+
+export const ACCESS_STEPS: readonly Step[] = [
+  { name: 'add an operator', isHarmless: true, weight: 4, run: addOperator },
+  { name: 'add an EAB key', isHarmless: true, run: addEabKey },
+  { name: 'add an account', isHarmless: true, weight: 2, run: addAccount },
+  withdrawal('replace a token', 'token', replaceToken),
+  withdrawal('demote an operator', 'token', ({ node }, { holder }) =>
+    node.run(`operator role ${holder} --role auditor`),
+  ),
+  withdrawal('disable an operator', 'token', ({ node }, { holder }) =>
+    node.run(`operator disable ${holder}`),
+  ),
+  withdrawal('delete an operator', 'token', ({ node }, { holder }) =>
+    node.run(`operator delete ${holder}`),
+  ),
+  withdrawal('revoke an EAB key', 'EAB key', ({ node }, { holder }) =>
+    node.run(`eab revoke -- ${holder}`),
+  ),
+  withdrawal('deactivate an account', 'account key', ({ node }, { holder }) =>
+    node.run(`account deactivate -- ${new URL(holder).pathname.split('/').at(-1)}`),
+  ),
+  withdrawal('replace an account key', 'account key', replaceAccountKey),
+  {
+    name: 'unlock an operator',
+    weight: 4,
+    isPossible: (model) => model.lostTokens.length > 0,
+    run: unlockOperator,
+  },
+];
+
+function withdrawal(
+  name: string,
+  type: Credential['type'],
+  withdraw: (context: Context, credential: Credential) => Promise<unknown>,
+): Step {
+  const select = (model: Model) =>
+    model.credentials.find((each) => each.type === type && model.accepts(each));
+  return {
+    name,
+    isHarmless: true,
+    weight: 2,
+    isPossible: (model) => select(model) !== undefined,
+    run: async (context) => {
+      const credential = select(context.model)!;
+      await withdraw(context, credential);
+      context.model.revoke(credential.id);
+    },
+  };
+}
+
+async function addOperator({ model, site, node }: Context): Promise<void> {
+  const name = site.uniqueName('operator');
+  const { stdout } = await node.run(`operator create ${name} --role administrator --json`);
+  model.addCredential(operatorToken(site, name, JSON.parse(stdout).token));
+}
+
+async function addEabKey({ model, site, node }: Context): Promise<void> {
+  const { kid, secret } = JSON.parse((await node.run('eab create --shared --json')).stdout);
+  model.addCredential(eabKey(site, kid, secret));
+}
+
+async function addAccount({ model, site, node }: Context): Promise<void> {
+  const key = new SigningKey();
+  const { location } = await site.asClient(node, key, (client) => client.register());
+  model.addCredential(accountKey(site, location, key));
+}
+
+async function replaceToken({ model, site, node }: Context, { holder }: Credential): Promise<void> {
+  const { stdout } = await node.run(`operator token ${holder} --json`);
+  model.addCredential(operatorToken(site, holder, JSON.parse(stdout).token));
+}
+
+/** RFC 8555 §7.3.5. */
+async function replaceAccountKey({ model, site, node }: Context, old: Credential): Promise<void> {
+  const account = old.holder;
+  const key = new SigningKey();
+  await site.asClient(node, old.key!, async (client) => {
+    const { keyChange } = await client.session.directory();
+    const inner = key.jws({ jwk: key.jwk }, keyChange, undefined, {
+      account,
+      oldKey: client.key.jwk,
+    });
+    client.kid = account;
+    await client.step('key change', keyChange, inner);
+  });
+  model.addCredential(accountKey(site, account, key));
+}
+
+async function unlockOperator(context: Context): Promise<void> {
+  const { model, site } = context;
+  await eventually(async () => {
+    const all = await Promise.all(site.nodes.map(fetchFindings));
+    const isReported = all.some((findings) => findings.has('operator-locked'));
+    expect(isReported, 'akamu status reports operator-locked');
+  });
+  const lost = model.lostTokens[0]!;
+  await replaceToken(context, lost);
+  model.revoke(lost.id);
+}
