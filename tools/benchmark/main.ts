@@ -13,6 +13,7 @@ import { runIssuance } from './issuance.ts';
 import { failuresOf, renderIssuance, summarize } from './issuance-report.ts';
 import { runJoin } from './join.ts';
 import { renderJoin } from './join-report.ts';
+import { renderJournal, runJournal } from './journal.ts';
 import { runLog } from './log.ts';
 import { renderLog } from './log-report.ts';
 import { type Options, parseOptions, UsageError, usage } from './options.ts';
@@ -66,6 +67,11 @@ async function run(options: Options): Promise<number> {
   if (options.command === 'crl') {
     const result = await runCrl(options, print);
     process.stdout.write(options.asJson ? toJson(result) : renderCrl(result));
+    return 0;
+  }
+  if (options.command === 'journal') {
+    const result = await runJournal(options, print);
+    process.stdout.write(options.asJson ? toJson(result) : renderJournal(result));
     return 0;
   }
   if (options.command === 'import') {

@@ -7,6 +7,7 @@ import type { Budget } from '../load/load.ts';
 import type { CpuBenchOptions } from './cpu.ts';
 import type { CrlBenchOptions } from './crl.ts';
 import type { ImportBenchOptions } from './import.ts';
+import type { JournalBenchOptions } from './journal.ts';
 import type { OverloadBenchOptions } from './overload.ts';
 import type { RepairBenchOptions } from './repair.ts';
 
@@ -115,6 +116,7 @@ export type Options =
   | RepairBenchOptions
   | CpuBenchOptions
   | CrlBenchOptions
+  | JournalBenchOptions
   | ImportBenchOptions
   | GossipBenchOptions
   | ClusterBenchOptions
@@ -133,6 +135,7 @@ export const usage = `Usage: npm run bench -- issuance [options]
        npm run bench -- join [options]
        npm run bench -- repair [options]
        npm run bench -- crl [options]
+       npm run bench -- journal [options]
        npm run bench -- import [options]
        npm run bench -- gossip [options]
        npm run bench -- cluster [options]
@@ -187,6 +190,11 @@ crl: how long clients wait while a large CRL is built and sent (takes --dir and 
   --entries 1000,10000,100000   revoked certificates
   --rounds 3           rounds; medians are printed
   --before CHECKOUT    also measure another built checkout
+
+journal: its size, and the time of a start and of a replay (takes --dir and --json too)
+  --entries 100000     revoked certificates
+  --rounds 5           rounds of the ordinary start; medians are printed
+  --before CHECKOUT    also measure the ordinary start of another built checkout
 
 import: akamu cert import while a client gets certificates (takes --dir and --json too)
   --records 100000     certificates to import
@@ -288,6 +296,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   sim: ['seeds', 'rounds', 'json'],
   join: ['records', 'nodes', 'clients', 'seconds', 'database', 'max-seconds', 'dir', 'json'],
   crl: ['entries', 'rounds', 'before', 'dir', 'json'],
+  journal: ['entries', 'rounds', 'before', 'dir', 'json'],
   repair: ['records', 'lost', 'nodes', 'dir', 'json'],
   import: ['records', 'nodes', 'dir', 'json'],
   gossip: ['quick', 'dir', 'json'],
@@ -334,6 +343,14 @@ export function parseOptions(args: readonly string[]): Options {
       return repairOptions(values);
     case 'crl':
       return crlOptions(values);
+    case 'journal':
+      return {
+        command,
+        entries: parseInteger('entries', values.entries ?? '100000', 1, 1_000_000),
+        rounds: parseInteger('rounds', values.rounds ?? '5', 1, 100),
+        before: values.before,
+        ...outputOptions(values),
+      };
     case 'import':
       return {
         command,

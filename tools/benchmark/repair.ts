@@ -6,6 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { fillDatabase } from '../database/fill.ts';
+import { untilJournaled } from '../database/journal-file.ts';
 import { hashOf, issueOnce } from '../database/model-database.ts';
 import { createNode } from '../load/akamu.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
@@ -63,6 +64,7 @@ export async function runRepair(
       await node.setGossip({ advertise_url: links[at]!.url, peers }).startListening();
     }
     for (const node of nodes) await node.untilReady(LIMIT_MS);
+    for (const node of nodes) await untilJournaled(node);
     await untilEqual(nodes);
     return { options, phases: await measure(nodes, links, options.lost, print) };
   } finally {
