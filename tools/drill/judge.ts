@@ -19,6 +19,9 @@ export interface Performed extends Pick<Step, 'isHarmless' | 'isUnplanned'> {
   readonly output: string;
 }
 
+/** The findings that report clients whose requests were refused. */
+const DENIAL_CODES: readonly string[] = ['requests-denied', 'unknown-accounts'];
+
 export class Judge {
   readonly #model: Model;
   readonly #site: Site;
@@ -126,7 +129,7 @@ export class Judge {
       await eventually(async () => {
         const view = viewOf(node);
         const findings = await fetchFindings(view);
-        if (this.#wasDenied) findings.delete('requests-denied');
+        if (this.#wasDenied) for (const code of DENIAL_CODES) findings.delete(code);
         const { hasDataLoss } = this.#model;
         expect(
           findings.has('data-loss') === hasDataLoss,
