@@ -3,6 +3,7 @@
 // Invariant: nothing here fails a commit. What cannot be written stays in memory, and is a failure
 // until it is in the file.
 
+import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Dot, type Draft, keyText } from '../../../core/crdt/record.ts';
 import type { Schema } from '../../../core/crdt/schema.ts';
@@ -23,6 +24,7 @@ import { scanRecords } from '../scan-records.ts';
 import { JournalFile } from './file.ts';
 import { entryLine, type Header, headerLine, isOfSameCa, type Stamp, stampLine } from './lines.ts';
 import { readHeader, readJournal, type Summary } from './reader.ts';
+import type { Contents } from './sources.ts';
 import type { Recorder } from './stamped-store.ts';
 
 export interface WriterOptions {
@@ -52,25 +54,26 @@ export class JournalWriter implements Recorder {
   #written: Map<string, number>;
   /** What the file has yet to get. */
   #pending: JournalEntries;
+  /** Set until the file has been written from these, whose entries are then all in `#pending`. */
+  #replaces: Pick<Contents, 'damaged'> | undefined;
   readonly #unstamped = new Map<string, number>();
   #isComplete = false;
   #error: string | undefined;
-  #upkeep: Promise<void> = Promise.resolve();
-  #isCompacting = false;
+  #lastRewrite: Promise<void> = Promise.resolve();
+  /** Those that are running or waiting. */
+  #rewrites = 0;
   #scans = 0;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  constructor(
-    options: WriterOptions,
-    header: Header,
-    { entries, written }: { readonly entries: JournalEntries; readonly written: VersionVector },
-  ) {
+  /** `contents` is all that the file should hold. Without it, the file has that already. */
+  constructor(options: WriterOptions, header: Header, written: VersionVector, contents?: Contents) {
     this.#options = options;
     this.#file = new JournalFile(options.path);
     this.#header = header;
-    this.#pending = entries;
     this.#written = new Map(written);
+    this.#pending = contents?.entries ?? new Map();
+    this.#replaces = contents;
   }
 
   get header(): Header {
@@ -83,8 +86,13 @@ export class JournalWriter implements Recorder {
   }
 
   /** What the next boot must know, in case the file does not have it. */
-  get memory(): { entries: JournalEntries; written: VersionVector; stamp: Stamp | undefined } {
+  get memory(): Pick<Contents, 'entries' | 'written' | 'stamp'> {
     return { entries: this.#pending, written: this.#written, stamp: this.#stamp };
+  }
+
+  /** The dots of the data that was committed after the last stamp. */
+  get unstamped(): VersionVector {
+    return new Map(this.#unstamped);
   }
 
   /** Continues a file that has all of the database's withdrawals. */
@@ -110,7 +118,8 @@ export class JournalWriter implements Recorder {
     this.#stamp = stamp;
     for (const entry of entries) addEntry(this.#options.schema, this.#pending, entry);
     await this.#flush();
-    if (this.#file.isBloated && !this.#isCompacting) void this.#compact();
+    if (this.#file.isBloated && this.#rewrites === 0 && this.#error === undefined)
+      void this.#rewrite(false);
   }
 
   /** Changes the header. With `vector`, also gives up on the writes beyond it. */
@@ -133,14 +142,14 @@ export class JournalWriter implements Recorder {
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    await within(APPEND_MS, this.#upkeep);
+    await within(APPEND_MS, this.#lastRewrite);
   }
 
   async #flush(): Promise<void> {
     if (this.#error !== undefined) return;
     const entries = this.#takePending();
     const text = [...entries.values()].map(entryLine).join('');
-    const stamp = stampLine(this.#stamp!, new Map(this.#unstamped), this.#isComplete);
+    const stamp = stampLine(this.#stamp!, this.unstamped, this.#isComplete);
     this.#unstamped.clear();
     const appended = this.#file.append(text + stamp).then(() => '', errorMessage);
     const error = (await within(APPEND_MS, appended)) ?? 'its disk is not responding';
@@ -149,35 +158,39 @@ export class JournalWriter implements Recorder {
     this.#fail(error);
   }
 
-  async #compact(): Promise<void> {
-    this.#isCompacting = true;
-    await this.#rewrite(false);
-    this.#isCompacting = this.#error !== undefined;
+  /** Runs after any earlier rewrite. Never rejects. */
+  #rewrite(mustScan: boolean): Promise<void> {
+    this.#rewrites++;
+    this.#lastRewrite = this.#lastRewrite.then(async () => {
+      if (mustScan) this.#requireScan();
+      if (!this.#isClosed) await this.#replaceFile();
+      this.#rewrites--;
+    });
+    return this.#lastRewrite;
   }
 
-  /** Never rejects. */
-  #rewrite(mustScan: boolean): Promise<void> {
-    this.#upkeep = this.#upkeep.then(async () => {
-      if (this.#isClosed) return;
-      if (mustScan) this.#isComplete = false;
-      const entries = this.#takePending();
-      try {
-        await this.#file.replace(
-          headerLine(this.#header),
-          (bytes) => this.#entriesToKeep(entries, bytes),
-          () => stampLine(this.#stamp!, new Map(this.#written), this.#isComplete),
-        );
-      } catch (error) {
-        this.#putBack(entries);
-        return this.#fail(errorMessage(error));
-      }
-      if (this.#error !== undefined) this.#options.log.info('node', 'the journal is written again');
-      this.#error = undefined;
-      this.#isCompacting = false;
-      if (this.#pending.size > 0) await this.#flush();
-      if (!this.#isComplete) void this.#scan(entries);
-    });
-    return this.#upkeep;
+  async #replaceFile(): Promise<void> {
+    const entries = this.#takePending();
+    try {
+      await this.#file.replace(
+        headerLine(this.#header),
+        (bytes) => this.#entriesToKeep(entries, bytes),
+        () =>
+          stampLine(
+            this.#stamp!,
+            new Map(this.#written),
+            this.#isComplete && this.#pending.size === 0,
+          ),
+      );
+    } catch (error) {
+      this.#putBack(entries);
+      return this.#fail(errorMessage(error));
+    }
+    if (this.#error !== undefined) this.#options.log.info('node', 'the journal is written again');
+    this.#error = undefined;
+    this.#replaces = undefined;
+    if (this.#pending.size > 0) await this.#flush();
+    if (!this.#isComplete) void this.#scan(entries);
   }
 
   /** Adds the entries in the first `bytes` of the file to `entries`, and returns those that still matter. */
@@ -186,14 +199,17 @@ export class JournalWriter implements Recorder {
     bytes: number | undefined,
   ): Promise<readonly Draft[]> {
     const { schema, path, trustedMs } = this.#options;
+    for (const file of this.#replaces?.damaged ?? []) {
+      if (existsSync(file)) await this.#file.setAside('damaged', file);
+    }
     const header = bytes === undefined ? undefined : await readHeader(path);
     if (header && !isOfSameCa(header.caKeyIds, this.#header.caKeyIds)) {
       await this.#file.setAside('foreign');
-    } else if (bytes !== undefined) {
+    } else if (bytes !== undefined && this.#replaces === undefined) {
       const { damagedLines } = await readJournal(path, { schema, entries }, bytes);
       if (header === undefined || damagedLines > 0) {
         await this.#file.setAside('damaged');
-        this.#isComplete = false;
+        this.#requireScan();
       }
     }
     const nowMs = trustedMs();
@@ -229,6 +245,12 @@ export class JournalWriter implements Recorder {
     if (this.#isClosed || scan !== this.#scans) return;
     this.#isComplete = true;
     await this.#flush();
+  }
+
+  /** Also ends a scan that is running, which may have passed what is now missing. */
+  #requireScan(): void {
+    this.#isComplete = false;
+    this.#scans++;
   }
 
   #takePending(): JournalEntries {

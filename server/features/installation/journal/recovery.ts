@@ -3,49 +3,55 @@
 
 import { randomBytes } from 'node:crypto';
 import { keyText } from '../../../../core/crdt/record.ts';
+import { SOME_OPERATOR } from '../../../../core/features/operators/journal-rule.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { addEntry, type JournalEntries } from '../../../../core/runtime/journal.ts';
 import type { Log } from '../../../../io/log.ts';
 import type { Progress } from '../../../../io/progress.ts';
-import type { Store } from '../../../../io/store/store.ts';
 import { loadIdentity } from '../../../node/identity.ts';
 import { replayInto, type Withdrawal } from '../../../node/journal/replay.ts';
+import type { StampedStore } from '../../../node/journal/stamped-store.ts';
+import { applyRequest } from './forgetting.ts';
 import type { History } from './history.ts';
 import { describeLoss, findLoss, saveLoss, summarize } from './loss.ts';
-import { SOME_OPERATOR } from './marker.ts';
 
 const PROGRESS_MS = 2_000;
 
 /** Returns the history that is still open, and a summary of what was put back in force. */
 export async function recover(
-  store: Store,
+  store: StampedStore,
   history: History,
   wasInUse: boolean,
   log: Log,
 ): Promise<{ readonly history: History; readonly reapplied: string }> {
   const loss = await findLoss(history, store, wasInUse);
-  await saveLoss(store, loss);
-  if (loss) log.warn('node', `the database has lost ${describeLoss(loss)}`);
+  if (loss) {
+    await saveLoss(store, loss);
+    log.warn('node', `the database has lost ${describeLoss(loss)}`);
+  }
+  const entries = await applyRequest(store, history, (message) => log.warn('node', message));
   // The damaged lines may have been the only ones of an operator.
-  if (history.isDamaged) addEntry(SCHEMA, history.entries, SOME_OPERATOR);
-  const reapplied = summarize(await replayAll(store, history.entries, logProgress(log)));
+  if (history.damaged.length > 0) addEntry(SCHEMA, entries, SOME_OPERATOR);
+  const reapplied = summarize(await replayAll(store, entries, logProgress(log)));
   if (loss && reapplied !== '') {
     await saveLoss(store, { ...loss, reapplied: [...loss.reapplied, reapplied] });
   }
-  return { history: { ...history, lost: loss?.records ?? [] }, reapplied };
+  return { history: { ...history, entries, lost: loss?.records ?? [] }, reapplied };
 }
 
 /** Assumes the worst of a journal that cannot be read: the database went back, and had an operator. */
-export async function recoverWithoutJournal(store: Store): Promise<void> {
+export async function recoverWithoutJournal(store: StampedStore): Promise<void> {
   await replayAll(store, new Map([[keyText(SOME_OPERATOR), SOME_OPERATOR]]), () => {});
 }
 
 async function replayAll(
-  store: Store,
+  store: StampedStore,
   entries: JournalEntries,
   progress: Progress,
 ): Promise<readonly Withdrawal[]> {
-  const { replica } = await loadIdentity(store, SCHEMA, randomBytes(4).toString('hex'));
+  const boot = randomBytes(4).toString('hex');
+  await store.mark(boot);
+  const { replica } = await loadIdentity(store, SCHEMA, boot);
   return replayInto(store, replica, entries, progress);
 }
 
