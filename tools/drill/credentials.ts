@@ -5,20 +5,10 @@ import { createHmac } from 'node:crypto';
 import type { AcmeClient } from '../rig/acme-client.ts';
 import type { AcmeResponse } from '../rig/session.ts';
 import { SigningKey } from '../rig/signing-key.ts';
+import type { Credential, Endpoint } from './model.ts';
 import type { Node } from './node.ts';
 import type { Site } from './site.ts';
 import { expect } from './violation.ts';
-
-export interface Credential {
-  readonly type: 'token' | 'EAB key' | 'account key';
-  readonly id: string;
-  /** An operator's name, an EAB key's ID or an account's URL. A replacement has the same. */
-  readonly holder: string;
-  /** Set for an account key. */
-  readonly key?: SigningKey;
-  /** Resolves to the HTTP status. */
-  readonly use: (node: Node) => Promise<number>;
-}
 
 export async function isAccepted({ use, type }: Credential, node: Node): Promise<boolean> {
   const status = await use(node);
@@ -29,7 +19,7 @@ export async function isAccepted({ use, type }: Credential, node: Node): Promise
 
 /** It is tried on a route for administrators, so a demotion withdraws it too. */
 export function operatorToken(site: Site, name: string, token: string): Credential {
-  const use = async (node: Node) => (await node.admin('/admin/operators', token)).status;
+  const use = async (node: Endpoint) => (await node.admin('/admin/operators', token)).status;
   return { type: 'token', id: site.uniqueName('token'), holder: name, use };
 }
 
@@ -46,12 +36,13 @@ export function eabKey(site: Site, kid: string, secret: string): Credential {
     const externalAccountBinding = { protected: header, payload, signature };
     return client.session.post(client, url, { termsOfServiceAgreed: true, externalAccountBinding });
   };
-  const use = async (node: Node) => (await site.asClient(node, new SigningKey(), register)).status;
+  const use = async (node: Endpoint) =>
+    (await site.asClient(node, new SigningKey(), register)).status;
   return { type: 'EAB key', id: site.uniqueName('eab'), holder: kid, use };
 }
 
 export function accountKey(site: Site, kid: string, key: SigningKey): Credential {
   const read = ({ session }: AcmeClient) => session.post({ key, kid }, kid);
-  const use = async (node: Node) => (await site.asClient(node, key, read)).status;
+  const use = async (node: Endpoint) => (await site.asClient(node, key, read)).status;
   return { type: 'account key', id: site.uniqueName('account'), holder: kid, key, use };
 }

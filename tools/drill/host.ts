@@ -7,7 +7,6 @@ import { SigningKey } from '../rig/signing-key.ts';
 import { ariId, type Certificate, readChain } from './certificate.ts';
 import type { Model } from './model.ts';
 import type { Node } from './node.ts';
-import type { Site } from './site.ts';
 
 export interface Renewal {
   readonly certificate: Certificate;
@@ -15,16 +14,26 @@ export interface Renewal {
   readonly outages: readonly string[];
 }
 
+/** The part of a site that hosts use. */
+interface Clients {
+  asClient<T>(
+    node: Node,
+    key: SigningKey,
+    action: (client: AcmeClient) => Promise<T>,
+    failFast: boolean,
+  ): Promise<T>;
+}
+
 export class Host {
   #certificate: Certificate | undefined;
   readonly #name: string;
-  readonly #site: Pick<Site, 'asClient'>;
+  readonly #site: Clients;
   readonly #key = new SigningKey();
   /** By the serial number of the certificate that each was for. */
   readonly #requests = new Map<string, CertificateRequest>();
   #kid: string | undefined;
 
-  constructor(name: string, site: Pick<Site, 'asClient'>) {
+  constructor(name: string, site: Clients) {
     this.#name = name;
     this.#site = site;
   }

@@ -2,8 +2,8 @@
 // Invariant: `revoked` is what must stay in force, and `stored` is what the databases still have.
 // Never here: I/O.
 
+import type { SigningKey } from '../rig/signing-key.ts';
 import { type Certificate, isRoot } from './certificate.ts';
-import type { Credential } from './credentials.ts';
 
 export interface Root {
   /** The certificate that clients installed. They keep it when the root is renewed. */
@@ -46,6 +46,23 @@ export interface Administrator {
   readonly token: string;
   /** An ISO time just after it was created. */
   readonly since: string;
+}
+
+/** A node, as the holder of a credential reaches it. */
+export interface Endpoint {
+  readonly origin: string;
+  admin(path: string, token: string): Promise<Response>;
+}
+
+export interface Credential {
+  readonly type: 'token' | 'EAB key' | 'account key';
+  readonly id: string;
+  /** An operator's name, an EAB key's ID or an account's URL. A replacement has the same. */
+  readonly holder: string;
+  /** Set for an account key. */
+  readonly key?: SigningKey;
+  /** Resolves to the HTTP status. */
+  readonly use: (node: Endpoint) => Promise<number>;
 }
 
 export interface Backup {

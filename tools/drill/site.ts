@@ -126,7 +126,7 @@ export class Site implements Installation {
 
   /** Lends out an ACME client that talks only to this node. By default it does not retry a 503. */
   async asClient<T>(
-    node: Node,
+    node: Pick<Node, 'origin'>,
     key: SigningKey,
     action: (client: AcmeClient) => Promise<T>,
     failFast = true,

@@ -2,9 +2,9 @@
 // Invariant: a step withdraws the oldest credential that works, which a backup is most likely to have.
 
 import { SigningKey } from '../../rig/signing-key.ts';
-import { accountKey, type Credential, eabKey, operatorToken } from '../credentials.ts';
+import { accountKey, eabKey, operatorToken } from '../credentials.ts';
 import { fetchFindings } from '../findings.ts';
-import type { Model } from '../model.ts';
+import type { Credential, Model } from '../model.ts';
 import { eventually, expect } from '../violation.ts';
 import type { Context, Step } from './step.ts';
 
