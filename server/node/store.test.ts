@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Log } from '../../io/log.ts';
 import { createProcessLog } from '../../io/log.ts';
+import { MemoryStore } from '../../io/store/memory.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { awaitStore, warnIfStartHangs } from './store.ts';
 
@@ -41,7 +42,8 @@ test('startup waits for a late database server, logs that once, and reports any 
   assert.match(lines[0]!, /WARN node: waiting for the database reason=.*ECONNREFUSED/);
 });
 
-test('a startup that hangs is logged, and one that has finished is not', async () => {
+test('a startup that hangs is logged, and one that is busy or has finished is not', async () => {
+  let cancel = (): void => {};
   const lines: string[] = [];
   await new Promise<void>((resolve) => {
     const logAs = (name: string): Log => {
@@ -51,9 +53,14 @@ test('a startup that hangs is logged, and one that has finished is not', async (
       };
       return { warn } as unknown as Log;
     };
-    warnIfStartHangs(logAs('finished'), 1)();
-    warnIfStartHangs(logAs('hung'), 1);
+    const hung = new MemoryStore(SCHEMA);
+    let recordsRead = 0;
+    const busy = { stats: () => ({ ...hung.stats(), recordsRead: ++recordsRead }) };
+    cancel = warnIfStartHangs(busy, logAs('busy'), 1);
+    warnIfStartHangs(hung, logAs('finished'), 1)();
+    warnIfStartHangs(hung, logAs('hung'), 1);
   });
+  cancel();
   assert.equal(lines, ['hung: storage is not responding; waiting to start']);
 });
 

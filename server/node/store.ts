@@ -61,12 +61,22 @@ export async function awaitStore(schema: Schema, config: DatabaseConfig, log: Lo
 }
 
 /** Logs a startup that hangs before the storage watchdog runs. Call the result to cancel. */
-export function warnIfStartHangs(log: Log, afterMs: number = LIMITS.storageDeadlineMs): () => void {
+export function warnIfStartHangs(
+  store: Pick<Store, 'stats'>,
+  log: Log,
+  afterMs: number = LIMITS.storageDeadlineMs,
+): () => void {
   const fix = 'check the disk, the database server and any PKCS#11 token';
-  const timer = setTimeout(() => {
+  let recordsRead = store.stats().recordsRead;
+  const timer = setInterval(() => {
+    // A start that replays the journal is slow, but keeps reading.
+    const before = recordsRead;
+    ({ recordsRead } = store.stats());
+    if (recordsRead > before) return;
+    clearInterval(timer);
     log.warn('node', 'storage is not responding; waiting to start', { fix });
   }, afterMs);
-  return () => clearTimeout(timer);
+  return () => clearInterval(timer);
 }
 
 /** npm drops an optional dependency silently, so the line also says why a driver was skipped. */

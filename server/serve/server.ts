@@ -19,7 +19,7 @@ export class Server {
     const { config, log } = options;
     // The database opens first: it says which CAs exist, and so whether keys may be generated.
     const store = await awaitStore(SCHEMA, config.database, log);
-    const cancelWarning = warnIfStartHangs(log);
+    const cancelWarning = warnIfStartHangs(store, log);
     try {
       logSqliteDriver(store, log);
       return new Server(await ServerNode.open({ ...options, store }), cancelWarning);
