@@ -54,7 +54,7 @@ const PROBLEMS = {
   },
 } as const;
 
-const journalCopies = check({
+const journalReplaced = check({
   finds: {
     'journal-replaced': {
       severity: 'warning',
@@ -63,7 +63,7 @@ const journalCopies = check({
     },
   },
   run: async ({ journal, self }) =>
-    (await journal.copies()).map(({ file, reason }) => ({
+    (await journal.asideFiles()).map(({ file, reason }) => ({
       code: 'journal-replaced',
       subject: file,
       message: `The journal of node ${self.name} ${PROBLEMS[reason].state}`,
@@ -72,4 +72,4 @@ const journalCopies = check({
     })),
 });
 
-export const JOURNAL_CHECKS: readonly Check[] = [dataLoss, journalCopies];
+export const JOURNAL_CHECKS: readonly Check[] = [dataLoss, journalReplaced];

@@ -188,7 +188,7 @@ export class Journal implements Fallible {
   }
 
   /** The files that say that the journal was missing, damaged or another CA's. */
-  async copies(): Promise<readonly { readonly file: string; readonly reason: AsideReason }[]> {
+  async asideFiles(): Promise<readonly { readonly file: string; readonly reason: AsideReason }[]> {
     if (this.#location === undefined || this.failures.length > 0) return [];
     await this.#writer?.verify();
     const own = ownFile(this.#location);
@@ -240,7 +240,7 @@ export class Journal implements Fallible {
     const { merged, lost } = this.#writer.header;
     const known = history ?? { sources: [], entries: new Map(), damaged: [] };
     for (const entry of entries.values()) addEntry(SCHEMA, known.entries, entry);
-    return { ...known, written, stamp, merged, lost };
+    return { ...known, written, stamp: stamp ?? history?.stamp, merged, lost };
   }
 
   #removeFormer(history: History | undefined): void {
