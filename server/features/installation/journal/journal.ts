@@ -151,7 +151,7 @@ export class Journal implements Fallible {
       history?.written ?? EMPTY_VECTOR,
       history,
     ));
-    const wasMissing = history === undefined && (store.stamp?.count ?? 0) > 1;
+    const wasMissing = history === undefined && store.stamp !== undefined;
     await writer.rebuild(await store.begin(header.id, boot, writer));
     if (wasMissing) await writer.noteMissing();
     if (reapplied !== '') report(journalEvent({ kind: 'journal-replayed', reapplied }));
