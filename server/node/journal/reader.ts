@@ -2,6 +2,7 @@
 // Invariant: a damaged line is counted and skipped. Only a file that cannot be read is an error.
 
 import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import type { Draft } from '../../../core/crdt/record.ts';
 import type { Schema } from '../../../core/crdt/schema.ts';
 import { vectorFromJson } from '../../../core/crdt/version-vector.ts';
@@ -103,6 +104,8 @@ function takeEntry(
 
 /** The lines of each chunk. A last line without its line break is torn, and is yielded as empty. */
 async function* linesOf(file: string, maxBytes = Infinity): AsyncGenerator<readonly Buffer[]> {
+  // A pipe or a device would never end.
+  if (!(await stat(file)).isFile()) throw new Error('it is not a regular file');
   let rest: Buffer = Buffer.alloc(0);
   const range = Number.isFinite(maxBytes) ? { end: Math.max(0, maxBytes - 1) } : {};
   for await (const chunk of createReadStream(file, { highWaterMark: 1 << 18, ...range })) {

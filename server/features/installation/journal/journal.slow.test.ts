@@ -1,6 +1,7 @@
 // The journal of a server in this process: damaged and unwritable files, databases that go back while
 // it runs, and peers that fill the gap. ../recovery.slow.test.ts has the commands.
 
+import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import {
   appendFileSync,
@@ -9,6 +10,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -215,26 +217,34 @@ test(
   }),
 );
 
-test(
-  'an unreadable journal is a finding, closes the admin API, and is replayed once it can be read',
-  onHost(async (start, host) => {
-    const serial = await withLaterRevocation(start, host);
-    const { journal } = host;
-    renameSync(journal, `${journal}.kept`);
-    mkdirSync(journal);
-    host.restore();
-    const blind = await start('a');
-    assert.match((await problems(blind))[0]!, /cannot read its journal.*EISDIR/s);
-    assert.ok(await needsToken(blind));
-    await issue(blind);
-    await blind.close();
-    rmSync(journal, { recursive: true });
-    renameSync(`${journal}.kept`, journal);
-    const member = await start('a');
-    assert.equal(await crlOf(member), [serial]);
-    assert.match((await problems(member))[0]!, 'has lost');
-  }),
-);
+const UNREADABLE = {
+  'a directory': (path: string) => mkdirSync(path),
+  'a pipe': (path: string) => execFileSync('mkfifo', [path]),
+  'an endless device': (path: string) => symlinkSync('/dev/zero', path),
+};
+
+for (const [name, create] of Object.entries(UNREADABLE)) {
+  test(
+    `${name} for a journal is a finding and closes the admin API, until the journal is back`,
+    onHost(async (start, host) => {
+      const serial = await withLaterRevocation(start, host);
+      const { journal } = host;
+      renameSync(journal, `${journal}.kept`);
+      create(journal);
+      host.restore();
+      const blind = await start('a');
+      assert.match((await problems(blind))[0]!, /cannot read its journal.*not a regular file/s);
+      assert.ok(await needsToken(blind));
+      await issue(blind);
+      await blind.close();
+      rmSync(journal, { recursive: true });
+      renameSync(`${journal}.kept`, journal);
+      const member = await start('a');
+      assert.equal(await crlOf(member), [serial]);
+      assert.match((await problems(member))[0]!, 'has lost');
+    }),
+  );
+}
 
 test(
   'a revocation that cannot be journaled succeeds with a warning, and is written later',
