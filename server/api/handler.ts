@@ -119,12 +119,10 @@ export class OperatorRoutes {
       let response = await this.#run(call, bytes, queryString(message));
       if (unreachable.size > 0)
         response = withHeader(response, UNREACHABLE_HEADER, [...unreachable].join(' '));
-      if (message.method !== 'GET') {
-        await this.#server.audit.settled();
-        const hasChanged = minRole !== 'nobody' && rendered(response).status === 200;
-        const warning = hasChanged ? this.#server.writeWarning?.() : undefined;
-        if (warning !== undefined) response = withHeader(response, WARNING_HEADER, warning);
-      }
+      if (message.method !== 'GET') await this.#server.audit.settled();
+      const warning = await this.#warning(found.route);
+      if (warning !== undefined && rendered(response).status === 200)
+        response = withHeader(response, WARNING_HEADER, warning);
       return cookie === undefined ? response : withCookie(response, cookie);
     });
     if (typeof answer !== 'string') return answer;
@@ -160,6 +158,12 @@ export class OperatorRoutes {
     };
     const results = await Promise.all(targetsFor(caller).map(answer));
     return { ...identified, results, unreachable: [...unreachable] };
+  }
+
+  /** What to tell the caller if the request has succeeded. */
+  async #warning({ method, minRole, warning }: Route): Promise<string | undefined> {
+    if (method === 'GET') return warning?.(this.#server);
+    return minRole === 'nobody' ? undefined : this.#server.writeWarning?.();
   }
 
   /** The response when the node cannot run a request. It may have recovered since. */

@@ -3,5 +3,5 @@
 
 /** Names the nodes whose records the answer may be missing. */
 export const UNREACHABLE_HEADER = 'Akamu-Unreachable';
-/** A sentence for the operator about a change that has succeeded. */
+/** A sentence for the operator about a request that has succeeded. */
 export const WARNING_HEADER = 'Akamu-Warning';

@@ -109,6 +109,8 @@ export interface Route {
    * reach (sync.ts). By default it does for GET. A command of the core syncs by itself.
    */
   readonly syncsFirst?: boolean;
+  /** What to tell the caller of a successful GET request, if anything. */
+  readonly warning?: (server: ServerSide) => Promise<string | undefined>;
   /** What it does, in one sentence. */
   readonly description: string;
   /** The body of a 200 response. */

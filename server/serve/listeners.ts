@@ -227,7 +227,7 @@ function serverSide(node: ServerNode): ServerSide {
     caWatch: node.caWatch,
     health: node.health,
     journal: node.journal,
-    writeWarning: () => node.journal.warning,
+    writeWarning: () => node.journal.writeWarning,
     reload: (by) => node.reload(by),
     version: programVersion(),
     ...(store.sqlite && { sqlite: store.sqlite }),

@@ -199,10 +199,12 @@ test('a restore says what it loses, and the node reports that until it is accept
   assert.is.not(issuer, new X509Certificate(readFileSync(node.issuerFile)).subject);
   assert.match(await akamu('backup ../noon --force', 1), 'that the database has lost');
   assert.match(await akamu('backup ../evening'), 'warning: this backup is incomplete');
+  assert.match(await akamu('cert list'), /warning: .*incomplete.*has\s+lost\s+data/s);
   assert.match(await akamu('node accept-loss', 1), /lost: changes made between.*pass --yes/s);
   await akamu('node accept-loss --yes');
   assert.not.match(await status(), 'data-loss');
   assert.not.match(await akamu('backup ../noon --force'), 'incomplete');
+  assert.not.match(await akamu('cert list'), 'warning');
   assert.match(await akamu('audit list --json'), /data loss accepted.*journal replayed/s);
 });
 

@@ -45,21 +45,8 @@ export async function exportToFile(values: OptionValues, context: Context): Prom
     return writeNewFile(file, chunks());
   });
   context.stderr(`wrote ${pluralize(count, 'certificate')} to ${printable(file)}\n`);
-  for (const gap of [await describeDataLoss(server), await describeGap(server, query)]) {
-    if (gap !== undefined) warn(context, gap);
-  }
-}
-
-async function describeDataLoss(server: AdminServer): Promise<string | undefined> {
-  const { findings } = await callRoute(server, 'GET /admin/findings', {}, 'findings').catch(
-    (error: unknown) => {
-      // A server of an earlier release lacks the route.
-      if (error instanceof AdminFailure && error.status === 404) return { findings: [] };
-      throw error;
-    },
-  );
-  if (findings.every(({ code }) => code !== 'data-loss')) return undefined;
-  return "this archive may be incomplete, because the node's database has lost data; see akamu status";
+  const gap = await describeGap(server, query);
+  if (gap !== undefined) warn(context, gap);
 }
 
 /** Why the archive may be incomplete. */

@@ -33,6 +33,7 @@ export const CERTIFICATE_ROUTES = [
     path: '/admin/certs',
     minRole: 'auditor',
     isByCa: true,
+    warning: ({ journal }) => journal.searchWarning(),
     description: 'Search certificates, latest expiry first.',
     returns: CERTIFICATE_LIST,
     query: { ...CERTIFICATE_QUERY, ...PAGING, ...LIST_OPTIONS },

@@ -29,7 +29,7 @@ import { journalLocation } from '../../ca/journal.ts';
 import { journalEvent } from './events.ts';
 import { auditForgetting } from './forgetting.ts';
 import { type History, headerFor, lineageOf, readHistory } from './history.ts';
-import { type Loss, readLoss, saveLoss, storedLoss, vectorIn } from './loss.ts';
+import { type Loss, readLoss, saveLoss, storedLoss, unlessStopped, vectorIn } from './loss.ts';
 import { recover, recoverWithoutJournal } from './recovery.ts';
 
 declare module '../../../api/route.ts' {
@@ -89,9 +89,15 @@ export class Journal implements Fallible {
   }
 
   /** For the operator who has just changed something. */
-  get warning(): string | undefined {
+  get writeWarning(): string | undefined {
     if (this.failures.length === 0) return undefined;
     return 'this node cannot use its journal, so a restore could undo this change; see akamu status';
+  }
+
+  /** For the operator who has just searched the database. */
+  async searchWarning(): Promise<string | undefined> {
+    if ((await this.loss().catch(unlessStopped)) === undefined) return undefined;
+    return "this result may be incomplete, because the node's database has lost data; see akamu status";
   }
 
   /** Call with each new connection, before anything reads from it. Returns the store to use. */

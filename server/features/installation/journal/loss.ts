@@ -21,7 +21,7 @@ import {
 } from '../../../../core/features/acme/records/revoked-serial.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { formatSecond } from '../../../../io/printable.ts';
-import type { Store } from '../../../../io/store/store.ts';
+import { type Store, StoreError } from '../../../../io/store/store.ts';
 import {
   hasReached,
   isLostRecord,
@@ -163,6 +163,12 @@ export function lossLines(loss: Loss): readonly string[] {
 export async function vectorIn(database: Database, of = vectorOf): Promise<VersionVector> {
   const replica = replicaFrom(SCHEMA, new Map(await database.meta()), '');
   return replica === undefined || 'broken' in replica ? EMPTY_VECTOR : of(replica);
+}
+
+/** For `catch`: the node reports a failed database itself. */
+export function unlessStopped(error: unknown): undefined {
+  if (error instanceof StoreError) return undefined;
+  throw error;
 }
 
 async function stillLost(

@@ -1,11 +1,10 @@
 // Admin routes that show what this node's database has lost, and accept that loss.
 
 import { done } from '../../../../core/runtime/result.ts';
-import { StoreError } from '../../../../io/store/store.ts';
 import { route } from '../../../api/route.ts';
 import * as s from '../../../api/schema.ts';
 import { journalEvent } from './events.ts';
-import { describeLoss, type Loss, lossLines } from './loss.ts';
+import { describeLoss, type Loss, lossLines, unlessStopped } from './loss.ts';
 import { countTexts } from './withdrawals.ts';
 
 declare module '../../../api/route.ts' {
@@ -60,9 +59,4 @@ export const DATA_LOSS_ROUTES = [
 function shownLoss(loss: Loss | undefined) {
   const { fromMs = null, toMs = null, reapplied = {} } = loss ?? {};
   return { missing: loss ? lossLines(loss) : [], fromMs, toMs, reapplied: countTexts(reapplied) };
-}
-
-function unlessStopped(error: unknown): undefined {
-  if (error instanceof StoreError) return undefined;
-  throw error;
 }

@@ -258,7 +258,7 @@ test('a restore keeps the CRL, and an archive brings back the certificates', asy
   await node.start();
   assert.equal(await crlEntries(), entries);
   assert.match(await status(), 'data-loss');
-  assert.match(await akamu('cert export partial.gz'), 'warning: this archive may be incomplete');
+  assert.match(await akamu('cert export partial.gz'), 'warning: this result may be incomplete');
   assert.match(
     await akamu('cert import archive.gz'),
     'imported 5 certificates and 0 revocations\nalready had 0 certificates and 2 revocations',
