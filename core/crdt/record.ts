@@ -46,6 +46,10 @@ export function keyText(key: RecordKey): string {
   return `${key.kind}/${key.id}`;
 }
 
+export function distinctKeys(keys: readonly RecordKey[]): readonly RecordKey[] {
+  return [...new Map(keys.map((key) => [keyText(key), key])).values()];
+}
+
 /** The key alone, so that an effect does not carry the whole record. */
 export function keyOf({ kind, id }: RecordKey): RecordKey {
   return { kind, id };

@@ -2,7 +2,7 @@
 // missing the cache gets all its records in one load.
 // Invariant: when a load ends, all it read is cached. A task whose client has gone is not resumed.
 
-import { keyText, type RecordKey } from '../crdt/record.ts';
+import { distinctKeys } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
 import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
@@ -33,7 +33,7 @@ export class Loads<T extends Task> {
     );
     const { selections, ranges } = miss;
     for (const key of miss.keys) task.missed.push(key);
-    const keys = task.loads > LIMITS.loadsApart ? distinct(task.missed) : miss.keys;
+    const keys = task.loads > LIMITS.loadsApart ? distinctKeys(task.missed) : miss.keys;
     const load = this.#cache.beginLoad();
     const effect = { kind: 'load', load, keys, selections, ranges } as const;
     this.#parked.set(load, { task, effect });
@@ -65,8 +65,4 @@ export class Loads<T extends Task> {
       if (task.request === request) this.#abandoned.add(request);
     }
   }
-}
-
-function distinct(keys: readonly RecordKey[]): readonly RecordKey[] {
-  return [...new Map(keys.map((key) => [keyText(key), key])).values()];
 }

@@ -3,7 +3,7 @@
 // Invariant: each page commits with the replica's state, so an interrupted replay can be repeated.
 
 import { changedMetadata } from '../../../core/crdt/metadata.ts';
-import { type Draft, keyText, type StoredRecord } from '../../../core/crdt/record.ts';
+import { type Draft, distinctKeys, keyText, type StoredRecord } from '../../../core/crdt/record.ts';
 import type { ReplicaState } from '../../../core/crdt/replica.ts';
 import type { Schema } from '../../../core/crdt/schema.ts';
 import {
@@ -82,8 +82,7 @@ async function* pagesOf(
     const planned = planReplay(schema, page, own, Date.now());
     const stored = new Map(page.map((entry, at) => [keyText(entry), own[at]]));
     const needed = planned.flatMap((write) => [write, write.equivalent ?? write]);
-    const others = new Map(needed.map((record) => [keyText(record), record]));
-    const absent = [...others.values()].filter((record) => !stored.has(keyText(record)));
+    const absent = distinctKeys(needed).filter((key) => !stored.has(keyText(key)));
     for (const [at, row] of (await database.load(absent)).entries()) {
       stored.set(keyText(absent[at]!), row);
     }
