@@ -118,7 +118,8 @@ export class Journal implements Fallible {
       await recoverWithoutJournal(store);
     }
     this.#store = store;
-    this.#mayHaveLoss = (await storedLoss(store))?.isAccepted !== true;
+    const loss = await storedLoss(store);
+    this.#mayHaveLoss = loss !== undefined && !loss.isAccepted;
     return store;
   }
 

@@ -72,8 +72,8 @@ export async function findLoss(
   database: Database,
   wasInUse = false,
 ): Promise<Loss | undefined> {
-  const earlier = await readLoss(database);
   const stored = await storedLoss(database);
+  const earlier = await remainderOf(stored, database);
   const accepted = stored?.isAccepted ? stored : undefined;
   const { stamp, isMixed } = await readStamp(database);
   const hasGoneBack = wasInUse || isMixed || !hasReached(stamp, last);
@@ -101,7 +101,13 @@ export async function findLoss(
 
 /** The loss that is stored, unless it was accepted, or peers, imports or expiry have made up for it. */
 export async function readLoss(database: Database): Promise<Loss | undefined> {
-  const stored = await storedLoss(database);
+  return remainderOf(await storedLoss(database), database);
+}
+
+async function remainderOf(
+  stored: Loss | undefined,
+  database: Database,
+): Promise<Loss | undefined> {
   if (stored === undefined || stored.isAccepted) return undefined;
   const writes = entriesAhead(stored.writes, await vectorIn(database));
   const records = await stillLost(stored.records, database);
