@@ -9,7 +9,7 @@ import { DAY_MS } from '../../../../core/lib/time.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { regressedField } from '../../../check/content.ts';
 import type { DiskView } from '../../../world/observation.ts';
-import { serialEntries } from '../../revocation/invariant/imports.ts';
+import { entryExpiryMs, serialEntries } from '../../revocation/invariant/imports.ts';
 import { exceeds, isActive, isBehind, type Rights, rightsOf } from './rights.ts';
 
 export interface Database {
@@ -106,7 +106,7 @@ function isRevoked(version: StoredRecord, { disk, startedMs }: Database): boolea
 function hasEntries({ kind, id, fields }: StoredRecord, { disk, startedMs }: Database): boolean {
   const held = (disk.get(kind, id)?.fields['entries'] ?? []) as readonly string[];
   return (fields['entries'] as readonly string[]).every((entry) => {
-    return held.includes(entry) || Number(entry.split(' ')[3]) + 2 * DAY_MS < startedMs;
+    return held.includes(entry) || entryExpiryMs(entry) + 2 * DAY_MS < startedMs;
   });
 }
 

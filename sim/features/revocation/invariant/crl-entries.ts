@@ -14,7 +14,7 @@ import type { EffectOf } from '../../../../core/modules.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { nodeHistory } from '../../../check/explanation.ts';
 import type { ListOrder } from '../../acme/crypto.ts';
-import { serialEntries } from './imports.ts';
+import { entryExpiryMs, serialEntries } from './imports.ts';
 
 interface Ordered {
   readonly order: EffectOf<'build-crl'>;
@@ -108,7 +108,7 @@ function errorIn(
 /** A replayed entry ends with the certificate's expiry, and so leaves the CRL like a certificate. */
 function mayDrop({ fields }: StoredRecord, { shownMs, thisUpdateMs }: Ordered['order']): boolean {
   return (fields['entries'] as readonly string[]).every((entry) => {
-    const notAfterMs = Number(entry.split(' ')[3]);
+    const notAfterMs = entryExpiryMs(entry);
     return notAfterMs <= shownMs && notAfterMs + 2 * DAY_MS <= thisUpdateMs;
   });
 }

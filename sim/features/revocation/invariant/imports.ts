@@ -35,6 +35,11 @@ export function serialEntries(record: StoredRecord | undefined, ca: string): rea
     .map(([, atMs, reason]) => ({ atMs: Number(atMs), reason: Number(reason) }));
 }
 
+/** When the certificate of a replayed entry expires. An imported entry does not say, and gives NaN. */
+export function entryExpiryMs(entry: string): number {
+  return Number(entry.split(' ')[3]);
+}
+
 function certificateError(
   { before, after, command, wallMs }: Call<'import'>,
   { ca, serial, certificate }: ImportItem,
