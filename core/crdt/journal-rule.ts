@@ -10,7 +10,7 @@ export interface Reapplied extends Draft {
   readonly noun?: string;
   /** How operators know the object, if not by its ID. */
   readonly name?: string;
-  /** Nor is the write noticeable if the database already includes this. */
+  /** The same withdrawal in another form. If the database has that, the write is not reported. */
   readonly equivalent?: Draft;
 }
 

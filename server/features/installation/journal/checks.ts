@@ -50,7 +50,7 @@ const PROBLEMS = {
   },
   missing: {
     state: 'was missing, so a restore may have undone revocations and other withdrawals',
-    fix: 'mount its volume and restart, or import the newest CRL and repeat other withdrawals; then dismiss this',
+    fix: 'mount its volume and restart, or import the newest CRL and repeat other withdrawals; then delete this file',
   },
 } as const;
 
