@@ -68,7 +68,16 @@ class Host {
 }
 
 function onHost(run: (start: Start, host: Host) => Promise<void>): Callback {
-  return () => withMembers((start, _, directory) => run(start, new Host(directory)));
+  return () => withMembers((start, _, directory) => run(whenReady(start), new Host(directory)));
+}
+
+/** A member that has just started answers 503 until its start-up tasks have read the database. */
+function whenReady(start: Start): Start {
+  return async (name, options) => {
+    const member = await start(name, options);
+    await member.ready();
+    return member;
+  };
 }
 
 async function issue(member: Member): Promise<string> {
@@ -376,7 +385,6 @@ test(
     const b = await start('b', { gossip: {} });
     const gossip = { peers: [b.url] };
     const first = await start('a', { gossip });
-    await first.ready();
     await host.backUp();
     const serial = await issue(first);
     await revoke(first, serial);
@@ -385,7 +393,6 @@ test(
     await b.close();
     host.restore();
     const a = await start('a', { gossip, port: first.port });
-    await a.ready();
     assert.match((await findings(a, 'data-loss'))[0]!, 'reapplied from the journal: 1 revocation');
     await start('b', { gossip: {}, port: b.port });
     await until(
@@ -471,7 +478,7 @@ for (const writesFirst of [false, true]) {
         try {
           await withMembers(async (start) => {
             await goesBackWhileRunning(
-              await start('a', { databaseUrl: database.url }),
+              await whenReady(start)('a', { databaseUrl: database.url }),
               { kind: server.kind, sql: database.sql },
               writesFirst,
             );
