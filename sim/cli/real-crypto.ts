@@ -1,5 +1,5 @@
 // Real cryptography for a simulation: hashes, keys, signatures, CSRs, certificates and CRLs from
-// the production code. All keys are Ed25519, whose signatures are deterministic, so runs stay as
+// the production code. Keys are Ed25519 or RSA, whose signatures are deterministic, so runs stay as
 // reproducible as with the fake cryptography. It uses no randomness and no files.
 
 import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto';
@@ -11,6 +11,7 @@ import { toPem } from '../../io/pki/pem.ts';
 import { readCertificate, signCertificate } from '../../io/pki/x509/certificate.ts';
 import { buildCrl } from '../../io/pki/x509/crl.ts';
 import { readCsr } from '../../io/pki/x509/csr.ts';
+import { keyOfSecret } from '../../io/pki/x509/derived-key.ts';
 import { makeIssuer } from '../../io/pki/x509/issuer.ts';
 import { type CaKey, readCaKey } from '../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../io/pki/x509/make-csr.ts';
@@ -23,6 +24,8 @@ import { readToken, SEALING_KEY, type SimCrypto, type SimKey } from '../features
 const PKCS8_HEAD = '302e020100300506032b657004220420';
 const ROOT_FROM_MS = 1_500_000_000_000;
 const ROOT_TO_MS = 4_000_000_000_000;
+/** An RSA key takes 100 ms to derive, and all runs use the same few names. */
+const RSA_PEMS = new Map<string, string>();
 
 export function realCrypto(): SimCrypto {
   const primitives = createPrimitives(
@@ -36,7 +39,7 @@ export function realCrypto(): SimCrypto {
   const authority = makeAuthority();
   return {
     primitives,
-    newKey: (name) => newKey(name, primitives),
+    newKey: (name, keyType) => newKey(name, keyType, primitives),
     encodeCsr: (names, key) => encodeCsr(names, key),
     issue: (request) => issueLeaf(authority, request),
     buildCrl: (order) => buildCrl({ ...order, issuer: authority.issuer }),
@@ -48,17 +51,18 @@ interface RealKey extends SimKey {
   readonly caKey: CaKey;
 }
 
-function newKey(name: string, primitives: Primitives): RealKey {
-  const pem = pemOf(name);
+function newKey(name: string, keyType: 'rsa:2048' | undefined, primitives: Primitives): RealKey {
+  const isRsa = keyType !== undefined;
+  const pem = isRsa ? rsaPemOf(name) : pemOf(name);
   const privateKey = createPrivateKey(pem);
-  const { kty, crv, x } = createPublicKey(privateKey).export({ format: 'jwk' });
-  const reading = primitives.readKey({ kty, crv, x });
+  const reading = primitives.readKey(createPublicKey(privateKey).export({ format: 'jwk' }));
   if (!reading.ok) throw new Error(reading.reason);
   return {
-    alg: 'EdDSA',
+    alg: isRsa ? 'RS256' : 'EdDSA',
+    keyType: keyType ?? 'ed25519',
     ...reading.value,
     caKey: caKeyOf(pem),
-    sign: (message) => new Uint8Array(sign(null, toUtf8(message), privateKey)),
+    sign: (message) => new Uint8Array(sign(isRsa ? 'sha256' : null, toUtf8(message), privateKey)),
   };
 }
 
@@ -87,6 +91,11 @@ function caKeyOf(pem: string): CaKey {
   const reading = readCaKey(pem);
   if (!reading.ok) throw new Error(reading.reason);
   return reading.value;
+}
+
+function rsaPemOf(name: string): string {
+  if (!RSA_PEMS.has(name)) RSA_PEMS.set(name, keyOfSecret('rsa:2048', toUtf8(name)).toPem());
+  return RSA_PEMS.get(name)!;
 }
 
 function pemOf(name: string): string {

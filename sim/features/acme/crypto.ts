@@ -31,8 +31,8 @@ export interface SimKey {
   readonly jwk: Jwk;
   readonly thumbprint: string;
   readonly spkiHash: string;
-  /** The key type that a CSR reports, if not the default. */
-  readonly keyType?: string;
+  /** The key type that a node reads from a CSR. */
+  readonly keyType: string;
   /** Signs the ASCII `message`. */
   sign(message: string): Uint8Array;
 }
@@ -57,8 +57,8 @@ export function clientKey(client: number, count: number): string {
 
 export interface SimCrypto {
   readonly primitives: Primitives;
-  /** The same name always gives the same key pair. */
-  newKey(name: string): SimKey;
+  /** The same name always gives the same key pair. Every profile allows the default type. */
+  newKey(name: string, keyType?: 'rsa:2048'): SimKey;
   /** A CSR as base64url, for these names and signed with this key. */
   encodeCsr(names: readonly Identifier[], key: SimKey): string;
   /** Issues a certificate, as a pure function of the request. */
@@ -83,7 +83,7 @@ export function cheapCrypto(validityMs: number = DEFAULT_VALIDITY_MS): SimCrypto
   return {
     primitives: PRIMITIVES,
     newKey,
-    encodeCsr: (names, { spkiHash, thumbprint, keyType = 'ec:P-256' }) => {
+    encodeCsr: (names, { spkiHash, thumbprint, keyType }) => {
       return toBase64Url(toUtf8(JSON.stringify({ names, spkiHash, thumbprint, keyType })));
     },
     issue: (request) => issue(request, validityMs),
@@ -152,12 +152,13 @@ function masked(key: Uint8Array, tag: Uint8Array, content: Uint8Array): Uint8Arr
   return content.map((byte, i) => byte ^ mask[i % mask.length]! ^ ((i >> 5) & 0xff));
 }
 
-function newKey(name: string): SimKey {
+function newKey(name: string, keyType = 'ec:P-256'): SimKey {
   const x = toBase64Url(digestOf(name, SALT.secret));
   const y = toBase64Url(digestOf(x, SALT.secret));
   const jwk: Jwk = { crv: 'P-256', kty: 'EC', x, y };
   const { thumbprint, spkiHash } = keyInfo(jwk);
-  return { alg: 'ES256', jwk, thumbprint, spkiHash, sign: (message) => signatureOf(x, message) };
+  const sign = (message: string): Uint8Array => signatureOf(x, message);
+  return { alg: 'ES256', jwk, thumbprint, spkiHash, keyType, sign };
 }
 
 /** Accepts an EC key whose `y` is derived from `x`, which stands in for the on-curve check. */

@@ -44,13 +44,13 @@ export const planManual: Planner = planActs(
 );
 
 export function manualCommandOf({ crypto }: WorldView, pick: number): ManualCommand {
-  const key = crypto.newKey(`appliance-${pick % KEYS}`);
-  const { spkiHash, thumbprint } = key;
+  const key = crypto.newKey(`appliance-${pick % KEYS}`, pick % KEYS < 3 ? 'rsa:2048' : undefined);
+  const { spkiHash, thumbprint, keyType } = key;
   return {
     kind: 'issue-manually',
     // The operator replaces the name that the appliance wrote.
     csr: crypto.encodeCsr([{ type: 'dns', value: 'factory-default.example' }], key),
-    key: { spkiHash, thumbprint, keyType: pick % KEYS < 3 ? 'rsa:2048' : 'ec:P-256' },
+    key: { spkiHash, thumbprint, keyType },
     identifiers: [{ type: 'dns', value: 'appliance.example' }, ...EXTRAS[pick % EXTRAS.length]!],
     profile: PROFILES[pick % PROFILES.length],
     days: DAYS[pick % DAYS.length],

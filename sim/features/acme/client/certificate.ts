@@ -245,7 +245,8 @@ function rightRequest({ flow: { memory }, world, client }: FlowContext): Certifi
 function firstRequest(context: FlowContext): CertificateRequest {
   const { flow, world, client } = context;
   const names = flow.memory.identifiers!;
-  const key = freshKey(world, client);
+  const isOtherType = flow.with['mistake'] === 'another kind of key';
+  const key = freshKey(world, client, isOtherType ? 'rsa:2048' : undefined);
   switch (flow.with['mistake']) {
     case 'a name too many':
       return requestOf(world, [...names, { type: 'dns', value: 'too-many.example' }], key);
@@ -255,8 +256,8 @@ function firstRequest(context: FlowContext): CertificateRequest {
       return requestOf(world, names, client.key);
     case 'another kind of key':
       // This key type is wrong only under the profile that restricts key types.
-      flow.memory.leaf = { ...key, keyType: 'rsa:2048' };
-      return requestOf(world, names, flow.memory.leaf);
+      flow.memory.leaf = key;
+      return requestOf(world, names, key);
     default:
       return rightRequest(context);
   }

@@ -38,7 +38,7 @@ export interface Inner {
   readonly key?: {
     readonly thumbprint: string;
     readonly spkiHash: string;
-    readonly keyType?: string;
+    readonly keyType: string;
   };
   /** The names in a CSR. */
   readonly names?: readonly Identifier[];

@@ -193,8 +193,8 @@ export function startOver(world: World, client: ClientState): void {
 }
 
 /** A key that has never been used. */
-export function freshKey(world: World, client: ClientState): SimKey {
-  return world.crypto.newKey(clientKey(client.index, client.keyCount++));
+export function freshKey(world: World, client: ClientState, keyType?: 'rsa:2048'): SimKey {
+  return world.crypto.newKey(clientKey(client.index, client.keyCount++), keyType);
 }
 
 /** Moves or appends `entry` to the end of `list`, dropping the oldest beyond `limit`. */

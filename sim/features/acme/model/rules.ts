@@ -86,7 +86,7 @@ export function rateLimitOutcomes({ policy }: ModelStore): readonly StatusText[]
 }
 
 /** A profile can restrict key types. */
-export function isWantedKey(order: StoredRecord, keyType: string = 'ec:P-256'): boolean {
+export function isWantedKey(order: StoredRecord, keyType: string): boolean {
   return orderSpec(order).terms?.keyTypes?.includes(keyType) !== false;
 }
 
