@@ -36,6 +36,8 @@ export interface Setup {
   readonly maxEvents?: number;
   /** Stops after this many violations. */
   readonly maxViolations?: number;
+  /** Stops once this returns true. The result then means nothing. */
+  readonly isInterrupted?: () => boolean;
 }
 
 /** A setup, with the planners that generate its runs and the marks that a swarm of them must hit. */
@@ -77,6 +79,7 @@ export class Run {
   readonly recorder: Recorder;
   readonly #faults: Faults;
   readonly #maxEvents: number;
+  readonly #isInterrupted: Setup['isInterrupted'];
   readonly #findDeadEnd: Setup['deadEnd'];
   #deadEnd: string | undefined;
 
@@ -103,6 +106,7 @@ export class Run {
     this.recorder = recorder;
     this.#faults = new Faults(world);
     this.#maxEvents = setup.maxEvents ?? Number.POSITIVE_INFINITY;
+    this.#isInterrupted = setup.isInterrupted;
     this.#findDeadEnd = setup.deadEnd;
     world.begin(setup.actors.map((make) => make(world)));
     for (const decision of plan.decisions) {
@@ -110,9 +114,10 @@ export class Run {
     }
   }
 
-  /** False once the core has thrown, or the limit on violations or events is reached. */
+  /** False after a crash of the core or an interruption, or at the limit on violations or events. */
   canContinue(): boolean {
     const { world, recorder } = this;
+    if (this.#isInterrupted?.()) return false;
     return world.failure === undefined && !recorder.isOver && recorder.events < this.#maxEvents;
   }
 

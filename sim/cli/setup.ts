@@ -11,6 +11,6 @@ export function setupOf(plan: Plan): Setup {
   return { ...workloadOf(plan), realCrypto };
 }
 
-export function runPlan(plan: Plan, maxEvents: number = Number.POSITIVE_INFINITY): Result {
-  return run(plan, { ...setupOf(plan), maxEvents });
+export function runPlan(plan: Plan, changes: Partial<Setup> = {}): Result {
+  return run(plan, { ...setupOf(plan), ...changes });
 }

@@ -6,9 +6,11 @@ import type { Simulator } from '../../server/cli/command.ts';
 import { WIDTH } from '../../server/cli/layout.ts';
 import { USAGE_CODE } from '../check/verdict.ts';
 import { type Arguments, OPTIONS, readArguments, usageText } from './command/arguments.ts';
-import { commandFor, ignoredFlags } from './command/commands.ts';
+import { commandFor, ignoredFlags, isInterruptible } from './command/commands.ts';
+import { runInterruptibly } from './command/interruptible.ts';
 import { printLine } from './command/output.ts';
 import { UsageError } from './command/output-file.ts';
+import { terminal } from './command/terminal.ts';
 
 const CRASH_CODE = 2;
 
@@ -33,19 +35,16 @@ function usageError(called: string, cause: string): number {
 
 /** Catches errors, so that a crash does not exit with the code for a usage error. */
 async function start(parsed: Arguments, called: string): Promise<number> {
-  const { isTTY } = process.stderr;
   for (const flag of ignoredFlags(parsed))
     process.stderr.write(`warning: ${flag} has no effect here; see ${called} --help\n`);
+  const command = isInterruptible(parsed) ? runInterruptibly : commandFor(parsed);
+  const output = terminal(printLine, process.stderr, process.env['TERM']);
   try {
-    return await commandFor(parsed)({
-      called,
-      arguments: parsed,
-      print: printLine,
-      progress: (text) => {
-        if (isTTY) process.stderr.write(`\r${text.padEnd(60)}${text === '' ? '\r' : ''}`);
-      },
-    });
+    const code = await command({ called, arguments: parsed, ...output });
+    output.progress('');
+    return code;
   } catch (error) {
+    output.progress('');
     if (error instanceof UsageError) return usageError(called, error.message);
     process.stderr.write(`${error instanceof Error ? error.stack : String(error)}\n`);
     return CRASH_CODE;

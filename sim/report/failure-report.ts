@@ -6,7 +6,7 @@ import { quotedEvent, THROWS } from '../trace/failure.ts';
 import { formatLine, timeText } from '../trace/line.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import type { Observation } from '../world/observation.ts';
-import { bulletRow, countText, listRow, row } from './layout.ts';
+import { bulletRow, listRow, row } from './layout.ts';
 
 /** Lines of a history that a short report shows. */
 const MAX_HISTORY = 5;
@@ -30,7 +30,7 @@ export class RecentEvents {
   }
 }
 
-/** Reports the first failure and counts the others, or with `isVerbose` reports them all. */
+/** Reports the first failure, or with `isVerbose` also those found before the run could stop. */
 export function failureLines(
   failures: readonly Diagnosis[],
   traceLine: (event: number) => string,
@@ -41,9 +41,9 @@ export function failureLines(
     '',
     ...linesOf(one, traceLine(quotedEvent(one)), isVerbose),
   ]);
-  const more = failures.length - shown.length;
-  if (more === 0) return lines;
-  return [...lines, ...row('Also', `${countText(more, 'more violation')}; see --verbose`)];
+  // A crash decides the verdict, even if it follows a violation.
+  const hasCrashed = failures.slice(shown.length).some(({ invariant }) => invariant === THROWS);
+  return hasCrashed ? [...lines, ...row('Also', 'the core threw; see --verbose')] : lines;
 }
 
 function linesOf(failure: Diagnosis, traceLine: string, isVerbose: boolean): readonly string[] {

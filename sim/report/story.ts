@@ -135,8 +135,7 @@ function settingsOf({ options }: Plan): readonly string[] {
 
 function checkedText({ result, isCutShort }: Ending): string {
   const checkers = Object.keys(result.judged).length;
-  const { length } = failuresOf(result);
-  const found = length === 0 ? 'no violations' : countText(length, 'violation');
+  const found = result.verdict === 'pass' ? 'no violations' : 'a violation';
   const events = `${isCutShort ? 'the first ' : ''}${countText(result.events, 'event')}`;
   return `${countText(checkers, 'invariant checker')} found ${found} in ${events}`;
 }

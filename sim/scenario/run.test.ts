@@ -61,6 +61,52 @@ test('a scenario fails on an unexpected violation, and on a missing expected one
   );
 });
 
+/** Violates another invariant at the restart that follows. */
+const restless = (): Checker => ({
+  name: 'restless',
+  watches: ['start'],
+  observe: ({ atUs }) =>
+    atUs === 0 ? undefined : { invariant: LATER, nodes: [0], explanation: [] },
+});
+const LATER = 'all nodes converge on the same records';
+const TWICE: Setup = { ...SETUP, checkers: [immortal, restless] };
+
+function violating(invariant: string, more = ''): string {
+  return TEXT.replace(/expect = .*\nshows = .*/, `violates = "${invariant}"\n${more}`).replace(
+    /\[golden\][^[]*\[[^[]*/,
+    '',
+  );
+}
+
+test('a scenario stops at its first violation', () => {
+  const scenario = readScenario(violating('nothing acknowledged is lost'), 'x.toml');
+  const { result, complaint, isMetLater } = judge(scenario, TWICE);
+  assert.equal([result.violations.length, complaint, isMetLater], [1, undefined, undefined]);
+  assert.is(result.counts['start'], 1);
+});
+
+test('a scenario that expects something after the first violation still passes', () => {
+  const first = 'nothing acknowledged is lost';
+  const golden = GOLDEN.replace(/expect = .*\nshows = .*/, `violates = "${first}"`);
+  for (const text of [violating(LATER), violating(first, 'shows = ["start boot 2"]'), golden]) {
+    let events = 0;
+    const setup: Setup = { ...TWICE, traceSink: () => void events++ };
+    const { result, complaint, isMetLater } = judge(readScenario(text, 'x.toml'), setup);
+    assert.equal([complaint, isMetLater], [undefined, true]);
+    assert.equal([result.violations.length, result.events], [1, events]);
+  }
+  assert.match(complaint(violating('every 503 has a reason'), TWICE)!, /expected to violate/);
+});
+
+test('a rewritten golden trace ends at the first violation, unless the scenario needs more', () => {
+  for (const invariant of ['nothing acknowledged is lost', LATER]) {
+    const text = TEXT.replace(/expect = .*\nshows = .*/, `violates = "${invariant}"`);
+    const renewed = writeGolden(text, judge(readScenario(text, 'x.toml'), TWICE).golden!);
+    assert.is(renewed.includes('boot 2'), invariant === LATER);
+    assert.is(complaint(renewed, TWICE), undefined);
+  }
+});
+
 test('a scenario must produce its expected output, in order', () => {
   const elsewhere = GOLDEN.replace('n0 crash between events', 'n0 crash before a commit');
   assert.match(

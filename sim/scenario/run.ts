@@ -19,6 +19,8 @@ export interface ScenarioOutcome {
   readonly complaint?: string;
   /** This run's golden trace, if the scenario has one. */
   readonly golden?: Golden;
+  /** It passed only in a run that went on after the first violation. */
+  readonly isMetLater?: true;
 }
 
 /** The distinct invariants that a run violated. */
@@ -44,13 +46,34 @@ export function outcomeOf(result: Result): PlanResult {
 
 /** Golden lines are meant for scenarios that are small enough to read. */
 const MAX_GOLDEN_LINES = 200;
-/** The invariant that `violates` names need not be the first to break. */
+/** A scenario with `violates` must meet its expectations within this many violations. */
 const MAX_VIOLATIONS = 10;
 
+/**
+ * The run stops at its first violation. If the scenario expects something that comes later, a
+ * second run without the trace sink goes on to look for it.
+ */
 export function judge(scenario: Scenario, setup: Setup): ScenarioOutcome {
+  const first = judgeRun(scenario, setup);
+  const { result, complaint } = first;
+  const mayBeLater = scenario.expectation.kind === 'violates' && result.violations.length > 0;
+  if (complaint === undefined || !mayBeLater) return first;
+  const longer = judgeRun(scenario, {
+    ...setup,
+    traceSink: () => {},
+    maxViolations: MAX_VIOLATIONS,
+  });
+  if (longer.complaint === undefined) return { ...longer, result, isMetLater: true };
+  // A golden trace is rewritten from the shortest run that meets the other expectations.
+  return first.isOnlyGoldenWrong ? first : { ...longer, result };
+}
+
+function judgeRun(
+  scenario: Scenario,
+  setup: Setup,
+): ScenarioOutcome & { readonly isOnlyGoldenWrong: boolean } {
   const matcher = new TraceMatcher(scenario);
   const result = run(scenario.plan, {
-    ...(scenario.expectation.kind === 'violates' && { maxViolations: MAX_VIOLATIONS }),
     ...setup,
     traceSink: (seen, index, hash) => {
       matcher.sink(seen, index, hash);
@@ -58,12 +81,11 @@ export function judge(scenario: Scenario, setup: Setup): ScenarioOutcome {
     },
   });
   const golden = matcher.goldenOf(result);
-  const complaint =
-    refuseOutcome(scenario.expectation, result) ??
-    matcher.missing() ??
-    refuseGolden(scenario.golden, golden);
+  const unmet = refuseOutcome(scenario.expectation, result) ?? matcher.missing();
+  const complaint = unmet ?? refuseGolden(scenario.golden, golden);
   return {
     result,
+    isOnlyGoldenWrong: complaint !== unmet,
     ...(complaint !== undefined && { complaint }),
     ...(golden !== undefined && { golden }),
   };

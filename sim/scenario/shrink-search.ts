@@ -23,6 +23,8 @@ export interface ShrinkOptions {
   readonly maxRuns: number;
   /** Asked before each run. Once it returns true, the search ends as if the budget were spent. */
   readonly isOutOfTime?: () => boolean;
+  /** Asked after each run. Once it returns true, that run does not count, and the search ends. */
+  readonly isInterrupted?: (() => boolean) | undefined;
   /** Further runs after the time is up, which only reset options. */
   readonly cleanupRuns?: number;
   /** Called whenever a candidate is accepted. */
@@ -77,7 +79,7 @@ export class Search {
   }
 
   get isOver(): boolean {
-    if (this.#isOutOfTime) return true;
+    if (this.#isOutOfTime || this.#options.isInterrupted?.()) return true;
     const isReserved = this.#hasReserve && (this.#outcome.messageFaults?.length ?? 0) > 0;
     return this.#runs >= this.#options.maxRuns * (isReserved ? 1 - RESERVE : 1);
   }
@@ -104,6 +106,7 @@ export class Search {
     this.#tried.set(text, maxEvents);
     this.#runs++;
     const outcome = this.#attempt(plan, maxEvents);
+    if (this.#options.isInterrupted?.()) return false;
     const { invariants, events } = outcome;
     const isSame =
       invariants.includes(this.invariant) && invariants.every((one) => this.#allowed.has(one));

@@ -153,6 +153,23 @@ test('shrinking stops when its run budget is spent, and keeps its best result', 
   assert.equal(planted(shrunk.plan, 0).invariants, [INVARIANT]);
 });
 
+test('an interrupted shrink keeps its best result, and discards the run that was cut short', () => {
+  for (const last of [1, 2, 20]) {
+    let runs = 0;
+    const attempt: Attempt = (plan, maxEvents) => {
+      const bogus = { invariants: [INVARIANT], events: 1, brokenAtUs: 0 };
+      return ++runs === last ? bogus : planted(plan, maxEvents);
+    };
+    const options = { maxRuns: 100, cleanupRuns: 16, isInterrupted: () => runs >= last };
+    const shrunk = shrink(busyPlan(1), attempt, options);
+    assert.is(runs, last);
+    assert.is(shrunk === undefined, last === 1);
+    if (shrunk === undefined) continue;
+    assert.is(shrunk.eventsAfter, planted(shrunk.plan, 0).events);
+    assert.match(shrunkText(shrunk), 'unfinished');
+  }
+});
+
 test('after the time is up, a few runs drop the options that the failure does not need', () => {
   const attempt: Attempt = ({ options }) => {
     return { invariants: options.skewMs > 0 ? [INVARIANT] : [], events: 10, brokenAtUs: 0 };

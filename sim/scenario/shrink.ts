@@ -18,24 +18,26 @@ export interface Shrunk {
   readonly runs: number;
   /** The search stopped early, so the plan may shrink further. */
   readonly isOutOfTime: boolean;
+  readonly isInterrupted: boolean;
   readonly eventsBefore: number;
   readonly eventsAfter: number;
 }
 
 export const WHY_PLACEHOLDER = 'TODO: describe the bug in one sentence.';
 
-/** Returns undefined if the plan violates no invariant. */
+/** Returns undefined if the plan violates no invariant, or its first run is interrupted. */
 export function shrink(given: Plan, attempt: Attempt, options: ShrinkOptions): Shrunk | undefined {
   const plan = tidied(given);
   const outcome = attempt(plan, Number.POSITIVE_INFINITY);
   const [invariant] = outcome.invariants;
-  if (invariant === undefined) return undefined;
+  const { cleanupRuns = 0, isInterrupted } = options;
+  if (invariant === undefined || isInterrupted?.()) return undefined;
   const search = new Search({ plan, outcome, invariant }, attempt, options);
   repeatPasses(search);
   search.releaseReserve();
   shrinkMessages(search);
   repeatPasses(search);
-  const cleanup = new Search(search, attempt, { maxRuns: options.cleanupRuns ?? 0 });
+  const cleanup = new Search(search, attempt, { maxRuns: cleanupRuns, isInterrupted });
   cleanup.releaseReserve();
   if (search.isOutOfTime) resetOptionGroups(cleanup);
   return {
@@ -43,6 +45,7 @@ export function shrink(given: Plan, attempt: Attempt, options: ShrinkOptions): S
     invariant,
     runs: search.runs + cleanup.runs,
     isOutOfTime: search.isOutOfTime,
+    isInterrupted: isInterrupted?.() ?? false,
     eventsBefore: outcome.events,
     eventsAfter: cleanup.outcome.events,
   };
@@ -61,14 +64,13 @@ export function shrunkScenario({ plan, invariant }: Shrunk): string {
 
 /** `12345 events became 678 (5%) in 90 runs: 2 nodes, 1 decision`. */
 export function shrunkText(
-  { eventsBefore, eventsAfter, runs, plan, isOutOfTime }: Shrunk,
+  { eventsBefore, eventsAfter, runs, plan, isOutOfTime, isInterrupted }: Shrunk,
   fileFlag = '--replay',
 ): string {
   const percent = Math.ceil((100 * eventsAfter) / eventsBefore);
   const size = `${pluralize(plan.options.nodes, 'node')}, ${pluralize(plan.decisions.length, 'decision')}`;
-  const note = isOutOfTime
-    ? `; ran out of time, so ${fileFlag} FILE --shrink may reduce it further`
-    : '';
+  const more = `; ran out of time, so ${fileFlag} FILE --shrink may reduce it further`;
+  const note = isInterrupted ? '; unfinished, because it was interrupted' : isOutOfTime ? more : '';
   return `${eventsBefore} events became ${eventsAfter} (${percent}%) in ${pluralize(runs, 'run')}: ${size}${note}`;
 }
 

@@ -25,6 +25,12 @@ export function commandFor(given: Arguments): Command {
   return modeOf(given)[0];
 }
 
+/** Whether the command shrinks a run, and so has a result to save if it is interrupted. */
+export function isInterruptible(given: Arguments): boolean {
+  const command = commandFor(given);
+  return command === replay ? given.flags.has('shrink') : [shrinkSeed, keep].includes(command);
+}
+
 /** The flags that have no effect on the chosen command. */
 export function ignoredFlags(given: Arguments): readonly string[] {
   const [command, reads] = modeOf(given);

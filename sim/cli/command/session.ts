@@ -8,8 +8,10 @@ export interface Session {
   readonly called: string;
   readonly arguments: Arguments;
   print(line: string): void;
-  /** Replaces the progress line. Does nothing unless stderr is a terminal. */
+  /** Replaces the progress line, which `print` erases. Does nothing unless stderr is a terminal. */
   progress(text: string): void;
+  /** Whether a signal has asked the command to save its work and stop (interruptible.ts). */
+  readonly isInterrupted?: () => boolean;
 }
 
 /** Returns the exit code. */

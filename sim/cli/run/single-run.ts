@@ -9,14 +9,15 @@ import type { Plan } from '../../plan/plan.ts';
 import { describeDecision } from '../../plan/text.ts';
 import { failureLines } from '../../report/failure-report.ts';
 import { bulletRow, row } from '../../report/layout.ts';
-import { run } from '../../run.ts';
+import { run, type Setup } from '../../run.ts';
 import { checkDeterminism } from '../../trace/compare.ts';
 import { timeText } from '../../trace/line.ts';
 import { defaultPlan } from '../../workloads.ts';
 import { debugLines, replayLines } from '../command/command-lines.ts';
 import type { Command, Session } from '../command/session.ts';
 import { revisionText } from '../revision.ts';
-import { setupOf } from '../setup.ts';
+import { runPlan, setupOf } from '../setup.ts';
+import { attended } from './progress.ts';
 import { type Execute, watch } from './watch.ts';
 
 /** Exit code when two runs of one plan differ. */
@@ -63,7 +64,9 @@ export function runAndReport(
     execute,
   );
   const isComplete = values['max-events'] === undefined;
-  const divergence = flags.has('check') ? check(plan, result, isComplete) : undefined;
+  const divergence = flags.has('check')
+    ? check(plan, result, isComplete, attended(session, plan, 'Second run'))
+    : undefined;
 
   const head = headline(plan);
   const replay = replayLines(session);
@@ -101,8 +104,9 @@ export function check(
   plan: Plan,
   result: Result,
   isComplete = true,
+  observers: Partial<Setup> = {},
 ): readonly string[] | undefined {
-  const second = isComplete ? run(plan, setupOf(plan)).traceHash : undefined;
+  const second = isComplete ? runPlan(plan, observers).traceHash : undefined;
   if (second === result.traceHash) return undefined;
   const again = checkDeterminism((traceSink) => {
     run(plan, { ...setupOf(plan), traceSink });

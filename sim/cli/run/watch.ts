@@ -14,6 +14,7 @@ import type { TraceSink } from '../../trace/recorder.ts';
 import { Requests } from '../../trace/requests.ts';
 import type { Session } from '../command/session.ts';
 import { writePage } from '../html/page.ts';
+import { progressSink } from './progress.ts';
 
 /** Runs a plan. `notes` are lines to print just before the trace hash. */
 export type Execute = (setup: Setup) => {
@@ -39,6 +40,7 @@ export function watch(session: Session, plan: Plan, setup: Setup, execute: Execu
     story.sink,
     recent.sink,
     requests.sink,
+    progressSink(session, plan, `Seed ${plan.seed}`),
     ...(diagram === undefined ? [] : [diagram.sink]),
   ];
   if (flags.has('trace')) {
@@ -59,7 +61,11 @@ export function watch(session: Session, plan: Plan, setup: Setup, execute: Execu
       if (traceLines.has(index + 1)) traceLines.set(index + 1, formatLine(seen, index, TRACERS));
       focused?.sink(seen, index, hash);
     };
-    execute({ ...setup, traceSink: collect, ...(isDrawn && { maxEvents: Math.max(...events) }) });
+    const traceSink = together([
+      collect,
+      progressSink(session, plan, 'Second run, for the report'),
+    ]);
+    execute({ ...setup, traceSink, ...(isDrawn && { maxEvents: Math.max(...events) }) });
   }
   if (diagram !== undefined) writePage(values.html!, (focused ?? diagram).finish(result, failures));
   return { result, notes, story, failures, traceLines, hostMs };

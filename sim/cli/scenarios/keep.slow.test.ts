@@ -48,6 +48,7 @@ test('--keep saves a shrunk run, and --undo shows its bug', () => {
   const { status, out } = runOn(kept.text, '../main.js', '--replay', FILE, '--undo');
   assert.is(status, 0, out);
   assert.match(out, 'verdict safety');
+  assert.match(out, /^Checked .* found a violation in/m);
 });
 
 test.run();

@@ -3,13 +3,15 @@
 
 import { existsSync } from 'node:fs';
 import { readTextFile } from '../../../io/files/operator-file.ts';
+import { shellWord } from '../../../io/printable.ts';
 import { EXIT_CODES, USAGE_CODE } from '../../check/verdict.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { commandRow, row } from '../../report/layout.ts';
+import type { Setup } from '../../run.ts';
 import { hasViolated, outcomeOf } from '../../scenario/run.ts';
 import { type Scenario, writeScenario, writeSeed, writeUndo } from '../../scenario/scenario.ts';
-import { shrink, shrunkText, WHY_PLACEHOLDER } from '../../scenario/shrink.ts';
-import type { Attempt } from '../../scenario/shrink-search.ts';
+import { shrunkText, WHY_PLACEHOLDER } from '../../scenario/shrink.ts';
+import type { PlanResult } from '../../scenario/shrink-search.ts';
 import {
   applyEdits,
   type Edit,
@@ -22,7 +24,7 @@ import { replayFile } from '../command/command-lines.ts';
 import { UsageError } from '../command/output-file.ts';
 import type { Command, Session } from '../command/session.ts';
 import { git, ROOT } from '../revision.ts';
-import { saveScenario, shrinkOptions } from '../run/shrink.ts';
+import { saveScenario, shrinkAttended } from '../run/shrink.ts';
 import { runPlan } from '../setup.ts';
 import { type BrokenBuild, readSource, requireCheckout, withBrokenBuild } from './broken-build.ts';
 import { loadScenario } from './replay.ts';
@@ -33,6 +35,10 @@ const MAX_SEEDS = 100_000;
 const SHRINK_MS = 60_000;
 const CLEANUP_RUNS = 16;
 const MAX_CONTEXT_LINES = 20;
+const NOT_FOUND =
+  'no run fails without the fix and passes with it; ' +
+  'try more --seeds, or options that make the bug more likely';
+const INTERRUPTED = 'interrupted before a run had shown the bug; repeat the command to start again';
 
 interface KeptBug extends Pick<Scenario, 'why' | 'plan'> {
   readonly undo: Undo;
@@ -61,20 +67,24 @@ export const keep: Command = (session) => {
   const edits = kept?.undo.edits ?? uncommittedFix();
   return withBrokenBuild(edits, (broken) => {
     const found = reseed(session, broken, kept) ?? search(session, broken, edits, kept);
-    session.progress('');
     if (found === undefined) {
-      const advice = 'try more --seeds, or options that make the bug more likely';
-      print(session, row('Not kept', `no run fails without the fix and passes with it; ${advice}`));
+      print(session, row('Not kept', session.isInterrupted?.() ? INTERRUPTED : NOT_FOUND));
       return EXIT_CODES.safety;
     }
     const { plan, violates, text } = found;
     saveScenario(session, '--keep', file, text);
-    const hits = withSeeds(plan, UNDO_SEEDS).filter((one) => reproduces(broken, one, violates));
+    const isUnfinished = session.isInterrupted?.();
+    const hits = withSeeds(plan, UNDO_SEEDS).filter((one) =>
+      reproduces(broken, one, violates, session),
+    );
+    const rate = session.isInterrupted?.() ? '' : `, in ${hits.length} of ${UNDO_SEEDS} seeds`;
     const reminder = text.includes(WHY_PLACEHOLDER) ? '; describe the bug in its "why"' : '';
+    const again = [session.called, `--keep ${shellWord(file)}`, '--shrink'];
     print(session, [
-      ...row('Violated', `${violates}, in ${hits.length} of ${UNDO_SEEDS} seeds`),
+      ...row('Violated', violates + rate),
       ...row('Scenario', `saved to ${file}${reminder}`),
       ...commandRow('Replay', [...replayFile(session.called, file), '--undo']),
+      ...(isUnfinished ? commandRow('Continue', again) : []),
     ]);
     return 0;
   });
@@ -98,8 +108,9 @@ function reseed(session: Session, broken: BrokenBuild, kept?: KeptBug): Found | 
   if (kept === undefined || values.seed !== undefined || flags.has('shrink')) return undefined;
   const { violates } = kept.undo;
   const plan = withSeeds(kept.plan, seedCount(session)).find((candidate) => {
-    session.progress(`the same decisions with seed ${candidate.seed}`);
-    return reproduces(broken, candidate, violates);
+    if (session.isInterrupted?.()) return false;
+    session.progress(`The same decisions with seed ${candidate.seed}`);
+    return reproduces(broken, candidate, violates, session);
   });
   return plan && { plan, violates, text: writeSeed(kept.text, plan.seed) };
 }
@@ -111,21 +122,20 @@ function search(
   edits: readonly Edit[],
   kept?: KeptBug,
 ): Found | undefined {
-  const attempt: Attempt = (plan, maxEvents) => {
-    const result = broken.runPlan(plan, maxEvents);
+  const execute = (plan: Plan, setup: Partial<Setup>): PlanResult => {
+    const result = broken.runPlan(plan, setup);
     const isFailure =
       kept === undefined ? result.verdict !== 'pass' : hasViolated(result, kept.undo.violates);
-    const isBug = isFailure && runPlan(plan).verdict === 'pass';
+    const isBug = isFailure && runPlan(plan, { ...setup, maxEvents: Infinity }).verdict === 'pass';
     return { ...outcomeOf(result), ...(!isBug && { invariants: [] }) };
   };
   for (const candidate of candidates(session, kept)) {
-    session.progress(`seed ${candidate.seed}`);
+    if (session.isInterrupted?.()) break;
     const deadlineMs = performance.now() + SHRINK_MS;
     const isOutOfTime = (): boolean => performance.now() > deadlineMs;
-    const options = { ...shrinkOptions(session), isOutOfTime, cleanupRuns: CLEANUP_RUNS };
-    const shrunk = shrink(candidate, attempt, options);
+    const limits = { isOutOfTime, cleanupRuns: CLEANUP_RUNS };
+    const shrunk = shrinkAttended(session, candidate, execute, limits);
     if (shrunk === undefined) continue;
-    session.progress('');
     print(session, row('Shrunk', shrunkText(shrunk, '--keep')));
     const { plan, invariant: violates } = shrunk;
     const why = kept?.why ?? WHY_PLACEHOLDER;

@@ -5,7 +5,8 @@
 import { FileError, readTextFile } from '../../../io/files/operator-file.ts';
 import { USAGE_CODE } from '../../check/verdict.ts';
 import { row } from '../../report/layout.ts';
-import { judge } from '../../scenario/run.ts';
+import type { Setup } from '../../run.ts';
+import { judge, type ScenarioOutcome } from '../../scenario/run.ts';
 import { readScenario, type Scenario, ScenarioError } from '../../scenario/scenario.ts';
 import type { Command, Session } from '../command/session.ts';
 import { shrinkPlan } from '../run/shrink.ts';
@@ -24,14 +25,23 @@ export const replay: Command = (session) => {
 export function replayScenario(session: Session, scenario: Scenario): number {
   let isAsExpected: boolean | undefined;
   const code = runAndReport(session, scenario.plan, (setup) => {
-    const { result, complaint } = judge(scenario, setup);
+    const judged = judge(scenario, setup);
     // Only the first run counts: a rerun for a report may stop early.
-    isAsExpected ??= complaint === undefined;
-    const outcome = complaint === undefined ? 'as expected' : `not as expected: ${complaint}`;
-    return { result, notes: row('Scenario', outcome) };
+    isAsExpected ??= judged.complaint === undefined;
+    return { result: judged.result, notes: row('Scenario', outcomeText(judged, setup)) };
   });
   if (code === NOT_DETERMINISTIC) return code;
   return isAsExpected ? 0 : code || EXIT_UNEXPECTED;
+}
+
+function outcomeText(
+  { result, complaint, isMetLater }: ScenarioOutcome,
+  { maxEvents = Infinity }: Setup,
+): string {
+  if (isMetLater) return 'as expected, in a second run that went on after this violation';
+  if (complaint === undefined) return 'as expected';
+  const isCutShort = result.verdict === 'pass' && result.events >= maxEvents;
+  return isCutShort ? 'not checked: --max-events stopped the run' : `not as expected: ${complaint}`;
 }
 
 /** The run passed, but the scenario expected a violation or a different trace. */

@@ -7,7 +7,8 @@ import { row } from '../../report/layout.ts';
 import { hasViolated } from '../../scenario/run.ts';
 import { UNDO_SEEDS, type Undo } from '../../scenario/undo.ts';
 import { UsageError } from '../command/output-file.ts';
-import type { Command } from '../command/session.ts';
+import type { Command, Session } from '../command/session.ts';
+import { attended } from '../run/progress.ts';
 import { runPlan } from '../setup.ts';
 import { type BrokenBuild, withBrokenBuild } from './broken-build.ts';
 import { loadScenario } from './replay.ts';
@@ -23,7 +24,7 @@ export const replayUndone: Command = (session) => {
   }
   return withBrokenBuild(undo.edits, (broken) => {
     const plan = withSeeds(scenario.plan, UNDO_SEEDS).find((candidate) => {
-      return reproduces(broken, candidate, undo.violates);
+      return reproduces(broken, candidate, undo.violates, session);
     });
     if (plan === undefined) {
       session.print(driftText(file, undo));
@@ -42,8 +43,18 @@ export function withSeeds(plan: Plan, count: number): readonly Plan[] {
 }
 
 /** Whether a plan violates the invariant without the fix, and passes with it. */
-export function reproduces(broken: BrokenBuild, plan: Plan, invariant: string): boolean {
-  return hasViolated(broken.runPlan(plan), invariant) && runPlan(plan).verdict === 'pass';
+export function reproduces(
+  broken: BrokenBuild,
+  plan: Plan,
+  invariant: string,
+  session?: Session,
+): boolean {
+  const setup = (build: string) => session && attended(session, plan, `Seed ${plan.seed} ${build}`);
+  return (
+    hasViolated(broken.runPlan(plan, setup('without the fix')), invariant) &&
+    runPlan(plan, setup('with the fix')).verdict === 'pass' &&
+    !session?.isInterrupted?.()
+  );
 }
 
 export function driftText(file: string, { violates }: Undo): string {
