@@ -1,0 +1,72 @@
+// The command line of `npm run mutate`.
+
+import { existsSync, realpathSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { ROOT } from '../../sim/cli/revision.ts';
+import { integerOption } from '../rig/command-line.ts';
+
+export const USAGE: string = `Usage: npm run mutate -- [PLACE...] [OPTIONS]
+
+Plants mechanical mutants in core/, and reports how many the default swarm
+catches. A PLACE is a folder, a file or FILE:LINE, such as core/lease.
+
+  --seed N        picks the sample of mutants (default: 1)
+  --mutants N     the size of the sample (default: 100)
+  --seeds N       the size of the swarm (default: 40)
+  --from N        the swarm's first seed (default: 1)
+  --jobs N        threads (default: all cores)
+  --checkout DIR  score this checkout, after npm ci
+  --unreached     first list every site that no seed reaches
+  --verbose       also list the caught mutants, each with its seed and failure
+
+Survivors do not change the exit code.`;
+
+export interface Options {
+  readonly places: readonly string[];
+  readonly seed: number;
+  readonly mutants: number;
+  readonly seeds: number;
+  readonly from: number;
+  readonly jobs: number;
+  readonly checkout: string;
+  readonly listsUnreached: boolean;
+  readonly isVerbose: boolean;
+}
+
+const MAX_SEED = 2 ** 31;
+const TEXT = { type: 'string' } as const;
+const FLAG = { type: 'boolean' } as const;
+const OPTIONS = {
+  seed: TEXT,
+  mutants: TEXT,
+  seeds: TEXT,
+  from: TEXT,
+  jobs: TEXT,
+  checkout: TEXT,
+  unreached: FLAG,
+  verbose: FLAG,
+} as const;
+
+export function readOptions(args: readonly string[]): Options {
+  const { values, positionals } = parseArgs({
+    args: [...args],
+    options: OPTIONS,
+    allowPositionals: true,
+  });
+  const checkout = values.checkout ?? ROOT;
+  if (!existsSync(join(checkout, 'sim/run.ts')) || !existsSync(join(checkout, 'node_modules')))
+    throw new Error(`${checkout} is not a checkout of Akamu in which npm ci has run`);
+  return {
+    places: positionals.map((place) => place.replace(/^\.\//, '')),
+    seed: integerOption('seed', values.seed ?? '1', 0, MAX_SEED),
+    mutants: integerOption('mutants', values.mutants ?? '100', 0, 10_000),
+    seeds: integerOption('seeds', values.seeds ?? '40', 1, 10_000),
+    from: integerOption('from', values.from ?? '1', 0, MAX_SEED),
+    jobs: integerOption('jobs', values.jobs ?? `${availableParallelism()}`, 1, 256),
+    checkout: realpathSync(checkout),
+    listsUnreached: values.unreached ?? false,
+    isVerbose: values.verbose ?? false,
+  };
+}
