@@ -87,8 +87,8 @@ export class Outage {
     const world = this.#world;
     const survivors = this.#survivors();
     for (const { node, unfinished } of this.#visits) {
-      const reason = unfinished();
-      if (reason === undefined || !survivors.includes(node)) continue;
+      const wait = unfinished();
+      if (wait === undefined || !survivors.includes(node)) continue;
       const peers = survivors.filter((peer) => this.#canSync(node, peer));
       if (!node.isReady || node.distrustsClock) {
         const isNew = node.startedEmpty === true && !this.#ready.has(node);
@@ -103,7 +103,11 @@ export class Outage {
       }
       const isStrict = durabilityOf(node, world.options) === 'strict';
       if (!world.excused('no-second-disk', isStrict && peers.length === 0))
-        yield { who: 'clients', reason: `${reason}, although n${node.index} is ready` };
+        yield {
+          ...wait,
+          who: 'clients',
+          reason: `${wait.reason}, although n${node.index} is ready`,
+        };
     }
   }
 

@@ -17,6 +17,7 @@ import type { Tracer } from './trace/tracer.ts';
 import { withLimits } from './world/limits.ts';
 import type { Application, Build } from './world/machine.ts';
 import type { Cryptography } from './world/types.ts';
+import { waitOf } from './world/wait.ts';
 import type { Actor, ActorFactory, WorldView } from './world/world.ts';
 
 /** The application, actors, checkers and observers of a run. */
@@ -207,13 +208,10 @@ export class Run {
 
   #report(invariant: Invariant, period: string, pending: Iterable<Pending>): void {
     const { recorder } = this;
-    for (const { who, reason } of pending) {
-      recorder.report(`liveness: ${who}`, {
-        invariant,
-        nodes: [],
-        explanation: [`after ${period}: ${reason}`],
-        deadline: { stuck: recorder.lastActivity.stuckIn(reason) },
-      });
+    for (const wait of pending) {
+      const found = recorder.lastChanges.explain(wait);
+      const explanation = [...found.explanation, `after ${period}: ${wait.reason}`];
+      recorder.report(`liveness: ${wait.who}`, { ...found, invariant, nodes: [], explanation });
     }
   }
 
@@ -256,12 +254,12 @@ function* unsettled(
     yield { who: 'nodes', reason: `n${machine.index} is not ready` };
   }
   for (const actor of actors) {
-    const reason = actor.unfinished();
-    if (reason !== undefined) yield { who: actor.name, reason };
+    const wait = waitOf(actor.unfinished());
+    if (wait !== undefined) yield { ...wait, who: actor.name };
   }
   for (const checker of recorder.eachChecker()) {
-    const reason = checker.unsettled?.(world);
-    if (reason !== undefined) yield { who: checker.name, reason };
+    const wait = waitOf(checker.unsettled?.(world));
+    if (wait !== undefined) yield { ...wait, who: checker.name };
   }
 }
 

@@ -116,6 +116,10 @@ export class Simulation implements World, Environment {
     return this.queue.nowUs;
   }
 
+  get events(): number {
+    return this.#recorder.events;
+  }
+
   get cluster(): readonly Machine[] {
     return this.nodes.filter(({ index, mayRun }) => {
       return mayRun && !isByzantine(index, this.options) && !this.#retired.has(index);

@@ -5,6 +5,7 @@
 import type { Dot } from '../../core/crdt/record.ts';
 import type { RowChange, Volume } from '../world/ledger-view.ts';
 import type { DiskView, Observation, ObservationKind } from '../world/observation.ts';
+import type { Moment, Unsettled, Wait } from '../world/wait.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Invariant } from './invariants.ts';
 
@@ -32,17 +33,15 @@ export interface Finding {
   readonly deadline?: { readonly stuck: Stuck | undefined };
 }
 
-/** A client or node that did not settle, with the number and time of its last activity. */
-export interface Stuck {
-  readonly who: string;
-  readonly event: number;
-  readonly atUs: number;
+/** The last progress of something that did not settle. */
+export interface Stuck extends Moment {
+  /** Such as `the order record last changed`. */
+  readonly what: string;
 }
 
-/** Why a node, actor or checker has not settled. */
-export interface Pending {
+/** The wait of a node, actor or checker. */
+export interface Pending extends Wait {
   readonly who: string;
-  readonly reason: string;
 }
 
 export interface Violation extends Finding {
@@ -63,7 +62,7 @@ export interface Checker {
    * Why the cluster has not settled yet, or undefined once it has. Polled about twice per virtual
    * second in the liveness phase; a reason that remains at the deadline is a liveness violation.
    */
-  unsettled?(world: WorldView): string | undefined;
+  unsettled?(world: WorldView): Unsettled;
   /** Coverage marks and their counts. Called once at the end. */
   marks?(): ReadonlyMap<string, number>;
   /** Measurements whose minimum across a swarm is of interest. Called once at the end. */

@@ -8,6 +8,7 @@ import type { Decision, OperatorDecision } from '../plan/plan.ts';
 import { sendWithTimeout } from '../world/command.ts';
 import type { Reply } from '../world/observation.ts';
 import type { Command } from '../world/types.ts';
+import type { Moment, Wait } from '../world/wait.ts';
 import type { Actor, OpenRequest, World } from '../world/world.ts';
 
 /** The delay before a command is retried. */
@@ -54,6 +55,8 @@ export class Operator implements Actor {
   readonly world: World;
   readonly #features: readonly OperatorActions[];
   #open = 0;
+  /** The first attempt at each kind of command that is unanswered or failing, last retried last. */
+  readonly #unanswered = new Map<string, Moment>();
 
   constructor(world: World, features: readonly OperatorActions[]) {
     this.world = world;
@@ -70,10 +73,11 @@ export class Operator implements Actor {
     for (const { heal } of this.#features) heal?.(this);
   }
 
-  unfinished(): string | undefined {
-    return this.#open === 0
-      ? undefined
-      : `${pluralize(this.#open, 'operator command')} still pending`;
+  unfinished(): Wait | undefined {
+    if (this.#open === 0) return undefined;
+    const [kind, since] = [...this.#unanswered].at(-1) ?? [];
+    const reason = `${pluralize(this.#open, 'operator command')} still pending`;
+    return { reason: kind === undefined ? reason : `${reason}, such as ${kind}`, since };
   }
 
   /** The machine of the `at`-th node in the cluster, wrapping around. */
@@ -97,7 +101,17 @@ export class Operator implements Actor {
   /** `replied` gets undefined on timeout. */
   command(node: number, command: Command, replied?: (reply: Reply | undefined) => void): void {
     const { world } = this;
-    this.send((end) => world.command(world.options.clients, node, command, end), replied);
+    const { kind } = command;
+    const since = this.#unanswered.get(kind) ?? { event: world.events + 1, atUs: world.nowUs };
+    this.#unanswered.delete(kind);
+    this.#unanswered.set(kind, since);
+    this.send(
+      (end) => world.command(world.options.clients, node, command, end),
+      (reply) => {
+        if ((statusIn(reply) ?? 503) !== 503) this.#unanswered.delete(kind);
+        replied?.(reply);
+      },
+    );
   }
 
   /** Sends the command to one node after another, until one accepts or rejects it. */

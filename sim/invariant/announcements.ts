@@ -21,7 +21,11 @@ export function announcements(): Checker {
       world.judged();
       for (const node of cluster) {
         const misled = cluster.find((other) => !isKnownTo(other, node));
-        if (misled) return `n${misled.index} has a stale announcement of n${node.index}`;
+        if (misled)
+          return {
+            reason: `n${misled.index} has a stale announcement of n${node.index}`,
+            records: [`node/${node.id}`],
+          };
       }
       return undefined;
     },

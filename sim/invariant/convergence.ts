@@ -4,11 +4,12 @@
 // times in tombstones if a node is Byzantine, since digests exclude them.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
-import type { StoredRecord } from '../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../core/crdt/record.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
 import { type Checker, type Finding, on } from '../check/checker.ts';
 import { deletedMs, trueMs } from '../check/content.ts';
-import { explainRecord, recordText, vectorOfDisk } from '../check/explanation.ts';
+import { explainRecord, recordText, seenSeq, vectorOfDisk } from '../check/explanation.ts';
+import type { Unsettled } from '../world/wait.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
 const INVARIANT = 'all nodes converge on the same records';
@@ -26,7 +27,7 @@ export function convergence(): Checker {
   };
 }
 
-function waitsFor(world: WorldView): string | undefined {
+function waitsFor(world: WorldView): Unsettled {
   const nodes = world.cluster;
   const [first, ...others] = nodes;
   if (others.length === 0) return undefined;
@@ -35,12 +36,26 @@ function waitsFor(world: WorldView): string | undefined {
   const vector = vectorOfDisk(first!.disk);
   const odd = others.find(({ disk }) => !sameVector(vector, vectorOfDisk(disk)));
   if (odd !== undefined) {
-    return `the vectors of n${first!.index} and n${odd.index} differ: ${difference(first!, odd)}`;
+    const reason = `the vectors of n${first!.index} and n${odd.index} differ: ${difference(first!, odd)}`;
+    return { reason, records: firstMissing(first!, odd) };
   }
   // Damage and Byzantine nodes cause a divergence that is repaired only once the vectors are equal.
   const mayBeApart = world.ledger.replacements.has('damaged') || world.options.liars > 0;
-  const apart = mayBeApart ? others.find((node) => different(world, node, true)) : undefined;
-  return apart && `n${first!.index} and n${apart.index} have not noticed that they differ`;
+  for (const node of mayBeApart ? others : []) {
+    const record = different(world, node, true)?.record;
+    const reason = `n${first!.index} and n${node.index} have not noticed that they differ`;
+    if (record !== undefined) return { reason, records: [record] };
+  }
+  return undefined;
+}
+
+/** The record of the first write that only one of two vectors covers, if a disk holds it. */
+function firstMissing(a: NodeView, b: NodeView): readonly string[] {
+  const beyond = ({ disk }: NodeView, behind: NodeView): readonly StoredRecord[] =>
+    [...vectorOfDisk(disk).keys()].flatMap((origin) => {
+      return disk.range({ origin, afterSeq: seenSeq(behind.disk, origin), limit: 1 });
+    });
+  return [...beyond(a, b), ...beyond(b, a)].slice(0, 1).map(keyText);
 }
 
 function difference(a: NodeView, b: NodeView): string {

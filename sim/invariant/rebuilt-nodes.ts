@@ -30,13 +30,20 @@ function faultOf({ index, disk }: NodeView, world: WorldView) {
     const { id } = record;
     const isRunning = cluster.some((node) => node.id === id);
     if (replacedBy(record) !== undefined) {
-      if (isRunning) return `n${index} counts ${id} as replaced, although it is running`;
+      if (isRunning)
+        return {
+          reason: `n${index} counts ${id} as replaced, although it is running`,
+          records: [`node/${id}`],
+        };
       continue;
     }
     const url = descriptorFromRecord(record)?.url;
     const there = cluster.find((node) => url === `http://n${node.index}`);
     if (isRunning || areRebuildsAmbiguous(world) || there === undefined) continue;
-    return `n${index} counts ${id} as a member, although ${there.id} runs at its URL`;
+    return {
+      reason: `n${index} counts ${id} as a member, although ${there.id} runs at its URL`,
+      records: [`node/${id}`, `node/${there.id}`],
+    };
   }
   return undefined;
 }

@@ -71,7 +71,7 @@ function eventLines({ deadline, isFinal, atUs }: Diagnosis, traceLine: string): 
   if (deadline.stuck === undefined)
     return row('Deadline', `${passed}; no single event is at fault`);
   return [
-    ...row('Deadline', `${passed}; the last activity of ${deadline.stuck.who} was:`),
+    ...row('Deadline', `${passed}; ${deadline.stuck.what} at this event:`),
     ...row('Event', traceLine),
   ];
 }

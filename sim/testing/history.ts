@@ -15,6 +15,7 @@ import { EPOCH_MS } from '../lib/clock.ts';
 import { quiet } from '../options/table.ts';
 import { Disk } from '../world/disk.ts';
 import type { DiskExchange, Observation } from '../world/observation.ts';
+import { type Wait, waitOf } from '../world/wait.ts';
 import type { WorldView } from '../world/world.ts';
 
 export class History {
@@ -42,6 +43,9 @@ export class History {
       },
       get nowUs(): number {
         return history.#atUs;
+      },
+      get events(): number {
+        return history.#seen.length;
       },
       phase: 'safety',
       unlisted: this.unlisted,
@@ -78,7 +82,11 @@ export class History {
   }
 
   unsettled(): string | undefined {
-    return this.#checker.unsettled?.(this.world);
+    return this.wait()?.reason;
+  }
+
+  wait(): Wait | undefined {
+    return waitOf(this.#checker.unsettled?.(this.world));
   }
 
   pass(us: number): void {

@@ -30,6 +30,8 @@ export function diagnose(violation: Violation, requests: Requests): Diagnosis {
   const history = [...violation.explanation];
   const cause = violation.invariant === THROWS ? history.splice(0, 2).join(': ') : history.pop();
   const request = requests.behind(violation);
+  const poll = violation.deadline && requests.lastOf(/client \d+/.exec(cause ?? '')?.[0] ?? '');
+  if (poll && poll !== request) history.push(`the client's last request: ${summaryOf(poll)}`);
   return {
     ...violation,
     symptom: symptomOf(violation),

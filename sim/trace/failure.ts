@@ -26,7 +26,7 @@ export function failuresOf({ violations, crash, failure = '' }: Result): readonl
   return [...violations, thrown].sort((a, b) => a.event - b.event);
 }
 
-/** The event that a report quotes: the last activity of a stuck client or node, if there is one. */
+/** The event that a report quotes: after a missed deadline, the last progress of what is stuck. */
 export function quotedEvent({ deadline, event }: Violation): number {
   return deadline?.stuck?.event ?? event;
 }

@@ -8,7 +8,7 @@ import type { Allowance } from '../world/allowances.ts';
 import type { Observation, ObservationKind } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 import { foldObservation } from './hash.ts';
-import { LastActivity } from './last-activity.ts';
+import { LastChanges } from './last-changes.ts';
 import type { Tracer } from './tracer.ts';
 
 /** Sees each observation with its number, from 0, after it was added to the hash. */
@@ -30,7 +30,7 @@ export class Recorder {
   readonly violations: Violation[] = [];
   readonly checkers: readonly Checker[];
   readonly tracers: readonly Tracer[];
-  readonly lastActivity: LastActivity = new LastActivity();
+  readonly lastChanges: LastChanges;
   readonly #watching = new Map<ObservationKind, Checker[]>();
   readonly #sink: TraceSink | undefined;
   readonly #recent: Observation[] = [];
@@ -48,6 +48,7 @@ export class Recorder {
     tracers: readonly Tracer[] = [],
   ) {
     this.tracers = tracers;
+    this.lastChanges = new LastChanges(tracers);
     this.#limit = maxViolations;
     this.checkers = factories.map((make) => make());
     this.#sink = sink;
@@ -79,7 +80,7 @@ export class Recorder {
     this.#recent[this.#events % RECENT] = observation;
     this.count(observation.kind);
     const index = this.#events++;
-    this.lastActivity.observe(observation, index + 1);
+    this.lastChanges.observe(observation, index + 1, this.#world?.nodes ?? []);
     this.#sink?.(observation, index, this.hash);
     if (this.isOver && index === this.violations[this.#limit - 1]!.event + MAX_OVERRUN) {
       throw new Error('a process must return to its event loop instead of stepping forever');

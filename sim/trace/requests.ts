@@ -30,7 +30,7 @@ export class Requests {
   readonly #lastOfClient = new Map<string, TracedRequest>();
   /** By node and request number, until the response has left. */
   readonly #open: Map<number, TracedRequest>[] = [];
-  /** The requests that each event received or responded to. */
+  /** The requests that each event sent, received or responded to. */
   readonly #byEvent = new Map<number, readonly TracedRequest[]>();
   /** The last request that changed a record: so far, and as of each write. */
   readonly #byRecord = new Map<string, TracedRequest>();
@@ -57,13 +57,18 @@ export class Requests {
 
   /** Undefined if no request was involved, as in a fault of a timer or a handshake. */
   behind(violation: Violation): TracedRequest | undefined {
-    const { deadline, write, event, isFinal, record = '', explanation } = violation;
-    if (deadline !== undefined) return this.#lastOfClient.get(deadline.stuck?.who ?? '');
+    const { deadline, write, isFinal, record = '', explanation } = violation;
     if (write !== undefined) return this.#byWrite.get(writeKey(record, write));
-    const handled = isFinal ? [] : (this.#byEvent.get(event) ?? []);
+    const event = deadline === undefined ? violation.event : deadline.stuck?.event;
+    const handled = isFinal || event === undefined ? [] : (this.#byEvent.get(event) ?? []);
     if (handled.length === 1) return handled[0];
     const named = handled.find(({ text }) => explanation.at(-1)?.includes(text));
     return named ?? handled.find((one) => refersTo(one, record)) ?? this.#byRecord.get(record);
+  }
+
+  /** `client` is such as `client 0`. */
+  lastOf(client: string): TracedRequest | undefined {
+    return this.#lastOfClient.get(client);
   }
 
   #onSent({ message: { from, to, content }, atUs }: Observed<'sent'>, event: number): void {
@@ -75,6 +80,8 @@ export class Requests {
     const request = { event, atUs, client: from - CLIENTS, node: to, text };
     this.#byPayload.set(isWeb ? content.web : content.command, request);
     this.#byCall.set(content.call, request);
+    // A web request's `call` is the event before its message.
+    this.#link(isWeb ? event - 1 : event, request);
     this.#lastOfClient.set(`client ${request.client}`, request);
   }
 

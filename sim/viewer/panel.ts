@@ -95,7 +95,7 @@ function whenText({ deadline, isFinal, event, atUs }: Diagnosis): string {
   const { stuck } = deadline;
   const passed = `deadline at ${clockText(atUs, 1)}`;
   if (stuck === undefined) return passed;
-  return `${passed}; last activity of ${stuck.who}: event ${stuck.event}, ${clockText(stuck.atUs, 1)}`;
+  return `${passed}; ${stuck.what} at event ${stuck.event}, ${clockText(stuck.atUs, 1)}`;
 }
 
 export function showSelected(state: State, host: PanelHost): void {

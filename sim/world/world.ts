@@ -16,6 +16,7 @@ import type { ClusterSecret } from './cluster-secret.ts';
 import type { LedgerView } from './ledger-view.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
 import type { Command, Cryptography, Policy, Release, SimApp } from './types.ts';
+import type { Unsettled, Wait } from './wait.ts';
 
 /** A read-only view of one machine. */
 export interface NodeView {
@@ -65,6 +66,8 @@ export interface WorldView {
   readonly options: Options;
   readonly seed: number;
   readonly nowUs: number;
+  /** The number of the latest event, as in `--trace`. */
+  readonly events: number;
   readonly ledger: LedgerView;
   readonly phase: Phase;
   readonly nodes: readonly NodeView[];
@@ -125,7 +128,7 @@ export interface World extends WorldView {
 }
 
 /** Returns what a client is still waiting for; undefined once it has been served. */
-export type Visit = () => string | undefined;
+export type Visit = () => Wait | undefined;
 
 /** A source of workload: clients, operators or the internet. */
 export interface Actor {
@@ -138,7 +141,7 @@ export interface Actor {
   /** Faults have stopped: from now on, only earlier faults may cause failures. */
   heal(): void;
   /** What this actor is still waiting for; undefined once all its work has finished. */
-  unfinished(): string | undefined;
+  unfinished(): Unsettled;
 }
 
 export type ActorFactory = (world: World) => Actor;

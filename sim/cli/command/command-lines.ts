@@ -9,7 +9,7 @@ export function replayLines(session: Session): readonly string[] {
   return commandRow('Replay', [...sameRun(session), ...limitOf(session)]);
 }
 
-/** `event` is the number of the failing event, and `events` is the length of the run. */
+/** `event` is the number of the event that the report quotes, and `events` is the length of the run. */
 export function debugLines(session: Session, event: number, events: number): readonly string[] {
   const run = sameRun(session);
   const limit = limitOf(session);

@@ -88,7 +88,7 @@ suiteInChromium('the diagram', (test, start) => {
     })`);
   }
 
-  test('the page opens at the last activity of a stuck client, and gives that event one time', async () => {
+  test('the page opens at the last progress of a stuck client, and gives that event one time', async () => {
     const file = join(directory, 'stuck.html');
     const flags = '--seed 42 --nodes 2 --clients 1 --safety-secs 10 --log-secs 0 --liveness-secs 1';
     const { text } = printedBy(
@@ -99,7 +99,7 @@ suiteInChromium('the diagram', (test, start) => {
     const selected = await selectedIn(file);
     assert.match(selected, new RegExp(`\\bevent\\s+${event}\\s`));
     const card = await browser.run<string>(`document.querySelector('.violation').innerText`);
-    assert.match(selected, new RegExp(`client 0: event ${event}, (\\S+)`).exec(card)![1]!);
+    assert.match(selected, new RegExp(`at event ${event}, (\\S+)`).exec(card)![1]!);
   });
 
   test('the page opens with the event of the failure report selected', async () => {

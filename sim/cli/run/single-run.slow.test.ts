@@ -116,20 +116,26 @@ test('the last node of a strict cluster does not have to recover, and the report
   });
 });
 
-test('a liveness report quotes the last activity of the stuck client or node', () => {
-  const { lines, text } = simulate(
-    ...SMALL,
-    '--liveness-secs',
-    '1',
-    '--delay-us',
-    '500000',
-    '--trace',
-  );
-  const [, event] = /^Deadline +passed at 0:00:11.000000; .* of client 0 was:\nEvent +(\d+) /m.exec(
-    text,
-  )!;
-  const last = lines.findLast((line) => /^ +\d+ +\S+ +c0 +(call|reply|note) /.test(line));
-  assert.is(last!.trim().split(' ')[0], event);
+test('the trace command and the diagram of a liveness report lead to the event that it quotes', () => {
+  inDirectory((directory) => {
+    const file = join(directory, 'stuck.html');
+    const { text } = simulate(
+      ...SMALL,
+      '--liveness-secs',
+      '1',
+      '--delay-us',
+      '500000',
+      '--html',
+      file,
+    );
+    const event = /^Deadline +passed at 0:00:11.000000; .*?\nEvent +(\d+) /ms.exec(text)![1];
+    assert.match(readFileSync(file, 'utf8'), new RegExp(`"stuck":{[^}]*"event":${event}\\b`));
+    const command = /^Trace +akamu sim (.*)\nDraw/ms.exec(text)![1]!;
+    assert.match(command, new RegExp(`--max-events ${Number(event) + 1}$`));
+    const { lines } = simulate(...shellWords(command));
+    const last = lines.filter((line) => /^ +\d+ +0:00:/.test(line)).slice(-20);
+    assert.ok(last.some((line) => line.trim().startsWith(`${event} `)));
+  });
 });
 
 test('the story names up to three changed limits, and counts more', () => {

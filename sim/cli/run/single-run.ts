@@ -11,6 +11,7 @@ import { failureLines } from '../../report/failure-report.ts';
 import { bulletRow, row } from '../../report/layout.ts';
 import { run, type Setup } from '../../run.ts';
 import { checkDeterminism } from '../../trace/compare.ts';
+import { quotedEvent } from '../../trace/failure.ts';
 import { timeText } from '../../trace/line.ts';
 import { defaultPlan } from '../../workloads.ts';
 import { debugLines, replayLines } from '../command/command-lines.ts';
@@ -88,7 +89,7 @@ export function runAndReport(
       (event) => traceLines.get(event) ?? String(event),
       flags.has('verbose'),
     ),
-    ...(failures.length === 0 ? [] : debugLines(session, failures[0]!.event, result.events)),
+    ...(failures.length === 0 ? [] : debugLines(session, quotedEvent(failures[0]!), result.events)),
     ...closing,
   ];
   for (const line of lines) session.print(line);

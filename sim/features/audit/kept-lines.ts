@@ -9,8 +9,8 @@ import type { DiskView } from '../../world/observation.ts';
 import { isExempt } from '../../world/release.ts';
 
 export function keptAuditLines(): Checker {
-  /** The lines that have been readable on each disk. */
-  const linesOn = perDisk(() => new Set<string>());
+  /** The lines that have been readable on each disk, with the ID of their latest page. */
+  const linesOn = perDisk(() => new Map<string, string>());
   return {
     name: 'kept-audit-lines',
     assumesHonestPeers: true,
@@ -18,7 +18,7 @@ export function keptAuditLines(): Checker {
       const lines = linesOn(node, world);
       if (isExempt(world.nodes[node]!, 'audit-log')) lines.clear();
       else if (after && isReadable(after, world.nodes[node]!.disk))
-        for (const line of readAuditPage(after).lines) lines.add(line);
+        for (const line of readAuditPage(after).lines) lines.set(line, after.id);
       return undefined;
     }),
     unsettled: (world) => {
@@ -26,9 +26,10 @@ export function keptAuditLines(): Checker {
         const lines = linesOn(node, world);
         const pages = [...disk.records()].filter((record) => isReadable(record, disk));
         const readable = new Set(pages.flatMap((page) => readAuditPage(page).lines));
-        const lost = [...lines].find((line) => !readable.has(line));
+        const [lost, page] = [...lines].find(([line]) => !readable.has(line)) ?? [];
         if (lines.size > 0) world.judged();
-        if (lost !== undefined) return `n${node} has lost the audit line ${lost}`;
+        if (lost !== undefined)
+          return { reason: `n${node} has lost the audit line ${lost}`, records: [`audit/${page}`] };
       }
       return undefined;
     },

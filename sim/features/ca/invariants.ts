@@ -92,7 +92,12 @@ export function rollover(): Checker {
       const waiting = storedFiles({ cluster })
         .filter(isChain)
         .find((file) => file.newKey?.isLocal && !distributed.has(keyOf(file)));
-      return waiting && `the CA key ${keyOf(waiting)} has not taken over`;
+      return (
+        waiting && {
+          reason: `the CA key ${keyOf(waiting)} has not taken over`,
+          records: [`ca-file/${waiting.id}`],
+        }
+      );
     },
   };
 }
@@ -149,7 +154,12 @@ export function rootCrls(): Checker {
             serialsIn(files, root).some((each) => !serials.includes(each)),
           );
       });
-      return behind && `n${behind.index} serves an incomplete root CRL`;
+      return (
+        behind && {
+          reason: `n${behind.index} serves an incomplete root CRL`,
+          records: files.map(({ id }) => `ca-file/${id}`),
+        }
+      );
     },
   };
 }
@@ -187,7 +197,12 @@ export function servedChains(): Checker {
     ...checker,
     unsettled: ({ cluster }) => {
       const stale = withdrawn.size > 0 ? cluster.find(servesWithdrawnChain) : undefined;
-      return stale && `n${stale.index} serves a withdrawn chain`;
+      return (
+        stale && {
+          reason: `n${stale.index} serves a withdrawn chain`,
+          records: [...withdrawn].map((id) => `ca-chain/${id}`),
+        }
+      );
     },
   };
 }

@@ -29,7 +29,12 @@ export function exclusion(): Checker {
         if (!node.isReady || !isRemoved(world, node.id)) return false;
         return !world.excused('displaced-member', mayBeUnrecognized(node, world));
       });
-      return serving && `n${serving.index} was removed, but is still ready`;
+      return (
+        serving && {
+          reason: `n${serving.index} was removed, but is still ready`,
+          records: [`node/${serving.id}`],
+        }
+      );
     },
   };
 }

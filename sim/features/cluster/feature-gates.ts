@@ -79,7 +79,10 @@ export function featureGates(): Checker {
       const common = Math.min(...cluster.map(protocolOf));
       const closed = cluster.find(({ disk, id }) => openedIn(disk.get('node', id)) < common);
       return (
-        closed && `the gates of n${closed.index} are closed, although all speak protocol ${common}`
+        closed && {
+          reason: `the gates of n${closed.index} are closed, although all speak protocol ${common}`,
+          records: cluster.map(({ id }) => `node/${id}`),
+        }
       );
     },
   };

@@ -1,13 +1,15 @@
 // The clients of the key-value workload. They put, get, delete and take leases at random nodes, and
 // never retry. After the faults end, they read every key at every node until all nodes agree.
 
-import type { kv } from '../../../core/features/kv/kv.ts';
+import { keyText } from '../../../core/crdt/record.ts';
+import { ENTRY, type kv } from '../../../core/features/kv/kv.ts';
 import type { CommandOf } from '../../../core/runtime/module.ts';
 import { HOUR, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Decision, KvDecision, Planner } from '../../plan/plan.ts';
 import { sendWithTimeout } from '../../world/command.ts';
 import type { Command } from '../../world/types.ts';
+import type { Unsettled } from '../../world/wait.ts';
 import type { Actor, World } from '../../world/world.ts';
 
 export type KvCommand = CommandOf<typeof kv>;
@@ -68,9 +70,14 @@ export class KvClients implements Actor {
     this.#world.schedule(this.#world.nowUs + COMPARE_US, () => this.heal());
   }
 
-  unfinished(): string | undefined {
+  unfinished(): Unsettled {
     const [key] = this.#unconfirmed;
-    return key && `the nodes do not all return the same value for ${key}`;
+    if (key === undefined) return undefined;
+    const rows = this.#world.cluster
+      .flatMap(({ disk }) => [...disk.records()])
+      .filter((row) => row.kind === ENTRY.name && ENTRY.read(row, 'key') === key);
+    const reason = `the nodes do not all return the same value for ${key}`;
+    return { reason, records: rows.map(keyText) };
   }
 
   #compare(key: string): void {

@@ -79,7 +79,12 @@ export function pruning(): Checker {
     }),
     unsettled: ({ cluster, options }) => {
       const late = options.retentionHours === 0 ? undefined : cluster.find(hasMoreToPrune);
-      return late && `n${late.index} keeps certificates below its watermark`;
+      return (
+        late && {
+          reason: `n${late.index} keeps certificates below its watermark`,
+          records: [`${WATERMARK_KEY.kind}/${WATERMARK_KEY.id}`],
+        }
+      );
     },
   };
 }

@@ -4,6 +4,7 @@
 
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import type { ClientDecision, Decision } from '../../../plan/plan.ts';
+import type { Wait } from '../../../world/wait.ts';
 import type { ActorFactory, Visit, World } from '../../../world/world.ts';
 import type { InternetActor } from '../internet.ts';
 import { SimulatedInternet } from '../internet.ts';
@@ -79,7 +80,7 @@ class Clients implements InternetActor {
     return () => unfinished(client);
   }
 
-  unfinished(): string | undefined {
+  unfinished(): Wait | undefined {
     return this.#clients.map(unfinished).find(Boolean);
   }
 
@@ -142,6 +143,7 @@ class Clients implements InternetActor {
       this.#follow(context, spec);
       return;
     }
+    flow.since = { event: this.#world.events + 1, atUs: this.#world.nowUs };
     this.#transport.send(client, flow, spec, (response) => {
       if (response === undefined) this.#follow(context, { end: 'lost', why: 'no answer' });
       else this.#follow(context, this.#take(stage, context, response));
@@ -200,9 +202,21 @@ class Clients implements InternetActor {
   }
 }
 
-function unfinished({ index, running, waiting }: ClientState): string | undefined {
+function unfinished({ index, running, waiting }: ClientState): Wait | undefined {
   const [flow = waiting[0]] = running;
-  return flow && `client ${index} is still at ${flow.operation} (${flow.stage})`;
+  if (flow === undefined) return undefined;
+  const reason = `client ${index} is still at ${flow.operation} (${flow.stage})`;
+  return { reason, records: awaitedRecords(flow), since: flow.since };
+}
+
+/** The authorization that a flow is at, or else its order and all that the order depends on. */
+function awaitedRecords({
+  memory: { order, authorizations = [], at = 0 },
+}: Flow): readonly string[] {
+  const idOf = (url: string): string => url.slice(url.lastIndexOf('/') + 1);
+  const keys = authorizations.map((url) => `authorization/${idOf(url)}`);
+  if (at < keys.length) return [keys[at]!];
+  return order === undefined ? keys : [`order/${idOf(order)}`, ...keys];
 }
 
 function stageOf(name: string): Stage {

@@ -8,6 +8,7 @@ import type { ChallengeType } from '../../../../core/features/acme/contract/vali
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { type Draws, stream } from '../../../lib/prng.ts';
+import type { Moment } from '../../../world/wait.ts';
 import type { World } from '../../../world/world.ts';
 import { clientKey, type SimKey } from '../crypto.ts';
 import { POLICY } from '../policy.ts';
@@ -101,6 +102,8 @@ export interface Flow {
   readonly mustSucceed: boolean;
   stage: string;
   memory: Memory;
+  /** The first attempt at its current request. */
+  since?: Moment;
   /** Failed requests in this stage. */
   failures: number;
   /** Consecutive badNonce responses. */

@@ -13,6 +13,14 @@ test('a request without an answer keeps the world from settling', () => {
   assert.match(history.unsettled() ?? '', /n0 has not finished GET \/acme\/directory/);
 });
 
+test('unfinished work points at the step that began it', () => {
+  const history = new History(liveness());
+  history.step(0, REQUEST_INPUT);
+  const { events } = history.world;
+  history.step(0, { kind: 'tick' });
+  assert.is(history.wait()?.since?.event, events);
+});
+
 test('a load, probe or CRL build that never returns keeps the world from settling', () => {
   const history = new History(liveness());
   const rows = { keys: [], selections: [], ranges: [] };

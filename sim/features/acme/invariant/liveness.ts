@@ -7,13 +7,14 @@ import type { Effect, Input } from '../../../../core/modules.ts';
 import { type Checker, perProcess } from '../../../check/checker.ts';
 import { timeText } from '../../../check/explanation.ts';
 import { MS } from '../../../lib/clock.ts';
+import type { Moment, Wait } from '../../../world/wait.ts';
 import type { WorldView } from '../../../world/world.ts';
 
 /** Periodic jobs never stop reading, so there may be a recent load whenever the run checks. */
 const RECENT_US = 100 * MS;
 
-/** A process's unfinished work, with a description and start time. */
-type Open = Map<string, { readonly what: string; readonly atUs: number }>;
+/** A process's unfinished work, with a description and the step that began it. */
+type Open = Map<string, Moment & { readonly what: string }>;
 
 export function liveness(): Checker {
   const nodes: Open[] = [];
@@ -27,12 +28,13 @@ export function liveness(): Checker {
           open.set(`request ${input.request}`, {
             what: `${input.web.method} ${input.web.target}`,
             atUs,
+            event: world.events,
           });
         } else open.delete(taskOf(input));
         for (const effect of effects) {
           const what = taskOf(effect);
           if (effect.kind === 'respond') open.delete(what);
-          else if (what !== '') open.set(what, { what, atUs });
+          else if (what !== '') open.set(what, { what, atUs, event: world.events });
         }
         return undefined;
       },
@@ -53,13 +55,14 @@ function taskOf(event: Effect | Input): string {
   return isCrl ? `CRL ${event.number} of ${event.ca}` : '';
 }
 
-function oldest(nodes: readonly Open[], world: WorldView): string | undefined {
+function oldest(nodes: readonly Open[], world: WorldView): Wait | undefined {
   for (const { index, isUp } of world.cluster) {
     const first = [...(nodes[index]?.values() ?? [])].find(({ what, atUs }) => {
       return !what.startsWith('load ') || world.nowUs - atUs >= RECENT_US;
     });
     if (isUp && first !== undefined) {
-      return `n${index} has not finished ${first.what}, begun at ${timeText(first.atUs)}`;
+      const reason = `n${index} has not finished ${first.what}, begun at ${timeText(first.atUs)}`;
+      return { reason, since: first };
     }
   }
   return undefined;

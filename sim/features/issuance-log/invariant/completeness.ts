@@ -4,6 +4,7 @@
 
 import { isImported } from '../../../../core/features/ca/imported.ts';
 import { type Checker, on } from '../../../check/checker.ts';
+import type { Wait } from '../../../world/wait.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { canGrow, LOG, logReplicasOf, votesOn } from '../state.ts';
 
@@ -22,7 +23,7 @@ export function logCompleteness(): Checker {
   };
 }
 
-function lacking(world: WorldView): string | undefined {
+function lacking(world: WorldView): Wait | undefined {
   const replicas = logReplicasOf(world);
   for (const { index, disk } of replicas) {
     for (const { kind, id, fields } of disk.records()) {
@@ -32,7 +33,10 @@ function lacking(world: WorldView): string | undefined {
       const behind = replicas.find((replica) => !replica.disk.get('log.place', `${LOG}/${id}`));
       if (behind === undefined) continue;
       const size = votesOn(behind.disk)?.place ?? 0;
-      return `the log of n${behind.index}, of size ${size}, lacks certificate ${id} of n${index}`;
+      return {
+        reason: `the log of n${behind.index}, of size ${size}, lacks certificate ${id} of n${index}`,
+        records: [`certificate/${id}`],
+      };
     }
   }
   return undefined;

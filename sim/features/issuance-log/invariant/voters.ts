@@ -7,8 +7,12 @@ import { faultTolerance } from '../../../../core/features/issuance-log/fault-tol
 import { type LogReplica, logOf } from '../../../../core/features/issuance-log/replica.ts';
 import { type Checker, on } from '../../../check/checker.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
+import type { Wait } from '../../../world/wait.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
-import { canGrow, logReplicasOf } from '../state.ts';
+import { canGrow, LOG, logReplicasOf } from '../state.ts';
+
+/** Only the holder of this lease changes the voters. */
+const WRITE_SLOT = [`lease/log/${LOG}`];
 
 export function logVoters(): Checker {
   /** By machine: the IDs that any machine has had since its process started. */
@@ -33,16 +37,20 @@ export function logVoters(): Checker {
   return { name: 'log-voters', assumesHonestPeers: true, ...hooks, unsettled };
 }
 
-function unsettled(world: WorldView): string | undefined {
+function unsettled(world: WorldView): Wait | undefined {
   for (const node of logReplicasOf(world)) {
     const replica = replicaOf(node);
     if (replica === undefined) continue;
     world.judged();
     const tolerance = faultTolerance(replica);
-    if (tolerance.state === 'settling') return `n${node.index} waits for ${tolerance.awaited}`;
+    if (tolerance.state === 'settling')
+      return { reason: `n${node.index} waits for ${tolerance.awaited}`, records: WRITE_SLOT };
     const { voters } = replica.log.slot!.votes;
     if (!voters.includes(node.id) && canGrow(world))
-      return `n${node.index} is not among the voters ${voters.join()}`;
+      return {
+        reason: `n${node.index} is not among the voters ${voters.join()}`,
+        records: WRITE_SLOT,
+      };
   }
   return undefined;
 }
