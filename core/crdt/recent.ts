@@ -57,6 +57,7 @@ export class Recent {
     stream.rows.splice(firstBeyond(stream.rows, seq), 0, record);
     this.#records.set(keyText(record), record);
     if (this.#records.size > this.#limit) this.#forgetOldest();
+    assert(this.#records.size <= this.#limit, 'the index must stay within its limit');
   }
 
   /** Notes a version from a bulk transfer. Its origin's index then starts after it. */
@@ -104,9 +105,11 @@ export class Recent {
   }
 
   #forgetThrough(stream: Stream, seq: number): void {
+    assert(seq > stream.after, 'the start of a stream must only move forward');
     stream.after = seq;
     for (const record of stream.rows.splice(0, firstBeyond(stream.rows, seq))) {
-      this.#records.delete(keyText(record));
+      const wasIndexed = this.#records.delete(keyText(record));
+      assert(wasIndexed, 'a record in a stream must be indexed by its key');
     }
   }
 }

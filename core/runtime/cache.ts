@@ -49,6 +49,18 @@ export class Cache {
     return this.#young.size + this.#old.size;
   }
 
+  get loadsInFlight(): number {
+    return this.#inFlight.size;
+  }
+
+  /** Like `get`, but it does not count as a use. */
+  peek(key: RecordKey): StoredRecord | null | undefined {
+    const text = keyText(key);
+    const entry = this.#young.get(text) ?? this.#old.get(text);
+    if (entry !== undefined) return entry.record;
+    return this.#isAbsent(key, text) ? null : undefined;
+  }
+
   /** The record; null if it is known to be absent, and undefined on a cache miss. */
   get(key: RecordKey): StoredRecord | null | undefined {
     const text = keyText(key);
@@ -134,7 +146,12 @@ export class Cache {
     this.#old = this.#young;
     this.#young = new Map();
     for (const [text, entry] of dropped) {
+      assert(!this.#old.has(text), 'a key must be in only one generation of the cache');
       if (entry.nextLoad > oldest) this.#young.set(text, entry);
     }
+    assert(
+      this.#young.size === 0 || this.#inFlight.size > 0,
+      'the cache must pin entries only while a load is in flight',
+    );
   }
 }

@@ -5,6 +5,7 @@
 
 import type { Metadata } from '../crdt/metadata.ts';
 import { keyText, type RecordKey, type StoredRecord } from '../crdt/record.ts';
+import { assert } from '../lib/assert.ts';
 
 /** The changes of one step. They become durable together or not at all. */
 export interface Changes {
@@ -74,8 +75,9 @@ export class CommitLog<T> {
     this.#schedule();
   }
 
-  /** Holds `entry` until the changes appended so far are durable. The log must not be clean. */
+  /** Holds `entry` until the changes appended so far are durable. */
   hold(entry: T): void {
+    assert(!this.isClean(), 'an entry must be held only while changes are pending');
     (this.#gathered.length > 0 ? this.#held : this.#flights.at(-1)!.held).push(entry);
   }
 
@@ -112,6 +114,7 @@ export class CommitLog<T> {
   }
 
   #committed(flight: Flight<T>): void {
+    assert(!flight.isCommitted, 'storage must report each commit only once');
     flight.isCommitted = true;
     if (!this.#isHalted) this.#listener.reached('durable');
     this.#land();
@@ -128,6 +131,10 @@ export class CommitLog<T> {
   }
 
   #written(flight: Flight<T>): void {
+    assert(
+      this.#isLanding && flight === this.#flights[0],
+      'a sidecar must belong to the commit that is landing',
+    );
     flight.sidecar = undefined;
     this.#isLanding = false;
     this.#land();
@@ -138,7 +145,8 @@ export class CommitLog<T> {
     this.flush();
     // Releasing an entry may append others to `held`.
     for (const entry of held) if (!this.#isHalted) this.#listener.release(entry);
-    this.#flights.shift();
+    const landed = this.#flights.shift();
+    assert(landed?.held === held, 'commits must land in order');
     this.#isLanding = false;
     this.#schedule();
   }

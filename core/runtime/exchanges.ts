@@ -2,6 +2,8 @@
 // Invariant: every exchange ends exactly once, with a response or a fault, and at most `maxOpen`
 // of them are open at a time.
 
+import { assert } from '../lib/assert.ts';
+
 /** Why an exchange ended without a response. */
 export const EXCHANGE_ERRORS = {
   busy: 'too many syncs in progress',
@@ -29,6 +31,10 @@ export class Exchanges<T extends object> {
     this.#maxOpen = maxOpen;
   }
 
+  get size(): number {
+    return this.#open.size;
+  }
+
   /** Opens an exchange and passes its number to `begin`, unless it has to be rejected at once. */
   open(timeoutMs: number, begin: (exchange: number) => void, ended: Ended<T>): void {
     if (this.#isStopped) ended('stopped');
@@ -54,5 +60,6 @@ export class Exchanges<T extends object> {
   stop(): void {
     this.#isStopped = true;
     for (const exchange of this.#open.keys()) this.end(exchange, 'stopped');
+    assert(this.size === 0, 'a stop must end every exchange');
   }
 }

@@ -7,6 +7,7 @@
 
 import type { RecordKey } from '../crdt/record.ts';
 import type { Release } from '../gossip/contract.ts';
+import { assert } from '../lib/assert.ts';
 import type { Now } from '../lib/time.ts';
 import { type Changes, CommitLog, type Failed, type Storage } from './commit-log.ts';
 import type { Answer } from './contract.ts';
@@ -158,6 +159,7 @@ export class Executor<I, E extends { readonly kind: string }> {
   }
 
   #hold(answer: E & Answer): void {
+    assert(!this.#held.has(answer.request), 'a request must have only one held answer');
     this.#held.set(answer.request, { answer, awaits: 2 });
     this.afterDurable(() => this.#advance(answer.request));
   }

@@ -2,9 +2,15 @@
 // by only one entry each.
 // Invariant: between two turns of an owner that has entries, no other owner has more than one.
 
+import { assert } from '../lib/assert.ts';
+
 export class FairQueue<T> {
   /** By owner, in the order of their turns. Each owner's entries are oldest first, and never empty. */
   readonly #byOwner = new Map<string, T[]>();
+
+  get isEmpty(): boolean {
+    return this.#byOwner.size === 0;
+  }
 
   push(owner: string, entry: T): void {
     const entries = this.#byOwner.get(owner);
@@ -22,10 +28,11 @@ export class FairQueue<T> {
     return undefined;
   }
 
-  /** The entry must be in the queue. */
   remove(owner: string, entry: T): void {
-    const entries = this.#byOwner.get(owner)!;
-    entries.splice(entries.indexOf(entry), 1);
+    const entries = this.#byOwner.get(owner) ?? [];
+    const at = entries.indexOf(entry);
+    assert(at >= 0, 'an entry must be in the queue to be removed');
+    entries.splice(at, 1);
     if (entries.length === 0) this.#byOwner.delete(owner);
   }
 

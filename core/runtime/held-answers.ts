@@ -2,6 +2,7 @@
 // Never here: when a wait ends (core/gossip/consistency/acknowledgements.ts).
 
 import type { Release } from '../gossip/contract.ts';
+import { assert } from '../lib/assert.ts';
 import type { Context } from './context.ts';
 import type { Answer, App } from './contract.ts';
 import type { Registry } from './registry.ts';
@@ -17,13 +18,16 @@ export class HeldAnswers<A extends App> {
   }
 
   hold(node: Context<A>, answer: Answer<A>, input: A['input'] | undefined): Answer<A> {
+    assert(!this.#held.has(answer.request), 'a request must have only one held answer');
     this.#held.set(answer.request, { sinceMonoMs: node.now.monoMs, input });
     return { ...answer, isHeld: true };
   }
 
   /** Returns the error to send in place of the answer, if it was rejected. */
   release(node: Context<A>, { request, outcome }: Release): readonly Answer<A>[] {
-    const { sinceMonoMs, input } = this.#held.get(request)!;
+    const held = this.#held.get(request);
+    assert(held !== undefined, 'an answer must be held when it is released');
+    const { sinceMonoMs, input } = held;
     this.#held.delete(request);
     throttleOf(node).noteRelease(node.now.monoMs - sinceMonoMs);
     if (outcome !== 'rejected') return [];

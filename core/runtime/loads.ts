@@ -34,6 +34,7 @@ export class Loads<T extends Task> {
     const { selections, ranges } = miss;
     for (const key of miss.keys) task.missed.push(key);
     const keys = task.loads > LIMITS.loadsApart ? distinctKeys(task.missed) : miss.keys;
+    assert(keys.length + selections.length + ranges.length > 0, 'a load must read something');
     const load = this.#cache.beginLoad();
     const effect = { kind: 'load', load, keys, selections, ranges } as const;
     this.#parked.set(load, { task, effect });
@@ -54,8 +55,17 @@ export class Loads<T extends Task> {
       for (const record of loaded.selections.flat()) this.#cache.fill(record, record);
     }
     this.#cache.endLoad(load);
+    assert(
+      this.#cache.loadsInFlight === this.#parked.size,
+      'each load in flight must have one parked task',
+    );
+    assert(
+      effect.keys.every((key) => this.#cache.peek(key) !== undefined),
+      'every key of a load must be cached when it ends',
+    );
     remember(task.memory, effect, loaded);
     const isAbandoned = task.request !== undefined && this.#abandoned.delete(task.request);
+    assert(this.#abandoned.size <= this.#parked.size, 'an abandoned request must have a load');
     return isAbandoned ? [] : [task];
   }
 

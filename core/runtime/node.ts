@@ -22,7 +22,7 @@ import type { Registry } from './registry.ts';
 import { type InvalidWrite, State } from './state.ts';
 import { throttleOf } from './throttle.ts';
 import { forgetRows, freshMemory, Miss, NeedsBarrier, Transaction } from './transaction.ts';
-import { type Task, WaitQueue } from './wait-queue.ts';
+import { type Task, type Waiting, WaitQueue } from './wait-queue.ts';
 
 type Named = { readonly kind: string };
 
@@ -111,6 +111,11 @@ export class Node<A extends App, Command extends Named> {
     return { cached: this.#state.cache.size, parked: this.#loads.size + this.#waiting.size };
   }
 
+  /** The tasks that wait for anything but the database. */
+  get waits(): readonly Waiting[] {
+    return this.#waiting.all;
+  }
+
   step(now: Now, input: RuntimeInput<A, Command> | A['input']): readonly RuntimeEffect<A>[] {
     this.#state.now = now;
     const isOverruled =
@@ -131,6 +136,10 @@ export class Node<A extends App, Command extends Named> {
       if (isReady && !this.#wasReady) this.#trigger('ready');
       this.#wasReady = isReady;
     } while (this.#runnable.length > 0);
+    assert(
+      throttleOf(this.#state).size <= this.#loads.size + this.#waiting.size,
+      'a request in the throttle queue must be parked',
+    );
     this.#planWake();
     return this.#effects;
   }
@@ -167,6 +176,7 @@ export class Node<A extends App, Command extends Named> {
   }
 
   #boot(): void {
+    assert(this.#expiryClock === undefined, 'a node must boot only once');
     const { gossip, now } = this.#state;
     if (gossip !== undefined) this.#effects.push(this.#state.reincarnate());
     this.#trigger('start');
@@ -293,6 +303,10 @@ export class Node<A extends App, Command extends Named> {
       task.memory.isFirstAttempt = false;
     }
     const { response, answer, isRejected, wait, next } = outcome ?? {};
+    assert(
+      task.request === undefined || (response === undefined) !== (wait === undefined),
+      'a request must either get a response or wait',
+    );
     const invalid = isRejected ? undefined : this.#commit(tx);
     if (invalid !== undefined) {
       // A handler that writes a sidecar has already changed its memory, which only a restart undoes.
@@ -310,7 +324,8 @@ export class Node<A extends App, Command extends Named> {
   }
 
   #respond(task: Runnable<A>, response: A['response'], dots?: readonly Dot[]): void {
-    const request = task.request!;
+    const { request } = task;
+    assert(request !== undefined, 'a response must belong to a request');
     throttleOf(this.#state).remove(request);
     this.#answer({ kind: 'respond', request, response }, dots, task);
   }

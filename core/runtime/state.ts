@@ -117,6 +117,7 @@ export class State<A extends App> implements Context<A>, Backing<A> {
 
   /** Applies all of a transaction or none. Returns undefined if it changes nothing durable. */
   commit(tx: Transaction<A>): Persist | InvalidWrite | undefined {
+    assert(tx.replica === this.replica, 'a transaction must commit on the state that it has read');
     const { cache, recent, leases } = this;
     const changes: Change[] = [];
     const drafts: Draft[] = [];
@@ -134,6 +135,10 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     if (invalid !== undefined) return invalid;
     const forget = [...remove.map(keyOf), ...tx.forgotten];
     const metadata = changedMetadata(this.replica, state);
+    assert(
+      tx.sidecar === undefined || drafts.length > 0,
+      'a sidecar must be written together with a local record',
+    );
     this.replica = state;
     if (put.length + forget.length + metadata.size + drafts.length === 0) return undefined;
     // A merge has looked up each record, so a new one is known to be absent. Replication also

@@ -8,6 +8,7 @@
 // Never here: which requests start new work (the modules).
 
 import type { RecordKey } from '../crdt/record.ts';
+import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
 import { type Context, slot } from './context.ts';
 import { FairQueue } from './fair-queue.ts';
@@ -55,6 +56,11 @@ export class Throttle {
     this.#refilledMonoMs = node.now.monoMs;
   }
 
+  /** How many requests are queued. */
+  get size(): number {
+    return this.#byRequest.size;
+  }
+
   /** Whether a request may start now. It takes one token, however often its handler runs. */
   tryAdmit(memory: Memory): boolean {
     const { gossip } = this.#node;
@@ -77,6 +83,8 @@ export class Throttle {
   enqueue(request: number, memory: Memory, { owner, counters }: Work): Wait | undefined {
     const ticket = ticketOf(memory);
     if (ticket.state === 'queued' || !this.#makeRoomFor(owner)) return undefined;
+    assert(!this.#byRequest.has(request), 'a request must have only one place in the queue');
+    assert(this.size < LIMITS.throttleQueue, 'the throttle queue must stay within its limit');
     ticket.state = 'queued';
     const queued = { request, ticket, owner, counters };
     this.#queue.push(owner, queued);
@@ -96,7 +104,8 @@ export class Throttle {
   admitQueued(): readonly RecordKey[] {
     const keys = this.#evicted.splice(0).map(waitKey);
     while (this.#byRequest.size > 0 && this.#takeToken()) {
-      const queued = this.#queue.shift()!;
+      const queued = this.#queue.shift();
+      assert(queued?.ticket.state === 'queued', 'a request must be queued when its turn comes');
       queued.ticket.state = 'admitted';
       this.#forget(queued);
       keys.push(waitKey(queued.request));
@@ -125,11 +134,14 @@ export class Throttle {
   #forget(queued: Queued): void {
     this.#byRequest.delete(queued.request);
     this.#count(queued, -1);
+    assert(this.#queue.isEmpty === (this.size === 0), 'the queue must match its index by request');
+    assert(this.size > 0 || this.#pending.size === 0, 'an empty queue must add to no counter');
   }
 
   #count({ counters }: Work, change: 1 | -1): void {
     for (const counter of counters) {
       const count = (this.#pending.get(counter) ?? 0) + change;
+      assert(count >= 0, 'a request must leave only the counters that it has entered');
       if (count === 0) this.#pending.delete(counter);
       else this.#pending.set(counter, count);
     }

@@ -2,6 +2,7 @@
 // Invariant: a task leaves exactly once: when its key changes, on timeout, or when it is abandoned.
 
 import { keyText, type RecordKey } from '../crdt/record.ts';
+import { assert } from '../lib/assert.ts';
 import type { Memory } from './transaction.ts';
 
 /** An input, or one page of a job, that the node is processing. */
@@ -18,7 +19,7 @@ export interface Task {
   readonly missed: RecordKey[];
 }
 
-interface Waiting<T> {
+export interface Waiting<T = Task> {
   readonly task: T;
   readonly key: string;
   readonly untilMonoMs: number;
@@ -36,11 +37,22 @@ export class WaitQueue<T extends Task> {
     return this.#size;
   }
 
+  get all(): readonly Waiting<T>[] {
+    if (this.#size === 0) return [];
+    const all = [...this.#byKey.values()].flatMap((waiting) => [...waiting]);
+    assert(all.length === this.#size, 'the size of the wait queue must match its tasks');
+    return all;
+  }
+
   /**
    * Waits until `monoMs` or the task's deadline, whichever is earlier. Waiting for the same record
    * again does not extend the timeout, or one that keeps changing would hold the task forever.
    */
   enter(task: T, key: RecordKey, monoMs: number): void {
+    assert(
+      task.request === undefined || !this.#byRequest.has(task.request),
+      'a request must wait for one thing at a time',
+    );
     const text = keyText(key);
     const before = this.#latest.get(task);
     const limitMonoMs = before?.key === text ? before.untilMonoMs : task.memory.deadlineMonoMs;
@@ -61,8 +73,7 @@ export class WaitQueue<T extends Task> {
 
   /** The tasks that have timed out. */
   expire(monoMs: number): readonly T[] {
-    const all = [...this.#byKey.values()].flatMap((waiting) => [...waiting]);
-    const tasks = this.#remove(all.filter(({ untilMonoMs }) => untilMonoMs <= monoMs));
+    const tasks = this.#remove(this.all.filter(({ untilMonoMs }) => untilMonoMs <= monoMs));
     for (const task of tasks) this.#latest.delete(task);
     return tasks;
   }
@@ -78,12 +89,17 @@ export class WaitQueue<T extends Task> {
     for (const waiting of leaving) {
       const { task, key } = waiting;
       const others = this.#byKey.get(key)!;
-      others.delete(waiting);
+      const wasWaiting = others.delete(waiting);
+      assert(wasWaiting, 'a task must leave the wait queue only once');
       if (others.size === 0) this.#byKey.delete(key);
       if (task.request !== undefined) this.#byRequest.delete(task.request);
       tasks.push(task);
     }
     this.#size -= tasks.length;
+    assert(
+      this.#byKey.size <= this.#size && this.#byRequest.size <= this.#size,
+      'the indexes of the wait queue must hold only waiting tasks',
+    );
     return tasks;
   }
 }

@@ -4,7 +4,7 @@
 // Invariants: every request ends exactly once, and no effect reveals a sidecar that was not written.
 
 import type { NetworkInput } from '../../gossip/contract.ts';
-import { unreachable } from '../../lib/assert.ts';
+import { assert, unreachable } from '../../lib/assert.ts';
 import { InFlight } from '../../lib/in-flight.ts';
 import type { Json } from '../../lib/json.ts';
 import { LIMITS } from '../../lib/limits.ts';
@@ -165,6 +165,7 @@ export class Host<A extends App, Command extends { readonly kind: string }> {
     };
     this.#exchanges.open(EXCHANGE_TIMEOUT_MS, begin, (outcome) => {
       this.#revealing.delete(opened);
+      assert(this.#revealing.size <= this.#exchanges.size, 'a revealing exchange must be open');
       ended(outcome);
     });
   }
@@ -177,6 +178,7 @@ export class Host<A extends App, Command extends { readonly kind: string }> {
       this.#requests.take(request)?.(undefined);
       this.submit({ kind: 'abandon', request });
     }
+    assert(this.#requests.size === 0, 'a stall must end every request');
   }
 
   #recover(): void {

@@ -3,6 +3,7 @@
 // Invariant: only a peer that has invited it is polled, with one poll at a time. Any failure ends
 // the polling until the next invitation.
 
+import { assert } from '../../lib/assert.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../lib/json.ts';
 import type { Ended } from '../exchanges.ts';
 import type { SyncCall, SyncRequest } from './peer-calls.ts';
@@ -36,6 +37,7 @@ export class ReversePoller {
   #poll(call: SyncCall, id: Json, response: Json | null): void {
     if (this.#isStopped) return;
     const { peer } = call;
+    assert(this.#polled.has(peer), 'a peer must have invited a poll');
     this.#ports.call(
       { ...call, ask: { reverse: id }, push: response, isBrief: true },
       (outcome) => {

@@ -13,6 +13,7 @@
 // a direct call has failed or hung while the peer was polling, and direct calls are still tried.
 
 import { readProtocol } from '../../gossip/versions/protocol.ts';
+import { assert } from '../../lib/assert.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../lib/json.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import { type Ended, Exchanges } from '../exchanges.ts';
@@ -108,6 +109,7 @@ export class ReverseSync {
     const hold = (exchange: number): void => void link.held.add((held = exchange));
     this.#polls.open(LIMITS.reversePollMs, hold, (outcome) => {
       link.held.delete(held);
+      assert(link.held.size <= this.#polls.size, 'a held poll must be open');
       ended(outcome === 'timeout' ? replyTo(link) : outcome);
     });
   }
