@@ -14,6 +14,11 @@ export type Observed<K extends ObservationKind> = Extract<Observation, { kind: K
 /** A commit of a process, or of the replay that precedes it. */
 export type Commit = Observed<'durable' | 'replayed'>;
 
+/** How many of the core's `persist` effects a commit holds. The host also commits keys of its own. */
+export function countPersists({ changes }: Observed<'durable'>): number {
+  return changes.filter((change) => 'kind' in change).length;
+}
+
 /** A violation as a checker reports it. */
 export interface Finding {
   /** A new invariant needs an entry in invariants.ts. */

@@ -9,7 +9,7 @@ import { originalVector, wantsInFull } from '../../core/gossip/sync/vector-codec
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { pluralize } from '../../core/lib/time.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
-import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
+import { type Checker, countPersists, type Finding, type Observed, on } from '../check/checker.ts';
 import { includes } from '../check/content.ts';
 import { lostTombstone, nodeFinding, recordFinding, seenSeq } from '../check/explanation.ts';
 import { nameOf } from '../trace/line.ts';
@@ -48,8 +48,9 @@ export function durableBeforeVisibleChecker(rules?: OutputRules): Checker {
         nodes[node] = { emitted: 0, durable: 0, waits: new Map(), forgotten: new Set() };
       },
       step: ({ node, effects }) => emit(nodes[node]!, effects, rules),
-      durable: ({ node, changes }, { ledger }) => {
-        nodes[node]!.durable += changes.length;
+      durable: (seen, { ledger }) => {
+        const { node } = seen;
+        nodes[node]!.durable += countPersists(seen);
         for (const { key, after } of ledger.lastCommit)
           if (!after) nodes[node]!.forgotten.add(keyText(key));
       },

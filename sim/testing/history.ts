@@ -121,7 +121,8 @@ export class History {
   ): void {
     const own = records.filter(({ dot }) => dot.origin === `n${node}.1`);
     const seq = own.length === 0 ? {} : { 'replica/seq': String(own.at(-1)!.dot.seq) };
-    const changes = { records, forget, metadata: new Map(Object.entries({ ...seq, ...metadata })) };
+    const entries = new Map(Object.entries({ ...seq, ...metadata }));
+    const changes = { kind: 'persist', records, forget, metadata: entries };
     this.disks[node]!.apply(changes);
     this.see({ kind: 'durable', atUs: ++this.#atUs, node, changes: [changes] });
   }

@@ -26,6 +26,15 @@ test('an answer that overtakes the commit before it is caught', () => {
   assert.match(history.findings[0]!.explanation.at(-1) ?? '', /1 earlier commit not yet durable/);
 });
 
+test("a commit of the host's own does not count for one of the core", () => {
+  const history = new History(durableBeforeVisible());
+  const changes = [{ records: [], forget: [], metadata: new Map() }];
+  history.see({ kind: 'durable', atUs: 0, node: 0, changes });
+  history.step(0, { kind: 'tick' }, [PERSIST, RESPOND]);
+  history.visible(0, RESPOND);
+  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /1 earlier commit not yet durable/);
+});
+
 test('a response that the core emitted before its persist is caught by its content', () => {
   const history = new History(durableBeforeVisible());
   history.step(0, { kind: 'tick' }, [RESPOND, PERSIST]);
