@@ -12,8 +12,8 @@ export function recordsIn(input: Input): readonly StoredRecord[] {
   const delta = deltaIn(input);
   if (!isJsonObject(delta)) return NONE;
   const scan = delta['listing'];
-  const records = decode(delta['records']);
-  return isJsonObject(scan) ? [...records, ...decode(scan['records'])] : records;
+  const records = decodeRecords(delta['records']);
+  return isJsonObject(scan) ? [...records, ...decodeRecords(scan['records'])] : records;
 }
 
 export function isCompleteDelta(input: Input): boolean {
@@ -28,7 +28,7 @@ export function deltaIn(input: Input): Json | undefined {
   return isJsonObject(input.answer) ? input.answer['page'] : undefined;
 }
 
-function decode(entries: Json | undefined): readonly StoredRecord[] {
+export function decodeRecords(entries: Json | undefined): readonly StoredRecord[] {
   if (!Array.isArray(entries) || entries.length === 0) return NONE;
   const records: StoredRecord[] = [];
   for (const entry of entries as readonly Json[]) {

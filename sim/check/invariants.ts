@@ -25,6 +25,22 @@ export const SYMPTOMS = {
     'An operator would see {node} copy a whole database to repair a few records.',
   'an interrupted download resumes':
     'An operator would see the download of {node} return to 0%, and wait longer for it to be ready.',
+  'a delta is bounded, makes progress and repeats nothing':
+    'An operator would see {node} use more bandwidth, and its peers catch up slowly or never.',
+  'a node that can call a peer invites no reverse syncs':
+    'An operator would see the peers of {node} poll it, although no firewall is in the way.',
+
+  // The runtime
+  'every wait ends within its bound':
+    'Clients or peers of {node} would time out, or its background work would stop.',
+  'every request is answered once, or is parked':
+    'A client of {node} would never get its response, or {node} would run out of memory.',
+  'an effect is performed as soon as the disk allows':
+    'Clients or peers of {node} would wait for a response that is ready.',
+  'a load sees every earlier commit and no later one':
+    '{node} would act on records that do not match its version vector.',
+  'memory matches the disk':
+    'Clients and peers of {node} would get other results after a restart or a cache miss.',
 
   // What a client can rely on
   'a response reflects every write that its node had stored':

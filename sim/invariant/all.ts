@@ -2,9 +2,11 @@
 
 import type { CheckerFactory } from '../check/checker.ts';
 import { announcements } from './announcements.ts';
+import { caches } from './caches.ts';
 import { convergence } from './convergence.ts';
 import { copies } from './copies.ts';
 import { deletions } from './deletions.ts';
+import { deltaCost } from './delta-cost.ts';
 import { digests } from './digests.ts';
 import { dots } from './dots.ts';
 import { downloadCost } from './download-cost.ts';
@@ -17,6 +19,8 @@ import { leaseEpochs } from './lease-epochs.ts';
 import { members } from './members.ts';
 import { merges } from './merges.ts';
 import { monotonicityStored } from './monotonicity-stored.ts';
+import { peerCalls } from './peer-calls.ts';
+import { pendingEffects } from './pending-effects.ts';
 import { readiness } from './readiness.ts';
 import { succession } from './rebuilt-nodes.ts';
 import { repairCost } from './repair-cost.ts';
@@ -27,8 +31,18 @@ import { storms } from './storms.ts';
 import { timestamps } from './timestamps.ts';
 import { tombstones } from './tombstones.ts';
 import { vector } from './vector.ts';
+import { waits } from './waits.ts';
 import { watermarks } from './watermarks.ts';
 import { wrongClock } from './wrong-clock.ts';
+
+/** Those of the runtime's own bookkeeping. Every workload has them. */
+export const RUNTIME_CHECKERS: readonly CheckerFactory[] = [
+  waits,
+  pendingEffects,
+  peerCalls,
+  caches,
+  deltaCost,
+];
 
 export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   durability,
@@ -59,4 +73,5 @@ export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   copies,
   repairCost,
   downloadCost,
+  ...RUNTIME_CHECKERS,
 ];

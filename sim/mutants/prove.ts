@@ -4,6 +4,7 @@
 
 import type { Mutant, Mutation } from '../check/mutant.ts';
 import type { Result } from '../check/verdict.ts';
+import { RUNTIME_CHECKERS } from '../invariant/all.ts';
 import { type Plan, sorted } from '../plan/plan.ts';
 import { run, type Setup } from '../run.ts';
 import { defaultPlan, workloadOf } from '../workloads.ts';
@@ -75,8 +76,14 @@ export function runDefective(mutant: Mutant, plan: Plan, setup: Partial<Setup>):
   }
 }
 
+/**
+ * Most mutants edit the inputs or effects of a node behind its back. The checkers of the runtime's
+ * bookkeeping would notice that at once, and hide whether the intended checker works.
+ */
 function runWith(plan: Plan, setup: Partial<Setup>): Result {
-  return run(plan, { ...workloadOf(plan), maxEvents: MAX_EVENTS, ...setup });
+  const workload = workloadOf(plan);
+  const checkers = workload.checkers.filter((one) => !RUNTIME_CHECKERS.includes(one));
+  return run(plan, { ...workload, checkers, maxEvents: MAX_EVENTS, ...setup });
 }
 
 /** A defect may also be caught by an assertion in the core. */

@@ -158,6 +158,10 @@ export class Machine implements NodeView, Platform {
     return this.#running?.host.isStalled === true;
   }
 
+  get isClean(): boolean {
+    return this.#running?.host.executor.log.isClean() === true;
+  }
+
   get skewedPeers(): readonly string[] {
     return this.#running?.skewedPeers ?? [];
   }

@@ -7,6 +7,7 @@ import type { Schema } from '../../core/crdt/schema.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { WebRequest } from '../../core/lib/web.ts';
 import type { Context } from '../../core/runtime/context.ts';
+import type { Waiting } from '../../core/runtime/wait-queue.ts';
 import type { Draws } from '../lib/prng.ts';
 import type { Timer } from '../lib/queue.ts';
 import type { Options } from '../plan/options.ts';
@@ -33,7 +34,11 @@ export interface NodeView {
   /** What `/readyz` would report. */
   readonly isReady?: boolean;
   /** The running core, for checkers of what it would report. */
-  readonly node?: { readonly context: Context<SimApp> } | undefined;
+  readonly node?:
+    | { readonly context: Context<SimApp>; readonly waits?: readonly Waiting[] }
+    | undefined;
+  /** All of its changes are durable, so no effect has to wait for the disk. */
+  readonly isClean?: boolean;
   /** How many of its tasks wait for the disk, a peer or a record. */
   readonly parked?: number;
   /** It finds its own clock wrong, and so rejects clients. */

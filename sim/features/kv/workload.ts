@@ -3,6 +3,7 @@
 
 import { situationsChecker } from '../../check/situations.ts';
 import type { DeadEnd } from '../../check/verdict.ts';
+import { RUNTIME_CHECKERS } from '../../invariant/all.ts';
 import { convergence } from '../../invariant/convergence.ts';
 import { deletions } from '../../invariant/deletions.ts';
 import { digests } from '../../invariant/digests.ts';
@@ -89,6 +90,7 @@ export const KV: Workload = {
     readiness,
     repairCost,
     downloadCost,
+    ...RUNTIME_CHECKERS,
     () => historyChecker(acknowledged),
   ],
   deadEnd,
