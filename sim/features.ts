@@ -1,6 +1,9 @@
 // The list of features, and Akamu's workload, which is composed of them.
 
+import { planFollowUps } from './features/acme/client/follow-ups.ts';
+import { planEdgeCases } from './features/acme/edge-cases.ts';
 import { planRekeys } from './features/cluster/rekey.ts';
+import { results } from './features/results.ts';
 import { planRaces } from './races/plan.ts';
 import './akamu/types.ts';
 import { APPLICATION } from './akamu/application.ts';
@@ -68,13 +71,16 @@ export const FEATURES: readonly Feature[] = [
 export const CHECKERS: readonly CheckerFactory[] = [
   ...REPLICATION_CHECKERS,
   ...FEATURES.flatMap(({ checkers }) => checkers),
+  () => results(Object.assign({}, ...FEATURES.map(({ models }) => models))),
 ];
 
 export const TRACERS: readonly Tracer[] = FEATURES.flatMap(({ tracer }) => tracer ?? []);
 
+const planAllFaults: Planner = (draws, options) => planFaults(draws, options, drawSettingChanges);
+
 /** Simultaneous decisions run in this order, which affects the trace, so only append. */
 export const PLANNERS: readonly Planner[] = [
-  (draws, options) => planFaults(draws, options, drawSettingChanges),
+  planAllFaults,
   planClients,
   planOperators,
   planRotations,
@@ -98,6 +104,8 @@ export const PLANNERS: readonly Planner[] = [
   planOidc,
   planImports,
   planConfirmations,
+  planEdgeCases,
+  planFollowUps(planAllFaults),
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];

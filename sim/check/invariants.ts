@@ -217,6 +217,12 @@ export const SYMPTOMS = {
     'An operator could find a change to {record} missing from the audit log.',
   'a person is one operator, with the role of their login':
     'Someone who uses single sign-on would have rights on {node} that they were not given.',
+  'a node does exactly what the reference model says':
+    'A client or an operator of {node} would get a wrong response, or {node} would store wrong data.',
+  'an audit line says what happened':
+    'An operator would find a wrong line in the audit log of {node}, or could not verify it.',
+  'a search finds exactly the records that match':
+    'An operator who searches on {node} would miss {record}, or find it by mistake.',
   'a disabled operator is refused':
     'An operator who is disabled or logged out would still have access to {node}.',
   'nothing withdrawn comes back':

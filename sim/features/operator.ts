@@ -3,6 +3,7 @@
 // applies whether or not the node is running.
 
 import { pluralize } from '../../core/lib/time.ts';
+import type { Refusal } from '../../core/runtime/result.ts';
 import { MS, SECOND } from '../lib/clock.ts';
 import type { Decision, OperatorDecision } from '../plan/plan.ts';
 import { sendWithTimeout } from '../world/command.ts';
@@ -10,16 +11,22 @@ import type { Reply } from '../world/observation.ts';
 import type { Command } from '../world/types.ts';
 import type { Moment, Wait } from '../world/wait.ts';
 import type { Actor, OpenRequest, World } from '../world/world.ts';
+import { expectRefusal, refused } from './results.ts';
 
 /** The delay before a command is retried. */
 const RETRY_US: number = 2 * SECOND;
 
 export type Operation = (operator: Operator, decision: OperatorDecision) => void;
 
+/** Sends commands that are invalid or unusual. `pick` differs each time in a run. */
+export type EdgeCase = (operator: Operator, node: number, pick: number) => void;
+
 /** What operators do with one feature. */
 export interface OperatorActions {
   /** By their names in plans and scenario files. */
   readonly operations?: { readonly [name: string]: Operation };
+  /** The operation `edge-case` picks from those of all features. */
+  readonly edgeCases?: readonly EdgeCase[];
   /** Runs before any decision. */
   readonly start?: (operator: Operator) => void;
   /** Runs once faults have stopped. */
@@ -42,6 +49,12 @@ export function job(run: (operator: Operator, node: number, pick: number) => voi
   return (operator, { node, with: what }) => {
     run(operator, operator.member(node), Number(what['pick'] ?? 0));
   };
+}
+
+/** A command that every node must refuse, with this code and a phrase in its message. */
+export function invalid(command: Command, code: Refusal['code'], phrase?: string): EdgeCase {
+  expectRefusal(command, refused(code, phrase));
+  return (operator, node) => operator.command(node, command);
 }
 
 /** The HTTP status of a reply; undefined if there was no response. */
@@ -67,6 +80,10 @@ export class Operator implements Actor {
   perform(planned: Decision): void {
     const decision = planned as OperatorDecision;
     for (const { operations } of this.#features) operations?.[decision.operation]?.(this, decision);
+    if (decision.operation !== 'edge-case') return;
+    const all = this.#features.flatMap(({ edgeCases = [] }) => edgeCases);
+    const pick = Number(decision.with['pick'] ?? 0);
+    all[pick % all.length]!(this, this.member(decision.node), pick);
   }
 
   heal(): void {
@@ -114,14 +131,24 @@ export class Operator implements Actor {
     );
   }
 
+  /** Sends each command once, to the next node, for as long as there are responses. */
+  inTurn(at: number, [command, ...rest]: readonly Command[]): void {
+    if (command === undefined || this.world.phase !== 'safety') return;
+    this.command(this.member(at), command, (reply) => {
+      if (statusIn(reply) !== undefined) this.inTurn(at + 1, rest);
+    });
+  }
+
   /** Sends the command to one node after another, until one accepts or rejects it. */
-  commandAny(at: number, command: Command, mayRetry = true): void {
+  commandAny(at: number, command: Command, mayRetry = true, accepted?: () => void): void {
     const index = this.member(at);
     this.command(index, command, (reply) => {
       const status = statusIn(reply) ?? 503;
-      if (status === 503 && mayRetry) this.later(() => this.commandAny(at + 1, command));
-      else if (status === 200)
-        this.world.mark(`an operator command succeeded: ${command.kind}`, index);
+      if (status === 503 && mayRetry)
+        this.later(() => this.commandAny(at + 1, command, true, accepted));
+      if (status !== 200) return;
+      this.world.mark(`an operator command succeeded: ${command.kind}`, index);
+      accepted?.();
     });
   }
 

@@ -193,6 +193,8 @@ const NO_FAULTS: Focus = {
     availableFromSecs: [10],
     invalidPerHour: [2400],
     everyMistake: [1],
+    edgeCases: [16],
+    followUps: [1],
     lookupsPerHour: [2400],
     realCrypto: [1],
   },

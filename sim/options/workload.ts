@@ -27,6 +27,8 @@ const UNSUPPORTED = {
     'manualPerHour',
     'ssoPerHour',
     'invalidPerHour',
+    'edgeCases',
+    'followUps',
     'resumesPerHour',
     'racesPerHour',
     'caaLookupMs',

@@ -104,6 +104,20 @@ export const RUN_OPTIONS = {
     swarm: [0, 240],
     about: 'Invalid ACME requests, per cluster.',
   },
+  edgeCases: {
+    default: 0,
+    min: 0,
+    max: 1000,
+    swarm: [0, 16, 32],
+    about: 'Rounds of invalid and unusual requests and commands. Nodes also get two more CAs.',
+  },
+  followUps: {
+    default: 0,
+    min: 0,
+    max: 1,
+    swarm: [0, 1, 1],
+    about: 'Follow each revocation, key change or the like with requests that would show its harm.',
+  },
   resumesPerHour: {
     default: 0,
     min: 0,

@@ -3,7 +3,7 @@
 // passes validation can be executed.
 
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
-import { CSR_DEFECTS } from '../features/acme/client/certificate.ts';
+import { CSR_DEFECTS, RARE_MISTAKES } from '../features/acme/client/certificate.ts';
 import { DEFECTS } from '../features/acme/client/exchange-metadata.ts';
 import { KEYS } from '../features/acme/client/flow.ts';
 import { INTERFERENCES, RESUMABLE } from '../features/acme/client/interruptions.ts';
@@ -48,7 +48,11 @@ const BY: OperationMember = {
   default: 'account',
 };
 const MISTAKE: OperationMember = {
-  notation: oneOf([...CSR_DEFECTS, 'another kind of key', 'a deactivated authorization']),
+  notation: oneOf([
+    ...CSR_DEFECTS,
+    'another kind of key',
+    ...RARE_MISTAKES.map(({ mistake }) => mistake),
+  ]),
   default: 'none',
 };
 const PROFILE: OperationMember = { notation: oneOf([...CHOICES, KEYED]), default: 'none' };
@@ -102,6 +106,8 @@ export const OPERATIONS: {
     directory: {},
     wrong: { bend: { notation: oneOf(DEFECTS) } },
     invalid: { pick: PICK },
+    unusual: { pick: PICK },
+    'follow-up': { node: { notation: NODE } },
     'invalid-key-change': {
       mistake: { notation: oneOf(KEY_CHANGE_DEFECTS), default: 'signature' },
     },
@@ -168,6 +174,7 @@ export const OPERATIONS: {
     'preview-manually': { pick: PICK },
     'due-notices': { pick: PICK },
     'issue-manually': { pick: PICK },
+    'edge-case': { pick: PICK },
   },
 };
 

@@ -1,6 +1,7 @@
 // The ACME server in the simulator.
 
 import type { Feature } from '../feature.ts';
+import { ACME_EDGE_CASES } from './edge-cases.ts';
 import { absence } from './invariant/absence.ts';
 import { answers } from './invariant/answers.ts';
 import { availability } from './invariant/availability.ts';
@@ -17,8 +18,11 @@ import { oneCertificate } from './invariant/one-certificate.ts';
 import { reasonsFor503 } from './invariant/reasons-for-503.ts';
 import { reportedKeys } from './invariant/reported-keys.ts';
 import { rules } from './invariant/rules.ts';
+import { searchIndex } from './invariant/search-index.ts';
 import { signerOutages } from './invariant/signer-outages.ts';
 import { takeovers } from './invariant/takeovers.ts';
+import { transactions } from './invariant/transactions.ts';
+import { ACME_MODELS } from './model/results.ts';
 import { AVAILABILITY } from './mutants/availability.ts';
 import { CLUSTER } from './mutants/cluster.ts';
 import { GRANTS } from './mutants/grants.ts';
@@ -53,6 +57,8 @@ export const ACME: Feature = {
     manualIssuance,
     availability,
     reasonsFor503,
+    transactions,
+    searchIndex,
   ],
   mutants: [
     ...HISTORY,
@@ -67,4 +73,6 @@ export const ACME: Feature = {
   ],
   operations: ACME_OPERATIONS,
   tracer: TRACER,
+  models: ACME_MODELS,
+  edgeCases: ACME_EDGE_CASES,
 };

@@ -11,6 +11,8 @@ import { stream } from '../../lib/prng.ts';
 import { sendWithTimeout } from '../../world/command.ts';
 import type { World } from '../../world/world.ts';
 
+type MailReply = Extract<Command, { kind: 'mail-reply' }>;
+
 const READING = stream('post.reading');
 const WHERE = stream('post.where');
 /** The mean time until a user reads an email. */
@@ -22,6 +24,8 @@ const AGAIN_US = 5 * SECOND;
 export interface ReplyData {
   readonly token: string;
   readonly thumbprint: string;
+  /** As in the client's flow. */
+  readonly mistake?: unknown;
 }
 
 export class SimulatedMail {
@@ -67,11 +71,30 @@ export class SimulatedMail {
     const reply = { kind: 'mail-reply', token, from: mail.identifier.value, response } as const;
     const at = draws.below(cluster.length, WHERE, which, nowUs);
     this.#later(draws.exponential(READING_US, READING, which, nowUs), () => {
-      this.#handOver(at, reply);
+      this.#mislead(at, wrongReplies(reply, half.mistake), () => this.#handOver(at, reply));
     });
   }
 
-  #handOver(at: number, reply: Extract<Command, { kind: 'mail-reply' }>): void {
+  /** Sends each wrong reply once. */
+  #mislead(at: number, [reply, ...rest]: readonly MailReply[], then: () => void): void {
+    if (reply === undefined) {
+      then();
+      return;
+    }
+    const world = this.#world;
+    const { index } = world.cluster[at % world.cluster.length]!;
+    this.#inFlight++;
+    sendWithTimeout(
+      world,
+      (end) => world.command(world.options.clients, index, reply, end),
+      () => {
+        this.#inFlight--;
+        this.#mislead(at, rest, then);
+      },
+    );
+  }
+
+  #handOver(at: number, reply: MailReply): void {
     const world = this.#world;
     const { index } = world.cluster[at % world.cluster.length]!;
     this.#inFlight++;
@@ -107,4 +130,17 @@ export class SimulatedMail {
 /** A mail token is the authorization id followed by 22 secret characters. */
 export function authorizationIn(mailToken: string): string {
   return mailToken.slice(0, -22);
+}
+
+/** Stray replies must leave the challenge open. A wrong digest must end it. */
+function wrongReplies(right: MailReply, mistake: unknown): readonly MailReply[] {
+  if (mistake === 'a wrong email reply') return [{ ...right, response: 'wrong' }];
+  if (mistake !== 'stray email replies') return [];
+  const { response: _, ...empty } = right;
+  return [
+    { ...right, token: authorizationIn(right.token) + 'A'.repeat(22) },
+    { ...right, from: 'someone@mail.example' },
+    { ...right, fault: 'its signature does not verify' },
+    empty,
+  ];
 }

@@ -3,6 +3,7 @@
 // Invariant: monitoring changes no record. A command is retried on one node after another until one
 // confirms it or no node has its target any more. Targets are chosen in commands.ts.
 
+import { registerMember } from '../../../core/crdt/fields.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Planner } from '../../plan/plan.ts';
 import { forAll, job, type Operator, type OperatorActions, statusIn } from '../operator.ts';
@@ -89,9 +90,22 @@ export function act(operator: Operator, at: number, command: CaCommand): void {
   operator.command(index, command, (reply) => {
     const status = statusIn(reply);
     if (status === 200) world.mark(`an operator command succeeded: ${command.kind}`, index);
+    if (status === 200 && command.kind === 'revoke') followUp(operator, at, command.serial);
     if (status === 404) world.mark('an operator command returned 404', index);
     if (status === 200) world.note(`${what}: done`, { node: index });
     else if (!isPossible(world, command)) world.note(`${what}: gone`, { node: index });
     else operator.later(() => act(operator, at + 1, command));
   });
+}
+
+/** Asks two nodes for the status of a revoked certificate, and for the CRL. */
+function followUp(operator: Operator, at: number, serial: string): void {
+  const { options, phase } = operator.world;
+  if (options.followUps === 0 || phase !== 'safety') return;
+  for (const node of [operator.member(at), operator.member(at + 1)]) {
+    const record = operator.world.nodes[node]!.disk.get('certificate', serial);
+    const ca = (record && registerMember(record, 'made', 'ca')) ?? 'default';
+    poll(operator, node, `/ca/${ca}/status/${serial}`);
+    poll(operator, node, '/ca/crl');
+  }
 }

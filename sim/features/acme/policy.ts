@@ -58,9 +58,22 @@ export const POLICY: Policy = {
   autoRenewal: { minLifetimeMs: 10_000, maxDurationMs: DAY_MS },
 };
 
+/** In runs with `edgeCases`: a CA for servers in one domain, and one that takes no more orders. */
+const OTHER_CAS: readonly CaPolicy[] = [
+  {
+    ...POLICY.cas[0],
+    id: 'lab',
+    issuesWithoutProfile: true,
+    nameConstraints: [{ permitted: { dns: ['lab.example'] }, excluded: {} }],
+    isForMail: false,
+  },
+  { ...POLICY.cas[0], id: 'retired', caaIdentities: ['retired.sim'] },
+];
+
 /** The policy with which a node first starts. */
 export function policyOf(index: number, options: Options): Policy {
-  const offered = withNewerChallenge(POLICY, options);
+  const cas = options.edgeCases > 0 ? OTHER_CAS : [];
+  const offered = withNewerChallenge({ ...POLICY, cas: [...POLICY.cas, ...cas] }, options);
   const plain = { ...offered, externalAccountRequired: options.bindings === 1 };
   const policy =
     options.rules === 0 ? plain : { ...withRules(plain), profiles: profilesOf(160, true) };

@@ -71,7 +71,8 @@ function denial(
   { response, server }: Answer,
   { schema }: WorldView,
 ): Reading | undefined {
-  const { route, ids, account = '', defect } = metadataOf(web);
+  const { route, ids, account = '', defect, refusal } = metadataOf(web);
+  if (refusal !== undefined) return undefined;
   if (problemOf(response) === 'accountDoesNotExist') {
     const key = { kind: 'account', id: defect === undefined ? account : '' };
     // An account whose latest key was lost stays unknown until the node gets that key.

@@ -7,13 +7,13 @@ import { registerObject } from '../../../core/crdt/fields.ts';
 import type { Last } from '../../../core/crdt/lattice.ts';
 import { WATERMARK, watermarkOf } from '../../../core/crdt/pruning.ts';
 import type { StoredRecord } from '../../../core/crdt/record.ts';
-import { readAuditPage } from '../../../core/features/audit/page.ts';
 import { formatTime } from '../../../core/lib/time.ts';
 import type { EffectOf } from '../../../core/modules.ts';
 import { type Checker, on } from '../../check/checker.ts';
 import { recordFinding } from '../../check/explanation.ts';
 import { storedBy } from '../../check/writes.ts';
 import { isExempt } from '../../world/release.ts';
+import { linesIn } from './lines.ts';
 
 const INVARIANT = 'an action and its audit line commit together';
 /** One such line covers all the certificates and revocations in its commit. */
@@ -132,14 +132,10 @@ export function auditedActions(): Checker {
 }
 
 /** Whether a commit holds a line for this event and second, in a chain or in the backlog. */
-function hasLine({ records, local = [] }: EffectOf<'persist'>, event: string, atMs: number) {
-  const lines = [
-    ...records.flatMap((record) => (record.kind === 'audit' ? readAuditPage(record).lines : [])),
-    ...local.flatMap(({ kind, fields }) => (kind === 'audit.backlog' ? fields['lines'] : [])),
-  ] as readonly string[];
+function hasLine(commit: EffectOf<'persist'>, event: string, atMs: number) {
   const start = `{"at":"${formatTime(atMs).slice(0, -1)}`;
   const names = event === 'ca: certificate revoked' ? [event, IMPORT] : [event];
-  return lines.some(
+  return linesIn(commit).some(
     (line) => line.startsWith(start) && names.some((name) => line.includes(`"event":"${name}"`)),
   );
 }

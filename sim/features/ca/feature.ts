@@ -4,9 +4,12 @@ import type { Feature } from '../feature.ts';
 import { revokedKeys, rollover, rootCrls, servedChains } from './invariants.ts';
 import { MUTANTS } from './mutants.ts';
 import { CA_ACTIONS } from './operations.ts';
+import { CA_EDGE_CASES, CA_MODELS } from './results.ts';
 
 export const CA_FEATURE: Feature = {
   ...CA_ACTIONS,
   checkers: [rollover, revokedKeys, rootCrls, servedChains],
   mutants: MUTANTS,
+  models: CA_MODELS,
+  edgeCases: CA_EDGE_CASES,
 };

@@ -8,6 +8,7 @@ import { keyRotation } from './key-rotation.ts';
 import { MUTANTS } from './mutants.ts';
 import { CLUSTER_OPERATIONS, removeLostNodes } from './operations.ts';
 import { rekey, showProgress } from './rekey.ts';
+import { CLUSTER_EDGE_CASES, CLUSTER_MODELS } from './results.ts';
 
 export const CLUSTER: Feature = {
   checkers: [keyRotation, exclusion, featureGates],
@@ -15,4 +16,6 @@ export const CLUSTER: Feature = {
   operations: { ...CLUSTER_OPERATIONS, rekey: job(rekey), 'rekey-progress': job(showProgress) },
   heal: removeLostNodes,
   tracer: { commandDetails: (command) => (command.kind === 'remove' ? command.node : undefined) },
+  models: CLUSTER_MODELS,
+  edgeCases: CLUSTER_EDGE_CASES,
 };

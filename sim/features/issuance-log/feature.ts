@@ -8,10 +8,13 @@ import { logMajority } from './invariant/majority.ts';
 import { logVoters } from './invariant/voters.ts';
 import { logVotes } from './invariant/votes.ts';
 import { MUTANTS } from './mutants.ts';
+import { LOG_EDGE_CASES, LOG_MODELS } from './results.ts';
 import { TRACER } from './tracer.ts';
 
 export const ISSUANCE_LOG: Feature = {
   checkers: [logContent, logMajority, logConsistency, logCompleteness, logVotes, logVoters],
   mutants: MUTANTS,
   tracer: TRACER,
+  models: LOG_MODELS,
+  edgeCases: LOG_EDGE_CASES,
 };

@@ -3,11 +3,14 @@
 import type { Feature } from '../feature.ts';
 import { job } from '../operator.ts';
 import { singleSignOn } from './invariant.ts';
+import { OIDC_MODELS } from './model.ts';
 import { MUTANTS } from './mutants.ts';
-import { disable, logIn } from './people.ts';
+import { disable, logIn, OIDC_EDGE_CASES } from './people.ts';
 
 export const OIDC: Feature = {
   checkers: [singleSignOn],
   mutants: MUTANTS,
   operations: { 'oidc-login': job(logIn), 'oidc-disable': job(disable) },
+  models: OIDC_MODELS,
+  edgeCases: OIDC_EDGE_CASES,
 };

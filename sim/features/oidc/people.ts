@@ -8,7 +8,7 @@ import { bodyOf } from '../../check/response-body.ts';
 import { SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Planner } from '../../plan/plan.ts';
-import type { Operator } from '../operator.ts';
+import type { EdgeCase, Operator } from '../operator.ts';
 import { planActs } from '../operators/plan.ts';
 
 const TIMES = stream('oidc');
@@ -19,6 +19,20 @@ const ISSUER = 'https://login.example';
 const GROUPS = [...ROLES, 'visitors'];
 const MAPPING = { claim: 'groups', roles: Object.fromEntries(ROLES.map((role) => [role, [role]])) };
 const REVISIT_US = 20 * SECOND;
+
+/** Someone joins, is promoted, loses their groups and returns. */
+export const OIDC_EDGE_CASES: readonly EdgeCase[] = [
+  (operator, node, pick) => {
+    const logins = [['auditor'], ['auditor'], ['ca_ra'], ['visitors'], [], ['auditor']].map(
+      (groups) => {
+        const claims = [{ name: nameOf(pick), groups }];
+        const person = { issuer: ISSUER, subject: `newcomer-${pick}`, claims, mapping: MAPPING };
+        return { kind: 'oidc-login', ...person } as const;
+      },
+    );
+    operator.inTurn(node, logins);
+  },
+];
 
 /** Each login races with another login of that person, or with a command that disables them. */
 export const planOidc: Planner = (draws, options) => {

@@ -137,11 +137,23 @@ export const ACCOUNT_OPERATIONS: NonNullable<OperatorActions['operations']> = {
     // The server never reuses an ID, but a late retry would, once its tombstone is purged.
     const { tombstoneTtlSecs, safetySecs } = operator.world.options;
     const mayRetry = kind !== 'create-operator' || tombstoneTtlSecs > safetySecs;
-    if (command !== undefined) operator.commandAny(node, command, mayRetry);
+    if (command === undefined) return;
+    operator.commandAny(node, command, mayRetry, () => followUp(operator, node, command));
   }),
   tokenless: (operator, { node }) => operator.command(node, { kind: 'tokenless' }),
   identify: (operator, { node, with: what }) => login(operator, node, what),
 };
+
+/** Tries the first token, and a session from before the change, on two nodes. */
+function followUp(operator: Operator, at: number, { operator: id }: AccountCommand): void {
+  const { options, nodes } = operator.world;
+  if (options.followUps === 0) return;
+  const logins = [4, 3].map((pick) => {
+    return { kind: 'identify', proof: proofOf(nodes[at]!, id, pick) } as const;
+  });
+  operator.inTurn(at, logins);
+  operator.inTurn(at + 1, logins);
+}
 
 function login(operator: Operator, at: number, what: OperatorDecision['with']): void {
   const { world } = operator;

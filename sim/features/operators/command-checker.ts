@@ -10,6 +10,7 @@ import { bodyOf } from '../../check/response-body.ts';
 import { type Held, perWrite } from '../../check/writes.ts';
 import { asSeenBy, isExempt } from '../../world/release.ts';
 import type { NodeView } from '../../world/world.ts';
+import { isInvalidCommand } from '../results.ts';
 
 type Lookup = (
   kind: 'certificate' | 'notice' | 'revoked-serial',
@@ -46,7 +47,8 @@ export function commandChecker<K extends Command['kind']>(
       const { command } = input;
       const { status } = response;
       const view = world.nodes[node]!;
-      if (status === 503 || isExempt(view, 'answers')) return undefined;
+      if (status === 503 || isInvalidCommand(command) || isExempt(view, 'answers'))
+        return undefined;
       world.judged();
       const records = { before: lookupIn(before, view), after: lookupIn(after, view) };
       const wrong = judge({

@@ -2,7 +2,9 @@
 
 import type { Feature } from '../feature.ts';
 import { ACCOUNT_OPERATIONS } from './accounts.ts';
+import { OPERATOR_EDGE_CASES } from './edge-cases.ts';
 import { disabledOperators } from './invariant.ts';
+import { OPERATOR_MODELS } from './model.ts';
 import { tokenlessAccess } from './tokenless.ts';
 
 export const OPERATORS: Feature = {
@@ -21,4 +23,6 @@ export const OPERATORS: Feature = {
       }
     },
   },
+  models: OPERATOR_MODELS,
+  edgeCases: OPERATOR_EDGE_CASES,
 };

@@ -5,6 +5,7 @@ import { job } from '../operator.ts';
 import { MUTANTS } from './mutants.ts';
 import { confirmPruning, revokeOldest } from './plan.ts';
 import { pruning } from './pruning.ts';
+import { RETENTION_EDGE_CASES, RETENTION_MODELS } from './results.ts';
 import { pruningWatermark } from './watermark.ts';
 
 export const RETENTION: Feature = {
@@ -17,4 +18,6 @@ export const RETENTION: Feature = {
       operator.command(node, { kind: 'retention-status' }),
     ),
   },
+  models: RETENTION_MODELS,
+  edgeCases: RETENTION_EDGE_CASES,
 };

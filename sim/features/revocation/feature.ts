@@ -3,6 +3,7 @@
 import { act } from '../acme/operations.ts';
 import type { Feature } from '../feature.ts';
 import { forAll, job } from '../operator.ts';
+import { REVOCATION_EDGE_CASES } from './edge-cases.ts';
 import { runImport } from './imports.ts';
 import { recallAnswers } from './invariant/answers.ts';
 import { crl } from './invariant/crl.ts';
@@ -14,6 +15,7 @@ import { advanceRecalls, scheduleRecall } from './jobs.ts';
 import { fetchFile, requestStatus } from './lookups.ts';
 import { MUTANTS } from './mutants.ts';
 import { RECALL_KINDS, recallCommandOf } from './recalls.ts';
+import { REVOCATION_MODELS } from './results.ts';
 
 export const REVOCATION: Feature = {
   checkers: [recallAnswers, crl, crlEntries, recalls, ocsp, imports],
@@ -30,4 +32,6 @@ export const REVOCATION: Feature = {
     'schedule-recall': job(scheduleRecall),
     'advance-recalls': job(advanceRecalls),
   },
+  models: REVOCATION_MODELS,
+  edgeCases: REVOCATION_EDGE_CASES,
 };

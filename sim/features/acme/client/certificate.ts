@@ -6,7 +6,8 @@ import {
   isForDomains,
   type OfferedType,
 } from '../../../../core/features/acme/contract/validation.ts';
-import { fromBase64, toBase64Url } from '../../../../core/lib/bytes.ts';
+import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
+import { fromBase64, fromBase64Url, toBase64Url } from '../../../../core/lib/bytes.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { DAY_MS, formatTime } from '../../../../core/lib/time.ts';
@@ -43,6 +44,16 @@ export const CSR_DEFECTS = [
   'a name too many',
   'a name too few',
   'the account key',
+] as const;
+
+/** Mistakes that only runs with `edgeCases` make, as the members of a flow. */
+export const RARE_MISTAKES = [
+  { mistake: 'a deactivated authorization' },
+  { mistake: 'an oversized CSR' },
+  { mistake: 'a CSR in PEM' },
+  { mistake: 'a wrong attestation', attests: true },
+  { mistake: 'stray email replies', mails: true },
+  { mistake: 'a wrong email reply', mails: true },
 ] as const;
 
 interface Challenge {
@@ -254,6 +265,14 @@ function firstRequest(context: FlowContext): CertificateRequest {
       return requestOf(world, names.slice(1), key);
     case 'the account key':
       return requestOf(world, names, client.key);
+    case 'an oversized CSR': {
+      // Spaces after a simulated CSR leave it valid.
+      const der = new Uint8Array(ACME_LIMITS.csrLength).fill(32);
+      der.set(fromBase64Url(requestOf(world, names, key).csr)!);
+      return { csr: toBase64Url(der), names: [], key };
+    }
+    case 'a CSR in PEM':
+      return { csr: '-----BEGIN CERTIFICATE REQUEST-----', names: [], key };
     case 'another kind of key':
       // This key type is wrong only under the profile that restricts key types.
       flow.memory.leaf = key;
@@ -310,13 +329,18 @@ function prepare(context: FlowContext, body: JsonObject): Next {
   flow.memory.polls = 0;
   if (type === 'device-attest-01') {
     const { spkiHash } = (flow.memory.leaf ??= freshKey(context.world, client));
-    const attObj = encodeToken({ device: name, spkiHash, keyAuthorization });
+    const device = flow.with['mistake'] === 'a wrong attestation' ? 'another device' : name;
+    const attObj = encodeToken({ device, spkiHash, keyAuthorization });
     flow.memory.attested = { attObj };
     return go('challenge');
   }
   if (type === 'email-reply-00') {
     const { thumbprint } = client.key;
-    internet.post.provideReplyData(url.split('/').at(-2)!, { token, thumbprint });
+    internet.post.provideReplyData(url.split('/').at(-2)!, {
+      token,
+      thumbprint,
+      mistake: flow.with['mistake'],
+    });
     return go('challenge');
   }
   // A dns-persist-01 record can be at the client's parent domain, and can have an expiry.

@@ -12,6 +12,7 @@ import { ACCOUNT_STAGES } from './account.ts';
 import { CERTIFICATE_STAGES } from './certificate.ts';
 import { problemOf } from './exchange-metadata.ts';
 import { type FlowContext, isNext, type Next, type Stage, type Stages } from './flow.ts';
+import { FollowUps } from './follow-ups.ts';
 import { detourOf, interference, rememberOrder } from './interruptions.ts';
 import { MISUSE_STAGES } from './misuse.ts';
 import { RENEWAL_STAGES } from './renewal.ts';
@@ -45,6 +46,7 @@ class Clients implements InternetActor {
   readonly internet: SimulatedInternet;
   readonly #world: World;
   readonly #transport: Transport;
+  readonly #followUps: FollowUps;
   readonly #clients: ClientState[] = [];
   #flows = 0;
 
@@ -52,12 +54,14 @@ class Clients implements InternetActor {
     this.#world = world;
     this.internet = new SimulatedInternet(world);
     this.#transport = new Transport(world);
+    this.#followUps = new FollowUps(world, this.#transport);
   }
 
   perform(decision: Decision): void {
     const { client, operation, with: input } = decision as ClientDecision;
     if (operation === 'connect') this.#client(client).node = Number(input['node']);
     else if (operation === 'interfere') this.#interfere(this.#client(client), input);
+    else if (operation === 'follow-up') this.#followUps.repeat(Number(input['node']));
     else this.#begin(this.#client(client), operation, input, false);
   }
 
@@ -145,6 +149,7 @@ class Clients implements InternetActor {
     }
     flow.since = { event: this.#world.events + 1, atUs: this.#world.nowUs };
     this.#transport.send(client, flow, spec, (response) => {
+      if (response !== undefined) this.#followUps.see(context, spec, response);
       if (response === undefined) this.#follow(context, { end: 'lost', why: 'no answer' });
       else this.#follow(context, this.#take(stage, context, response));
     });

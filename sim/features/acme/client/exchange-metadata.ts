@@ -3,6 +3,7 @@
 // Invariant: a request that no client recorded (one corrupted in transit) is parsed from its text
 // and never counts as genuine.
 
+import type { Scope } from '../../../../core/features/ca/profile.ts';
 import { fromBase64Url, fromUtf8 } from '../../../../core/lib/bytes.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
@@ -17,6 +18,8 @@ export interface RequestMetadata {
   /** Name of the route, as responses carry it; 'none' when there is none. */
   readonly route: string;
   readonly ids: readonly string[];
+  /** The CA or profile whose directory the URL belongs to. */
+  readonly scope?: Scope;
   /** False when the text is not what a client signed, or is one of invalid.ts. */
   readonly isGenuine: boolean;
   readonly nonce: string | undefined;
@@ -30,6 +33,14 @@ export interface RequestMetadata {
   /** Undefined for POST-as-GET and for requests without a body. */
   readonly payload: JsonObject | undefined;
   readonly defect: Defect | undefined;
+  readonly isPreflight?: boolean;
+  readonly refusal?: Refusal | undefined;
+}
+
+/** How a request must be rejected: its status and problem type, and a pattern for its detail. */
+export interface Refusal {
+  readonly outcome: string;
+  readonly phrase: string;
 }
 
 /** The signed object nested in a payload, for readers that cannot parse it. */
@@ -79,19 +90,22 @@ export function problemOf(response: WebResponse): string | undefined {
   return typeof type === 'string' ? type.slice(type.lastIndexOf(':') + 1) : '';
 }
 
+const SCOPED = /^\/acme\/(?:profile\/(\w+)|(\w+))\/(directory|new-order|new-authz)$/;
 const ORDER_ROUTES: { readonly [rest: string]: string } = {
   finalize: 'finalize',
   certificate: 'star-certificate',
 };
 
 /** Route and ids of a target. */
-export function routeOf(target: string): Pick<RequestMetadata, 'route' | 'ids'> {
+export function routeOf(target: string): Pick<RequestMetadata, 'route' | 'ids' | 'scope'> {
   const [path = ''] = target.split('?');
+  const [, profile, ca, scoped] = SCOPED.exec(path) ?? [];
+  if (scoped) return { route: scoped, ids: [], scope: profile ? { profile } : { ca: ca! } };
   const [, area = '', kind = '', id = '', rest = ''] = path.split('/');
   if (area === 'ca') {
     if (kind === 'crl') return { route: 'crl', ids: [] };
     if (id === 'crl') return { route: 'crl-of', ids: [kind] };
-    return { route: kind, ids: [] };
+    return { route: id === 'crl.pem' ? id : kind, ids: [] };
   }
   if (area !== 'acme') return { route: 'none', ids: [] };
   if (kind === 'account') return { route: rest === 'orders' ? 'orders' : 'account', ids: [id] };

@@ -16,9 +16,10 @@ import {
   refused,
   type Stages,
 } from './flow.ts';
-import { invalidRequests } from './invalid.ts';
+import { invalidRequest } from './invalid.ts';
 import { type KeyChangeDefect, keyChangePayload, type RequestSpec } from './request.ts';
 import type { ClientState } from './state.ts';
+import { unusualRequest } from './unusual.ts';
 
 /** A target: the URLs that a client knows, and the request to send there. */
 interface Target {
@@ -67,9 +68,11 @@ export const MISUSE_STAGES: Stages = {
   },
 
   invalid: {
-    request: (context) => pick(context, invalidRequests(pathOf(context.client.account!)))!,
+    request: (context) => invalidRequest(context) ?? done('there is nothing to get wrong'),
     take: outcomeOf,
   },
+
+  unusual: { request: unusualRequest, take: (_, { status }) => done(String(status)) },
 
   'invalid-key-change': {
     request: (context) => {

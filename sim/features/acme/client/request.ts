@@ -8,7 +8,13 @@ import type { WebRequest } from '../../../../core/lib/web.ts';
 import type { World } from '../../../world/world.ts';
 import type { SimKey } from '../crypto.ts';
 import { BASE_URL } from '../policy.ts';
-import { type Defect, type Inner, noteRequest, routeOf } from './exchange-metadata.ts';
+import {
+  type Defect,
+  type Inner,
+  noteRequest,
+  type Refusal,
+  routeOf,
+} from './exchange-metadata.ts';
 import type { ClientState } from './state.ts';
 
 /** A request before it has a nonce and a signature. */
@@ -21,12 +27,20 @@ export interface RequestSpec {
   readonly defect?: Defect;
   /** It must be rejected, whatever the node has stored. */
   readonly isInvalid?: boolean;
+  readonly refusal?: Refusal;
+  /** The payload in its usual form, if the one that is sent has another. */
+  readonly meaning?: JsonObject;
   /** Overrides members of the protected header. */
-  readonly header?: JsonObject;
+  readonly header?: Header;
+  /** Replaces the body, which is otherwise the JWS. */
+  readonly body?: (jws: JsonObject) => WebRequest['body'];
   /** The signed object nested in the payload. */
   readonly inner?: Inner;
-  readonly method?: 'GET' | 'HEAD';
+  readonly method?: string;
 }
+
+/** An undefined member is left out. */
+export type Header = { readonly [member: string]: Json | undefined };
 
 const FORGED_NONCE = 'Zm9yZ2Vk'.repeat(7);
 const BAD_NONCES: { readonly [B in Defect]?: (client: ClientState) => string } = {
@@ -35,11 +49,13 @@ const BAD_NONCES: { readonly [B in Defect]?: (client: ClientState) => string } =
 };
 
 /** An unsigned request. */
-export function plainRequest(target: string, method: 'GET' | 'HEAD' = 'GET'): WebRequest {
+export function plainRequest(target: string, method = 'GET', refusal?: Refusal): WebRequest {
   const web: WebRequest = { method, target, contentType: '', body: '' };
   noteRequest(web, {
     ...routeOf(target),
-    isGenuine: true,
+    isGenuine: refusal === undefined,
+    isPreflight: method === 'OPTIONS',
+    refusal,
     nonce: undefined,
     account: undefined,
     thumbprint: undefined,
@@ -58,7 +74,7 @@ export function signedRequest(
   const { target, defect, bareKey } = spec;
   const key = bareKey ?? client.key;
   const kid = defect === 'kid' ? `${baseUrl}/acme/account/nobody` : client.account!;
-  const header: { [member: string]: Json } = {
+  const header: Header = {
     alg: key.alg,
     nonce: defect === undefined ? nonce : (BAD_NONCES[defect]?.(client) ?? nonce),
     url: defect === 'url' ? `${baseUrl}/acme/elsewhere` : baseUrl + target,
@@ -69,8 +85,9 @@ export function signedRequest(
   const jws = signedJws(key, header, payload === undefined ? '' : JSON.stringify(payload), defect);
   const contentType = defect === 'content-type' ? 'application/json' : 'application/jose+json';
   const from = client.address !== undefined && { client: client.address };
-  const body = JSON.stringify(jws);
-  const web: WebRequest = { method: 'POST', target, contentType, body, ...from };
+  const sender = client.sender && { sender: client.sender };
+  const body = spec.body?.(jws) ?? JSON.stringify(jws);
+  const web: WebRequest = { method: 'POST', target, contentType, body, ...from, ...sender };
   noteRequest(web, {
     ...routeOf(target),
     isGenuine: !spec.isInvalid,
@@ -79,8 +96,9 @@ export function signedRequest(
     thumbprint: key.thumbprint,
     spkiHash: key.spkiHash,
     inner: spec.inner,
-    payload,
+    payload: spec.meaning ?? payload,
     defect,
+    refusal: spec.refusal,
   });
   return web;
 }
@@ -102,12 +120,7 @@ export function keyChangePayload(
     oldKey: (defect === 'oldKey' ? newKey : client.key).jwk,
   };
   const signer = defect === 'signature' ? client.key : newKey;
-  return signedJws(
-    signer,
-    { alg: newKey.alg, jwk: newKey.jwk, url },
-    JSON.stringify(payload),
-    undefined,
-  );
+  return signedJws(signer, { alg: newKey.alg, jwk: newKey.jwk, url }, JSON.stringify(payload));
 }
 
 /** An external account binding (RFC 8555 §7.3.4): the account key, MACed with the EAB secret. */
@@ -116,19 +129,20 @@ export function externalBinding(
   { jwk }: SimKey,
   kid: string,
   secret: Uint8Array,
+  overrides: Header = {},
 ): JsonObject {
-  const header = { alg: 'HS256', kid, url: `${BASE_URL}/acme/new-account` };
+  const header = { alg: 'HS256', kid, url: `${BASE_URL}/acme/new-account`, ...overrides };
   const sign = (message: string): Uint8Array => {
     return crypto.primitives.hmac('sha256', secret, message);
   };
-  return signedJws({ sign }, header, JSON.stringify(jwk), undefined);
+  return signedJws({ sign }, header, JSON.stringify(jwk));
 }
 
-function signedJws(
+export function signedJws(
   key: Pick<SimKey, 'sign'>,
-  header: JsonObject,
+  header: Header,
   payload: string,
-  defect: Defect | undefined,
+  defect?: Defect,
 ): JsonObject {
   const parts = {
     protected: toBase64Url(toUtf8(JSON.stringify(header))),

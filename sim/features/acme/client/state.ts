@@ -7,6 +7,7 @@
 import type { ChallengeType } from '../../../../core/features/acme/contract/validation.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
+import type { Sender } from '../../../../core/lib/sender.ts';
 import { type Draws, stream } from '../../../lib/prng.ts';
 import type { Moment } from '../../../world/wait.ts';
 import type { World } from '../../../world/world.ts';
@@ -120,6 +121,8 @@ export interface ClientState {
   isSticky: boolean;
   /** Its IP address, in runs with rate limits. */
   readonly address: string | undefined;
+  /** What the server records of its requests, in runs with `edgeCases`. */
+  readonly sender: Sender | undefined;
   key: SimKey;
   /** Keys that the account may have instead, from key changes whose response was lost. */
   otherKeys: SimKey[];
@@ -158,6 +161,7 @@ export function newClient(world: World, index: number): ClientState {
     node: world.draws.below(world.cluster.length, NODE, index, 0),
     isSticky: world.options.sticky === 1,
     address: world.options.rules === 1 ? addressOf(index) : undefined,
+    sender: world.options.edgeCases > 0 ? { from: addressOf(index), agent: 'sim' } : undefined,
     key: world.crypto.newKey(clientKey(index, 0)),
     otherKeys: [],
     formerKeys: [],

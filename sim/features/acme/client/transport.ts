@@ -52,7 +52,7 @@ export class Transport {
     done: (response: WebResponse | undefined) => void,
   ): void {
     if (spec.payload === undefined) {
-      this.#send(client, plainRequest(spec.target, spec.method), (reply) => {
+      this.#send(client, plainRequest(spec.target, spec.method, spec.refusal), (reply) => {
         this.#judge(client, flow, spec, reply, done);
       });
       return;
@@ -148,7 +148,7 @@ export class Transport {
       return;
     }
     const { response } = reply;
-    const isIntended = spec.defect === 'nonce' || spec.defect === 'used-nonce';
+    const isIntended = /nonce/i.test(spec.defect ?? spec.refusal?.outcome ?? '');
     const isBadNonce = problemOf(response) === 'badNonce' && !isIntended;
     flow.badNonces = isBadNonce ? flow.badNonces + 1 : 0;
     if (isBadNonce && flow.badNonces > MAX_BAD_NONCES && !this.#isHealed) done(undefined);

@@ -82,12 +82,6 @@ test('RFC 8555 §6.5: a POST that is answered without a nonce is caught', () => 
   assert.match(verdict({ route: 'order', id: 'o' }, response('order', 200)) ?? '', /Replay-Nonce/);
 });
 
-test('RFC 8555 §7.1.6: a status that does not follow from the records is caught', () => {
-  const options = { route: 'order', id: 'o' };
-  assert.match(verdict(options, order('pending')) ?? '', /pending instead of ready/);
-  assert.is(verdict(options, order('ready')), undefined);
-});
-
 test('RFC 8555 §7.3.6: accepting a deactivated account is caught', () => {
   const options = { route: 'order', id: 'o', by: 'g', key: 'g' };
   assert.match(verdict(options, order('ready')) ?? '', /401 unauthorized/);

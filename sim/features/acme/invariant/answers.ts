@@ -1,8 +1,7 @@
-// Checks that each response (status, problem type, body, headers) is one that a correct CA would
-// give from the node's current records (sim/features/acme/model/model.ts).
-// Detects: wrongly rejected or granted requests, including deferred responses; bodies that disagree
-// with the records; missing headers. Misses: wrong records (left to other checkers); CRL and
-// directory bodies beyond their form. history.ts checks that the records are recent enough.
+// Checks that each response has a status and problem type that a correct CA would give from the
+// node's current records (sim/features/acme/model/model.ts).
+// Detects: wrongly rejected or granted requests, including deferred responses. transactions.ts checks
+// the rest of a response, and history.ts that the records are recent enough.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { registerMember } from '../../../../core/crdt/fields.ts';
@@ -14,6 +13,7 @@ import { type Checker, type Finding, type Observed, perProcess } from '../../../
 import { recordFinding } from '../../../check/explanation.ts';
 import { isExempt } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
+import { isInvalidCommand } from '../../results.ts';
 import { metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import { type CaCommand, idOf, isAct } from '../commands.ts';
 import { wrongBody, wrongForm } from '../model/body.ts';
@@ -155,6 +155,8 @@ function taken(
 }
 
 function wrongResult(command: Command, answer: WebResponse, model: NodeModelStore, isNew: boolean) {
+  // results.ts judges these.
+  if (isInvalidCommand(command) || 'cas' in command) return undefined;
   if (isTask(command.kind)) return wrongTaskAnswer(command as TaskCommand, answer, model);
   return isAct(command.kind) && wrongCommandAnswer(command as CaCommand, answer, model, isNew);
 }

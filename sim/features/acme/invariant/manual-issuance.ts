@@ -15,6 +15,7 @@ import { type Checker, type Observed, perProcess } from '../../../check/checker.
 import { nodeFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import type { WorldView } from '../../../world/world.ts';
+import { isInvalidCommand } from '../../results.ts';
 import { mayOrder } from '../model/rules.ts';
 import { KEYED } from '../profiles.ts';
 
@@ -74,6 +75,7 @@ function follow(
   }
   if (
     input.kind === 'command' &&
+    !isInvalidCommand(input.command) &&
     (input.command.kind === 'issue-manually' || input.command.kind === 'preview-manually')
   ) {
     at.open.set(input.request, { command: input.command, policies: [at.policy] });

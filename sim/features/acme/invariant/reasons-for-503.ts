@@ -27,7 +27,7 @@ const STATEFUL = new Set(['order', 'finalize', 'authz', 'challenge']);
 const NOT_IDEMPOTENT = new Set(['key-change', 'revoke-cert', 'account', 'authz', 'order']);
 const NEW_WORK = new Set(['new-order', 'new-authz']);
 const MANUAL = new Set(['issue-manually', 'preview-manually']);
-const SIGNING = new Set(['crl', 'crl.pem', 'star-certificate', 'issue-manually']);
+const SIGNING = new Set(['crl', 'crl-of', 'crl.pem', 'star-certificate', 'issue-manually']);
 
 interface Open {
   readonly input: Extract<Input, { kind: 'request' | 'command' }>;

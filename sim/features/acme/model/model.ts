@@ -70,15 +70,34 @@ export function validOutcomes(
   model: ModelStore,
   nowMs: number,
 ): readonly StatusText[] {
-  if (!metadata.isGenuine) return ['4xx'];
+  if (!metadata.isGenuine) return invalid(metadata, model);
+  if (metadata.isPreflight) return ['204'];
   const refusals = refusalsOf(metadata, model);
   if (refusals.length > 0) return refusals;
   const rule = RULES[metadata.route];
   return rule === undefined ? ANY : rule(metadata, model, nowMs);
 }
 
+/** An invalid request gets its own error, unless its account or object is the first to be wrong. */
+function invalid(metadata: RequestMetadata, model: ModelStore): readonly StatusText[] {
+  const { refusal, route, ids, account } = metadata;
+  if (refusal === undefined) return ['4xx'];
+  const kind = route === 'authz' ? 'authorization' : 'order';
+  const isOwned = account !== undefined && /^(?:authz|order|finalize)$/.test(route);
+  return [
+    refusal.outcome,
+    ...refusalsOf(metadata, model),
+    ...(isOwned ? owned(metadata, model, kind, () => []) : []),
+    ...(route === 'account' && ids[0] !== account ? ['403 unauthorized'] : []),
+    ...(route === 'new-account' ? rateLimitOutcomes(model) : []),
+  ];
+}
+
 /** Errors found before a request reaches its resource (§6.2–6.5). Any of them is valid. */
-function refusalsOf(metadata: RequestMetadata, model: ModelStore): readonly StatusText[] {
+export function refusalsOf(
+  metadata: RequestMetadata,
+  model: Pick<ModelStore, 'get'>,
+): readonly StatusText[] {
   const { defect, account, thumbprint } = metadata;
   const holder = account === undefined ? undefined : model.get('account', account);
   // A signature can only be checked with a key, and this node may not know the account yet.
@@ -99,7 +118,7 @@ function refusalsOf(metadata: RequestMetadata, model: ModelStore): readonly Stat
 type Rule = (metadata: RequestMetadata, model: ModelStore, nowMs: number) => readonly StatusText[];
 
 const RULES: { readonly [route: string]: Rule } = {
-  directory: () => ['200'],
+  directory: ({ scope }) => (scope === undefined ? ['200'] : ['200', '404 malformed']),
   'new-nonce': () => ['200', '204'],
   'new-account': registration,
   account: (metadata) => (metadata.ids[0] === metadata.account ? ['200'] : ['403 unauthorized']),
@@ -373,7 +392,10 @@ function challenge(
 }
 
 /** A challenge type that was switched off validates nothing, and its earlier results do not count. */
-function isSwitchedOff({ policy }: ModelStore, type: Json | undefined): boolean {
+export function isSwitchedOff(
+  { policy }: Pick<ModelStore, 'policy'>,
+  type: Json | undefined,
+): boolean {
   return CHALLENGE_TYPES.some((one) => one === type && !policy.challengeTypes.includes(one));
 }
 

@@ -9,7 +9,11 @@ import { authorizationStatus } from './status.ts';
 import type { ModelStore, StatusText } from './types.ts';
 
 /** An order's status, derived from its own state and its authorizations (§7.1.6). */
-export function statusOf(model: ModelStore, order: StoredRecord, nowMs: number): string {
+export function statusOf(
+  model: Pick<ModelStore, 'get'>,
+  order: StoredRecord,
+  nowMs: number,
+): string {
   const stored = storedStatus(order, 'status');
   if (stored !== 'pending') return stored;
   const { expiresMs, createdMs, authorizations } = orderSpec(order);

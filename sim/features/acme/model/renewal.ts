@@ -71,13 +71,6 @@ export function subscription(
   ];
 }
 
-/** Checks the auto-renewal members of a STAR order. */
-export function wrongRenewal(body: JsonObject, status: string): string | undefined {
-  if (body['auto-renewal'] === undefined) return 'no auto-renewal';
-  const hasUrl = body['star-certificate'] !== undefined;
-  return hasUrl === (status === 'valid') ? undefined : 'a wrong star-certificate';
-}
-
 /**
  * §3.3: the certificate belongs to this order and is currently valid. The first one, or its
  * replacement, may start in the future if it came from a node whose clock is ahead.

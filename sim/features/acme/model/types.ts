@@ -2,6 +2,9 @@
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
+import type { WebRequest } from '../../../../core/lib/web.ts';
+import type { Answered } from '../../outcome.ts';
+import type { RequestMetadata } from '../client/exchange-metadata.ts';
 
 /** One node's records at a point in time. */
 export interface ModelStore {
@@ -21,3 +24,17 @@ export interface ModelStore {
 
 /** A status, or a problem type with its status: `200`, `401 unauthorized`. */
 export type StatusText = string;
+
+/** A request with its response, and the node that gave it. */
+export interface Exchange extends RequestMetadata, Answered {
+  readonly web: WebRequest;
+  /** The record that the response is about. */
+  readonly id: string;
+}
+
+/** A response, without the headers that all responses have. An object stands for a JSON body. */
+export interface Document {
+  readonly body: unknown;
+  readonly headers?: { readonly [name: string]: unknown };
+  readonly links?: readonly string[];
+}

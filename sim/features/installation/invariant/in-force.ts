@@ -9,8 +9,8 @@ import { DAY_MS } from '../../../../core/lib/time.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { regressedField } from '../../../check/content.ts';
 import type { DiskView } from '../../../world/observation.ts';
+import { exceeds, isActive, isBehind, type Rights, rightsOf } from '../../operators/rights.ts';
 import { entryExpiryMs, serialEntries } from '../../revocation/invariant/imports.ts';
-import { exceeds, isActive, isBehind, type Rights, rightsOf } from './rights.ts';
 
 export interface Database {
   readonly schema: Schema;

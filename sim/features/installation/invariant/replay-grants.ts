@@ -9,7 +9,7 @@ import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { type Checker, on } from '../../../check/checker.ts';
 import { recordFinding, recordText } from '../../../check/explanation.ts';
 import { hasLostKey } from '../../acme/model/status.ts';
-import { exceeds, isActive, rightsOf } from './rights.ts';
+import { exceeds, isActive, rightsOf } from '../../operators/rights.ts';
 
 const INVARIANT = 'a replay never grants access';
 

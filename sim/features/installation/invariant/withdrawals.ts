@@ -13,8 +13,8 @@ import { bodyOf } from '../../../check/response-body.ts';
 import { perWrite, type Reply } from '../../../check/writes.ts';
 import type { RowChange } from '../../../world/ledger-view.ts';
 import type { WorldView } from '../../../world/world.ts';
+import { isBehind } from '../../operators/rights.ts';
 import { refusalBy, undoneField, withdraws } from './in-force.ts';
-import { isBehind } from './rights.ts';
 
 const INVARIANT = 'nothing withdrawn comes back';
 

@@ -37,7 +37,8 @@ export function ocsp(): Checker {
       step: ({ input }) => {
         if (input.kind === 'configure') policy = input.policy;
         if (input.kind !== 'request') return;
-        const [, ca, serial] = TARGET.exec(input.web.target) ?? [];
+        const [, ca, digits] = TARGET.exec(input.web.target) ?? [];
+        const serial = digits?.toLowerCase();
         if (serial === undefined || !policy.cas.some(({ id }) => id === ca)) return;
         const imported = hasFeature({ release }, 'certificate-import')
           ? disk.get('revoked-serial', serial)

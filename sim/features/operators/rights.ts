@@ -1,8 +1,8 @@
 // Reads and compares operators' rights and registers, independently of the core.
 
-import type { Last } from '../../../../core/crdt/lattice.ts';
-import type { StoredRecord } from '../../../../core/crdt/record.ts';
-import { ROLES } from '../../../../core/lib/role.ts';
+import type { Last } from '../../../core/crdt/lattice.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
+import { ROLES } from '../../../core/lib/role.ts';
 
 export interface Rights {
   readonly role: string;

@@ -1,0 +1,195 @@
+// The reference model for the results, writes and audit events of ACME's commands.
+
+import { EAB } from '../../../../core/features/acme/records/kinds.ts';
+import {
+  accountKey,
+  authorizationSpec,
+  certificateSpec,
+  MANUAL,
+} from '../../../../core/features/acme/records/records.ts';
+import { toBase64 } from '../../../../core/lib/bytes.ts';
+import { DAY_MS } from '../../../../core/lib/time.ts';
+import { ANYTHING, SOME_TEXT } from '../../../check/difference.ts';
+import { readField } from '../../../check/read-field.ts';
+import { bodyOf } from '../../../check/response-body.ts';
+import type { Answered } from '../../outcome.ts';
+import {
+  BY,
+  type CommandModels,
+  type CommandOf,
+  type Expected,
+  mayBeGated,
+  refused,
+} from '../../results.ts';
+import { authorizationIn } from '../mail.ts';
+import { leafPem } from './documents.ts';
+import { accountStatusOf } from './model.ts';
+import { nameKeys } from './names.ts';
+import { periodOf } from './periods.ts';
+import { authorizationStatus } from './status.ts';
+
+type ManualCommand = Omit<CommandOf<'issue-manually'>, 'kind'>;
+
+export const ACME_MODELS: CommandModels = {
+  deactivate: ({ account: id }, { before }) => {
+    const account = before('account', id);
+    if (account === undefined) return refused('not_found');
+    const status = accountStatusOf({ get: before }, account);
+    if (status !== 'valid') return { result: { account: id, status, changed: false } };
+    return {
+      result: { account: id, status: 'deactivated', changed: true },
+      writes: { [`account/${id}`]: { status: 'deactivated' } },
+      events: [{ event: 'account-deactivated', account: id, by: BY }],
+    };
+  },
+
+  'create-eab': ({ kid, isShared, grants, profile }, answered) => {
+    const { before, policy, nowMs } = answered;
+    if (grants !== undefined && mayBeGated(answered, 'eab-policy')) return undefined;
+    if (before('eab', kid) || policy.eabKeys.has(kid)) return refused('already_exists');
+    const made = { createdMs: nowMs, by: BY, isShared: isShared || undefined, grants, profile };
+    return {
+      result: {
+        kid,
+        state: isShared ? 'shared' : 'free',
+        grants: grants ?? [],
+        profile: profile ?? null,
+      },
+      writes: { [`eab/${kid}`]: { made, status: 'active', secret: SOME_TEXT } },
+      events: [{ event: 'eab-created', kid, grants: grants?.join(), profile, by: BY }],
+    };
+  },
+
+  'revoke-eab': ({ kid }, { before, policy, nowMs }) => {
+    const key = before('eab', kid);
+    if (key === undefined && !policy.eabKeys.has(kid)) return refused('not_found');
+    const changed = key?.fields['status'] !== 'revoked';
+    const usedBy = readField(EAB, key, 'used')?.account ?? null;
+    const result = { kid, status: 'revoked', usedBy, changed };
+    if (!changed) return { result };
+    const made = readField(EAB, key, 'made') ?? { createdMs: nowMs };
+    const events = [{ event: 'eab-revoked', kid, by: BY }];
+    return { result, writes: { [`eab/${kid}`]: { made, status: 'revoked' } }, events };
+  },
+
+  // An end is never before the notification.
+  'note-notices': ({ ids, what, atMs }, { before }) => {
+    const writes = ids.map((id) => {
+      const { told = 0, [what]: stored = 0 } = before('notice', id)?.fields ?? {};
+      return [`notice/${id}`, { [what]: Math.max(atMs, Number(told), Number(stored)) }];
+    });
+    return { result: { noted: ids.length }, writes: Object.fromEntries(writes) };
+  },
+
+  'own-certificate': ({ ca, order, identifiers, certificate }, { before }) => {
+    const { serial, ...leaf } = certificate;
+    if (before('certificate', serial) !== undefined) return undefined;
+    const account = 'server';
+    const names = identifiers.map(({ value }) => value).join();
+    const made = { ca, order, account, identifiers, ...leaf };
+    return {
+      result: { serial },
+      writes: { [`certificate/${serial}`]: { made, status: 'valid' } },
+      events: [{ event: 'certificate-issued', serial, order, account, names }],
+    };
+  },
+
+  'mail-reply': mailReply,
+
+  // manual-issuance.ts judges whether a request is denied.
+  'preview-manually': (command, answered) => {
+    if (answered.response.status !== 200) return refused('issuance_denied');
+    return { result: summaryOf(command, answered) };
+  },
+
+  'issue-manually': (command, answered) => {
+    const { response, after, policy } = answered;
+    const { serial, error } = bodyOf(response);
+    if (response.status !== 200) {
+      const event = { event: 'issuance-denied', order: MANUAL, detail: error, by: BY };
+      return { ...refused('issuance_denied'), events: [event] };
+    }
+    const record = after('certificate', String(serial));
+    if (record === undefined) return undefined;
+    // The policy and the time of its arrival have fixed the rest.
+    const { ca, notBeforeMs, notAfterMs } = certificateSpec(record);
+    const { profile, key } = command;
+    const { names, keyType } = summaryOf(command, answered);
+    const { chainPem, rootPem } = policy.cas.find(({ id }) => id === ca)!;
+    const issuer = { ca, chainPem: leafPem(record) + chainPem, rootPem };
+    const about = { names, keyType, profile: profile ?? null, terms: profile && ANYTHING };
+    const made = {
+      ...certificateSpec(record),
+      account: MANUAL,
+      operator: BY,
+      spkiHash: key.spkiHash,
+    };
+    return {
+      result: { serial, ...about, ...issuer, notBeforeMs, notAfterMs },
+      writes: { [`certificate/${serial}`]: { made, status: 'valid' } },
+      events: [
+        { event: 'certificate-issued-manually', serial, names: names.join(), profile, by: BY },
+      ],
+    };
+  },
+};
+
+function summaryOf(
+  { identifiers, profile, days, key }: ManualCommand,
+  { policy, nowMs }: Answered,
+) {
+  const terms = policy.profiles?.get(profile ?? '')?.terms;
+  const ca = policy.cas.find(({ id }) => id === terms?.ca) ?? policy.cas[0];
+  const validityMs = days === undefined ? (terms ?? ca).validityMs : days * DAY_MS;
+  const { notBeforeMs, notAfterMs } = periodOf(ca, validityMs, {}, nowMs);
+  return {
+    names: nameKeys(identifiers).map((name) => name.slice(name.indexOf(':') + 1)),
+    ca: ca.id,
+    profile: profile ?? null,
+    keyType: key.keyType,
+    notBeforeMs,
+    // RFC 5280 §4.1.2.5: both ends are inclusive.
+    notAfterMs: notAfterMs ?? notBeforeMs + validityMs - 1000,
+    terms,
+  };
+}
+
+/** RFC 8823 §3.2: only a wrong digest from the right address is final. */
+function mailReply(reply: CommandOf<'mail-reply'>, { before, world, nowMs }: Answered): Expected {
+  const { token, from, response, fault } = reply;
+  const id = authorizationIn(token);
+  const record = before('authorization', id);
+  const judged = (proven: boolean) => ({ result: { proven, detail: SOME_TEXT } });
+  if (record === undefined) return judged(false);
+  const spec = authorizationSpec(record);
+  if (id + spec.mailSecret !== token) return judged(false);
+  const status = authorizationStatus(record, nowMs);
+  if (status !== 'pending') return judged(status === 'valid');
+  const key = `authorization/${id}`;
+  const type = 'email-reply-00';
+  const error = (name: string) => ({
+    type: new RegExp(`:${name}$`),
+    detail: SOME_TEXT,
+    status: 403,
+  });
+  if (from !== spec.identifier.value || fault !== undefined || response === undefined) {
+    const fields = { [type]: 'pending', error: error('unauthorized') };
+    return { ...judged(false), writes: { [key]: fields } };
+  }
+  const account = before('account', spec.account);
+  const thumbprint = account && accountKey(account).thumbprint;
+  const digest = toBase64(world.crypto.primitives.sha256(`${token}${spec.token}.${thumbprint}`));
+  const details = { authorization: id, account: spec.account, name: spec.identifier.value };
+  if (digest !== `${response.replaceAll('-', '+').replaceAll('_', '/')}=`) {
+    return {
+      ...judged(false),
+      writes: { [key]: { status: 'invalid', failed: [type], error: error('incorrectResponse') } },
+      events: [{ event: 'mail-reply-rejected', ...details, detail: SOME_TEXT }],
+    };
+  }
+  return {
+    ...judged(true),
+    writes: { [key]: { [type]: 'valid', status: 'valid', validated: { type, atMs: nowMs } } },
+    events: [{ event: 'mail-reply-accepted', ...details }],
+  };
+}

@@ -1,0 +1,115 @@
+// The reference model for the commands that store a CA's files and records, and commands that every
+// node must refuse.
+
+import { registerMember } from '../../../core/crdt/fields.ts';
+import { MAX_CA_FILE_LENGTH } from '../../../core/features/ca/files.ts';
+import type { CaRecords } from '../../../core/features/ca/records.ts';
+import { toBase64Url } from '../../../core/lib/bytes.ts';
+import { formatTime } from '../../../core/lib/time.ts';
+import { ANYTHING } from '../../check/difference.ts';
+import { bodyOf } from '../../check/response-body.ts';
+import { type EdgeCase, invalid } from '../operator.ts';
+import { type Answered, contentOf } from '../outcome.ts';
+import { type CommandModels, mayBeGated, refused } from '../results.ts';
+
+const NO_RECORDS: CaRecords = { issuers: [], chains: [], revocations: [] };
+const KINDS = { key: 'ca-issuer', chain: 'ca-chain', file: 'ca-file' };
+
+export const CA_EDGE_CASES: readonly EdgeCase[] = [
+  invalid(
+    { kind: 'add-ca-file', ca: 'default', pem: 'x'.repeat(MAX_CA_FILE_LENGTH + 1) },
+    'too_large',
+  ),
+  invalid({ kind: 'hold-ca-key', ca: 'default', key: 'unknown' }, 'not_found'),
+  (operator, node) =>
+    operator.inTurn(node, [
+      { kind: 'add-ca-file', ca: 'other', pem: 'x'.repeat(MAX_CA_FILE_LENGTH) },
+      { kind: 'ca-files', ca: 'other' },
+      { kind: 'ca-files', ca: 'default' },
+      { kind: 'withdraw-from-ca', type: 'key', id: 'other/unknown' },
+    ]),
+];
+
+export const CA_MODELS: CommandModels = {
+  'ca-files': ({ ca }, { all }) => {
+    const files = all('ca-file')
+      ?.filter(({ id, fields }) => id.startsWith(`${ca}/`) && !('withdrawn' in fields))
+      .map(({ fields }) => contentOf(fields['made']));
+    return files && { result: { files, next: null } };
+  },
+
+  'add-ca-file': ({ ca, pem, key, records = NO_RECORDS }, answered) => {
+    if (records !== NO_RECORDS && mayBeGated(answered, 'ca-records')) return undefined;
+    const file = `${ca}/${toBase64Url(answered.world.crypto.primitives.sha256(pem))}`;
+    const changed = answered.before('ca-file', file) === undefined;
+    const result = { ca, file, changed };
+    if (!changed) return { result };
+    if (!answered.isOpen('ca-records') && records !== NO_RECORDS) return undefined;
+    const made = { ca, atMs: answered.nowMs, pem, key };
+    return {
+      result,
+      writes: { [`ca-file/${file}`]: { made }, ...stored(records, answered, action(answered)) },
+      events: [{ event: 'ca-file-added', id: ca, file }, ...eventsOf(ca, records)],
+    };
+  },
+
+  'add-ca-records': ({ records }, answered) =>
+    answered.isOpen('ca-records') ? { result: {}, writes: stored(records, answered) } : undefined,
+
+  // rollover checks that a key is distributed only once every member has it.
+  'hold-ca-key': ({ ca, key }, { before, response, nowMs, node, world }) => {
+    const id = `${ca}/${key}`;
+    const fields = before('ca-issuer', id)?.fields;
+    if (fields === undefined) return refused('not_found');
+    if ('distributed' in fields) return { result: { waitsFor: [] } };
+    const { waitsFor } = bodyOf(response);
+    const all = new Set([...((fields['holders'] ?? []) as readonly string[]), node.id]);
+    const holders = world.nodes.length === 1 ? undefined : [...all].sort();
+    const distributed = String(waitsFor) === '' ? nowMs : undefined;
+    return { result: { waitsFor }, writes: { [`ca-issuer/${id}`]: { holders, distributed } } };
+  },
+
+  'withdraw-from-ca': ({ type, id }, answered) => {
+    if (mayBeGated(answered, 'ca-records')) return undefined;
+    const record = answered.before(KINDS[type], id);
+    if (record === undefined) return refused('not_found');
+    if (registerMember(record, 'withdrawn', 'atMs') !== undefined)
+      return { result: { changed: false } };
+    return {
+      result: { changed: true },
+      writes: { [`${KINDS[type]}/${id}`]: { withdrawn: action(answered) } },
+      events: [{ event: 'ca-withdrawn', type, record: id }],
+    };
+  },
+};
+
+/** A record that exists stays as it is. */
+function stored({ issuers, chains, revocations }: CaRecords, { before }: Answered, added?: object) {
+  const all = [
+    ...issuers.map((made) => ['ca-issuer', `${made.ca}/${made.key}`, { made, added }] as const),
+    ...chains.map(({ id, ...made }) => ['ca-chain', id, { made, added }] as const),
+    ...revocations.map((made) => {
+      return ['ca-revocation', `${made.parent}/${made.serial}/${made.reason}`, { made }] as const;
+    }),
+  ];
+  const fresh = all.filter(([kind, id]) => before(kind, id) === undefined);
+  return Object.fromEntries(fresh.map(([kind, id, fields]) => [`${kind}/${id}`, fields]));
+}
+
+function eventsOf(id: string, { issuers, chains, revocations }: CaRecords): readonly object[] {
+  const ofChains = chains.map(({ key, own, notAfterMs, isRenewal }) => {
+    const issuer = issuers.find((each) => each.key === key);
+    const fields = { id, serial: own[0]?.serial, expires: formatTime(notAfterMs) };
+    if (issuer === undefined)
+      return { event: isRenewal ? 'ca-renewed' : 'ca-chain-changed', ...fields };
+    return { event: 'ca-key-added', ...fields, key: issuer.local ? 'local' : 'replicated' };
+  });
+  const revoked = revocations.map(({ serial, reason }) => {
+    return { event: 'ca-revoked', id, serial, reason };
+  });
+  return [...ofChains, ...revoked];
+}
+
+function action({ nowMs, node, world }: Answered): object {
+  return { atMs: nowMs, node: world.nodes.length === 1 ? ANYTHING : node.id };
+}
