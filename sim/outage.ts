@@ -2,9 +2,9 @@
 // until every surviving node is ready and has served new clients, so no progress can rely on its end.
 
 import { DURABILITIES } from '../core/gossip/contract.ts';
-import { LIMITS } from '../core/lib/limits.ts';
 import type { Pending } from './check/checker.ts';
 import { knowsWritersOf } from './check/explanation.ts';
+import { HoldUps } from './check/hold-ups.ts';
 import { MS, SECOND } from './lib/clock.ts';
 import { stream } from './lib/prng.ts';
 import type { Options } from './plan/options.ts';
@@ -16,6 +16,7 @@ import {
 } from './plan/plan.ts';
 import { durabilityOf } from './world/build.ts';
 import { hasAheadKey } from './world/disk.ts';
+import type { Observation } from './world/observation.ts';
 import { mayCall } from './world/peer-urls.ts';
 import { hasFeature } from './world/release.ts';
 import type { Actor, NodeView, Visit, World } from './world/world.ts';
@@ -26,8 +27,6 @@ const SECOND_VISIT_US = 70 * SECOND;
 /** An order takes a client's last back-off and its polls, and this many messages and commits. */
 const ORDER_US = 45 * SECOND;
 const ORDER_STEPS = 100;
-/** A timeout of fewer mean latencies than this also expires by chance. */
-const RELIABLE_LATENCIES = 6;
 
 /** By the value of `permanentFault`, from 1. */
 export const PERMANENT_FAULTS = ['partition', 'dead machine', 'one-way link', 'hung disk'] as const;
@@ -60,15 +59,13 @@ export class Outage {
   readonly #ready: ReadonlySet<NodeView>;
   /** When the last clients arrive. */
   readonly lastVisitUs: number;
-  /** Since when every survivor has been able to serve. */
-  #steadySinceUs: number;
+  readonly #holdUps = new HoldUps();
   readonly #visits: { readonly node: NodeView; readonly unfinished: Visit }[] = [];
 
   constructor(world: World, fault: PermanentFault, actors: readonly Actor[]) {
     this.#world = world;
     this.#fault = fault;
     this.lastVisitUs = world.nowUs + SECOND_VISIT_US;
-    this.#steadySinceUs = world.nowUs;
     this.#ready = new Set(world.nodes.filter(({ isReady }) => isReady));
     const visitAll = (): void => {
       for (const node of this.#survivors()) {
@@ -82,8 +79,12 @@ export class Outage {
       world.schedule(atUs, () => this.#noteRecovery());
   }
 
+  observe(seen: Observation): void {
+    if (seen.kind === 'step') this.#holdUps.observe(seen, this.#world);
+  }
+
   /** Yields why a surviving node has not served its clients yet. */
-  *unserved(): Generator<Pending, void> {
+  *unserved(): Generator<Pending & { readonly node: number }, void> {
     const world = this.#world;
     const survivors = this.#survivors();
     for (const { node, unfinished } of this.#visits) {
@@ -98,31 +99,39 @@ export class Outage {
           return mayCall(node.index, index, world.options) && knowsWritersOf(node.disk, disk);
         });
         if (world.excused('nothing-to-copy', isNew && !hasSource)) continue;
-        yield { who: 'nodes', reason: `n${node.index} is not ready` };
+        yield { who: 'nodes', node: node.index, reason: `n${node.index} is not ready` };
         continue;
       }
       const isStrict = durabilityOf(node, world.options) === 'strict';
-      if (!world.excused('no-second-disk', isStrict && peers.length === 0))
-        yield {
-          ...wait,
-          who: 'clients',
-          reason: `${wait.reason}, although n${node.index} is ready`,
-        };
+      if (world.excused('no-second-disk', isStrict && peers.length === 0)) continue;
+      const reason = `${wait.reason}, although n${node.index} is ready`;
+      yield { ...wait, who: 'clients', node: node.index, reason };
     }
   }
 
   /**
-   * Whether clients have waited longer than the manual allows. The wait starts over while a node is
-   * still recovering from the earlier faults, so this must be polled after the last visit.
+   * Yields those that have waited longer than the manual allows. A node's time starts over whenever
+   * something holds it up, so this must be polled after the last visit.
    */
-  isOverdue(): boolean {
-    const { nowUs, options } = this.#world;
+  *overdue(): Generator<Pending, void> {
+    const world = this.#world;
+    const deadlineUs = serviceDeadlineUs(world.options);
     this.#noteRecovery();
-    return nowUs > this.#steadySinceUs + SECOND_VISIT_US + serviceDeadlineUs(options);
+    if (world.nowUs <= this.lastVisitUs + deadlineUs) return;
+    for (const pending of this.unserved()) {
+      const holdUp = this.#holdUps.latest(pending.node);
+      const isRecent = holdUp && world.nowUs <= holdUp.atUs + SECOND_VISIT_US + deadlineUs;
+      if (!isRecent || !world.excused(holdUp.allowance)) yield pending;
+    }
   }
 
+  /** A node that still recovers from the earlier faults also holds up those that sync with it. */
   #noteRecovery(): void {
-    if (this.#survivors().some(isRecovering)) this.#steadySinceUs = this.#world.nowUs;
+    const survivors = this.#survivors();
+    for (const slow of survivors.filter(isRecovering)) {
+      for (const node of survivors.filter((each) => each === slow || this.#canSync(each, slow)))
+        this.#holdUps.note(node.index, { allowance: 'not-ready', atUs: this.#world.nowUs });
+    }
   }
 
   /** A node may have been removed although the operator has had no answer yet. */
@@ -158,14 +167,9 @@ function isRecovering({ isReady, distrustsClock, disk }: NodeView): boolean {
 
 /** How long the second clients may take: until the nodes have noticed the fault, and one order. */
 function serviceDeadlineUs(options: Options): number {
-  const { nodes, fanOut, gossipIntervalMs, exchangeTimeoutMs, barrierMs } = options;
+  const { nodes, fanOut, gossipIntervalMs, exchangeTimeoutMs } = options;
   const latencyUs = options.delayUs + options.diskUs + options.readUs;
   const isStrict = DURABILITIES[options.durability] === 'strict';
-  const timeoutUs = Math.min(barrierMs * MS, isStrict ? SECOND : Infinity);
-  if (options.liars > 0 || timeoutUs < RELIABLE_LATENCIES * latencyUs) return Infinity;
-  // A node with a short queue sheds load, and may pick the same client any number of times.
-  if (options.parkedInputs < LIMITS.parkedInputs) return Infinity;
-  if (options.throttleBurst < LIMITS.throttleBurst) return Infinity;
   const rotation = fanOut === 0 ? 1 : Math.ceil((nodes - 1) / fanOut);
   // A strict node needs a peer, and may still be backing off from it after the earlier faults.
   const intervals = 2 * rotation + (isStrict ? options.backOffIntervals : 0);

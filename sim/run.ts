@@ -88,9 +88,7 @@ export class Run {
     const { options, seed } = plan;
     const { application } = setup;
     const recorder = new Recorder(
-      options.liars > 0
-        ? setup.checkers.filter((make) => !make().assumesHonestPeers)
-        : setup.checkers,
+      setup.checkers,
       setup.traceSink,
       setup.maxViolations,
       setup.tracers,
@@ -165,11 +163,15 @@ export class Run {
     this.#faults.heal();
     this.#faults.impose(fault);
     const outage = new Outage(world, fault, world.actors);
+    world.onObservation = (seen) => outage.observe(seen);
     this.#runUntil(outage.lastVisitUs);
-    const isOverdue = (): boolean => outage.isOverdue();
-    if (this.#settle(() => outage.unserved(), isOverdue)) return;
+    const isOverdue = (): boolean => !outage.overdue().next().done;
+    const isServed = this.#settle(() => outage.unserved(), isOverdue);
+    world.onObservation = undefined;
+    if (isServed) return;
+    const pending = isOverdue() ? outage.overdue() : outage.unserved();
     const period = `${Math.round((world.nowUs - fault.atUs) / SECOND)} s of a permanent fault`;
-    this.#report('nodes serve clients despite a permanent fault', period, outage.unserved());
+    this.#report('nodes serve clients despite a permanent fault', period, pending);
   }
 
   #recover(): void {

@@ -44,6 +44,18 @@ test('a damaged row may be missing, but not where it has to be repaired', () => 
   assert.not(ledger.mayLack(0, VALID, { isOnDisk: true }));
 });
 
+test('damage excuses nothing once all disks have the row, until another disk is replaced', () => {
+  const { history, ledger } = start();
+  for (const node of [0, 1]) history.commit(node, [VALID]);
+  history.exchange(0, [], 'damaged');
+  history.commit(0, [VALID]);
+  assert.ok(ledger.mayLack(2, VALID));
+  history.commit(2, [VALID]);
+  assert.not(ledger.mayLack(2, VALID));
+  history.exchange(0, [], 'restored');
+  assert.ok(ledger.mayLack(0, VALID));
+});
+
 test('a record may be swept once its retention has ended', () => {
   const { history, ledger } = start();
   const order = record('order/o', { made: { at: 'x', value: { expiresMs: EPOCH_MS } } });

@@ -22,6 +22,7 @@ export class Ledger implements LedgerView {
   readonly replacements = new Set<DiskExchange>();
   readonly damagedKeys = new Set<string>();
   ignoredDay = 0;
+  hasForgery = false;
   readonly #world: WorldView;
   readonly #clocks: SustainedClocks;
   readonly #volumes: Volume[] = [];
@@ -31,6 +32,8 @@ export class Ledger implements LedgerView {
   readonly #displacedIds = new Set<string>();
   /** By node and key of a row that damage removed: the process that finds it missing. */
   readonly #finders = new Map<string, number>();
+  /** The damaged rows that have been whole on all disks since a disk was last replaced. */
+  readonly #repairedKeys = new Set<string>();
   #prunedBeforeMs = 0;
   #horizonDay = 0;
 
@@ -43,6 +46,7 @@ export class Ledger implements LedgerView {
     this.#clocks.observe(seen);
     if (seen.kind === 'durable' || seen.kind === 'replayed') this.#commit(seen);
     else if (seen.kind === 'disk') this.#replace(seen);
+    else if (seen.kind === 'mark') this.hasForgery ||= seen.name.startsWith('lie: ');
     else if (seen.kind === 'start') {
       const volume = this.volume(seen.node);
       if (volume.id !== undefined && volume.id !== seen.id) this.#displacedIds.add(volume.id);
@@ -81,6 +85,10 @@ export class Ledger implements LedgerView {
     return this.#displacedIds.has(id);
   }
 
+  isUnrepaired(key: string): boolean {
+    return this.damagedKeys.has(key) && !this.#repairedKeys.has(key);
+  }
+
   sweepDueMs(record: StoredRecord): number {
     return (this.#world.schema.expiresMsOf(record) ?? Infinity) + LIMITS.expiredRetentionMs;
   }
@@ -102,7 +110,7 @@ export class Ledger implements LedgerView {
     if (world.excused('swept', this.sweepDueMs(record) <= nowMs)) return true;
     if (world.excused('pruned', this.wasPruned(record))) return true;
     // Peers adopt the vector of a damaged disk, so they can lack its lost row too.
-    const isDamaged = this.damagedKeys.has(keyText(record));
+    const isDamaged = this.isUnrepaired(keyText(record));
     if (isOnDisk) {
       // Digests are not compared during pruning.
       const isWaiting = isDamaged && this.#needsDigest(node, record) && isPruning(world);
@@ -137,6 +145,18 @@ export class Ledger implements LedgerView {
     }
     this.lastCommit = rows;
     this.#noteHorizon(node);
+    if (this.damagedKeys.size > 0) for (const { key } of rows) this.#noteRepair(key);
+  }
+
+  #noteRepair(row: RecordKey): void {
+    const { nodes, schema } = this.#world;
+    const key = keyText(row);
+    if (!this.isUnrepaired(key)) return;
+    const isWhole = nodes.every(({ index }) => {
+      const held = this.#volumes[index]?.rows.get(key);
+      return held && this.writesOf(row).every(({ record }) => includes(schema, held, record));
+    });
+    if (isWhole) this.#repairedKeys.add(key);
   }
 
   /** A node ignores an expiry watermark that is too far ahead of its clock. */
@@ -185,6 +205,8 @@ export class Ledger implements LedgerView {
   #replace({ node, disk, how }: Observed<'disk'>): void {
     const { nodes, schema } = this.#world;
     this.replacements.add(how);
+    // A backup or a message in flight can bring earlier damage to the new disk.
+    this.#repairedKeys.clear();
     const old = this.#volumes[node];
     const { rows } = this.#install(node, disk, how);
     if (old === undefined) return;

@@ -27,9 +27,10 @@ test('equal nodes have settled', () => {
   assert.equal(history.end(), []);
 });
 
-test('two timestamps for one deletion are caught, unless a liar may have sent one', () => {
-  const findings = [0, 1].map((liars) => {
-    const history = new History(convergence(), 2, liars);
+test('two timestamps for one deletion are caught, unless a message was forged', () => {
+  const findings = [false, true].map((isForged) => {
+    const history = new History(convergence());
+    if (isForged) history.see({ kind: 'mark', atUs: 0, node: 1, name: 'lie: a later time' });
     for (const node of [0, 1]) {
       const deleted = { at: stamp(node), value: true };
       const metadata = node === 0 ? {} : { 'replica/seen/n0.1': '1' };

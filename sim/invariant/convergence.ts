@@ -1,7 +1,7 @@
 // Checks that all nodes converge: version vectors become equal in the liveness phase, and at the
 // end all nodes hold the same records, including tombstones and records repaired after damage.
 // Detects: a lagging node, different records under equal vectors. Misses: the order of events; the
-// times in tombstones if a node is Byzantine, since digests exclude them.
+// times in tombstones after a forged message, since digests exclude them.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { keyText, type StoredRecord } from '../../core/crdt/record.ts';
@@ -40,7 +40,7 @@ function waitsFor(world: WorldView): Unsettled {
     return { reason, records: firstMissing(first!, odd) };
   }
   // Damage and Byzantine nodes cause a divergence that is repaired only once the vectors are equal.
-  const mayBeApart = world.ledger.replacements.has('damaged') || world.options.liars > 0;
+  const mayBeApart = world.ledger.replacements.has('damaged') || world.ledger.hasForgery;
   for (const node of mayBeApart ? others : []) {
     const record = different(world, node, true)?.record;
     const reason = `n${first!.index} and n${node.index} have not noticed that they differ`;
@@ -90,8 +90,9 @@ function different(world: WorldView, node: NodeView, isLiveOnly = false): Findin
 
 /** Of two concurrent tombstones, a node may purge the earlier one and then store the later one. */
 function mayDiffer(world: WorldView, a: StoredRecord, b: StoredRecord): boolean {
-  const { schema, options, nowUs } = world;
+  const { schema, options, nowUs, ledger } = world;
   if (!schema.isTombstone(a) || !schema.isTombstone(b)) return false;
   const ageMs = trueMs(nowUs) - Math.min(deletedMs(a), deletedMs(b));
-  return options.liars > 0 || world.excused('purged', ageMs >= options.tombstoneTtlSecs * 1000);
+  if (world.excused('purged', ageMs >= options.tombstoneTtlSecs * 1000)) return true;
+  return world.excused('forged-data', ledger.hasForgery);
 }

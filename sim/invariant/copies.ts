@@ -85,7 +85,8 @@ function judgeYield(
   const at = processes[node]!;
   at.hasYielded = true;
   const isCalled = at.callers?.every((peer) => processes.includes(peer) && peer.callees.has(at));
-  if (!isCalled || world.nodes.some(({ release }) => release !== undefined)) return undefined;
+  const hasOlder = world.nodes.some(({ release }) => release !== undefined);
+  if (!isCalled || world.excused('earlier-release', hasOlder)) return undefined;
   return nodeFinding(world, STAYS, node, 'has yielded, although all its peers were calling it');
 }
 

@@ -2,7 +2,6 @@
 // with equal version vectors hold equal live records.
 // Detects: a write, merge, removal or scrub that miscounts; a divergence, at the commit that makes
 // the vectors equal. Misses: tombstones (convergence.ts); single-node mode, which keeps no digest.
-// Nodes are not compared in runs with Byzantine nodes, or on days before an expiry watermark.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { keyText } from '../../core/crdt/record.ts';
@@ -56,8 +55,7 @@ export function digests(): Checker {
       world.judged();
       const replica = replicas.get(seen.node)!;
       const days = follow(replica, seen);
-      const wrong = miscounted(replica, days, seen, world);
-      return wrong || world.options.liars > 0 ? wrong : diverged(replica, replicas, world);
+      return miscounted(replica, days, seen, world) ?? diverged(replica, replicas, world);
     },
     unsettled: ({ cluster }) => {
       const wrong = cluster.find(({ index }) => replicas.get(index)?.isWrong);
@@ -149,17 +147,17 @@ function diverged(
   if (ours.ahead.size > 0) return undefined;
   for (const theirs of replicas.values()) {
     if (theirs === ours || theirs.total !== ours.total || theirs.ahead.size > 0) continue;
-    const firstDay = Math.max(firstDayOf(ours), firstDayOf(theirs));
     const days = [...ours.model.days, ...theirs.model.days].filter((each) => {
-      return !isBefore(each, firstDay) && ours.model.textOf(each) !== theirs.model.textOf(each);
+      return ours.model.textOf(each) !== theirs.model.textOf(each);
     });
     if (days.length === 0 || !sameVector(vectorOfDisk(ours.disk), vectorOfDisk(theirs.disk)))
       continue;
-    const day = days.find(
-      (each) => !world.excused('swept', isBefore(each, world.ledger.ignoredDay)),
-    );
-    if (day === undefined) continue;
-    return difference(ours, theirs, day, world) ?? difference(theirs, ours, day, world);
+    const firstDay = Math.max(firstDayOf(ours), firstDayOf(theirs), world.ledger.ignoredDay);
+    for (const day of new Set(days)) {
+      if (world.excused('swept', isBefore(day, firstDay))) continue;
+      const finding = difference(ours, theirs, day, world) ?? difference(theirs, ours, day, world);
+      if (finding !== undefined) return finding;
+    }
   }
   return undefined;
 }
@@ -177,8 +175,9 @@ function difference(a: Replica, b: Replica, day: number, world: WorldView): Find
   for (const [key, term] of a.model.terms) {
     const other = b.model.terms.get(key);
     if (term.day !== day || (other && sameJson(term.record.fields, other.record.fields))) continue;
-    if (world.excused('disk-repair', world.ledger.damagedKeys.has(key))) continue;
+    if (world.excused('disk-repair', world.ledger.isUnrepaired(key))) continue;
     if (world.excused('pruned', world.ledger.wasPruned(term.record))) continue;
+    if (world.excused('forged-data', world.ledger.hasForgery)) return undefined;
     const [left, right] = [a, b].map(({ node, disk }) => {
       const record = disk.get(term.record.kind, term.record.id);
       return `n${node} has ${record === undefined ? 'no such record' : recordText(record)}`;

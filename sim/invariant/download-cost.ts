@@ -8,19 +8,28 @@ import { type Checker, type Finding, type Observed, on, perDisk } from '../check
 import { recordsIn } from '../check/deltas.ts';
 import { nodeFinding } from '../check/explanation.ts';
 import { ESTABLISHED, hasAheadKey } from '../world/disk.ts';
+import type { Volume } from '../world/ledger-view.ts';
 import { hasFeature } from '../world/release.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
+import { isDisplaced } from './history.ts';
 
 const INVARIANT = 'an interrupted download resumes';
 
-/** A download from one peer. Boots are those of that peer. */
+/** One of its records, and the process and disk that it came from. */
+interface Delta {
+  readonly key: RecordKey;
+  readonly boot: number;
+  readonly volume: Volume;
+}
+
+/** A download from one peer. */
 interface Transfer {
   /** The latest request. */
   request: { readonly monoMs: number | undefined; readonly atUs: number };
-  /** A delta that the download could resume from, once this record of it is on disk. */
-  pending?: { readonly key: RecordKey; readonly boot: number } | undefined;
-  /** The boot that sent the last such delta to reach the disk. */
-  resumableBoot?: number | undefined;
+  /** A delta that the download could resume from, once it is on disk. */
+  pending?: Delta | undefined;
+  /** The last such delta to reach the disk. */
+  resumable?: Delta;
 }
 
 export function downloadCost(): Checker {
@@ -40,26 +49,30 @@ export function downloadCost(): Checker {
     const transfer = transfersOf(node, world).get(input.from);
     const peer = nodes.find(({ id }) => id === input.from);
     if (!transfer || !peer || transfer.request.monoMs !== input.requestMonoMs) return undefined;
-    if (withoutCheckpoints.has(node) || withoutCheckpoints.has(peer.index)) return undefined;
-    if (ledger.volume(peer.index).past.length > 0 || ledger.wasDisplaced(peer.id)) return undefined;
     const { since, complete, isEstablished } = input.page as JsonObject;
     if (complete) transfersOf(node, world).delete(peer.id);
     if (complete || !isEstablished) return undefined;
 
     const isStored = ({ kind, id }: RecordKey) => nodes[node]!.disk.get(kind, id) !== undefined;
     if (transfer.pending && isStored(transfer.pending.key)) {
-      transfer.resumableBoot = transfer.pending.boot;
+      transfer.resumable = transfer.pending;
       transfer.pending = undefined;
     }
-    const mustResume = peer.boot - (transfer.resumableBoot ?? -Infinity) <= 1;
+    const mustResume = peer.boot - (transfer.resumable?.boot ?? -Infinity) <= 1;
     if (mustResume) world.judged();
     if (since === null) {
       transfersOf(node, world).delete(peer.id);
+      if (!mustResume) return undefined;
+      const isOlder = withoutCheckpoints.has(node) || withoutCheckpoints.has(peer.index);
+      if (world.excused('earlier-release', isOlder) || isDisplaced(peer.id, world))
+        return undefined;
+      if (world.excused('lost-disk', transfer.resumable!.volume.isReplaced)) return undefined;
       const action = `downloads the data of n${peer.index} from the beginning again`;
-      return mustResume ? nodeFinding(world, INVARIANT, node, action) : undefined;
+      return nodeFinding(world, INVARIANT, node, action);
     }
     const key = recordsIn(input).find((record) => !isStored(record));
-    if (key && isSteady(peer, transfer.request.atUs)) transfer.pending ??= { key, boot: peer.boot };
+    if (key && isSteady(peer, transfer.request.atUs))
+      transfer.pending ??= { key, boot: peer.boot, volume: ledger.volume(peer.index) };
     return undefined;
   };
 

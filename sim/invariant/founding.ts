@@ -13,6 +13,7 @@ import { isJoiner } from '../plan/members.ts';
 import { ESTABLISHED } from '../world/disk.ts';
 import { mayCall } from '../world/peer-urls.ts';
 import type { WorldView } from '../world/world.ts';
+import { isDisplaced } from './history.ts';
 
 const WAITS = 'a new node waits for every listed peer';
 const KNOWS = 'a new node never serves without data that it knows of';
@@ -78,18 +79,23 @@ function follow(at: NewNode, step: Observed<'step'>, { nodes }: WorldView): bool
 
 function judgeStep(at: NewNode, step: Observed<'step'>, world: WorldView): Finding | undefined {
   const { node, now, effects } = step;
-  // A machine that is gone or is a clone may no longer be listed, or be known under another URL.
-  const peer = world.cluster.find(({ index, id, ownId = id }) => {
-    return at.silent.has(index) && id === ownId;
-  });
-  const isAwaited = peer !== undefined && !world.ledger.replacements.has('cloned');
+  // A machine that is gone may no longer be listed.
+  const awaited = () => {
+    return world.cluster.find(({ index, id }) => {
+      // A clone is known under another URL, and changes the URL of its source.
+      return (
+        at.silent.has(index) && ![id, world.nodes[node]!.id].some((one) => isDisplaced(one, world))
+      );
+    });
+  };
   if (!at.isReady && world.nodes[node]!.isReady) {
     at.isReady = true;
     world.judged();
     if (isJoiner(node, world.options))
       return nodeFinding(world, KNOWS, node, 'was invited, and is ready without any data');
     const waitedMs = now.monoMs - at.bootMs!;
-    if (isAwaited && waitedMs < WAIT_INTERVALS * world.options.gossipIntervalMs)
+    const peer = waitedMs < WAIT_INTERVALS * world.options.gossipIntervalMs && awaited();
+    if (peer)
       return nodeFinding(
         world,
         WAITS,
@@ -100,7 +106,8 @@ function judgeStep(at: NewNode, step: Observed<'step'>, world: WorldView): Findi
   const isLong = effects.some((effect) => {
     return effect.kind === 'build-crl' && effect.nextUpdateMs > now.wallMs + SHORT_MS;
   });
-  if (!isLong || !isAwaited) return undefined;
+  const peer = isLong && awaited();
+  if (!peer) return undefined;
   return nodeFinding(world, SHORT_CRLS, node, `signs a long-lived CRL without n${peer.index}`);
 }
 

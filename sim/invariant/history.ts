@@ -12,15 +12,19 @@ import { CONTRACT } from '../check/contract.ts';
 import { nodeFinding, recordFinding, recordText } from '../check/explanation.ts';
 import { Syncs } from '../check/syncs.ts';
 import { overlayOn } from '../check/writes.ts';
+import { endUs } from '../plan/plan.ts';
 import { durabilityOf } from '../world/build.ts';
+import { hasFeature } from '../world/release.ts';
 import type { Input } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
+
+type CallEnded = Extract<Input, { kind: 'call-ended' }>;
 
 interface Request {
   readonly input: Extract<Input, { kind: 'request' | 'command' }>;
   readonly arrived: { readonly atUs: number; readonly step: number; readonly monoMs: number };
-  /** What became of its last call to a peer. */
-  call?: 'sent' | 'handed back';
+  /** Its last call to a peer, and how that ended. */
+  call?: 'sent' | CallEnded;
 }
 
 /** An answer in the step that emits it. */
@@ -51,7 +55,10 @@ interface Process extends ReturnType<typeof overlayOn> {
 export interface Past {
   /** By key: each version that an answer has acknowledged, and when that first left a node. */
   readonly acknowledged: Map<string, Map<StoredRecord, number>>;
-  hadFault: boolean;
+  /** Until when a fault has lasted, a process was starting, or a link between nodes was unsteady. */
+  disturbedUs: number;
+  /** When a release without replicated acknowledgements last ran. */
+  olderUs: number;
 }
 
 export type Acknowledges = (answer: Answer, world: WorldView) => readonly RecordKey[];
@@ -59,7 +66,10 @@ export type Rule = (answer: Answer, world: WorldView, past: Past) => Finding | u
 
 export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checker {
   const processes: Process[] = [];
-  const past: Past = { acknowledged: new Map(), hadFault: false };
+  const past: Past = { acknowledged: new Map(), disturbedUs: 0, olderUs: -Infinity };
+  const disturb = (untilUs: number): void => {
+    past.disturbedUs = Math.max(past.disturbedUs, untilUs);
+  };
   const answered = (request: number, answer: Answer, world: WorldView): Finding | undefined => {
     const { server, response, monoMs } = answer;
     // A forwarded response was held by the node that produced it.
@@ -76,12 +86,20 @@ export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checke
     name: 'history',
     watches: ['start', 'step', 'visible', 'fault', 'crash', 'stop', 'dropped'],
     observe: (seen, world) => {
-      if (seen.kind === 'step') return follow(processes[seen.node]!, seen, world, answered);
-      if (seen.kind === 'visible') return send(processes[seen.node]!, seen, world, past);
+      if (seen.kind === 'step' || seen.kind === 'visible') {
+        const server = processes[seen.node]!;
+        if (server.syncs.links.some(({ isSteady }) => !isSteady)) disturb(seen.atUs);
+        if (!hasFeature(world.nodes[seen.node]!, 'replicated-acknowledgements'))
+          past.olderUs = seen.atUs;
+        return seen.kind === 'step'
+          ? follow(server, seen, world, answered)
+          : send(server, seen, world, past);
+      }
+      disturb(seen.kind === 'fault' ? Math.max(seen.atUs, endUs(seen.decision)) : seen.atUs);
       if (seen.kind === 'start') {
         const empty = { syncs: new Syncs(), open: new Map(), unsent: new Map() };
         processes[seen.node] = { ...empty, ...overlayOn(seen.disk), startUs: seen.atUs };
-      } else past.hadFault = true;
+      }
       return undefined;
     },
   };
@@ -100,9 +118,8 @@ function follow(
   if (input.kind === 'request' || input.kind === 'command')
     open.set(input.request, { input, arrived: { atUs, monoMs, step: syncs.now } });
   if (input.kind === 'abandon') open.delete(input.request);
-  const returned =
-    'why' in input && input.method === 'relay' && input.why === 'yours' && open.get(input.request);
-  if (returned) returned.call = 'handed back';
+  if (input.kind === 'call-ended' && 'request' in input && open.has(input.request))
+    open.get(input.request)!.call = input;
   let finding: Finding | undefined;
   let written: readonly StoredRecord[] = [];
   for (const effect of step.effects) {
@@ -135,12 +152,12 @@ function giveUp(
   world: WorldView,
 ): Finding | undefined {
   const answer = unsent.get(request);
-  if (answer === undefined || world.options.liars > 0) return undefined;
+  if (answer === undefined) return undefined;
   answer.mayBeOnOneDisk = true;
   const waitedMs = now.monoMs - answer.monoMs;
   if (waitedMs >= LIMITS.acknowledgeMs || unsent.size > LIMITS.parkedInputs) return undefined;
   const link = syncs.links.find(({ isSteady, peer }) => isSteady && !isDisplaced(peer, world));
-  if (link === undefined) return undefined;
+  if (link === undefined || isForged(world)) return undefined;
   const what = `stops waiting after ${waitedMs} ms, although ${link.peer} responds`;
   return nodeFinding(world, CONTRACT.acknowledgements, node, what);
 }
@@ -157,7 +174,7 @@ function send(
   const { ledger, nodes, options } = world;
   // In strict mode, a 503 can take the place of a held answer.
   if (!answer || effect.response.status === 503) return undefined;
-  if (nodes.length < 2 || options.liars > 0) return undefined;
+  if (nodes.length < 2) return undefined;
   const durability = durabilityOf(nodes[node]!, options);
   for (const record of answer.records) {
     const versions = acknowledged.get(keyText(record)) ?? new Map<StoredRecord, number>();
@@ -171,10 +188,16 @@ function send(
     // takes its earlier writes for the original's.
     const author = nodeOf(record.dot.origin);
     if (author !== nodes[node]!.id && isDisplaced(author, world)) continue;
+    if (isForged(world)) continue;
     const what = `acknowledges ${recordText(record)}, which no other machine has`;
     return recordFinding(world, CONTRACT.acknowledgements, node, record, what);
   }
   return undefined;
+}
+
+/** A forged vector or record can mislead any node. Counts the allowance. */
+export function isForged(world: WorldView): boolean {
+  return world.excused('forged-data', world.ledger.hasForgery);
 }
 
 /** Calls miss a member whose URL or ID another node has taken. Counts the allowance. */

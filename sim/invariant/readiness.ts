@@ -2,7 +2,7 @@
 // is new and no established peer has sent it everything, it has just started or is catching up, or
 // another machine has run under its ID. So a node cannot excuse its own 503s by failing /readyz.
 // Also checks that it is not ready in the middle of catching up.
-// Misses: stalled storage (hung-disk.ts), clock verdicts (wrong-clock.ts), and the start of a cluster
+// Misses: how long storage stalls (hung-disk.ts), clock verdicts (wrong-clock.ts), and the start of a cluster
 // whose nodes are all new, which only the run's deadline bounds.
 
 import { originalVector } from '../../core/gossip/sync/vector-codec.ts';
@@ -13,9 +13,11 @@ import { knowsWritersOf, nodeFinding, vectorOfDisk } from '../check/explanation.
 import { storedBy } from '../check/writes.ts';
 import { MS } from '../lib/clock.ts';
 import { hasAheadKey } from '../world/disk.ts';
+import { wasAnyRebuilt } from '../world/rebuilds.ts';
 import type { Input } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 import { yields } from './copies.ts';
+import { isDisplaced } from './history.ts';
 
 const INVARIANT = 'a node is unready only for a reason';
 const CATCHES_UP = 'a restarted node catches up before it serves';
@@ -28,11 +30,17 @@ const SYNCS_OF_NEW_NODE = 5;
 /** What any start may take, besides that wait and reading its records. */
 const START_MS = 5000;
 const START_DISK_OPERATIONS = 30;
+/** With a longer mean latency, a queue of operations can look like a hung disk. */
+const SLOW_DISK_US = 100 * MS;
 
 interface Process {
   state: 'starting' | 'ready' | 'no longer judged';
   /** How many more syncs must show that it has all of an established peer's data. */
   missingSyncs: number;
+  /** At one of those syncs, it had a part of an earlier download. */
+  hadPartialData?: boolean;
+  /** Its disk has hung or been slow, or its process or clock was disturbed. */
+  mayStall: boolean;
   /** Since when nothing has excused its start, on its own monotonic clock. */
   sinceMs: number | undefined;
   /** The worst slowdown of its disk. Operations stay slow after the fault has ended. */
@@ -52,17 +60,19 @@ export function readiness(): Checker {
   const processes: Process[] = [];
   const copiedIds = new Set<string>();
   const hooks = on({
-    start: ({ node, id }, { nodes }) => {
+    start: ({ node, id }, { nodes, options }) => {
       if (id !== (nodes[node]!.ownId ?? id)) copiedIds.add(id);
-      const { startedEmpty, slowdown = 1 } = nodes[node]!;
+      const { startedEmpty, slowdown = 1, diskHangs = false } = nodes[node]!;
       const missingSyncs = startedEmpty && nodes.length > 1 ? SYNCS_OF_NEW_NODE : 0;
-      processes[node] = { state: 'starting', missingSyncs, sinceMs: undefined, slowdown };
+      const mayStall = diskHangs || slowdown > 1 || options.diskUs + options.readUs > SLOW_DISK_US;
+      processes[node] = { state: 'starting', missingSyncs, sinceMs: undefined, slowdown, mayStall };
     },
     fault: ({ decision }) => {
       const affected = 'node' in decision ? processes[decision.node] : undefined;
       if (affected === undefined) return;
       affected.sinceMs = undefined;
       affected.catchUpMs = 'over';
+      affected.mayStall ||= ['disk', 'pause', 'clock'].includes(decision.kind);
       if (decision.kind === 'disk')
         affected.slowdown = Math.max(affected.slowdown, decision.slowdown);
     },
@@ -92,7 +102,7 @@ function judge(at: Process, step: Observed<'step'>, world: WorldView): Finding |
   }
   if (isStalled || diskHangs) at.sinceMs = undefined;
   const isRemoved = wasRemoved(step, world);
-  const violation = isRemoved || isStalled ? undefined : describeViolation(at, step, world);
+  const violation = isRemoved ? undefined : describeViolation(at, step, world);
   if (isRemoved || violation) at.state = 'no longer judged';
   return violation ? nodeFinding(world, INVARIANT, step.node, violation) : undefined;
 }
@@ -102,12 +112,14 @@ function describeViolation(
   step: Observed<'step'>,
   world: WorldView,
 ): string | undefined {
-  const { disk } = world.nodes[step.node]!;
+  const { disk, isStalled } = world.nodes[step.node]!;
+  if (isStalled) return at.mayStall ? undefined : 'finds that its storage hangs, but it never has';
   if (at.state === 'ready') return 'was ready and now fails /readyz, although it is still a member';
-  // That peer may be a rebuilt or restored node, which lacks the rest of an earlier download.
-  const mayLackMore = () =>
-    world.options.rebuilds === 1 ? hasAheadKey(disk.metadata) : !knowsWritersOf(disk, disk);
-  if (showsNothingMissing(step.input) && !mayLackMore()) at.missingSyncs--;
+  // That peer may be a restored node, which lacks the rest of an earlier download.
+  if (at.missingSyncs > 0 && showsNothingMissing(step.input) && knowsWritersOf(disk, disk)) {
+    at.missingSyncs--;
+    at.hadPartialData ||= hasAheadKey(disk.metadata);
+  }
   if (at.missingSyncs > 0) return undefined;
   at.sinceMs ??= step.now.monoMs;
   const { gossipIntervalMs, selectionPage, jobPauseMs, diskUs, readUs } = world.options;
@@ -118,6 +130,15 @@ function describeViolation(
   if (waitedMs <= limitMs) return undefined;
   if (step.now.monoMs <= (at.backlogMs ?? -Infinity) + STALL_MS + START_MS + diskMs)
     return undefined;
+  // The node that had the rest may have been rebuilt.
+  if (world.excused('nothing-to-copy', at.hadPartialData === true && wasAnyRebuilt(world))) {
+    Object.assign(at, {
+      missingSyncs: SYNCS_OF_NEW_NODE,
+      sinceMs: undefined,
+      hadPartialData: false,
+    });
+    return undefined;
+  }
   return `still fails /readyz after ${Math.round(waitedMs / 1000)} s with its data and a working disk`;
 }
 
@@ -167,7 +188,9 @@ function judgeCatchUp(
   if (!isCatchingUp || typeof catchUpMs !== 'number') return undefined;
   if (!hasTimedOut(at, now.monoMs, world) || now.monoMs >= catchUpMs + STALL_MS) return undefined;
   // The source may no longer be a member.
-  if (world.cluster.length < world.nodes.length || world.options.rebuilds === 1) return undefined;
+  const isGone = !world.cluster.some(({ id }) => id === at.source);
+  if (world.excused('unreachable-member', isGone) || isDisplaced(at.source!, world))
+    return undefined;
   return nodeFinding(world, CATCHES_UP, node, 'is ready while a peer is still sending its backlog');
 }
 

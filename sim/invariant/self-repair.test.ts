@@ -1,12 +1,14 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { History } from '../testing/history.ts';
+import { History, status } from '../testing/history.ts';
 import type { DiskExchange } from '../world/observation.ts';
 import { REPAIRS, selfRepair } from './self-repair.ts';
 
-function isReported(name: string, after?: DiskExchange): boolean {
+/** Node 0 repairs itself after a disk that held one record was replaced by an empty one. */
+function isReported(name: string, after?: DiskExchange, node = 1): boolean {
   const history = new History(selfRepair());
-  if (after !== undefined) history.exchange(1, [], after);
+  history.commit(node, [status('certificate/a', 'valid')]);
+  if (after !== undefined) history.exchange(node, [], after);
   history.see({ kind: 'mark', atUs: 1, node: 0, name });
   history.see({ kind: 'phase', atUs: 2, phase: 'end' });
   return history.findings.length > 0;
@@ -17,10 +19,11 @@ test('any repair without an injected fault is a violation', () => {
   assert.not(isReported('a scrub finished'));
 });
 
-test('only damage explains a divergence, and any disk swap explains lost writes', () => {
+test('only damage explains a divergence, and only a swap of its own disk explains lost writes', () => {
   assert.not(isReported('a divergence was noticed', 'damaged'));
   assert.ok(isReported('a divergence was noticed', 'restored'));
-  assert.not(isReported('a new incarnation was taken', 'restored'));
+  assert.not(isReported('a new incarnation was taken', 'restored', 0));
+  assert.ok(isReported('a new incarnation was taken', 'restored', 1));
 });
 
 test.run();

@@ -54,13 +54,13 @@ export function selfRepair(): Checker {
       if (repair === undefined) return undefined;
       const { node } = seen;
       const [cause, what] = repair;
-      const { replacements } = world.ledger;
-      const { past } = world.ledger.volume(node);
-      const damage = replacements.has('damaged');
+      const { damagedKeys } = world.ledger;
+      const { past, id = '' } = world.ledger.volume(node);
+      const damage = damagedKeys.size > 0;
       const hasCause = {
         damage,
         'damage of its own': past.includes('damaged') || (damage && past.includes('cloned')),
-        replacement: replacements.size > 0,
+        replacement: past.length > 0 || world.ledger.wasDisplaced(id),
       };
       if (world.excused('disk-repair', hasCause[cause])) return undefined;
       // After a watermark is withdrawn, a repair restores what only some nodes had pruned.

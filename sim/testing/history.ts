@@ -29,12 +29,12 @@ export class History {
   #atUs = 0;
   #calls = 0;
 
-  constructor(checker: Checker, nodes: number = 2, liars: number = 0) {
+  constructor(checker: Checker, nodes: number = 2) {
     this.#checker = checker;
     this.disks = Array.from({ length: nodes }, () => new Disk(SCHEMA));
     const history = this;
     this.world = {
-      options: quiet({ nodes, liars, nonceWindow: 64 }),
+      options: quiet({ nodes, nonceWindow: 64 }),
       crypto: cheapCrypto(),
       seed: 1,
       schema: SCHEMA,

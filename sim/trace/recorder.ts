@@ -28,7 +28,7 @@ export class Recorder {
   readonly judged: Map<string, number> = new Map();
   readonly excused: Map<Allowance, number> = new Map();
   readonly violations: Violation[] = [];
-  readonly checkers: readonly Checker[];
+  checkers: readonly Checker[];
   readonly tracers: readonly Tracer[];
   readonly lastChanges: LastChanges;
   readonly #watching = new Map<ObservationKind, Checker[]>();
@@ -92,6 +92,13 @@ export class Recorder {
       const finding = checker.observe(observation, this.#world);
       if (finding !== undefined) this.report(checker.name, finding);
     }
+  }
+
+  /** Stops these checkers for the rest of the run. */
+  dismiss(isDismissed: (checker: Checker) => boolean): void {
+    const keep = (checkers: readonly Checker[]) => checkers.filter((one) => !isDismissed(one));
+    this.checkers = keep(this.checkers);
+    for (const [kind, checkers] of this.#watching) this.#watching.set(kind, keep(checkers));
   }
 
   /** Yields each checker, and credits it with what is judged until the next. */

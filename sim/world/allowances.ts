@@ -3,6 +3,7 @@
 
 export const ALLOWANCES = [
   'cannot-sign',
+  'clock-doubt',
   'disk-repair',
   'displaced-member',
   'one-disk',
@@ -11,6 +12,7 @@ export const ALLOWANCES = [
   'duplicated-put',
   'earlier-release',
   'foreign-nonce',
+  'forged-data',
   'forwarding-lost',
   'last-of-two-voters',
   'lost-disk',

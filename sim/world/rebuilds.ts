@@ -11,6 +11,11 @@ export function areRebuildsAmbiguous({ cluster, nodes, options, ledger }: WorldV
   return hasAliases && cluster.length < nodes.length;
 }
 
+/** Whether some machine has come back under a new ID. */
+export function wasAnyRebuilt({ nodes }: WorldView): boolean {
+  return nodes.some(({ formerIds }) => (formerIds?.size ?? 0) > 0);
+}
+
 export class Rebuilds {
   /** By machine: each ID that it was given, and when. */
   readonly #ids = new Map<number, { readonly id: string; readonly sinceUs: number }[]>();

@@ -47,8 +47,8 @@ function follow(
   world.judged();
   if (first === end.next && before === end.hash) return undefined;
   if (world.excused('unprinted-audit-lines', first > end.next && boot > end.boot)) return undefined;
-  const mayFork =
-    world.ledger.volume(node).past.length > 0 || world.ledger.replacements.has('cloned');
+  const { past, id = '' } = world.ledger.volume(node);
+  const mayFork = past.length > 0 || world.ledger.wasDisplaced(id);
   if (world.excused('lost-disk', mayFork)) return undefined;
   const what = `writes line ${first} of the audit log ${chain}, after ${end.next - 1}`;
   return nodeFinding(world, 'each line of an audit log follows the one before', node, what);

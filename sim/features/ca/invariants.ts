@@ -82,22 +82,20 @@ export function rollover(): Checker {
       'a new CA key takes over when it is due, on the nodes that have it',
       judge,
     ),
-    unsettled: ({ cluster, nodes }) => {
-      // A member that is gone holds up a local key until it is removed.
-      if (
-        cluster.length < nodes.length ||
-        members.flat().some((id) => cluster.every((each) => each.id !== id))
-      )
-        return undefined;
+    unsettled: (world) => {
+      const { cluster, nodes } = world;
       const waiting = storedFiles({ cluster })
         .filter(isChain)
         .find((file) => file.newKey?.isLocal && !distributed.has(keyOf(file)));
-      return (
-        waiting && {
-          reason: `the CA key ${keyOf(waiting)} has not taken over`,
-          records: [`ca-file/${waiting.id}`],
-        }
-      );
+      if (waiting === undefined) return undefined;
+      // A member that is gone holds up a local key until it is removed.
+      const isGone = (id: string): boolean => cluster.every((each) => each.id !== id);
+      const lacksMember = cluster.length < nodes.length || members.flat().some(isGone);
+      if (world.excused('unreachable-member', lacksMember)) return undefined;
+      return {
+        reason: `the CA key ${keyOf(waiting)} has not taken over`,
+        records: [`ca-file/${waiting.id}`],
+      };
     },
   };
 }

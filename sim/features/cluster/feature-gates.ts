@@ -41,15 +41,16 @@ export function featureGates(): Checker {
     world.judged();
     const older = world.cluster.find((peer) => {
       if (protocolOf(peer) >= needed || removed.has(peer.id)) return false;
+      const known = writer.disk.get('node', peer.id);
+      const isListed =
+        writer.peerList === 'all' && mayCall(writer.index, peer.index, world.options);
+      const mustKnow = opens
+        ? known !== undefined || isListed
+        : known !== undefined && Number(registerMember(known, 'announcement', 'protocol')) < needed;
+      if (!mustKnow) return false;
       // Another machine that has or had the same ID may have announced a different release.
       const isShared = world.nodes.some(({ id, index }) => id === peer.id && index !== peer.index);
-      if (isShared || world.ledger.wasDisplaced(peer.id)) return false;
-      const known = writer.disk.get('node', peer.id);
-      if (!opens)
-        return known && Number(registerMember(known, 'announcement', 'protocol')) < needed;
-      return (
-        known ?? (writer.peerList === 'all' && mayCall(writer.index, peer.index, world.options))
-      );
+      return !world.excused('displaced-member', isShared || world.ledger.wasDisplaced(peer.id));
     });
     if (opened >= needed && older === undefined) return undefined;
     const what = opens ? 'opens the gates' : `creates ${keyText(record)}`;
@@ -72,18 +73,19 @@ export function featureGates(): Checker {
         return records.map((record) => judge(record, world.nodes[seen.node]!, world)).find(Boolean);
       },
     }),
-    unsettled: ({ nodes, cluster }) => {
-      // A configured peer that is gone may never have answered, which blocks the first opening.
-      const isComplete = nodes.length > 1 && cluster.length === nodes.length;
-      if (!isComplete) return undefined;
+    unsettled: (world) => {
+      const { nodes, cluster } = world;
+      if (nodes.length < 2) return undefined;
       const common = Math.min(...cluster.map(protocolOf));
-      const closed = cluster.find(({ disk, id }) => openedIn(disk.get('node', id)) < common);
-      return (
-        closed && {
-          reason: `the gates of n${closed.index} are closed, although all speak protocol ${common}`,
-          records: cluster.map(({ id }) => `node/${id}`),
-        }
-      );
+      const closed = cluster.filter(({ disk, id }) => openedIn(disk.get('node', id)) < common);
+      if (closed.length === 0) return undefined;
+      // A configured peer that is gone may never have answered, which blocks the first opening.
+      const isBlocked = closed.length === cluster.length && cluster.length < nodes.length;
+      if (world.excused('unreachable-member', isBlocked)) return undefined;
+      return {
+        reason: `the gates of n${closed[0]!.index} are closed, although all speak protocol ${common}`,
+        records: cluster.map(({ id }) => `node/${id}`),
+      };
     },
   };
 }

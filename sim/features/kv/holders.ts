@@ -35,19 +35,19 @@ export function kvHolders(): Checker {
       if (effect.kind !== 'respond' || !bodyOf(effect.response)['isHeld']) return;
       const ttlUs = options.ownershipTtlSecs * SECOND;
       const spreadUs = options.nodes * options.gossipIntervalMs * MS;
-      if (2 * spreadUs > ttlUs || nowUs < disturbedUs + options.exchangeTimeoutMs * MS) return;
+      if (2 * spreadUs > ttlUs) return;
       world.judged();
       const { key } = commands.get(`${node} ${effect.request}`) as KvCommand;
       const last = holders.get(key);
       let overlap = last?.overlap;
-      if (overlap && (overlap.fromUs < disturbedUs || nowUs - overlap.toUs > ttlUs / 2)) {
-        overlap = undefined;
-      }
+      if (overlap && nowUs - overlap.toUs > ttlUs / 2) overlap = undefined;
       // A holder has at least two thirds of its TTL left, so this is not a takeover.
       const isShared = last !== undefined && last.node !== node && nowUs - last.atUs < ttlUs / 2;
       if (isShared) overlap = { fromUs: overlap?.fromUs ?? nowUs, toUs: nowUs };
       holders.set(key, { node, atUs: nowUs, overlap });
       if (!isShared || nowUs - overlap!.fromUs <= ttlUs) return;
+      const calmFromUs = disturbedUs + options.exchangeTimeoutMs * MS;
+      if (world.excused('unreachable-member', nowUs - calmFromUs <= ttlUs)) return;
       const explanation = [
         `n${last.node} and n${node} hold ${key}, which has been shared for over a TTL`,
       ];

@@ -34,6 +34,7 @@ import { planFaults } from '../../plan/faults.ts';
 import { isJoiner, planMembers } from '../../plan/members.ts';
 import type { Workload } from '../../run.ts';
 import { ESTABLISHED, hasAheadKey } from '../../world/disk.ts';
+import { wasAnyRebuilt } from '../../world/rebuilds.ts';
 import type { WorldView } from '../../world/world.ts';
 import { APPLICATION } from './application.ts';
 import { KvClients, planKv } from './clients.ts';
@@ -51,7 +52,7 @@ function deadEnd(world: WorldView): DeadEnd | undefined {
   const waiting = cluster.filter(({ disk }) => !disk.metadata.has(ESTABLISHED));
   const hasPart = waiting.some(({ disk }) => hasAheadKey(disk.metadata));
   const isInvited = waiting.some(({ index }) => isJoiner(index, options));
-  const hasSource = options.rebuilds === 0 && waiting.length < cluster.length;
+  const hasSource = !wasAnyRebuilt(world) && waiting.length < cluster.length;
   const isLost = world.ledger.replacements.has('emptied') || cluster.length < options.nodes;
   return world.excused('nothing-to-copy', (hasPart || isInvited) && !hasSource && isLost)
     ? { reason: 'a new node waits for data that is lost', blocks: 'everything' }

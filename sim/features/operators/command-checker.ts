@@ -9,7 +9,7 @@ import type { Invariant } from '../../check/invariants.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { type Held, perWrite } from '../../check/writes.ts';
 import { asSeenBy, isExempt } from '../../world/release.ts';
-import type { NodeView } from '../../world/world.ts';
+import type { NodeView, WorldView } from '../../world/world.ts';
 import { isInvalidCommand } from '../results.ts';
 
 type Lookup = (
@@ -24,6 +24,7 @@ export interface Call<K extends Command['kind']> {
   readonly value: ValueOf<K>;
   readonly wallMs: number;
   readonly clocks: ClockErrors;
+  readonly world: WorldView;
   /** The node's records before and after the command's commit. */
   readonly before: Lookup;
   readonly after: Lookup;
@@ -57,6 +58,7 @@ export function commandChecker<K extends Command['kind']>(
         value: bodyOf(response),
         wallMs,
         clocks,
+        world,
         ...records,
       } as Call<K>);
       return (

@@ -15,7 +15,8 @@ export function wrongRecallAnswer(call: Call<RecallCommand['kind']>): string | u
   const { command, status, value, wallMs } = call;
   const revokes =
     command.kind === 'recall' && (command.revokeMs !== undefined || command.revokesReplaced);
-  if (status === 409 && revokes && !call.clocks.areAllCorrect) return undefined;
+  if (status === 409 && revokes && call.world.excused('clock-doubt', !call.clocks.areAllCorrect))
+    return undefined;
   if (status !== 200) return `${status} for a valid recall`;
   const before = command.serials
     .flatMap((serial) => call.before('certificate', serial) ?? [])

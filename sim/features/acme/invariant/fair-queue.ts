@@ -7,6 +7,7 @@
 import { LIMITS } from '../../../../core/lib/limits.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
+import { isQueueMark } from '../../../check/hold-ups.ts';
 import type { Input } from '../../../world/types.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
@@ -42,8 +43,7 @@ export function isNewWork(input: Input): input is Request {
 
 /** The request that arrives in this step, if it goes straight into the queue. */
 export function queuedBy({ input, effects: [first] }: Observed<'step'>): Request | undefined {
-  const isQueued = first?.kind === 'mark' && first.name === 'a new order was queued';
-  return isQueued && isNewWork(input) ? input : undefined;
+  return isQueueMark(first) && isNewWork(input) ? input : undefined;
 }
 
 function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {

@@ -135,6 +135,23 @@ test('a nonce is good on another node, which must have the writes that came with
   assert.equal(use(refusal('order', 400, 'badNonce')), []);
 });
 
+test('a forwarded request gets badNonce only if its issuer lacks the object, or is silent', () => {
+  const isCaught = (outcome: object | undefined, monoMs = 1): boolean => {
+    const cluster = new Cluster();
+    cluster.respond(0, order('pending'));
+    const request = cluster.request(1, { nonce: 'pending' });
+    const call = { kind: 'call', method: 'relay', request, peer: 'n0' };
+    cluster.step(1, TICK, [call as Effect]);
+    if (outcome) cluster.step(1, { ...call, kind: 'call-ended', ...outcome } as Input);
+    return cluster.respond(1, refusal('order', 400, 'badNonce'), request, monoMs).length > 0;
+  };
+  assert.ok(isCaught(undefined));
+  assert.ok(isCaught({ from: 'n0', answer: order('pending') }));
+  assert.not(isCaught({ from: 'n0', answer: NOT_FOUND }));
+  assert.not(isCaught({ why: 'lost' }));
+  assert.not(isCaught(undefined, 1 + ACME_LIMITS.relayMs));
+});
+
 const SYNC: Effect = {
   kind: 'send-sync',
   peer: 'n0',
@@ -217,6 +234,20 @@ test('another node must not show an earlier status while it can reach one of the
   assert.equal(cluster.respond(2, order('ready')), [CONTRACT.switching]);
   cluster.cut(2, 'n1');
   assert.equal(cluster.respond(2, order('ready')), []);
+});
+
+test('a fault excuses an earlier status only for an object that existed by then', () => {
+  const found = [true, false].map((isOlder) => {
+    const cluster = new Cluster(3);
+    cluster.pass(1);
+    if (isOlder) cluster.commit(0, [PENDING]);
+    const { nowUs: atUs } = cluster.world;
+    cluster.see({ kind: 'crash', atUs, node: 1, point: { at: 'idle' }, lost: [] });
+    cluster.commit(0, [VALID]);
+    cluster.acknowledge(LIMITS.acknowledgeMs);
+    return [...cluster.respond(2, order('ready'))];
+  });
+  assert.equal(found, [[], [CONTRACT.switching]]);
 });
 
 test.run();

@@ -1,16 +1,21 @@
 // The rules of the contract in docs/internals/replication.md that say which writes an ACME answer must reflect.
 // answers.ts checks that it follows from the node's records; these check that they were recent enough.
-// Misses: order lists. With Byzantine nodes, only the rule for one node applies.
+// Misses: order lists. After a forged message, only the rule for one node applies.
 
-import { keyText, type StoredRecord } from '../../../../core/crdt/record.ts';
+import { keyText, type RecordKey, type StoredRecord } from '../../../../core/crdt/record.ts';
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import { nodeTag } from '../../../../core/lib/id.ts';
 import type { Checker, Finding } from '../../../check/checker.ts';
 import { includes } from '../../../check/content.ts';
 import { CONTRACT } from '../../../check/contract.ts';
 import { originOf, recordFinding, recordText } from '../../../check/explanation.ts';
-import { type Answer, historyChecker, isDisplaced, type Past } from '../../../invariant/history.ts';
-import { RELEASES } from '../../../release/releases.ts';
+import {
+  type Answer,
+  historyChecker,
+  isDisplaced,
+  isForged,
+  type Past,
+} from '../../../invariant/history.ts';
 import { asSeenBy, hasFeature } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { acknowledgedRecords } from '../acknowledged-records.ts';
@@ -26,9 +31,11 @@ export function history(): Checker {
     const reading = readingOf(answer, world);
     const finding = reading && oneNode(answer, reading, world);
     // A forwarded response was checked on the node that produced it.
-    if (finding || answer.response.from !== undefined || world.options.liars > 0) return finding;
+    if (finding || answer.response.from !== undefined) return finding;
     const rule = reading?.status === 'missing' ? absence : switching;
-    return session(answer, sessions, world) ?? (reading && rule(answer, reading, world, past));
+    const other =
+      session(answer, sessions, world) ?? (reading && rule(answer, reading, world, past));
+    return other && isForged(world) ? undefined : other;
   });
 }
 
@@ -37,17 +44,17 @@ function oneNode(
   { key, status, predates }: Reading,
   world: WorldView,
 ): Finding | undefined {
-  const { ledger, nodes, options } = world;
+  const { ledger, nodes } = world;
   // Another node may lag behind this one, but must sync before it denies a record.
   const isOwn = response.from === undefined;
-  if (!isOwn && (status !== 'missing' || options.liars > 0)) return undefined;
+  if (!isOwn && status !== 'missing') return undefined;
   world.judged();
   const write = ledger.writesOf(key).findLast(({ record, copies }) => {
     const wasStored = (copies.get(ledger.volume(node)) ?? Infinity) < arrived.atUs;
     return wasStored && predates(asSeenBy(nodes[node]!.release, record));
   });
   if (!write || ledger.mayLack(node, write.record, { isOnDisk: isOwn })) return undefined;
-  if (!isOwn && isDisplaced(nodes[node]!.id, world)) return undefined;
+  if (!isOwn && (isDisplaced(nodes[node]!.id, world) || isForged(world))) return undefined;
   const what = `shows ${keyText(key)} as ${status}, but had stored ${recordText(write.record)}`;
   return recordFinding(world, CONTRACT.oneNode, node, key, what);
 }
@@ -67,7 +74,8 @@ function session(answer: Answer, sessions: Sessions, world: WorldView): Finding 
   const problem = problemOf(response);
   if (problem === 'badNonce') {
     const link = server.syncs.to(issuer);
-    const isReachable = link?.isSteady && link.memberSince < arrived.step && call !== 'sent';
+    if (world.excused('foreign-nonce', isRefusedByIssuer(answer))) return undefined;
+    const isReachable = link?.isSteady && link.memberSince < arrived.step && !hasFailed(answer);
     if (world.excused('unreachable-member', !isReachable) || isDisplaced(issuer, world))
       return undefined;
     const what = `rejects a nonce of ${issuer}, which it can reach`;
@@ -75,7 +83,8 @@ function session(answer: Answer, sessions: Sessions, world: WorldView): Finding 
   }
   // Other errors can precede the nonce check. An object's creator needs no other records.
   if (problem !== undefined && problem !== 'accountDoesNotExist') return undefined;
-  if (input.via !== undefined || call === 'handed back') return undefined;
+  const isHandedBack = typeof call === 'object' && 'why' in call && call.why === 'yours';
+  if (input.via !== undefined || isHandedBack) return undefined;
   const lacking = records.find((record) => {
     return (
       !includes(world.schema, server.held(record), record) && !world.ledger.mayLack(node, record)
@@ -85,6 +94,20 @@ function session(answer: Answer, sessions: Sessions, world: WorldView): Finding 
   if (lacking === undefined || world.excused('unreachable-member', isLate)) return undefined;
   const what = `accepts a nonce that ${issuer} issued with ${recordText(lacking)}, which it lacks`;
   return recordFinding(world, CONTRACT.sessions, node, lacking, what);
+}
+
+/** Whether the issuer has not spent the nonce, or lacks the object or account of the request. */
+function isRefusedByIssuer({ call }: Answer): boolean {
+  if (typeof call !== 'object' || !('answer' in call)) return false;
+  if (call.method !== 'relay') return !JSON.stringify(call.answer).includes('"verdict":"spent"');
+  const { status, body } = call.answer;
+  return status === 404 || status === 503 || String(body).includes('accountDoesNotExist');
+}
+
+/** Whether the request's call to a peer has failed or timed out. */
+function hasFailed({ call, arrived, monoMs }: Answer): boolean {
+  if (call === 'sent') return monoMs - arrived.monoMs >= ACME_LIMITS.relayMs;
+  return call !== undefined && 'why' in call && call.why !== 'yours';
 }
 
 /** The node cannot know what a member has, so this fails even if no member has the record. */
@@ -111,22 +134,16 @@ function switching(
   answer: Answer,
   reading: Reading,
   world: WorldView,
-  { acknowledged, hadFault }: Past,
+  { acknowledged, disturbedUs, olderUs }: Past,
 ): Finding | undefined {
-  const { node, arrived, server } = answer;
+  const { node, arrived } = answer;
   const { key, status } = reading;
   if (key.kind !== 'order' && key.kind !== 'authorization') return undefined;
   for (const [record, atUs] of acknowledged.get(keyText(key)) ?? []) {
     if (atUs >= arrived.atUs || !reading.predates(record)) continue;
     if (world.ledger.mayLack(node, record)) continue;
-    const { older, olderRelease } = world.options;
-    const oldest = { release: older > 0 ? RELEASES[olderRelease - 1] : undefined };
-    if (world.excused('earlier-release', !hasFeature(oldest, 'replicated-acknowledgements')))
-      continue;
-    const { links } = server.syncs;
-    const isHealthy =
-      !hadFault &&
-      links.filter(({ streak }) => streak === Infinity).length === world.cluster.length - 1;
+    if (world.excused('earlier-release', olderUs >= atUs)) continue;
+    const isHealthy = isUndisturbed(answer, key, disturbedUs, world);
     const mustKnow =
       mustSync(answer, reading, atUs, world) && canFetch(answer, record, atUs, world);
     if (world.excused('stale-after-fault', !isHealthy && !mustKnow)) continue;
@@ -134,6 +151,23 @@ function switching(
     return recordFinding(world, CONTRACT.switching, node, key, what);
   }
   return undefined;
+}
+
+/** Whether the object is newer than the last fault, and its creator and this node know all nodes. */
+function isUndisturbed(
+  { node, server }: Answer,
+  key: RecordKey,
+  disturbedUs: number,
+  { cluster, nodes, ledger }: WorldView,
+): boolean {
+  const [createdUs = 0] = ledger.writesOf(key)[0]?.copies.values() ?? [];
+  const ids = [nodes[node]!.id, ...server.syncs.links.map(({ peer }) => peer)];
+  return (
+    createdUs > disturbedUs &&
+    ids.length === cluster.length &&
+    ids.some((id) => key.id.startsWith(nodeTag(id))) &&
+    ids.every((id) => !ledger.wasDisplaced(id))
+  );
 }
 
 /** Whether the node has reason to think that another has served the object at `atUs`. */

@@ -44,12 +44,14 @@ class Nonces {
   readonly accepted = new Set<string>();
   /** Nonces accepted on forwarded requests, after the forwarding node had spent them. */
   readonly taken = new Set<string>();
-  /** The node that issued each nonce, across its restarts. */
-  readonly issuers = new Map<string, number>();
+  /** The process that issued each nonce. */
+  readonly issuers = new Map<string, Book>();
 }
 
 /** Per-process nonce state. */
 interface Book {
+  readonly node: number;
+  readonly id: string;
   issued: number;
   readonly fresh: Map<string, Issued>;
   /** Requests that have no answer yet. */
@@ -71,7 +73,7 @@ export function nonceSingleUse(): Checker {
   return {
     name: 'nonce-single-use',
     ...perProcess(
-      (): Book => ({ issued: 0, fresh: new Map(), open: new Map() }),
+      ({ node, id }): Book => ({ node, id, issued: 0, fresh: new Map(), open: new Map() }),
       (book, step, world) => judge(nonces, book, step, world),
     ),
   };
@@ -109,12 +111,12 @@ function judge(
     // A forwarded response was checked on the node that produced it.
     if (effect.response.from !== undefined) continue;
     if (open !== undefined && !open.isForwarded) {
-      const wrong = wrongWith(nonces, book, node, open, effect.response, now, world);
+      const wrong = wrongWith(nonces, book, open, effect.response, now, world);
       if (wrong !== undefined) finding ??= found(open.nonce, wrong);
     }
     const nonce = headerOf(effect.response, 'Replay-Nonce');
     if (nonce === undefined) continue;
-    nonces.issuers.set(nonce, node);
+    nonces.issuers.set(nonce, book);
     book.fresh.set(nonce, { number: ++book.issued, monoMs: now.monoMs });
     if (book.fresh.size <= 2 * world.options.nonceWindow) continue;
     // Far outside the window, so treat it as never issued.
@@ -128,7 +130,6 @@ function judge(
 function wrongWith(
   { used, accepted, taken, issuers }: Nonces,
   book: Book,
-  node: number,
   { nonce, issued, isSpent }: Open,
   response: WebResponse,
   now: Now,
@@ -136,16 +137,21 @@ function wrongWith(
 ): string | undefined {
   world.judged();
   const problem = problemOf(response);
+  const issuer = issuers.get(nonce);
   if (problem === undefined || OF_HANDLERS.has(problem)) {
-    const isForeign = issuers.has(nonce) && issuers.get(nonce) !== node;
+    const isForeign = issuer !== undefined && issuer.node !== book.node;
     if (issued === undefined && !isForeign) return 'was accepted, but this process never issued it';
     const before = isSpent ? taken : accepted;
     if (before.has(nonce)) return AGAIN;
     before.add(nonce);
     return undefined;
   }
-  if (problem !== 'badNonce' || !issuers.has(nonce) || (used.get(nonce) ?? 0) > 1) return undefined;
-  if (issued === undefined) return void world.excused('foreign-nonce');
+  // history.ts judges the rejection of another node's nonce.
+  if (problem !== 'badNonce' || issuer?.id !== book.id || (used.get(nonce) ?? 0) > 1)
+    return undefined;
+  if (world.excused('foreign-nonce', issuer !== book)) return undefined;
+  // It was far outside the window.
+  if (issued === undefined) return undefined;
   const isOut = issued.number + world.options.nonceWindow <= book.issued;
   const isOld = now.monoMs - issued.monoMs + SECOND_MS > ACME_LIMITS.nonceLifetimeMs;
   return isOut || isOld ? undefined : 'was refused, although it is fresh and was never used';

@@ -70,4 +70,19 @@ for (const [events, hasReason] of Object.entries({
   });
 }
 
+for (const [events, hasReason] of Object.entries({
+  order: false,
+  'order sync': true,
+  'order sync delta': false,
+})) {
+  test(`a long wait is ${hasReason ? 'a' : 'no'} reason for a 503 after: ${events}`, () => {
+    const history = new History(reasonsFor503());
+    history.step(1, TICK, [{ kind: 'members', members: MEMBERS, removed: [], leaving: [] }]);
+    for (const event of events.split(' ')) EVENTS[event]!(history);
+    const response = refusal('order', 503, 'serverInternal');
+    history.step(1, TICK, [{ kind: 'respond', request: 1, response }], 60_000);
+    assert.is(history.findings.length, hasReason ? 0 : 1);
+  });
+}
+
 test.run();

@@ -8,6 +8,7 @@ import { LIMITS } from '../../../../core/lib/limits.ts';
 import type { Input } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
+import { isQueueMark } from '../../../check/hold-ups.ts';
 import { Syncs } from '../../../check/syncs.ts';
 import type { Allowance } from '../../../world/allowances.ts';
 import { durabilityOf } from '../../../world/build.ts';
@@ -27,6 +28,7 @@ const STATEFUL = new Set(['order', 'finalize', 'authz', 'challenge']);
 const NOT_IDEMPOTENT = new Set(['key-change', 'revoke-cert', 'account', 'authz', 'order']);
 const NEW_WORK = new Set(['new-order', 'new-authz']);
 const MANUAL = new Set(['issue-manually', 'preview-manually']);
+const SIGNER_RESULTS = new Set(['issued', 'unsigned', 'crl-built', 'crl-unsigned']);
 const SIGNING = new Set(['crl', 'crl-of', 'crl.pem', 'star-certificate', 'issue-manually']);
 
 interface Open {
@@ -38,6 +40,10 @@ interface Open {
   isForwarded?: boolean;
   isLost?: boolean;
   isUnconfirmed?: boolean;
+  /** Since it arrived, a new order was queued, which may be this one. */
+  mayBeQueued?: boolean;
+  /** The signer or the disk was still busy when its wait for a signature ran out. */
+  isSignerLate?: boolean;
 }
 
 /** One process. Times are on its monotonic clock. */
@@ -46,6 +52,8 @@ interface AtNode {
   readonly open: Map<number, Open>;
   readonly syncs: Syncs;
   signerFailedMs: number;
+  /** How many reads and signatures it has requested and not got yet. */
+  readonly pending: { loads: number; signatures: number };
   /** Its parked tasks before this step. */
   parked: number;
 }
@@ -54,14 +62,17 @@ export function reasonsFor503(): Checker {
   const createStore = modelStores();
   const start = (seen: Observed<'start'>, world: WorldView): AtNode => {
     const model = createStore(seen, world);
-    return { model, open: new Map(), syncs: new Syncs(), signerFailedMs: -Infinity, parked: 0 };
+    const idle = { signerFailedMs: -Infinity, parked: 0, pending: { loads: 0, signatures: 0 } };
+    return { model, open: new Map(), syncs: new Syncs(), ...idle };
   };
   return { name: 'reasons-for-503', assumesHonestPeers: true, ...perProcess(start, judge) };
 }
 
 function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
   const { node, effects } = step;
+  noteDelays(at, step, world);
   follow(at, step, world);
+  countPending(at, step);
   for (const effect of effects) {
     if (effect.kind === 'persist') at.model.apply(effect.records, effect.forget);
     const relayed =
@@ -89,6 +100,30 @@ function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
   return undefined;
 }
 
+/** A long wait is a reason only if what the node waits for is in fact outstanding. */
+function noteDelays(
+  { open, syncs, pending }: AtNode,
+  { now }: Observed<'step'>,
+  { options }: WorldView,
+): void {
+  for (const each of open.values()) {
+    const waitedMs = now.monoMs - each.sinceMs;
+    if (waitedMs >= options.finalizeWaitMs)
+      each.isSignerLate ||= pending.signatures + pending.loads > 0;
+    if (waitedMs < options.barrierMs) continue;
+    each.isPeerOut ||= pending.loads > 0 || syncs.links.some((to) => to.requested > to.answered);
+  }
+}
+
+function countPending({ pending }: AtNode, { input, effects }: Observed<'step'>): void {
+  if (input.kind === 'loaded') pending.loads--;
+  if (SIGNER_RESULTS.has(input.kind)) pending.signatures--;
+  for (const { kind } of effects) {
+    if (kind === 'load') pending.loads++;
+    if (kind === 'issue' || kind === 'build-crl') pending.signatures++;
+  }
+}
+
 function follow(at: AtNode, step: Observed<'step'>, { options }: WorldView): void {
   const { input, now } = step;
   const { kind } = input;
@@ -101,6 +136,7 @@ function follow(at: AtNode, step: Observed<'step'>, { options }: WorldView): voi
   if (kind === 'unsigned' || kind === 'crl-unsigned' || (kind === 'issued' && !input.result.ok))
     at.signerFailedMs = now.monoMs;
   for (const [request, open] of at.open) {
+    open.mayBeQueued ||= NEW_WORK.has(routeOf(open)) && step.effects.some(isQueueMark);
     open.isLost ||=
       'why' in input && 'request' in input && input.request === request && input.why === 'lost';
     // A client must learn that its account is lost, so that it can register again.
@@ -124,7 +160,7 @@ function findReason(
   world: WorldView,
 ): Allowance | undefined {
   const { isReady, parked = 0 } = world.nodes[node]!;
-  const { barrierMs, finalizeWaitMs, parkedInputs } = world.options;
+  const { parkedInputs } = world.options;
   const route = routeOf(open);
   const waitedMs = now.monoMs - open.sinceMs;
   // readiness.ts and hung-disk.ts check that it has a reason to be unready.
@@ -141,21 +177,20 @@ function findReason(
     const renewals = at.model.renewalsOf(metadataOf(open.input.web).ids[0]!);
     if (renewals.some(({ fields }) => fields['status'] !== 'valid')) return 'renewal-pending';
   }
-  const isSignerOut =
-    at.signerFailedMs + SIGNER_BACKOFF_MS >= open.sinceMs || waitedMs >= finalizeWaitMs;
+  const isSignerOut = at.signerFailedMs + SIGNER_BACKOFF_MS >= open.sinceMs || open.isSignerLate;
   if (SIGNING.has(route) && isSignerOut) return 'cannot-sign';
   if (lacksCaKey(at, open)) return 'cannot-sign';
-  open.isPeerOut ||= waitedMs >= barrierMs;
   // An email reply also waits for a listed peer that is not a member.
   open.isPeerOut ||= route === 'mail-reply' && at.syncs.links.length < world.nodes.length - 1;
   if (peerMayKnow(at, open, now.wallMs, world.nodes[node]!)) return 'peer-may-know';
-  if (NEW_WORK.has(route) && isQueueFull(at, waitedMs, world)) return 'overloaded';
+  if (NEW_WORK.has(route) && isQueueFull(at, open, waitedMs, world)) return 'overloaded';
   return Math.max(at.parked, parked) >= parkedInputs ? 'overloaded' : undefined;
 }
 
-function isQueueFull({ open }: AtNode, waitedMs: number, { options }: WorldView): boolean {
-  const waiting = [...open.values()].filter((other) => NEW_WORK.has(routeOf(other)));
-  return waiting.length >= options.throttleQueue || waitedMs >= LIMITS.throttleWaitMs;
+function isQueueFull(at: AtNode, open: Open, waitedMs: number, { options }: WorldView): boolean {
+  if (open.mayBeQueued && waitedMs >= LIMITS.throttleWaitMs) return true;
+  const queued = [...at.open.values()].filter(({ mayBeQueued }) => mayBeQueued);
+  return queued.length >= options.throttleQueue;
 }
 
 /** Whether a peer that this node could not ask may have a record that changes the answer. */

@@ -36,6 +36,8 @@ interface Watched {
   nextMonoMs: number;
   /** How many more batches the node may need to reach it. Undefined until its turn has come. */
   batchesLeft: number | undefined;
+  /** The node's watch list may have had no room for it. */
+  mayBeUnwatched: boolean;
 }
 
 class Watcher {
@@ -85,6 +87,7 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
     if (watched.batchesLeft !== 0) continue;
     watcher.work.delete(key);
     if (!world.cluster.some(({ index }) => index === node)) continue;
+    if (world.excused('overloaded', watched.mayBeUnwatched)) continue;
     const { record, sinceMonoMs } = watched;
     const what = `has not taken over ${recordText(record)} after seeing its lease unchanged for ${now.monoMs - sinceMonoMs} ms; the limit is ${limitMs(watcher, record, world)} ms`;
     return recordFinding(world, INVARIANT, node, record, what);
@@ -132,18 +135,14 @@ function store(
   if (isFull) {
     watcher.hasOverflowed = true;
     // The leases on the disk may not have been read yet, and there is no longer room for all.
-    for (const [other, { sinceMonoMs }] of watcher.work) {
-      if (sinceMonoMs === undefined) watcher.work.delete(other);
-    }
+    for (const other of watcher.work.values())
+      other.mayBeUnwatched ||= other.sinceMonoMs === undefined;
   }
   const before = watcher.work.get(key);
   if (!isWork || (before && sameJson(leaseOf(before.record) ?? null, leaseOf(record) ?? null)))
     return;
-  if (isFull || watcher.hasRescanned) {
-    watcher.work.delete(key);
-  } else {
-    watcher.work.set(key, { record, sinceMonoMs: monoMs, nextMonoMs: 0, batchesLeft: undefined });
-  }
+  const times = { sinceMonoMs: monoMs, nextMonoMs: 0, batchesLeft: undefined };
+  watcher.work.set(key, { record, ...times, mayBeUnwatched: isFull || watcher.hasRescanned });
 }
 
 function forget({ leases, work }: Watcher, key: string): void {

@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { runDefective } from '../../../mutants/prove.ts';
+import { mutantPlan, runDefective } from '../../../mutants/prove.ts';
 import { defaultPlan } from '../../../workloads.ts';
 import { AVAILABILITY } from './availability.ts';
 
@@ -24,6 +24,20 @@ for (const name of [
       return violations.some(({ checker }) => mutant.catchers.includes(checker));
     });
     assert.ok(isCaught);
+  });
+}
+
+const REFUSES = AVAILABILITY.find(({ name }) => name.includes('refused for ten minutes'))!;
+
+for (const [idle, options] of Object.entries({
+  'a queue that never fills': { parkedInputs: 9999 },
+  'a throttle that never queues': { throttleBurst: 31 },
+  'a timeout that never expires': { barrierMs: 400, delayUs: 70_000 },
+})) {
+  test(`${idle} does not excuse ten minutes of 503`, () => {
+    const plan = mutantPlan({ ...REFUSES, options: { ...REFUSES.options, ...options } }, 1);
+    const [violation] = runDefective(REFUSES, plan, {}).violations;
+    assert.is(violation?.invariant, 'nodes serve clients despite a permanent fault');
   });
 }
 

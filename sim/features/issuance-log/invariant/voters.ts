@@ -46,7 +46,7 @@ function unsettled(world: WorldView): Wait | undefined {
     if (tolerance.state === 'settling')
       return { reason: `n${node.index} waits for ${tolerance.awaited}`, records: WRITE_SLOT };
     const { voters } = replica.log.slot!.votes;
-    if (!voters.includes(node.id) && canGrow(world))
+    if (!voters.includes(node.id) && !world.excused('stalled-log', !canGrow(world)))
       return {
         reason: `n${node.index} is not among the voters ${voters.join()}`,
         records: WRITE_SLOT,

@@ -24,7 +24,7 @@ export function recalls(): Checker {
   return commandChecker(
     { name: 'recalls', invariant: INVARIANT, kinds: ['advance-recalls'] },
     (call) => {
-      if (call.status === 409 && call.clocks.areAllCorrect)
+      if (call.status === 409 && !call.world.excused('clock-doubt', !call.clocks.areAllCorrect))
         return [`certificate/${call.command.serials[0]}`, 'it waits, but all clocks are correct'];
       if (call.status !== 200) return undefined;
       for (const serial of call.command.serials) {
