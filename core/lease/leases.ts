@@ -242,11 +242,19 @@ export class Leases {
       // All that follow expire later still.
       if (expiryMonoMs > monoMs) break;
     }
+    assert(this.#nextMonoMs > monoMs, 'no lease must stay due after a tick');
     return effects;
   }
 
   *#byExpiry(): Iterable<readonly [text: string, watched: Watched]> {
-    for (const text of this.#released) yield [text, this.#watched.get(text)!];
+    for (const text of this.#released) {
+      const watched = this.#watched.get(text);
+      assert(
+        watched?.lease?.released,
+        'a lease that is listed as released must be watched as such',
+      );
+      yield [text, watched];
+    }
     yield* this.#watched;
   }
 

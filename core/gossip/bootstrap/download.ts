@@ -4,6 +4,7 @@
 
 import type { ReplicaState } from '../../crdt/replica.ts';
 import { countWrites, EMPTY_VECTOR } from '../../crdt/version-vector.ts';
+import { assert } from '../../lib/assert.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import { formatOffset } from '../../lib/time.ts';
 import type { Instant } from '../contract.ts';
@@ -92,6 +93,10 @@ export class Download {
 
   /** Ends the download if it is complete, and gives up a source that has stalled. */
   check({ replica, now }: Instant, out: Effects): void {
+    assert(
+      this.isActive === this.#rounds.isRestricted,
+      'syncs must be restricted if and only if a download has a source',
+    );
     if (this.#source === undefined) return;
     if (!replica.isEstablished) {
       if (now.monoMs < this.nextMonoMs) return;
@@ -125,6 +130,7 @@ function describe({ first, last }: Source, isUp: boolean): string {
   if (!isUp) return `${done}, waiting for the peer`;
   const measuredMs = last.monoMs - first.monoMs;
   if (measuredMs < MIN_MEASURED_MS) return done;
+  assert(last.writes > first.writes, 'a later sample of a download must have more writes');
   const leftMs = (measuredMs * (total - last.writes)) / (last.writes - first.writes);
   return `${done}, about ${formatOffset(Math.max(leftMs, 1000))} left`;
 }

@@ -8,6 +8,7 @@
 
 import { type Dot, nodeOf } from '../../crdt/record.ts';
 import { covers, EMPTY_VECTOR } from '../../crdt/version-vector.ts';
+import { assert } from '../../lib/assert.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import type { AckOutcome, Durability, Stored } from '../contract.ts';
 import type { Effects } from '../effects.ts';
@@ -114,9 +115,10 @@ export class Acknowledgements {
       else {
         if (monoMs >= this.#retryMonoMs(sinceMonoMs)) this.#pushToAll(reachable, monoMs, out);
         else this.#pushToOne(reachable, monoMs, out);
-        return;
+        break;
       }
     }
+    assert(this.nextMonoMs > monoMs, 'no held answer must stay overdue after a flush');
   }
 
   /** Forgets nodes that are no longer members. */

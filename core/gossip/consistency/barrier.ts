@@ -7,6 +7,7 @@
 // response may be older than what the client has seen.
 
 import type { RecordKey } from '../../crdt/record.ts';
+import { assert } from '../../lib/assert.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import type { Coverage } from '../contract.ts';
 
@@ -65,6 +66,7 @@ export class Barrier {
     peers: readonly string[],
     called: readonly string[],
   ): void {
+    assert(this.#running === undefined, 'a barrier must end before the next begins');
     const pending = new Map(peers.map((peer) => [peer, called.includes(peer)]));
     this.#running = { endMonoMs: monoMs + LIMITS.barrierMs, pending, coverage, failures: 0 };
     this.#number++;

@@ -207,6 +207,11 @@ export class Link {
   }
 
   activate(): void {
+    assert(
+      this.#health !== 'inactive' ||
+        (this.#requestMonoMs === undefined && this.#seen === undefined),
+      'an inactive link must have no request in flight and no vector',
+    );
     this.#step('activate');
   }
 
@@ -220,7 +225,18 @@ export class Link {
 
   /** Marks a request as in flight. Returns false if one already is, or none may be sent now. */
   beginRequest(monoMs: number): boolean {
-    if (this.#health === 'inactive' || this.#isBackingOff(monoMs)) return false;
+    if (this.#health === 'inactive') return false;
+    const isInFlight = this.#requestMonoMs !== undefined;
+    assert(
+      this.isUp() === (this.#outage === undefined),
+      'an active link must have an outage if and only if it is not up',
+    );
+    assert(
+      this.isUp() || isInFlight === (this.#outage?.retryMonoMs === undefined),
+      'a link that is not up must have either a retry in flight or a time for the next',
+    );
+    assert(isInFlight || !this.#hasDeferredPush, 'a deferred push must wait for a request');
+    if (this.#isBackingOff(monoMs)) return false;
     if (this.#requestMonoMs !== undefined && monoMs - this.#requestMonoMs < TIMEOUT_MS)
       return false;
     this.#requestMonoMs = monoMs;

@@ -60,6 +60,12 @@ export class Links {
     for (const link of added) link.activate();
     this.#active = [...this.#active.filter((link) => wanted.has(link)), ...added];
     assert(this.#active.length === wanted.size, 'each active link must be listed exactly once');
+    for (const link of this.#links.values()) {
+      assert(
+        wanted.has(link) === (link.health !== 'inactive'),
+        'a link must be active if and only if it is listed',
+      );
+    }
     return added.length > 0;
   }
 

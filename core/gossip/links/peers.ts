@@ -2,6 +2,7 @@
 // back-off.
 // Never here: the state of a peer (link.ts).
 
+import { assert } from '../../lib/assert.ts';
 import type { Now } from '../../lib/time.ts';
 import { Barrier } from '../consistency/barrier.ts';
 import type { Sync, Synced } from '../contract.ts';
@@ -105,6 +106,7 @@ export class Peers {
   sync(peer: string, out: Effects, reason: Sync['reason'] = 'changes'): void {
     const url = this.#membership.urlOf(peer);
     const { seen = null, requestMonoMs } = this.#links.to(peer);
+    assert(requestMonoMs !== undefined, 'a sync must be marked as in flight before it is queued');
     out.push({ kind: 'queue', input: { kind: 'sync', peer, url, seen, reason, requestMonoMs } });
   }
 

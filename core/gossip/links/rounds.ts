@@ -59,6 +59,10 @@ export class Rounds {
     return this.links.active.map(({ peer }) => peer);
   }
 
+  get isRestricted(): boolean {
+    return this.#only !== undefined;
+  }
+
   /** Replaces the set of peers, keeping the state of those that stay. A new one starts a round. */
   keep(peers: readonly string[]): void {
     if (this.links.activateOnly(peers)) this.#nextMonoMs = 0;
@@ -88,6 +92,7 @@ export class Rounds {
       return monoMs >= retryMonoMs && this.beginRequest(peer, monoMs);
     });
     const due = [...retries, ...this.#inTurn(monoMs, vector), ...this.#overdue(monoMs, vector)];
+    assert(this.nextMonoMs > monoMs, 'no round, push or retry must stay due after a tick');
     return due.map(({ peer }) => peer);
   }
 
@@ -173,6 +178,7 @@ export class Rounds {
     while (taken.length < count) {
       if (this.#rotation.length === 0) this.#rotation = this.#shuffled();
       const next = this.#rotation.pop()!;
+      assert(next.health !== 'inactive', 'the rotation must have only active links');
       if (taken.includes(next)) break;
       taken.push(next);
     }

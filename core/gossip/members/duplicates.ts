@@ -14,6 +14,7 @@
 // Invariant: a copy that has yielded sends only inquiries. It resumes once all its peers have
 // stopped hearing from the other, because one that is cut off may still vote with it.
 
+import { assert } from '../../lib/assert.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import type { NodeDescriptor } from './descriptor.ts';
 import { LATE_MS, outranks, RECENT_MS, type Sighting } from './sightings.ts';
@@ -158,6 +159,10 @@ export class Duplicates {
     const { monoMs, peers, listed } = situation;
     this.#hasNews = false;
     if (this.#inquiry?.sinceMonoMs !== undefined) this.#decide(this.#inquiry, situation);
+    assert(
+      !this.#hasYielded || this.#inquiry !== undefined,
+      'a node that has yielded must keep inquiring',
+    );
     if (this.#inquiry === undefined || monoMs < this.#sendMonoMs) return [];
     this.#sendMonoMs = monoMs + INQUIRY_EVERY_MS;
     this.#inquiry.sinceMonoMs ??= monoMs;

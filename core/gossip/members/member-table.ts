@@ -86,6 +86,13 @@ export class MemberTable {
     if (state !== before.state) this.#indexOf(before.state).delete(node);
     if (state === 'unknown') this.#entries.delete(node);
     else this.#store(node, entryFor(state, { ...before, ...event }));
+    const count = (one: MemberState): number => this.#indexOf(one).size;
+    assert(
+      this.#members.size === count('present') + count('displaced') &&
+        this.#removed.size === count('removed') + count('leaving') &&
+        this.#entries.size === this.#members.size + this.#removed.size + count('replaced'),
+      'each node must be in the indexes of exactly its own state',
+    );
     return state !== before.state;
   }
 

@@ -291,6 +291,15 @@ test('data from a removed node is not merged', () => {
   assert.equal(replies, []);
 });
 
+test('a late response from a removed node is not logged as invalid data', () => {
+  const cluster = new Cluster(['a', 'b']);
+  cluster.run(2);
+  const a = cluster.rig('a');
+  administer(a, { kind: 'remove', node: 'b' });
+  a.submit({ kind: 'sync-response', from: 'b', page: pageWith(nodeRecord(descriptorOf('b'))) });
+  assert.equal(logged(a, /invalid data/), []);
+});
+
 test('a removed node that introduces itself again is refused, after a restart too', () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   cluster.run(2);

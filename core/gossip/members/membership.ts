@@ -257,6 +257,11 @@ export class Membership {
     const { duplicates } = this;
     if (!this.#isLoaded || this.isRemoved || monoMs < duplicates.nextMonoMs) return false;
     const { hasYielded, url = '' } = duplicates;
+    assert(!hasYielded || this.isStopped, 'a node that has yielded must have stopped serving');
+    assert(
+      !hasYielded || this.handshakes.links.active.length === 0,
+      'a node that has yielded must send only inquiries',
+    );
     const peers = new Map(this.peers.map((node) => [node, this.urlOf(node)]));
     const isCalled = this.peers.some((node) => links.to(node).history.isIncomingReversed === false);
     const { rotationMs } = links;
@@ -411,6 +416,16 @@ export class Membership {
     if (!this.#isLoaded) return [];
     const changes = this.#changes;
     if (this.#isChanged) {
+      const { size } = this.members;
+      assert(!this.members.has(this.#self.node), 'a node must not be among its own peers');
+      assert(size <= LIMITS.members, 'the number of members must stay within its limit');
+      assert(this.#issuers.size <= size, 'only members must be known as issuers of nonces');
+      assert(
+        [...this.#table.inState('displaced').values()].every(
+          ({ successor }) => successor === this.#self.node || this.members.has(successor),
+        ),
+        'only a member or this node must displace a member',
+      );
       const notified = this.isOffline ? [] : [...this.#table.inState('leaving').values()];
       const former = [...this.replaced.values()].slice(-LIMITS.members);
       const others = [...notified, ...former].map(({ descriptor }) => descriptor);

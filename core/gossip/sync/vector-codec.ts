@@ -16,6 +16,7 @@ import {
   vectorToJson,
   withDifferences,
 } from '../../crdt/version-vector.ts';
+import { assert } from '../../lib/assert.ts';
 import { toBase64Url } from '../../lib/bytes.ts';
 import type { Json } from '../../lib/json.ts';
 import { LIMITS } from '../../lib/limits.ts';
@@ -103,6 +104,7 @@ export class VectorCodec {
 
   /** An encoder for one message. A response uses the bases in `names`, a request all shared ones. */
   encoder(sha256: Sha256, names?: ReadonlySet<string>): VectorEncoder {
+    assert(this.#known.size <= LIMITS.baseVectors, 'a message must name a bounded number of bases');
     const isUsable = (name: string, { isShared }: Known): boolean => names?.has(name) ?? isShared;
     const isRequest = names === undefined;
     if (isRequest) this.#offered = new Map(this.#known);
