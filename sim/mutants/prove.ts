@@ -27,7 +27,7 @@ const MAX_VIOLATIONS = 10;
 
 /** How thorough a proof is. */
 export interface Effort {
-  /** Ends a run at the first violation, which is faster but misses other catchers. */
+  /** Runs only the mutant's own catchers, up to the first violation. That is faster. */
   readonly isBrief: boolean;
 }
 
@@ -41,9 +41,10 @@ export function prove(
   const baselineFailures: number[] = [];
   for (let seed = from; seed < from + maxSeeds; seed++) {
     const plan = mutantPlan(mutant, seed);
-    const catchers = catchersOf(
-      runDefective(mutant, plan, { maxViolations: isBrief ? 1 : MAX_VIOLATIONS }),
-    );
+    const setup = isBrief
+      ? { checkers: ownCheckers(mutant, plan), maxViolations: 1 }
+      : { maxViolations: MAX_VIOLATIONS };
+    const catchers = catchersOf(runDefective(mutant, plan, setup));
     if (catchers.length === 0) continue;
     if (!isBrief && runCorrect(mutant, plan).verdict !== 'pass') {
       baselineFailures.push(seed);
@@ -58,6 +59,14 @@ export function prove(
 export function mutantPlan({ options, workload, script = [] }: Mutant, seed: number): Plan {
   const plan = defaultPlan(seed, { ...WORLD, ...options }, workload);
   return { ...plan, decisions: sorted([...plan.decisions, ...script]) };
+}
+
+/** The catchers, and the checkers that decide when a run has settled. */
+function ownCheckers({ catchers }: Mutant, plan: Plan): Setup['checkers'] {
+  return workloadOf(plan).checkers.filter((make) => {
+    const { name, unsettled } = make();
+    return catchers.includes(name) || unsettled !== undefined;
+  });
 }
 
 function runCorrect({ basis }: Mutant, plan: Plan): Result {
