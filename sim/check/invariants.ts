@@ -42,6 +42,20 @@ export const SYMPTOMS = {
   'memory matches the disk':
     'Clients and peers of {node} would get other results after a restart or a cache miss.',
 
+  // Gossip
+  'every wait of gossip ends within its bound':
+    'Clients would wait longer for {node}, or find its writes missing on other nodes for longer.',
+  'a node syncs only as much as it has a reason to':
+    'An operator would see {node} use more requests or bandwidth than replication needs.',
+  'the status of a peer matches its messages':
+    'An operator would see a peer of {node} as healthier or less healthy than it is.',
+  'the status of a member matches its record':
+    'An operator would see wrong members, versions or settings in the status of {node}.',
+  'a node doubts its clock exactly when it has a reason to':
+    '{node} would revoke or prune by a wrong clock, or refuse to with a right one.',
+  'the log reports what has happened':
+    'An operator would be warned by {node} without a cause, or miss a line in its log.',
+
   // What a client can rely on
   'a response reflects every write that its node had stored':
     'A client of {node} would see {record} disappear or return to an earlier status.',

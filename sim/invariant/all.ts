@@ -3,6 +3,7 @@
 import type { CheckerFactory } from '../check/checker.ts';
 import { announcements } from './announcements.ts';
 import { caches } from './caches.ts';
+import { clockStatus } from './clock-status.ts';
 import { convergence } from './convergence.ts';
 import { copies } from './copies.ts';
 import { deletions } from './deletions.ts';
@@ -14,8 +15,12 @@ import { durability } from './durability.ts';
 import { expiryVotes } from './expiry-votes.ts';
 import { firstContact } from './first-contact.ts';
 import { founding } from './founding.ts';
+import { gossipLog } from './gossip-log.ts';
+import { gossipWaits } from './gossip-waits.ts';
 import { hungDisk } from './hung-disk.ts';
 import { leaseEpochs } from './lease-epochs.ts';
+import { linkStatus } from './link-status.ts';
+import { memberStatus } from './member-status.ts';
 import { members } from './members.ts';
 import { merges } from './merges.ts';
 import { monotonicityStored } from './monotonicity-stored.ts';
@@ -28,6 +33,7 @@ import { resurrection } from './resurrection.ts';
 import { reverseSyncs } from './reverse-syncs.ts';
 import { selfRepair } from './self-repair.ts';
 import { storms } from './storms.ts';
+import { syncCost } from './sync-cost.ts';
 import { timestamps } from './timestamps.ts';
 import { tombstones } from './tombstones.ts';
 import { vector } from './vector.ts';
@@ -74,4 +80,10 @@ export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   repairCost,
   downloadCost,
   ...RUNTIME_CHECKERS,
+  linkStatus,
+  memberStatus,
+  gossipWaits,
+  syncCost,
+  gossipLog,
+  clockStatus,
 ];

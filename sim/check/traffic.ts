@@ -1,0 +1,170 @@
+// Follows the syncs of one process, for the checkers that judge the timing and the status of gossip.
+// Its stopwatch stands still while the process waits for a read or oversleeps its alarm, so a pause,
+// a slow disk or a clock jump never makes the process late. A missing alarm does.
+// Invariant: it learns from inputs and effects only, except for who the peers are.
+
+import type { Gossip } from '../../core/gossip/gossip.ts';
+import type { Json, JsonObject } from '../../core/lib/json.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
+import type { Context } from '../../core/runtime/context.ts';
+import type { Options } from '../plan/options.ts';
+import type { Effect, Input } from '../world/types.ts';
+import type { WorldView } from '../world/world.ts';
+import { type Finding, type Hooks, type Observed, on } from './checker.ts';
+
+export const RESENT = 'a version vector was resent in full';
+const REJECTIONS = ['rejected invalid data from peer', 'unexpected sync message from peer'];
+
+export class PeerTraffic {
+  readonly peer: string;
+  inFlight = 0;
+  /** Identifies the last sync, until any sync ends. Syncs overlap after a long pause. */
+  awaitedMonoMs: number | undefined;
+  /** Failed syncs since the last response that ended one. */
+  failures = 0;
+  /** A message of the peer was invalid, and no sync has succeeded since. */
+  isRejected = false;
+  /** Its last sync message was a complete delta without records, outside any transfer. */
+  isExhausted = false;
+
+  constructor(peer: string) {
+    this.peer = peer;
+  }
+}
+
+export class Traffic {
+  readonly context: Context;
+  readonly gossip: Gossip;
+  stopwatchMs = 0;
+  /** The peers that it gossips with. */
+  links: readonly PeerTraffic[] = [];
+  /** No load was pending before or after this step, so its effects are those of its input. */
+  isExact = true;
+  hasNewMembers = false;
+  /** The link whose current sync this step's input has ended with a delta. */
+  answered: PeerTraffic | undefined;
+  readonly #peers = new Map<string, PeerTraffic>();
+  #step: Observed<'step'> | undefined;
+  #loads = 0;
+  #alarmMonoMs = Infinity;
+
+  constructor(context: Context, gossip: Gossip) {
+    this.context = context;
+    this.gossip = gossip;
+  }
+
+  /** Some input may not have been handled yet. */
+  get isLoading(): boolean {
+    return this.#loads > 0;
+  }
+
+  /** Whether it may sync with all its peers of its own accord. */
+  get hasRounds(): boolean {
+    const { membership, source } = this.gossip;
+    return !membership.isPassive && !membership.isOffline && source === undefined;
+  }
+
+  to(peer: string): PeerTraffic {
+    if (!this.#peers.has(peer)) this.#peers.set(peer, new PeerTraffic(peer));
+    return this.#peers.get(peer)!;
+  }
+
+  /** Takes in a step, unless another checker has passed it already. */
+  see(step: Observed<'step'>): void {
+    if (step === this.#step) return;
+    const { now, input, effects } = step;
+    const wasLoading = this.isLoading;
+    if (this.#step !== undefined && !wasLoading) {
+      const dueMonoMs = Math.min(now.monoMs, this.#alarmMonoMs);
+      this.stopwatchMs += Math.max(0, dueMonoMs - this.#step.now.monoMs);
+    }
+    this.#step = step;
+    this.hasNewMembers = false;
+    this.answered = undefined;
+    this.#receive(input);
+    for (const effect of effects) this.#follow(effect);
+    this.isExact = !wasLoading && !this.isLoading;
+    this.#noteOutcome(input);
+    if (this.hasNewMembers) this.links = this.gossip.membership.peers.map((peer) => this.to(peer));
+  }
+
+  #noteOutcome(input: Input): void {
+    if (this.hasNewMembers) for (const link of this.links) link.isExhausted = false;
+    if (input.kind !== 'sync-request' && input.kind !== 'sync-response') return;
+    const link = this.to(input.from);
+    link.isExhausted = false;
+    if (input.kind === 'sync-request' || link !== this.answered || !this.isExact) return;
+    const { records, chain, next, complete } = input.page as JsonObject;
+    link.failures = 0;
+    link.isRejected = false;
+    link.isExhausted = (records as Json[]).length === 0 && chain === '' && !next && !!complete;
+  }
+
+  #receive(input: Input): void {
+    if (input.kind === 'tick') this.#alarmMonoMs = Infinity;
+    if (input.kind === 'loaded') this.#loads--;
+    if (input.kind !== 'sync-response' && input.kind !== 'unreachable') return;
+    const link = this.to(input.kind === 'unreachable' ? input.peer : input.from);
+    link.inFlight--;
+    if (input.kind === 'unreachable') link.failures++;
+    else if (link.awaitedMonoMs !== undefined && input.requestMonoMs === link.awaitedMonoMs)
+      this.answered = link;
+    link.awaitedMonoMs = undefined;
+  }
+
+  #follow(effect: Effect): void {
+    if (effect.kind === 'wake') this.#alarmMonoMs = effect.monoMs;
+    else if (effect.kind === 'load') this.#loads++;
+    else if (effect.kind === 'members') this.hasNewMembers = true;
+    else if (effect.kind === 'mark' && effect.name === RESENT) this.answered = undefined;
+    else if (effect.kind === 'send-sync') {
+      const link = this.to(effect.peer);
+      // The failure of an earlier sync also ends a later one, which may be waiting for a read.
+      link.awaitedMonoMs = link.inFlight++ === 0 ? effect.requestMonoMs : undefined;
+    } else if (effect.kind === 'log' && REJECTIONS.includes(effect.message)) {
+      this.to(effect.fields['peer'] as string).isRejected = true;
+      this.answered = undefined;
+    }
+  }
+}
+
+/** A checker's view of one process in a cluster. */
+export interface Judge {
+  /** Returns what the node does wrong in this step, if anything. */
+  judge(step: Observed<'step'>, world: WorldView): Finding | undefined;
+}
+
+const TRAFFIC = new WeakMap<Context, Traffic>();
+
+/** The hooks of a checker that has a judge for each process. All checkers share its traffic. */
+export function perTraffic(
+  create: (traffic: Traffic, world: WorldView, node: number) => Judge,
+): Hooks {
+  const processes: ({ readonly traffic: Traffic; readonly judge: Judge } | undefined)[] = [];
+  return on({
+    start: ({ node }) => void (processes[node] = undefined),
+    step: (step, world) => {
+      const { node } = step;
+      if (processes[node] === undefined) {
+        const context: Context | undefined = world.nodes[node]!.node?.context;
+        if (context?.gossip === undefined) return undefined;
+        const traffic = TRAFFIC.get(context) ?? new Traffic(context, context.gossip);
+        TRAFFIC.set(context, traffic);
+        processes[node] = { traffic, judge: create(traffic, world, node) };
+      }
+      processes[node].traffic.see(step);
+      return processes[node].judge.judge(step, world);
+    },
+  });
+}
+
+/** The back-off after so many failures in a row, before jitter takes up to a quarter off. */
+export function backOffMs(failures: number, { gossipIntervalMs }: Options): number {
+  const longestMs = LIMITS.backOffIntervals * gossipIntervalMs;
+  return Math.min(LIMITS.firstBackOffMs * 2 ** (failures - 1), longestMs);
+}
+
+/** The rounds that it takes to reach every peer. */
+export function roundsPerRotation({ links }: Traffic, { fanOut }: Options): number {
+  return fanOut === 0 ? 1 : Math.ceil(links.length / fanOut);
+}
