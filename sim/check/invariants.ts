@@ -25,7 +25,7 @@ export const SYMPTOMS = {
     'An operator would see {node} copy a whole database to repair a few records.',
   'an interrupted download resumes':
     'An operator would see the download of {node} return to 0%, and wait longer for it to be ready.',
-  'a delta is bounded, makes progress and repeats nothing':
+  'a delta is bounded, puts urgent records first, and repeats nothing':
     'An operator would see {node} use more bandwidth, and its peers catch up slowly or never.',
   'a node that can call a peer invites no reverse syncs':
     'An operator would see the peers of {node} poll it, although no firewall is in the way.',
@@ -39,6 +39,12 @@ export const SYMPTOMS = {
     'Clients or peers of {node} would wait for a response that is ready.',
   'a load sees every earlier commit and no later one':
     '{node} would act on records that do not match its version vector.',
+  'expired records and old tombstones are removed':
+    'An operator would see the database of {node} grow without end.',
+  'a node reads from its disk only what its memory cannot tell':
+    'Clients and peers of {node} would wait for needless database reads.',
+  'a node polls a peer if it is invited, and only then':
+    'Behind a one-way firewall, the peers of {node} would be cut off, or get needless calls.',
   'memory matches the disk':
     'Clients and peers of {node} would get other results after a restart or a cache miss.',
 

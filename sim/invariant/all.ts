@@ -30,9 +30,11 @@ import { readiness } from './readiness.ts';
 import { succession } from './rebuilt-nodes.ts';
 import { repairCost } from './repair-cost.ts';
 import { resurrection } from './resurrection.ts';
+import { reversePolls } from './reverse-polls.ts';
 import { reverseSyncs } from './reverse-syncs.ts';
 import { selfRepair } from './self-repair.ts';
 import { storms } from './storms.ts';
+import { sweeps } from './sweeps.ts';
 import { syncCost } from './sync-cost.ts';
 import { timestamps } from './timestamps.ts';
 import { tombstones } from './tombstones.ts';
@@ -48,6 +50,8 @@ export const RUNTIME_CHECKERS: readonly CheckerFactory[] = [
   peerCalls,
   caches,
   deltaCost,
+  sweeps,
+  reversePolls,
 ];
 
 export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [

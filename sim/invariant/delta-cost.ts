@@ -1,7 +1,8 @@
 // Checks each delta that a node sends: it stays within its limits, has nothing that its receiver has
-// or was sent earlier in the chain, and moves the cursor if more is to follow.
+// or was sent earlier in the chain. If more is to follow, it moves the cursor and starts with the
+// urgent records.
 // Detects: wasted transfers, which leave every result correct. Misses: a delta that is smaller than
-// it could be; the limits for a new node; the order of urgent records.
+// it could be; the limits for a new node; an urgent record that is left for a later delta.
 
 import { keyText, nodeOf, type StoredRecord } from '../../core/crdt/record.ts';
 import { covers, dotText, type VersionVector } from '../../core/crdt/version-vector.ts';
@@ -12,7 +13,7 @@ import { decodeRecords } from '../check/deltas.ts';
 import { nodeFinding, recordText } from '../check/explanation.ts';
 import type { WorldView } from '../world/world.ts';
 
-const INVARIANT = 'a delta is bounded, makes progress and repeats nothing';
+const INVARIANT = 'a delta is bounded, puts urgent records first, and repeats nothing';
 
 export function deltaCost(): Checker {
   const hooks = on({
@@ -27,7 +28,8 @@ export function deltaCost(): Checker {
       const wrong =
         oversized(delta, records, world) ??
         repeated(delta, records, world, node) ??
-        unsent(delta, records);
+        unsent(delta, records) ??
+        overtaken(delta, records, world, node);
       return wrong === undefined ? undefined : nodeFinding(world, INVARIANT, node, wrong);
     },
   });
@@ -36,7 +38,7 @@ export function deltaCost(): Checker {
 
 /** Records that share a dot count as one, because a delta must not end between them. */
 function oversized(delta: JsonObject, records: readonly StoredRecord[], { options }: WorldView) {
-  const isNewcomer = new Set([...vectorIn(delta['base']).keys()].map(nodeOf)).size === 1;
+  const isNewcomer = countNodes(delta) === 1;
   const dots = new Set(records.map(({ dot }) => dotText(dot))).size;
   if (isNewcomer || dots === 1) return undefined;
   if (dots > options.pageRecords) return `sends a delta of ${dots} records`;
@@ -75,6 +77,32 @@ function unsent({ next }: JsonObject, records: readonly StoredRecord[]): string 
   const passed = [vectorIn(next['bulk']), vectorIn(next['urgent'])];
   const hasMoved = records.some(({ dot }) => passed.some((vector) => covers(vector, dot)));
   return hasMoved ? undefined : 'sends a partial delta whose cursor passes none of its records';
+}
+
+/** Urgent records may take half of a partial delta, except of one for a new node or a full sync. */
+function overtaken(
+  delta: JsonObject,
+  records: readonly StoredRecord[],
+  world: WorldView,
+  node: number,
+): string | undefined {
+  if (delta['complete'] !== null || delta['next'] === null || countNodes(delta) < 2)
+    return undefined;
+  const { schema } = world.nodes[node]!.node!.context.replica;
+  const { pageRecords, pageBytes } = world.options;
+  const head = records.findIndex((record) => !schema.isUrgent(record));
+  const late = records.findIndex((record, at) => at > head && schema.isUrgent(record));
+  if (head < 0 || late < 0 || head >= pageRecords / 2) return undefined;
+  if (JSON.stringify(records.filter((record) => schema.isUrgent(record))).length > pageBytes / 3)
+    return undefined;
+  // A delta that has lost an invalid record only looks partial.
+  if (world.excused('disk-repair', world.ledger.replacements.has('damaged'))) return undefined;
+  return `sends the urgent ${recordText(records[late]!)} after ${recordText(records[head]!)}`;
+}
+
+/** The nodes of which the receiver has seen a write. */
+function countNodes({ base }: JsonObject): number {
+  return new Set([...vectorIn(base).keys()].map(nodeOf)).size;
 }
 
 const NOTHING: VersionVector = new Map();
