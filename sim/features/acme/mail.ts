@@ -49,17 +49,18 @@ export class SimulatedMail {
     const authorization = authorizationIn(mail.mailToken!);
     if (this.#mails.has(authorization)) this.#world.mark('a challenge email was sent twice');
     this.#mails.set(authorization, mail);
-    this.#answer(authorization);
+    this.reply(authorization);
   }
 
   /** A client gives its user the data needed to reply. */
   provideReplyData(authorization: string, half: ReplyData): void {
     if (this.#halves.has(authorization)) return;
     this.#halves.set(authorization, half);
-    this.#answer(authorization);
+    this.reply(authorization);
   }
 
-  #answer(authorization: string): void {
+  /** The user replies, if both parts of the token have arrived. */
+  reply(authorization: string): void {
     const mail = this.#mails.get(authorization);
     const half = this.#halves.get(authorization);
     if (mail === undefined || half === undefined) return;

@@ -28,6 +28,7 @@ import {
   refused,
   type Stages,
 } from './flow.ts';
+import { repeatsLostResponse } from './lost-response.ts';
 import { type CertificateRequest, freshKey, keep } from './state.ts';
 import { renewalRequest } from './subscription.ts';
 
@@ -187,7 +188,8 @@ export const CERTIFICATE_STAGES: Stages = {
       const { status } = bodyOf(response);
       if (status === 'pending') {
         const { insists } = context.client.habits;
-        return poll(context, response, insists ? 'challenge' : 'poll-authorization');
+        const repeats = repeatsLostResponse(context) || insists;
+        return poll(context, response, repeats ? 'challenge' : 'poll-authorization');
       }
       withdraw(context);
       return status === 'valid' ? nextAuthorization(context) : refused(`it became ${status}`);

@@ -9,6 +9,7 @@ import type { JsonObject } from '../../../../core/lib/json.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import type { Sender } from '../../../../core/lib/sender.ts';
 import { type Draws, stream } from '../../../lib/prng.ts';
+import type { Write } from '../../../world/ledger-view.ts';
 import type { Moment } from '../../../world/wait.ts';
 import type { World } from '../../../world/world.ts';
 import { clientKey, type SimKey } from '../crypto.ts';
@@ -91,6 +92,8 @@ export interface Memory {
   /** The server requires an external account binding. */
   mustBind?: boolean;
   polls?: number;
+  /** The latest write of an authorization that it has made up for. */
+  lostWrite?: Write | undefined;
   /** How often it has fetched its STAR certificate. */
   fetches?: number;
 }
