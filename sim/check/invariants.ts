@@ -239,6 +239,10 @@ export const SYMPTOMS = {
     'Someone who uses single sign-on would have rights on {node} that they were not given.',
   'a node does exactly what the reference model says':
     'A client or an operator of {node} would get a wrong response, or {node} would store wrong data.',
+  'a certificate is untrusted exactly if its chain is':
+    'Clients of {node} would keep certificates that no longer verify, or renew sound ones.',
+  'a CRL is signed only when the last one is outdated':
+    'Anyone could keep {node} and its signer busy by requesting CRLs.',
   'an audit line says what happened':
     'An operator would find a wrong line in the audit log of {node}, or could not verify it.',
   'a search finds exactly the records that match':

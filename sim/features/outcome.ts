@@ -36,6 +36,8 @@ export interface Answered extends Scene, Pick<Reply, 'input' | 'response'> {
    * the input arrived, because the node may then have read either version.
    */
   all(kind: string): readonly StoredRecord[] | undefined;
+  /** Whether the node has begun a sync barrier since the input arrived, or has no peers. */
+  readonly hasSynced: boolean;
   /** True only if the gate was certainly open. */
   isOpen(feature: Feature): boolean;
 }
@@ -46,6 +48,8 @@ export interface Changes {
   readonly writes?: { readonly [key: string]: object | undefined };
   /** Each has the fields of an audit event, and its kind as `event`. */
   readonly events?: readonly object[];
+  /** It relies on the absence of a record, so it must have asked the peers first. */
+  readonly needsSync?: boolean;
 }
 
 /** Each method describes what is wrong, if anything. */
@@ -70,8 +74,9 @@ export function perTransaction(judge: Judge): Hooks {
     let { policy } = node;
     let step: Observed<'step'>;
     let commits = 0;
+    let barriers = 0;
     let own: readonly StoredRecord[] | undefined;
-    const arrivals = new WeakMap<object, number>();
+    const arrivals = new WeakMap<object, { commits: number; barriers: number }>();
     /** By kind: the IDs that this process has written, and the numbers of its last two commits. */
     const written = new Map<string, { ids: Set<string>; last: number; previous: number }>();
     const lookup = (held: Held): Lookup => {
@@ -94,9 +99,11 @@ export function perTransaction(judge: Judge): Hooks {
         own = undefined;
         const { input } = step;
         if (input.kind === 'configure') policy = input.policy;
-        if (input.kind === 'request' || input.kind === 'command') arrivals.set(input, commits);
+        if (input.kind === 'request' || input.kind === 'command')
+          arrivals.set(input, { commits, barriers });
       },
       effect: (effect, held) => {
+        if (effect.kind === 'mark' && effect.name.startsWith('a sync barrier ran')) barriers++;
         if (effect.kind !== 'persist')
           return found(judge.effect?.(effect, () => sceneOf(held, held)));
         commits++;
@@ -119,10 +126,12 @@ export function perTransaction(judge: Judge): Hooks {
       reply: ({ input, response, before, after }) => {
         const scene = sceneOf(own ? before : after, after, own);
         own = undefined;
+        const arrival = arrivals.get(input)!;
+        const hasSynced = barriers > arrival.barriers || node.node!.context.gossip === undefined;
         const isSteady = (kind: string): boolean => {
           const { last = 0, previous = 0 } = written.get(kind) ?? {};
           const isOwn = last === commits && scene.records.length > 0;
-          return (isOwn ? previous : last) <= arrivals.get(input)!;
+          return (isOwn ? previous : last) <= arrival.commits;
         };
         const all = (kind: string) => {
           if (!isSteady(kind)) return undefined;
@@ -133,7 +142,7 @@ export function perTransaction(judge: Judge): Hooks {
         const isOpen = (feature: Feature): boolean =>
           !storedBy(step).some(({ kind }) => kind === 'node') &&
           featureGate(node.node!.context, feature).enabled;
-        return found(judge.reply?.({ ...scene, input, response, all, isOpen }));
+        return found(judge.reply?.({ ...scene, input, response, all, hasSynced, isOpen }));
       },
     };
   });
@@ -141,9 +150,10 @@ export function perTransaction(judge: Judge): Hooks {
 
 /** Describes the first way in which a transaction differs from what it must do. */
 export function wrongChanges(
-  { records, effects, before, after }: Scene,
-  { writes = {}, events = [] }: Changes,
+  { records, effects, before, after, hasSynced }: Scene & Partial<Answered>,
+  { writes = {}, events = [], needsSync }: Changes,
 ): string | undefined {
+  if (needsSync && !hasSynced) return 'it has not synced with its peers';
   for (const [key, fields = {}] of Object.entries(writes)) {
     const at = key.indexOf('/');
     const record = after(key.slice(0, at), key.slice(at + 1));

@@ -24,6 +24,8 @@ function acknowledgedByResponse(
   const { ids, payload, account } = metadataOf(web);
   const problem = problemOf(response);
   if (problem === 'unauthorized' && response.status === 401) return keysOf('account', account);
+  if (String(bodyOf(response)['detail']) === 'the order was canceled')
+    return keysOf('order', ids[0]);
   if (problem !== undefined && problem !== 'alreadyRevoked') return [];
   const body = bodyOf(response);
   switch (response.route) {

@@ -18,6 +18,8 @@ const KEY = {
   secret: toBase64Url(new Uint8Array(32)),
   isShared: false,
 } as const;
+/** The picks of enough unusual orders to reach the rate limits of a name and of an account. */
+const FLOOD = Array.from({ length: 30 }, (_, count) => count % 10);
 const NOTICES = { kind: 'note-notices', what: 'told', atMs: 1 } as const;
 const NAME = { type: 'dns', value: 'appliance.example' } as const;
 
@@ -57,7 +59,8 @@ export const ACME_EDGE_CASES: readonly EdgeCase[] = [
 ];
 
 /** Goes through the tables from a random start, so that a few seeds cover them. */
-export const planEdgeCases: Planner = (draws, { edgeCases, clients, nodes, safetySecs }) => {
+export const planEdgeCases: Planner = (draws, options) => {
+  const { edgeCases, clients, nodes, safetySecs, rules } = options;
   const first = draws.below(10_000, FIRST, 0, 0);
   return Array.from({ length: edgeCases }, (_, count): readonly Decision[] => {
     const atUs = Math.floor(((count + 1) * safetySecs * SECOND) / (edgeCases + 1));
@@ -70,6 +73,9 @@ export const planEdgeCases: Planner = (draws, { edgeCases, clients, nodes, safet
     const flows = [
       ...[0, 1, 2].map((at) => flow('invalid', { pick: 3 * pick + at }, pick + at)),
       flow('unusual', { pick }, pick),
+      ...(rules === 1 && count === edgeCases - 1
+        ? FLOOD.map((at) => flow('unusual', { pick: at }, 0))
+        : []),
       ...(pick % 8 === 0 ? [flow('certificate', order, pick / 8)] : []),
     ];
     const node = pick % nodes;

@@ -5,10 +5,11 @@ import { revokedKeys, rollover, rootCrls, servedChains } from './invariants.ts';
 import { MUTANTS } from './mutants.ts';
 import { CA_ACTIONS } from './operations.ts';
 import { CA_EDGE_CASES, CA_MODELS } from './results.ts';
+import { standings } from './standings.ts';
 
 export const CA_FEATURE: Feature = {
   ...CA_ACTIONS,
-  checkers: [rollover, revokedKeys, rootCrls, servedChains],
+  checkers: [rollover, revokedKeys, rootCrls, servedChains, standings],
   mutants: MUTANTS,
   models: CA_MODELS,
   edgeCases: CA_EDGE_CASES,

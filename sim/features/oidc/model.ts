@@ -44,6 +44,7 @@ export const OIDC_MODELS: CommandModels = {
       result,
       writes: { [key]: { made, ...rights, status: 'active' } },
       events: [{ event: 'operator-created', operator: name, id, role, by: BY }],
+      needsSync: true,
     };
   },
 };

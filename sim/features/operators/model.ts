@@ -22,7 +22,7 @@ import { isActive, type Rights, rightsOf } from './rights.ts';
 const UNLIMITED = refused('invalid_request', 'can be restricted');
 const INVALID = refused('invalid_credentials', 'invalid or revoked');
 const DISABLED = refused('conflict', 'permanently disabled');
-const LAST = refused('conflict', 'no active administrator');
+const LAST = { ...refused('conflict', 'no active administrator'), needsSync: true };
 const MANAGED = refused('conflict', 'single sign-on');
 
 export const OPERATOR_MODELS: CommandModels = {
@@ -143,6 +143,7 @@ function create(command: CommandOf<'create-operator'>, answered: Answered): Expe
     result: created ? shown(created) : {},
     writes: { [`operator/${id}`]: fields },
     events: [{ event: 'operator-created', ...details, days: days || undefined }],
+    needsSync: true,
   };
 }
 
@@ -188,9 +189,11 @@ function identify(proof: OperatorProof, answered: Answered): Expected | undefine
       : [before('operator', proof.operator)];
   if (found === undefined || found.length > 1) return undefined;
   const [operator] = found;
-  if (!isActive(operator)) return INVALID;
+  // A token may be new on another node, unless its operator is gone.
+  const unknown = { ...INVALID, needsSync: proof.kind === 'token' };
+  if (!isActive(operator)) return operator === undefined ? unknown : INVALID;
   if (hasLock(answered, operator.id)) return undefined;
-  if (!isProven(proof, operator, answered)) return INVALID;
+  if (!isProven(proof, operator, answered)) return unknown;
   const expiresMs = Number(registerMember(operator, 'credential', 'expiresMs') ?? Infinity);
   if (proof.kind !== 'certificate' && nowMs >= expiresMs) return refused('token_expired');
   return { result: session(operator, nowMs) };

@@ -7,6 +7,7 @@ import { REVOCATION_EDGE_CASES } from './edge-cases.ts';
 import { runImport } from './imports.ts';
 import { recallAnswers } from './invariant/answers.ts';
 import { crl } from './invariant/crl.ts';
+import { crlCost } from './invariant/crl-cost.ts';
 import { crlEntries } from './invariant/crl-entries.ts';
 import { imports } from './invariant/imports.ts';
 import { ocsp } from './invariant/ocsp.ts';
@@ -18,7 +19,7 @@ import { RECALL_KINDS, recallCommandOf } from './recalls.ts';
 import { REVOCATION_MODELS } from './results.ts';
 
 export const REVOCATION: Feature = {
-  checkers: [recallAnswers, crl, crlEntries, recalls, ocsp, imports],
+  checkers: [recallAnswers, crl, crlEntries, crlCost, recalls, ocsp, imports],
   mutants: MUTANTS,
   operations: {
     ...forAll(RECALL_KINDS, (operator, { node, with: what }, kind) => {

@@ -109,6 +109,7 @@ export const REVOCATION_MODELS: CommandModels = {
       result: { results },
       writes: Object.fromEntries(writes),
       events: [{ event: 'certificates-imported', ...counts, by: BY }],
+      needsSync: true,
     };
   },
 };

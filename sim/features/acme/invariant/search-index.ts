@@ -23,6 +23,9 @@ interface Entries {
 
 const INVARIANT = 'a search finds exactly the records that match';
 
+/** A simulated certificate has only its CA to be grouped by. Databases keep this across releases. */
+const DEFAULT_GROUP = '933b5bde77abc21c';
+
 const ENTRIES: { readonly [kind: string]: (record: StoredRecord) => Entries } = {
   account,
   certificate,
@@ -81,6 +84,8 @@ function certificate(record: StoredRecord): Entries {
   const { account: owner, notBeforeMs, notAfterMs } = spec;
   const names = spec.identifiers.map(({ value }) => value);
   const recall = CERTIFICATE.read(record, 'recall');
+  const isSimulated = spec.der.startsWith('eyJ');
+  const group = isSimulated && spec.ca === 'default' ? DEFAULT_GROUP : '[\\da-f]{16}';
   const isRevoked = record.fields['status'] === 'revoked';
   const terms = [
     ...names.map((name) => termOf('name', name)),
@@ -92,8 +97,8 @@ function certificate(record: StoredRecord): Entries {
     isRevoked && 'revoked',
     recall && `recall:${recall.id}`,
     'renewed' in record.fields && 'replaced',
-    /^group:[\da-f]{16}$/,
-    isRevoked && /^revoked-group:[\da-f]{16}$/,
+    new RegExp(`^group:${group}$`),
+    isRevoked && new RegExp(`^revoked-group:${group}$`),
   ];
   return {
     columns: { owner, name: names.join(), expiresMs: notAfterMs },

@@ -57,8 +57,15 @@ function wrongReply(answered: Answered): string | undefined {
   const wrong =
     isSuccess && !isStored(exchange)
       ? `it succeeds with ${response.status}`
-      : (wrongDocument(exchange) ?? changes());
+      : (wrongDocument(exchange) ?? changes() ?? wrongHaste(exchange));
   return wrong && `answers ${web.method} ${web.target}: ${wrong}`;
+}
+
+/** A poll waits a while for work in progress, so that a client gets the result sooner. */
+function wrongHaste({ route, payload, response, step, input }: Exchange): string | undefined {
+  const isPoll = route === 'finalize' || (/^(?:order|authz)$/.test(route) && !payload);
+  const isBusy = response.status === 200 && headerOf(response, 'Retry-After') !== undefined;
+  return isPoll && isBusy && step.input === input ? 'it does not wait for the result' : undefined;
 }
 
 function isStored({ route, id, after, isGenuine }: Exchange): boolean {

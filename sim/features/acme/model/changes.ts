@@ -83,6 +83,7 @@ function newAccount(exchange: Exchange): Changes {
       ...(kid && { [`eab/${kid}`]: used }),
     },
     events: [{ event: 'account-created', account: id, kid }],
+    needsSync: true,
   };
 }
 
@@ -117,6 +118,7 @@ function keyChange({ id, inner, before, policy }: Exchange): Changes {
       [`key/${thumbprint}`]: { account: isReturn ? ANYTHING : id },
     },
     events: [{ event: 'account-key-changed', account: id }],
+    needsSync: true,
   };
 }
 

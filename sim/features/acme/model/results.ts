@@ -57,6 +57,7 @@ export const ACME_MODELS: CommandModels = {
       },
       writes: { [`eab/${kid}`]: { made, status: 'active', secret: SOME_TEXT } },
       events: [{ event: 'eab-created', kid, grants: grants?.join(), profile, by: BY }],
+      needsSync: true,
     };
   },
 
@@ -185,6 +186,7 @@ function mailReply(reply: CommandOf<'mail-reply'>, { before, world, nowMs }: Ans
       ...judged(false),
       writes: { [key]: { status: 'invalid', failed: [type], error: error('incorrectResponse') } },
       events: [{ event: 'mail-reply-rejected', ...details, detail: SOME_TEXT }],
+      needsSync: true,
     };
   }
   return {
