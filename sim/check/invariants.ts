@@ -238,7 +238,7 @@ export const SYMPTOMS = {
   'a person is one operator, with the role of their login':
     'Someone who uses single sign-on would have rights on {node} that they were not given.',
   'a node does exactly what the reference model says':
-    'A client or an operator of {node} would get a wrong response, or {node} would store wrong data.',
+    'A client or an operator of {node} would get a wrong response, or find wrong data stored.',
   'a certificate is untrusted exactly if its chain is':
     'Clients of {node} would keep certificates that no longer verify, or renew sound ones.',
   'a CRL is signed only when the last one is outdated':

@@ -3,7 +3,6 @@
 // Invariant: monitoring changes no record. A command is retried on one node after another until one
 // confirms it or no node has its target any more. Targets are chosen in commands.ts.
 
-import { registerMember } from '../../../core/crdt/fields.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Planner } from '../../plan/plan.ts';
 import { forAll, job, type Operator, type OperatorActions, statusIn } from '../operator.ts';
@@ -12,6 +11,7 @@ import { plainRequest } from './client/request.ts';
 import type { CaCommand } from './commands.ts';
 import { commandOf, drawAct, idOf, isAct, isPossible } from './commands.ts';
 import { manualCommandOf } from './manual.ts';
+import { statusPath } from './serial-number.ts';
 import { TASK_KINDS, taskCommandOf } from './server-tasks.ts';
 
 const GAP = stream('operator.gap');
@@ -103,9 +103,7 @@ function followUp(operator: Operator, at: number, serial: string): void {
   const { options, phase } = operator.world;
   if (options.followUps === 0 || phase !== 'safety') return;
   for (const node of [operator.member(at), operator.member(at + 1)]) {
-    const record = operator.world.nodes[node]!.disk.get('certificate', serial);
-    const ca = (record && registerMember(record, 'made', 'ca')) ?? 'default';
-    poll(operator, node, `/ca/${ca}/status/${serial}`);
+    poll(operator, node, statusPath(operator.world, serial));
     poll(operator, node, '/ca/crl');
   }
 }

@@ -2,7 +2,9 @@
 // numbers and ARI identifiers (RFC 9773 §4.1).
 // Invariant: works on both real and simulated certificates.
 
+import { registerMember } from '../../../core/crdt/fields.ts';
 import { fromBase64Url, fromHex, toBase64Url, toHex } from '../../../core/lib/bytes.ts';
+import type { WorldView } from '../../world/world.ts';
 
 /** The INTEGER after the v3 version field (RFC 5280 §4.1), or a simulated certificate's serial. */
 export function readSerial(der: Uint8Array): string | undefined {
@@ -23,4 +25,11 @@ export function renewalId(keyId: string, serial: string): string {
 export function serialOfRenewal(id: string): string | undefined {
   const bytes = fromBase64Url(id.split('.')[1] ?? '');
   return bytes && toHex(bytes).replace(/^00/, '');
+}
+
+/** The path of a certificate's status, under the CA that issued it. */
+export function statusPath({ nodes }: WorldView, serial: string): string {
+  const records = nodes.flatMap(({ disk }) => disk.get('certificate', serial.toLowerCase()) ?? []);
+  const ca = records.map((record) => registerMember(record, 'made', 'ca')).find(Boolean);
+  return `/ca/${ca ?? 'default'}/status/${serial}`;
 }

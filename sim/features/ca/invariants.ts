@@ -172,7 +172,9 @@ export function servedChains(): Checker {
       if (input.kind === 'command' && input.command.kind === 'withdraw-from-ca')
         withdrawn.add(input.command.id);
       for (const effect of effects) {
-        const body = effect.kind === 'respond' && effect.response.body;
+        // An alternate chain exists for the clients that already trust another root.
+        if (effect.kind !== 'respond' || effect.response.route === 'cert-alternate') continue;
+        const { body } = effect.response;
         if (typeof body !== 'string' || !body.startsWith('-----BEGIN CERT')) continue;
         const error = chainError(body, sent);
         if (error !== undefined) return error;

@@ -9,7 +9,7 @@ import { SECOND } from '../../../lib/clock.ts';
 import type { Decision, Planner } from '../../../plan/plan.ts';
 import type { World } from '../../../world/world.ts';
 import { POLICY } from '../policy.ts';
-import { readSerial, renewalId } from '../serial-number.ts';
+import { readSerial, renewalId, statusPath } from '../serial-number.ts';
 import { type FlowContext, pathOf } from './flow.ts';
 import type { RequestSpec } from './request.ts';
 import { type ClientState, keep, newFlow } from './state.ts';
@@ -118,7 +118,7 @@ function followUpsOf(
         { ...request, payload: { certificate: der } },
       ];
       return [
-        { target: `/ca/default/status/${serial.toUpperCase()}` },
+        { target: statusPath(world, serial.toUpperCase()) },
         { target: '/ca/crl' },
         { target: `/acme/renewal-info/${renewalId(POLICY.cas[0].keyId, serial)}` },
         request,

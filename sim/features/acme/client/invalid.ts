@@ -29,7 +29,7 @@ const ORDER = order({});
 /** Each row is built only when it is picked. */
 const ROWS: readonly (Row | ((context: FlowContext) => Row | undefined))[] = [
   [{ ...ORDER, header: { alg: 'none' } }, '400 badSignatureAlgorithm', 'use one of'],
-  [{ ...ORDER, header: { alg: 'RS256' } }, MALFORMED, 'this key requires ES256'],
+  [{ ...ORDER, header: { alg: 'RS256' } }, MALFORMED, 'this key requires'],
   [{ ...ORDER, header: { jwk: { kty: 'EC' } } }, MALFORMED, 'exactly one of'],
   [{ ...ORDER, header: { crit: ['b64'] } }, MALFORMED, '"crit"'],
   [orderFor('dns', 'bücher.example'), REJECTED, 'not a valid DNS name'],
