@@ -434,12 +434,14 @@ export class Node<A extends App, Command extends Named> {
   /** Asks for a tick, if one is needed sooner than the one that was asked for last. */
   #planWake(): void {
     const { gossip, leases, now } = this.#state;
+    // A throttled request may get its token at any time.
+    const waitMonoMs = throttleOf(this.#state).size > 0 ? now.monoMs : this.#waiting.nextMonoMs;
     let monoMs = Math.min(
       this.#sweepMonoMs,
       gossip?.nextMonoMs ?? Infinity,
       leases?.nextMonoMs ?? Infinity,
+      Math.max(waitMonoMs, now.monoMs + LIMITS.waitCheckMs),
     );
-    if (this.#waiting.size > 0) monoMs = Math.min(monoMs, now.monoMs + LIMITS.waitCheckMs);
     for (const [, { timer }] of this.#timed)
       monoMs = Math.min(monoMs, timer!.nextMonoMs(this.#state));
     if (monoMs >= this.#wakeMonoMs) return;

@@ -32,9 +32,15 @@ export class WaitQueue<T extends Task> {
   /** The last wait of each task, unless it timed out. */
   readonly #latest = new WeakMap<T, Waiting<T>>();
   #size = 0;
+  #nextMonoMs = Number.POSITIVE_INFINITY;
 
   get size(): number {
     return this.#size;
+  }
+
+  /** No task times out before this. */
+  get nextMonoMs(): number {
+    return this.#nextMonoMs;
   }
 
   get all(): readonly Waiting<T>[] {
@@ -63,6 +69,7 @@ export class WaitQueue<T extends Task> {
     else others.add(waiting);
     if (task.request !== undefined) this.#byRequest.set(task.request, waiting);
     this.#size++;
+    this.#nextMonoMs = Math.min(this.#nextMonoMs, waiting.untilMonoMs);
   }
 
   /** The tasks that waited for this record, in the order they came. */
@@ -75,6 +82,7 @@ export class WaitQueue<T extends Task> {
   expire(monoMs: number): readonly T[] {
     const tasks = this.#remove(this.all.filter(({ untilMonoMs }) => untilMonoMs <= monoMs));
     for (const task of tasks) this.#latest.delete(task);
+    this.#nextMonoMs = this.all.reduce((next, one) => Math.min(next, one.untilMonoMs), Infinity);
     return tasks;
   }
 
@@ -96,6 +104,7 @@ export class WaitQueue<T extends Task> {
       tasks.push(task);
     }
     this.#size -= tasks.length;
+    if (this.#size === 0) this.#nextMonoMs = Number.POSITIVE_INFINITY;
     assert(
       this.#byKey.size <= this.#size && this.#byRequest.size <= this.#size,
       'the indexes of the wait queue must hold only waiting tasks',

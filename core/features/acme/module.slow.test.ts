@@ -176,9 +176,7 @@ test('a wake-up is scheduled for the next sweep, or sooner while a request is wa
   const order = client.order(['a.example.com']).body;
   client.prove(order);
   client.begin(path(order['authorizations'][0]), undefined);
-  assert.is(lastWake(), LIMITS.waitCheckMs);
-  rig.advance(LIMITS.waitCheckMs);
-  assert.is(lastWake(), LIMITS.waitCheckMs, 'it still waits');
+  assert.is(lastWake(), ACME_LIMITS.longPollMs);
   rig.advance(ACME_LIMITS.longPollMs);
   assert.ok(lastWake() > ACME_LIMITS.longPollMs, 'nobody waits any more');
 });
