@@ -3,7 +3,8 @@
 // time, because a sync that a peer began for one process can reach the next in reverse.
 // Detects: serving partway through the first sync, or with only the journal's records.
 // Misses: nodes without configured peers.
-// A peer that is removed or unlisted, or whose disk is replaced meanwhile, counts as empty.
+// A peer that is removed or unlisted, or whose disk is replaced meanwhile, counts as empty. So does one
+// whose sync began for the node's previous disk, and may bring the new one an old delta.
 
 import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
 import { nodeFinding, vectorOfDisk } from '../check/explanation.ts';
@@ -19,15 +20,20 @@ type Vector = ReadonlyMap<string, number>;
 /** By disk: each peer's vector when it was first up together with this database. */
 type Others = Map<Volume, Vector>;
 
+/** By caller and peer: the disk that the peer had when their unfinished sync began. */
+type Syncs = Map<string, Volume>;
+
 export function firstContact(): Checker {
   /** By disk, until its node starts serving. */
   const had = new Map<Volume, Others>();
+  const syncs: Syncs = new Map();
   return {
     name: 'first-contact',
     assumesHonestPeers: true,
     ...on({
       start: (seen, world) => begin(seen, had, world),
-      durable: (seen, world) => judge(seen, had, world),
+      step: (seen, world) => follow(seen, syncs, world),
+      durable: (seen, world) => judge(seen, had, syncs, world),
       replayed: ({ node, changes }, world) => {
         if (!changes.some(({ metadata }) => metadata.get(ESTABLISHED) === '1')) return undefined;
         return nodeFinding(world, INVARIANT, node, 'skips its initial sync after a replay');
@@ -56,9 +62,20 @@ function begin(
   );
 }
 
+function follow({ node, input, effects }: Observed<'step'>, syncs: Syncs, world: WorldView): void {
+  if (input.kind === 'sync-response') syncs.delete(`${node} ${input.from}`);
+  if (input.kind === 'unreachable') syncs.delete(`${node} ${input.peer}`);
+  for (const effect of effects) {
+    if (effect.kind !== 'send-sync') continue;
+    const peer = world.nodes.find(({ id }) => id === effect.peer);
+    if (peer !== undefined) syncs.set(`${node} ${peer.id}`, world.ledger.volume(peer.index));
+  }
+}
+
 function judge(
   { node, changes }: Observed<'durable'>,
   had: Map<Volume, Others>,
+  syncs: Syncs,
   world: WorldView,
 ): Finding | undefined {
   const volume = world.ledger.volume(node);
@@ -79,7 +96,8 @@ function judge(
   const isLost = [...others.keys()].some((peer) => {
     return peer.isReplaced || isRemoved(peer.id) || world.unlisted.has(peer.node);
   });
-  if (world.excused('lost-disk', isLost)) return undefined;
+  const isLate = [...syncs.values()].some((called) => called.node === node && called.isReplaced);
+  if (world.excused('lost-disk', isLost || isLate)) return undefined;
   const what = `starts to serve, but its vector is behind the one that each peer had when it started`;
   return nodeFinding(world, INVARIANT, node, what);
 }

@@ -92,7 +92,6 @@ function unparked(at: AtNode, current: readonly Waiting[], parked: number): stri
 function lateTask(at: AtNode, current: readonly Waiting[], step: Step): string | undefined {
   if (current.length === 0) return undefined;
   const { monoMs } = step.now;
-  if (at.wakeMs > monoMs + LIMITS.waitCheckMs) return 'has waiting tasks, but no tick for them';
   const earlier = new Map(at.waits.map((wait) => [wait.task, wait]));
   const woken = keysWokenBy(step);
   for (const wait of current) {
@@ -100,6 +99,8 @@ function lateTask(at: AtNode, current: readonly Waiting[], step: Step): string |
     const before = earlier.get(task);
     const hasExpired = step.input.kind === 'tick' && before && before.untilMonoMs <= monoMs;
     const what = `lets its task ${task.name} wait for ${key}`;
+    const dueMs = kindOf(wait) === 'throttle' ? monoMs : Math.max(monoMs, untilMonoMs);
+    if (at.wakeMs > dueMs + LIMITS.waitCheckMs) return `${what}, but has no tick for it`;
     if (before === wait) {
       if (hasExpired) return `${what} after its timeout`;
       if (woken.includes(key)) return `${what}, although that has happened`;

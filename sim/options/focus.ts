@@ -78,6 +78,7 @@ const DAYS: Focus = {
     pruneCheckMs: [3_600_000],
     crashesPerHour: [0, 15],
     absences: [0, 1, 1],
+    sweepIntervalMs: [3_600_000],
   },
 };
 

@@ -16,7 +16,7 @@ import { planActs } from '../operators/plan.ts';
 
 const ROTATION = stream('operator.rotation');
 const CONFIRMATION = stream('operator.confirmation');
-const RECHECK_US = 300 * SECOND;
+const RECHECK_US = 60 * SECOND;
 
 /** Plans key rotations for the safety phase. */
 export const planRotations: Planner = planActs(

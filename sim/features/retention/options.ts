@@ -19,12 +19,11 @@ const { table, options } = varyLimits(RETENTION_LIMITS, {
   prunePage: [1, 3],
 });
 
-/** The watermark must move within a short run, and must not keep a run of days busy. */
+/** The watermark must move within a short run. */
 export const RETENTION_VARIANTS = {
   table,
   options: {
     ...options,
-    pruneStepMs: { ...options.pruneStepMs, max: 86_400_000, swarm: [10_000, 30_000] },
-    pruneCheckMs: { ...options.pruneCheckMs, max: 3_600_000 },
+    pruneStepMs: { ...options.pruneStepMs, swarm: [10_000, 30_000] },
   },
 };

@@ -176,9 +176,11 @@ export class Transport {
       done(undefined);
       return;
     }
-    const doubled = FIRST_BACK_OFF_US * 2 ** Math.min(failures - 1, 6);
-    const pauseUs = Math.min(doubled, LONGEST_BACK_OFF_US);
-    const { draws, nowUs } = this.#world;
+    const { draws, nowUs, options } = this.#world;
+    const doubled = FIRST_BACK_OFF_US * 2 ** Math.min(failures - 1, 10);
+    // In a run of days, nothing changes between two rounds of gossip.
+    const longestUs = Math.max(LONGEST_BACK_OFF_US, (options.gossipIntervalMs * MS) / 10);
+    const pauseUs = Math.min(doubled, longestUs);
     const jitterUs = draws.below(pauseUs, BACK_OFF, client.index, client.requests);
     const afterUs = Math.max(retryAfterUs(response), Math.floor(pauseUs / 2) + jitterUs);
     this.#world.schedule(nowUs + afterUs, again);

@@ -1,0 +1,28 @@
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+
+const MAIN = fileURLToPath(new URL('./main.js', import.meta.url));
+
+function mutate(...args: string[]) {
+  return spawnSync(process.execPath, [MAIN, '--jobs', '1', ...args], { encoding: 'utf8' });
+}
+
+test('it scores a sample, and lists each survivor with its line', () => {
+  const { status, stdout, stderr } = mutate('core/crdt', '--seeds', '1', '--mutants', '12');
+  assert.is(status, 0, stderr);
+  const [, ...counts] = /^core\/crdt +12 +(\d+) +(\d+) +(\d+) +\d+%$/m.exec(stdout)!;
+  const [caught, passed, unreached] = counts.map(Number) as [number, number, number];
+  assert.ok(caught > 0 && caught < 12, stdout);
+  assert.is(caught + passed + unreached, 12);
+  assert.is(stdout.match(/^core\/crdt\/\S+\.ts:\d+ (?:negate|drop|shift) /gm)!.length, 12 - caught);
+});
+
+test('a place without code is an error', () => {
+  const { status, stderr } = mutate('core/crdts');
+  assert.is(status, 1);
+  assert.match(stderr, 'core/crdts has nothing to mutate');
+});
+
+test.run();

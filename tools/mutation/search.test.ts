@@ -1,0 +1,48 @@
+import fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { type Catches, search } from './search.ts';
+import type { Runner } from './trial.ts';
+
+/** Harmless; fails the run; ends it early without a failure; fails only after another such mutant. */
+type Kind = 'harmless' | 'fatal' | 'hiding' | 'paired';
+
+/** Reaches the sites in order. */
+async function catchesOf(kinds: readonly Kind[]): Promise<{ caught: number[]; runs: number }> {
+  let runs = 0;
+  const runner: Runner = {
+    async run({ mutants }) {
+      runs++;
+      const reached = new Set<number>();
+      const end = (failure?: string) => ({ failure, events: 1, reached, atLoad: new Set<number>() });
+      let pairs = 0;
+      for (const [site, kind] of kinds.entries()) {
+        reached.add(site);
+        if (!mutants.includes(site)) continue;
+        if (kind === 'fatal' || (kind === 'paired' && ++pairs === 2)) return end('failed');
+        if (kind === 'hiding') return end();
+      }
+      return end();
+    },
+  };
+  const baseline = { ...(await runner.run({ seed: 1, mutants: [], maxEvents: 1 })), seed: 1 };
+  const catches: Catches = new Map();
+  await search(runner, baseline, [...kinds.keys(), kinds.length], catches);
+  return { caught: [...catches.keys()].sort((a, b) => a - b), runs: runs - 1 };
+}
+
+test('exactly the mutants that fail a run on their own are caught', async () => {
+  const kind = fc.constantFrom<Kind>('harmless', 'fatal', 'hiding', 'paired');
+  const property = fc.asyncProperty(fc.array(kind, { maxLength: 30 }), async (kinds) => {
+    const fatal = [...kinds.keys()].filter((site) => kinds[site] === 'fatal');
+    assert.equal((await catchesOf(kinds)).caught, fatal);
+  });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
+});
+
+test('survivors share one run, and a mutant that the seed does not reach needs none', async () => {
+  assert.equal(await catchesOf(Array(50).fill('harmless')), { caught: [], runs: 1 });
+  assert.equal(await catchesOf([]), { caught: [], runs: 0 });
+});
+
+test.run();
