@@ -8,7 +8,13 @@
 import { RETIRED_LIMITS, RUNTIME_LIMITS } from './limits.ts';
 
 export const RUN_OPTIONS = {
-  nodes: { default: 3, min: 1, max: 32, swarm: [1, 2, 2, 3, 3, 3, 4, 5], about: 'Number of nodes.' },
+  nodes: {
+    default: 3,
+    min: 1,
+    max: 32,
+    swarm: [1, 2, 2, 3, 3, 3, 4, 5],
+    about: 'Number of nodes.',
+  },
   clients: {
     default: 4,
     min: 0,

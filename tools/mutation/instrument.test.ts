@@ -35,8 +35,22 @@ test('each mutant changes only its own site, and only while it is enabled', () =
 });
 
 test('a comparison keeps its meaning, and its bound is reached only by equal operands', () => {
-  const pairs = [[1, 2], [2, 2], [3, 2], ['a', 'b'], ['b', 'b'], [1n, 1], [NaN, 1], [undefined, 0]];
-  for (const [operator, shifted] of Object.entries({ '<': '<=', '<=': '<', '>': '>=', '>=': '>' })) {
+  const pairs = [
+    [1, 2],
+    [2, 2],
+    [3, 2],
+    ['a', 'b'],
+    ['b', 'b'],
+    [1n, 1],
+    [NaN, 1],
+    [undefined, 0],
+  ];
+  for (const [operator, shifted] of Object.entries({
+    '<': '<=',
+    '<=': '<',
+    '>': '>=',
+    '>=': '>',
+  })) {
     const { call } = plant(`return a ${operator} b;`);
     for (const [a, b] of pairs) {
       const by = (one: string) => new Function('a', 'b', `return a ${one} b`)(a, b);

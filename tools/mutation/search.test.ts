@@ -14,7 +14,12 @@ async function catchesOf(kinds: readonly Kind[]): Promise<{ caught: number[]; ru
     async run({ mutants }) {
       runs++;
       const reached = new Set<number>();
-      const end = (failure?: string) => ({ failure, events: 1, reached, atLoad: new Set<number>() });
+      const end = (failure?: string) => ({
+        failure,
+        events: 1,
+        reached,
+        atLoad: new Set<number>(),
+      });
       let pairs = 0;
       for (const [site, kind] of kinds.entries()) {
         reached.add(site);
