@@ -93,13 +93,24 @@ async function findCatches(
   output: Output,
 ): Promise<Catches> {
   const catches: Catches = new Map();
+  const tried = new Set<number>();
   let seeds = 0;
   let cpuSecs = 0;
+  const showProgress = (): void =>
+    output.progress(`${tried.size} mutants tried, ${catches.size} caught, ${seeds} seeds done`);
   for (const batch of batches) {
     // Short runs catch most mutants, and leave fewer to be told apart in the long ones.
     const shortestFirst = batch.baselines.toSorted((a, b) => a.events - b.events);
+    // A mutant's first run fails so often that it would save nothing to share it.
+    await share(runners, mutants, async (runner, site) => {
+      const baseline = shortestFirst.find(({ reached }) => reached.has(site));
+      if (baseline === undefined || tried.has(site)) return;
+      showProgress();
+      tried.add(site);
+      await search(runner, baseline, [site], catches);
+    });
     await share(runners, shortestFirst, async (runner, baseline) => {
-      output.progress(`${seeds} seeds done, ${catches.size}/${mutants.length} mutants caught`);
+      showProgress();
       await search(runner, baseline, mutants, catches);
       seeds++;
     });

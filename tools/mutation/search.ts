@@ -12,9 +12,11 @@ export interface Baseline extends Outcome {
 export type Catches = Map<number, { readonly seed: number; readonly failure: string }>;
 
 /** A run that is this much longer than its baseline counts as endless. */
-const MAX_GROWTH = 10;
+const MAX_GROWTH = 4;
 /** Leaves a short run the events to reach its liveness deadline. */
-const SPARE_EVENTS = 200_000;
+const SPARE_EVENTS = 50_000;
+/** A group is split much sooner, or each of its parts would wait for that deadline. */
+const MAX_GROUP_GROWTH = 2;
 
 /** Adds to `catches`, which other searches may do at the same time. */
 export async function search(
@@ -24,12 +26,13 @@ export async function search(
   catches: Catches,
 ): Promise<void> {
   const { seed, events } = baseline;
-  const maxEvents = MAX_GROWTH * events + SPARE_EVENTS;
   const groups = [candidates.filter((site) => baseline.reached.has(site))];
   // Every group that is added is smaller than the one that was taken.
   for (let group = groups.pop(); group !== undefined; group = groups.pop()) {
     const mutants = group.filter((site) => !catches.has(site));
     if (mutants.length === 0) continue;
+    const isAlone = mutants.length === 1;
+    const maxEvents = isAlone ? MAX_GROWTH * events + SPARE_EVENTS : MAX_GROUP_GROWTH * events;
     const { failure, reached } = await runner.run({ seed, mutants, maxEvents });
     const fired = mutants.filter((site) => reached.has(site));
     // Others ended the run before these, or steered it away from them.
@@ -37,11 +40,10 @@ export async function search(
     if (fired.length === 0) throw new Error(`two runs of seed ${seed} differ`);
     if (failure === undefined) {
       groups.push(hidden);
-    } else if (fired.length === 1) {
-      catches.set(fired[0]!, { seed, failure });
-      groups.push(hidden);
+    } else if (isAlone) {
+      catches.set(mutants[0]!, { seed, failure });
     } else {
-      const half = fired.length >> 1;
+      const half = Math.min(Math.ceil(fired.length / 2), mutants.length - 1);
       groups.push([...fired.slice(half), ...hidden], fired.slice(0, half));
     }
   }
