@@ -16,14 +16,14 @@ export interface Focus {
 }
 
 const DAY_SECS = 86_400;
-const CLUSTER: Swarm = { nodes: [3, 3, 3, 4] };
+const CLUSTER: Swarm = { nodes: [2, 3, 3, 3, 4] };
 /** For a focus that is costly for other reasons. */
-const LIGHT: Swarm = { safetySecs: [60], clients: [2, 3], gossipIntervalMs: [2000, 5000] };
+const LIGHT: Swarm = { safetySecs: [45], clients: [2, 3], gossipIntervalMs: [2000, 5000, 5000] };
 const PRUNING: Swarm = { retentionHours: [0, 36, 36, 36] };
 
 /** With a single token, even a few clients have to queue. The other runs never do. */
 const THROTTLING: Swarm = {
-  throttleBurst: [1, 10_000],
+  throttleBurst: [1, 1, 10_000],
   throttleRefillMs: [1500],
   throttleSlowRefillMs: [3000],
   throttleQueue: [1, 4],
@@ -36,11 +36,11 @@ const GC: Focus = {
   name: 'tombstone GC',
   swarm: {
     nodes: [2, 3, 3],
-    safetySecs: [200],
+    safetySecs: [160],
     clients: [2, 3],
     flowsPerHour: [180],
     operatorsPerHour: [180],
-    gossipIntervalMs: [3000, 5000],
+    gossipIntervalMs: [5000],
     pageRecords: [1000, 3, 2],
     tombstoneTtlSecs: [10, 20],
     ownershipTtlSecs: [5, 10],
@@ -63,7 +63,7 @@ const DAYS: Focus = {
     // Nodes would check their CA every second.
     rekeySecs: [0],
     caChangesPerHour: [0],
-    activeSecs: [240],
+    activeSecs: [180],
     clients: [2, 3],
     flowsPerHour: [180],
     resumesPerHour: [360],
@@ -154,7 +154,7 @@ const POLICY_CHANGES: Focus = {
     ...THROTTLING,
     ...LIGHT,
     nodes: [2, 3],
-    clients: [5],
+    clients: [4],
     flowsPerHour: [720],
     older: [0],
     rules: [1],
@@ -174,7 +174,7 @@ const UPGRADES: Focus = {
     ...CLUSTER,
     ...LIGHT,
     older: [1, 2],
-    upgradeSecs: [20],
+    upgradeSecs: [15],
     ssoPerHour: [720],
     importsPerHour: [0, 720],
     grants: [1],
@@ -187,8 +187,8 @@ const NO_FAULTS: Focus = {
   isQuiet: true,
   swarm: {
     nodes: [2, 3],
-    safetySecs: [40],
-    flowsPerHour: [720],
+    safetySecs: [30],
+    flowsPerHour: [480],
     sticky: [0],
     gossipIntervalMs: [5000],
     availableFromSecs: [10],
@@ -208,7 +208,7 @@ const RACES: Focus = {
   isQuiet: true,
   swarm: {
     racesPerHour: [360],
-    safetySecs: [140],
+    safetySecs: [110],
     clients: [3],
     flowsPerHour: [30],
     resumesPerHour: [90],

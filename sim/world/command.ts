@@ -1,9 +1,15 @@
-// Sends one command to a node, with a timeout.
+// Sends one command to a node, with a timeout, and paces retries.
 // Invariant: `replied` is called exactly once.
 
 import { MS } from '../lib/clock.ts';
+import type { Options } from '../plan/options.ts';
 import type { Reply } from './observation.ts';
 import type { OpenRequest, World } from './world.ts';
+
+/** The longest pause before a retry. In a run of days, little changes between rounds of gossip. */
+export function retryPauseUs(usualUs: number, { gossipIntervalMs }: Options): number {
+  return Math.max(usualUs, (gossipIntervalMs * MS) / 10);
+}
 
 /** `replied` gets undefined on timeout. */
 export function sendWithTimeout(

@@ -8,7 +8,7 @@ import { toBase64Url } from '../../../core/lib/bytes.ts';
 import type { Command } from '../../../core/modules.ts';
 import { SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
-import { sendWithTimeout } from '../../world/command.ts';
+import { retryPauseUs, sendWithTimeout } from '../../world/command.ts';
 import type { World } from '../../world/world.ts';
 
 type MailReply = Extract<Command, { kind: 'mail-reply' }>;
@@ -107,7 +107,7 @@ export class SimulatedMail {
         const isTaken = answer?.kind === 'response' && answer.response.status === 200;
         if (isTaken) world.mark('an email reply was accepted', index);
         else if (this.#isWanted(reply.token))
-          this.#later(AGAIN_US, () => this.#handOver(at + 1, reply));
+          this.#later(retryPauseUs(AGAIN_US, world.options), () => this.#handOver(at + 1, reply));
       },
     );
   }

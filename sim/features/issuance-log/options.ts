@@ -8,7 +8,7 @@ export const LOG_OPTIONS = {
     default: 0,
     min: 0,
     max: 100_000,
-    swarm: [0, 0, 2, 10],
+    swarm: [0, 0, 0, 2, 10],
     about: 'Time between issuance log checkpoints; 0 disables the log.',
     summary: 'issuance log',
   },

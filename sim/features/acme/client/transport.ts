@@ -6,6 +6,7 @@ import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import { MS, SECOND } from '../../../lib/clock.ts';
 import { stream } from '../../../lib/prng.ts';
+import { retryPauseUs } from '../../../world/command.ts';
 import type { Reply } from '../../../world/observation.ts';
 import type { World } from '../../../world/world.ts';
 import { BASE_URL } from '../policy.ts';
@@ -178,9 +179,7 @@ export class Transport {
     }
     const { draws, nowUs, options } = this.#world;
     const doubled = FIRST_BACK_OFF_US * 2 ** Math.min(failures - 1, 10);
-    // In a run of days, nothing changes between two rounds of gossip.
-    const longestUs = Math.max(LONGEST_BACK_OFF_US, (options.gossipIntervalMs * MS) / 10);
-    const pauseUs = Math.min(doubled, longestUs);
+    const pauseUs = Math.min(doubled, retryPauseUs(LONGEST_BACK_OFF_US, options));
     const jitterUs = draws.below(pauseUs, BACK_OFF, client.index, client.requests);
     const afterUs = Math.max(retryAfterUs(response), Math.floor(pauseUs / 2) + jitterUs);
     this.#world.schedule(nowUs + afterUs, again);
