@@ -85,10 +85,7 @@ const CAUSES: readonly (readonly [message: string, hasOccurred: (given: Case) =>
   ['rejected invalid data from peer', isInvalid],
   ['peer sent an invalid record', isInvalid],
   ['peer speaks an older protocol', hasOlder],
-  [
-    'peer handshake rejected: this node was removed',
-    ({ line, traffic }) => traffic.gossip.membership.removed.has(line.fields['node'] as string),
-  ],
+  ['peer handshake rejected: this node was removed', isRemoved],
   ['peer handshake rejected', () => false],
   ['too many nodes', () => false],
   ['peer reported too many origins', () => false],
@@ -101,6 +98,13 @@ const CAUSES: readonly (readonly [message: string, hasOccurred: (given: Case) =>
   ['another copy of this node is running', hasClone],
   ['serving without peers', ({ world, step }) => world.nodes[step.node]!.startedEmpty === true],
 ];
+
+/** A handshake can arrive before the node has loaded its members from disk. */
+function isRemoved({ line, step, traffic, world }: Case): boolean {
+  const id = line.fields['node'] as string;
+  const stored = world.nodes[step.node]!.disk.get('node', id);
+  return traffic.gossip.membership.removed.has(id) || stored?.fields['status'] === 'removed';
+}
 
 class Process implements Judge {
   readonly #traffic: Traffic;
