@@ -12,6 +12,8 @@ import { Client, type JsonBody, read } from '../../testing/client.ts';
 import { Cluster, descriptorOf, urlOf } from '../../testing/cluster.ts';
 import { nodeRecord } from '../../testing/node-record.ts';
 import type { Rig } from '../../testing/rig.ts';
+import { Effects } from '../effects.ts';
+import { Links } from '../links/links.ts';
 import { type NodeDescriptor, nonceIssuerId, readDescriptor } from './descriptor.ts';
 import { Membership } from './membership.ts';
 
@@ -73,6 +75,29 @@ test('a former node at a configured URL does not account for an unknown one ther
   assert.equal(members.unknownUrls, [url]);
   members.observe(nodeRecord(descriptorOf('b2')));
   assert.equal(members.unknownUrls, []);
+});
+
+test('a removal notice that was dropped while the node had yielded does not block the next', () => {
+  const members = membership();
+  const checkAt = (monoMs: number) =>
+    members.checkCopies(monoMs, new Links(1000, 0), new Effects());
+  members.observe(nodeRecord(descriptorOf('b')));
+  members.observe(nodeRecord(descriptorOf('b'), 'removed'));
+  assert.is(members.removalNotices.takeDue().length, 1);
+  members.duplicates.noteCopy(members.self.url, true, 0);
+  checkAt(0);
+  checkAt(5000);
+  assert.ok(members.isOffline);
+  checkAt(10_000);
+  assert.ok(checkAt(600_000), 'it resumes');
+  assert.equal(members.takeChanges().at(-1), {
+    kind: 'members',
+    members: [],
+    removed: ['b'],
+    leaving: [],
+  });
+  members.notifyRemoved(descriptorOf('b'), null);
+  assert.is(members.removalNotices.takeDue().length, 1);
 });
 
 test('an invalid descriptor is rejected', () => {

@@ -270,9 +270,8 @@ export class Membership {
     if (duplicates.hasYielded === hasYielded) return false;
     this.#isChanged = true;
     this.#urls.setStopped(!hasYielded);
-    if (!hasYielded) this.#yieldTo(url);
-    // A passive node calls no peers, so it does not wait for them.
-    else if (peers.size === 0 || this.isPassive) this.noteCompleteSync();
+    if (hasYielded) this.#resume();
+    else this.#yieldTo(url);
     return hasYielded;
   }
 
@@ -284,6 +283,13 @@ export class Membership {
       url: this.#duplicateUrl,
     });
     this.#duplicateUrl = undefined;
+  }
+
+  #resume(): void {
+    // Notices and their responses were dropped meanwhile, and one in flight would block the next.
+    for (const node of [...this.#table.inState('leaving').keys()]) this.noteCallEnded(node);
+    // A passive node calls no peers, so it does not wait for them.
+    if (this.peers.length === 0 || this.isPassive) this.noteCompleteSync();
   }
 
   #yieldTo(url: string): void {
