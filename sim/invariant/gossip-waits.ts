@@ -102,7 +102,11 @@ class Process implements Judge {
   #peers: readonly string[] = [];
   #leaving: readonly string[] = [];
   #held = 0;
+  /** When its last barrier began, and the ID of the next. Commands also start barriers. */
   #barrierMs = -Infinity;
+  #nextBarrier: string;
+  /** The peers that have not responded since it yielded to a copy, which dropped their responses. */
+  readonly #unheard = new Set<string>();
   #source: string | undefined;
   #scrub: unknown;
   /** The announcement in its own record, and the revision at which that was last compared. */
@@ -113,6 +117,7 @@ class Process implements Judge {
   constructor(traffic: Traffic, { options, nodes }: WorldView, node: number) {
     this.#traffic = traffic;
     this.#options = options;
+    this.#nextBarrier = traffic.gossip.nextBarrier.id;
     this.#announced = nodes[node]!.disk.get('node', nodes[node]!.id)?.fields['announcement'];
   }
 
@@ -121,6 +126,7 @@ class Process implements Judge {
     for (const [subject, waits] of this.#waits) overdue ??= waits.takeOverdue(subject);
     this.#receive(input);
     for (let at = 0; at < effects.length; at++) this.#follow(effects, at);
+    this.#noteState();
     for (const link of this.#traffic.links) this.#expectSync(link);
     this.#expectHandshakes();
     this.#expectUpkeep();
@@ -174,11 +180,10 @@ class Process implements Judge {
       for (const peer of [...this.#leaving, ...this.#peers]) this.#waits.delete(peer);
       this.#peers = links.map(({ peer }) => peer);
       this.#unpushed.clear();
-      this.#leaving = gossip.membership.duplicates.hasResumed ? [] : effect.leaving;
+      this.#leaving = effect.leaving;
     } else if (effect.kind === 'mark' && effect.name.startsWith('a sync barrier ran')) {
       const turnMs = Math.max(LIMITS.barrierMs, LIMITS.barrierPauseMs);
-      const limitMs = stopwatchMs > this.#barrierMs + 2 * turnMs ? 0 : turnMs;
-      this.#barrierMs = stopwatchMs;
+      const limitMs = stopwatchMs > this.#barrierMs + turnMs ? 0 : turnMs;
       for (const { peer } of links) {
         if (gossip.links.to(peer).isUp())
           this.#of(peer).set('synced for a barrier with', true, limitMs);
@@ -208,6 +213,15 @@ class Process implements Judge {
     if (!isMerge) for (const { peer } of links) this.#unpushed.set(peer, records.at(-1)!.dot);
   }
 
+  #noteState(): void {
+    const { gossip, stopwatchMs, links, answered, isExact } = this.#traffic;
+    const { id } = gossip.nextBarrier;
+    if (id !== this.#nextBarrier) this.#barrierMs = stopwatchMs;
+    this.#nextBarrier = id;
+    if (gossip.membership.isOffline) for (const { peer } of links) this.#unheard.add(peer);
+    else if (answered && isExact) this.#unheard.delete(answered.peer);
+  }
+
   #expectNow(link: PeerTraffic, duty: Duty): void {
     if (this.#traffic.links.includes(link)) this.#of(link.peer).set(duty, true, 0);
   }
@@ -226,7 +240,7 @@ class Process implements Judge {
     const rounds = options.fanOut === 0 ? 1 : 2 * (roundsPerRotation(traffic, options) + 1);
     waits.set('started a round with', isUp, rounds * options.gossipIntervalMs);
     // A node that resumes counts a failure for each peer.
-    const isCounted = !isRejected && !traffic.gossip.membership.duplicates.hasResumed;
+    const isCounted = !isRejected && !this.#unheard.has(peer);
     const retryMs = backOffMs(isCounted ? failures : Infinity, options);
     waits.set('retried its failed sync with', !isUp, retryMs);
     waits.set('pushed a held write to', isUp && this.#held > 0, LIMITS.acknowledgeRetryMs);

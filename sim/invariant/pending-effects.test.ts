@@ -1,7 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Effect } from '../../core/modules.ts';
+import { UNCHANGED } from '../check/mutant.ts';
 import { History, status } from '../testing/history.ts';
+import { findingOf } from '../testing/small-run.ts';
 import { pendingEffects } from './pending-effects.ts';
 
 const ORDER = status('order/o', 'pending');
@@ -38,6 +40,11 @@ test('an effect that is performed twice is reported', () => {
   assert.equal(history.findings, []);
   history.visible(0, reply);
   assert.is(history.findings.length, 1);
+});
+
+test("a load may wait behind the host's commit of a new key", () => {
+  const options = { safetySecs: 6, rotationsPerHour: 3600, cacheRecords: 2, diskUs: 50_000 };
+  assert.is(findingOf(pendingEffects, UNCHANGED, options, { workload: 'acme' }), '');
 });
 
 test.run();

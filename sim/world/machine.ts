@@ -159,7 +159,9 @@ export class Machine implements NodeView, Platform {
   }
 
   get isClean(): boolean {
-    return this.#running?.host.executor.log.isClean() === true;
+    return (
+      this.#running?.host.executor.log.isClean() === true && !this.#running.storage.hasQueuedRead
+    );
   }
 
   get skewedPeers(): readonly string[] {

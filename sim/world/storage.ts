@@ -53,6 +53,7 @@ export class Storage {
   #unwritten: string | undefined;
   /** Operations that would have finished if the disk did not hang. */
   readonly #hung: (() => void)[] = [];
+  #queuedReads = 0;
   #isClosed = false;
 
   constructor(env: Environment, machine: Hardware, user: StorageUser) {
@@ -63,6 +64,11 @@ export class Storage {
 
   get unsynced(): readonly Changes[] {
     return this.#commits.flatMap(({ changes }) => changes);
+  }
+
+  /** A read waits behind a commit, which may be one of the host's own. */
+  get hasQueuedRead(): boolean {
+    return this.#queuedReads > 0;
   }
 
   commit(changes: readonly Changes[], committed: () => void, failed: Commit['failed']): void {
@@ -80,7 +86,10 @@ export class Storage {
       });
     };
     if (this.#commits.length === 0) serve();
-    else this.#commits.at(-1)!.reads.push(serve);
+    else {
+      this.#commits.at(-1)!.reads.push(serve);
+      this.#queuedReads++;
+    }
   }
 
   writeVoteFile(text: string, written: () => void): void {
@@ -129,6 +138,7 @@ export class Storage {
     for (const serve of reads) {
       if (!this.#isClosed) this.#user.beforeQueuedRead();
       if (!this.#isClosed) serve();
+      this.#queuedReads--;
     }
   }
 

@@ -37,7 +37,7 @@ export interface NodeView {
   readonly node?:
     | { readonly context: Context<SimApp>; readonly waits?: readonly Waiting[] }
     | undefined;
-  /** All of its changes are durable, so no effect has to wait for the disk. */
+  /** All of its changes are durable, and no effect or load waits behind a commit. */
   readonly isClean?: boolean;
   /** How many of its tasks wait for the disk, a peer or a record. */
   readonly parked?: number;

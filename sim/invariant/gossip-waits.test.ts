@@ -1,0 +1,19 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { UNCHANGED } from '../check/mutant.ts';
+import { findingOf } from '../testing/small-run.ts';
+import { gossipWaits } from './gossip-waits.ts';
+
+test("a client's barrier may wait for one that a rekey has started", () => {
+  const options = {
+    clients: 3,
+    safetySecs: 20,
+    flowsPerHour: 3600,
+    pageRecords: 1000,
+    secretsPerHour: 3600,
+    delayUs: 5000,
+  };
+  assert.is(findingOf(gossipWaits, UNCHANGED, options, { seed: 4, workload: 'acme' }), '');
+});
+
+test.run();
