@@ -10,6 +10,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 /** More than drift adds up to in an hour. */
 const FAR_MS = 3 * HOUR_MS;
+const ENDS: ReadonlySet<string> = new Set(['loaded', 'sync-response', 'unreachable', 'call-ended']);
 
 export class ClockErrors {
   /** True time at the latest step, Unix ms. */
@@ -20,6 +21,8 @@ export class ClockErrors {
   readonly #offsetsMs: number[] = [];
   /** By node: the monotonic time when it was first far ahead; -Infinity if it cannot know that. */
   readonly #aheadSince = new Map<number, number>();
+  /** By node: the true time at which each of its open loads and calls began, oldest first. */
+  readonly #begunMs: number[][] = [];
   #isLoneJump = false;
 
   /** The node of the latest step has run far ahead for under an hour, and no other ever has. */
@@ -27,14 +30,14 @@ export class ClockErrors {
     return this.#isLoneJump;
   }
 
-  observe({ node, now, input }: Observed<'step'>, { nowUs, nodes }: WorldView): void {
+  observe(step: Observed<'step'>, { nowUs, nodes }: WorldView): void {
+    const { node, now, input } = step;
     this.trueMs = EPOCH_MS + Math.floor(nowUs / MS);
     const errorMs = now.wallMs - this.trueMs;
     const offsetMs = now.wallMs - now.monoMs;
     const shiftMs = offsetMs - (this.#offsetsMs[node] ??= offsetMs);
-    // In a longer run, a peer's time may arrive so late that it seems wrong.
-    const isLong = this.trueMs - EPOCH_MS > 5 * MINUTE_MS;
-    if (isLong || Math.max(Math.abs(errorMs), Math.abs(shiftMs)) > MINUTE_MS)
+    // After a pause or a stall, a peer's time may be handled so late that it seems wrong.
+    if (Math.max(Math.abs(errorMs), Math.abs(shiftMs), this.#delayMs(step)) > MINUTE_MS)
       this.areAllCorrect = false;
     const isUnaware = input.kind === 'boot' && !nodes[node]!.disk.metadata.has(CLOCK_DOUBT);
     if (errorMs > FAR_MS && isUnaware) this.#aheadSince.set(node, -Infinity);
@@ -43,5 +46,15 @@ export class ClockErrors {
       errorMs > 2 * FAR_MS &&
       this.#aheadSince.size === 1 &&
       now.monoMs - this.#aheadSince.get(node)! < HOUR_MS;
+  }
+
+  /** For how long the node has waited, if this step ends a load or a call. */
+  #delayMs({ node, input, effects }: Observed<'step'>): number {
+    if (input.kind === 'boot') this.#begunMs[node] = [];
+    const begunMs = (this.#begunMs[node] ??= []);
+    const sinceMs = ENDS.has(input.kind) ? begunMs.shift() : undefined;
+    for (const { kind } of effects)
+      if (kind === 'load' || kind === 'send-sync' || kind === 'call') begunMs.push(this.trueMs);
+    return this.trueMs - (sinceMs ?? this.trueMs);
   }
 }

@@ -89,6 +89,11 @@ export class Ledger implements LedgerView {
     return this.damagedKeys.has(key) && !this.#repairedKeys.has(key);
   }
 
+  mayBeDamaged(node: number): boolean {
+    const { past } = this.volume(node);
+    return past.includes('damaged') || (this.damagedKeys.size > 0 && past.includes('cloned'));
+  }
+
   sweepDueMs(record: StoredRecord): number {
     return (this.#world.schema.expiresMsOf(record) ?? Infinity) + LIMITS.expiredRetentionMs;
   }

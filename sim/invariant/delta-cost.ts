@@ -96,7 +96,7 @@ function overtaken(
   if (JSON.stringify(records.filter((record) => schema.isUrgent(record))).length > pageBytes / 3)
     return undefined;
   // A delta that has lost an invalid record only looks partial.
-  if (world.excused('disk-repair', world.ledger.replacements.has('damaged'))) return undefined;
+  if (world.excused('disk-repair', world.ledger.mayBeDamaged(node))) return undefined;
   return `sends the urgent ${recordText(records[late]!)} after ${recordText(records[head]!)}`;
 }
 

@@ -18,14 +18,8 @@ const UNCONFIRMED = 'writes that no peer has stored';
 
 type Line = Extract<Effect, { kind: 'log' }>;
 
-interface Run {
-  /** Some process has run an earlier release. */
-  hasOlder: boolean;
-}
-
 /** What a process has been through. */
 class Past {
-  readonly run: Run;
   steps = 0;
   resends = 0;
   wasReady = false;
@@ -43,10 +37,6 @@ class Past {
   /** The peers whose first sync it has logged since the members last changed. */
   readonly merged = new Set<unknown>();
   hasLoggedMerge = false;
-
-  constructor(run: Run) {
-    this.run = run;
-  }
 }
 
 interface Case {
@@ -56,12 +46,11 @@ interface Case {
   readonly step: Observed<'step'>;
   readonly traffic: Traffic;
   readonly world: WorldView;
+  /** The IDs of the nodes that have run an earlier release. */
+  readonly older: ReadonlySet<string>;
 }
 
-const hasClone = ({ world }: Case) => world.ledger.replacements.has('cloned');
-const hasOlder = ({ past }: Case) => past.run.hasOlder;
-const isInvalid = (given: Case) =>
-  hasOlder(given) || given.world.ledger.replacements.has('damaged');
+const hasClone = ({ world, step }: Case) => world.ledger.wasDisplaced(world.nodes[step.node]!.id);
 
 /** By the start of the message, whether its cause has occurred. */
 const CAUSES: readonly (readonly [message: string, hasOccurred: (given: Case) => boolean])[] = [
@@ -82,9 +71,9 @@ const CAUSES: readonly (readonly [message: string, hasOccurred: (given: Case) =>
       source?.peer === peer && step.now.monoMs >= source.monoMs + LIMITS.downloadStallMs,
   ],
   ['unexpected sync message from peer', ({ past }) => past.resends > MAX_RESENDS],
-  ['rejected invalid data from peer', isInvalid],
-  ['peer sent an invalid record', isInvalid],
-  ['peer speaks an older protocol', hasOlder],
+  ['rejected invalid data from peer', mayReject],
+  ['peer sent an invalid record', mayReject],
+  ['peer speaks an older protocol', ({ older, peer }) => older.has(peer)],
   ['peer handshake rejected: this node was removed', isRemoved],
   ['peer handshake rejected', () => false],
   ['too many nodes', () => false],
@@ -108,10 +97,11 @@ function isRemoved({ line, step, traffic, world }: Case): boolean {
 
 class Process implements Judge {
   readonly #traffic: Traffic;
-  readonly #past: Past;
+  readonly #past = new Past();
+  readonly #older: ReadonlySet<string>;
 
-  constructor(traffic: Traffic, run: Run) {
-    this.#past = new Past(run);
+  constructor(traffic: Traffic, older: ReadonlySet<string>) {
+    this.#older = older;
     this.#traffic = traffic;
   }
 
@@ -131,7 +121,7 @@ class Process implements Judge {
       else if (effect.kind === 'log' && effect.target === 'gossip') {
         world.judged();
         const peer = effect.fields['peer'] as string;
-        error ??= lineError({ line: effect, peer, past, step, traffic, world });
+        error ??= lineError({ line: effect, peer, past, step, traffic, world, older: this.#older });
       }
     }
     for (const { peer, inFlight } of traffic.links) {
@@ -187,10 +177,11 @@ class Process implements Judge {
 }
 
 export function gossipLog(): Checker {
-  const run: Run = { hasOlder: false };
+  const older = new Set<string>();
   const hooks = perTraffic((traffic, { nodes }, node) => {
-    run.hasOlder ||= nodes[node]!.release !== undefined;
-    return new Process(traffic, run);
+    const { id, release } = nodes[node]!;
+    if (release !== undefined) older.add(id);
+    return new Process(traffic, older);
   });
   return { name: 'gossip-log', assumesHonestPeers: true, ...hooks };
 }
@@ -200,6 +191,17 @@ function lineError(given: Case): string | undefined {
   return (level === 'info' ? isTrue(given) : hasCause(given))
     ? undefined
     : `logs "${message}" ${JSON.stringify(fields)} without a cause`;
+}
+
+/** A node accepts all data of an honest peer, unless one of the two is damaged or older. */
+function mayReject({ peer, step, world, older }: Case): boolean {
+  const { ledger, nodes } = world;
+  const ends = nodes.filter(({ index, id, ownId, formerIds }) => {
+    return index === step.node || id === peer || ownId === peer || formerIds?.has(peer);
+  });
+  const isDamaged = ends.some(({ index }) => ledger.mayBeDamaged(index));
+  const isOlder = older.has(peer) || older.has(nodes[step.node]!.id);
+  return world.excused('disk-repair', isDamaged) || world.excused('earlier-release', isOlder);
 }
 
 function isTrue({ line, peer, past, traffic }: Case): boolean {

@@ -1,7 +1,7 @@
 // Checks that what a node reports about the members follows from the `node` records that it holds:
 // who is a member, replaced or removed, each one's keys, name, version and aliases, and which shared
 // settings differ. The host must have been told the same members, and the log the same drift.
-// Misses: which member is displaced; a record that was set aside.
+// Misses: which member is displaced.
 
 import { registerValue } from '../../core/crdt/lattice.ts';
 import type { StoredRecord } from '../../core/crdt/record.ts';
@@ -27,6 +27,7 @@ class Process implements Judge {
   #admitted: Extract<Effect, { kind: 'members' }> | undefined;
   #fingerprints: Fingerprints;
   #loggedDrift = '';
+  /** It has set aside a damaged `node` record. */
   #hasLostRecord = false;
 
   constructor(traffic: Traffic, { nodes }: WorldView, node: number) {
@@ -42,12 +43,12 @@ class Process implements Judge {
     if (input.kind === 'configure') this.#fingerprints = input.policy.fingerprints ?? {};
     for (const effect of effects) isChanged = this.#follow(effect) || isChanged;
     const { hasNewMembers } = this.#traffic;
-    if (!this.#membership.isLoaded || this.#hasLostRecord || !(isChanged || hasNewMembers))
-      return undefined;
+    if (!this.#membership.isLoaded || !(isChanged || hasNewMembers)) return undefined;
     world.judged();
     let error = this.#hostError() ?? this.#driftError(!hasNewMembers);
-    for (const record of this.#records.values()) error ??= this.#recordError(record);
-    return error === undefined ? undefined : nodeFinding(world, INVARIANT, node, error);
+    for (const record of this.#records.values()) error ??= this.#recordError(record, world);
+    if (error === undefined || world.excused('disk-repair', this.#hasLostRecord)) return undefined;
+    return nodeFinding(world, INVARIANT, node, error);
   }
 
   /** Returns true if a `node` record has changed. */
@@ -62,7 +63,7 @@ class Process implements Judge {
     return records.length > 0;
   }
 
-  #recordError(record: StoredRecord): string | undefined {
+  #recordError(record: StoredRecord, world: WorldView): string | undefined {
     const { self, members, removed, replaced, announcements } = this.#membership;
     const { id, fields } = record;
     const isRemoved = fields['status'] === 'removed';
@@ -81,7 +82,9 @@ class Process implements Judge {
       differs(`the aliases of ${id}`, textOf(this.#membership.aliasesOf(id)), textOf(aliases));
     if (error !== undefined || id === self.node || isRemoved) return error;
     // The oldest of too many replaced nodes is forgotten.
-    const isForgotten = !replaced.has(id) && replaced.size + removed.size >= LIMITS.removedMembers;
+    const isFull = replaced.size + removed.size >= LIMITS.removedMembers;
+    const isMissing = successor !== undefined && !replaced.has(id);
+    const isForgotten = world.excused('displaced-member', isMissing && isFull);
     return (
       differs(
         `the successor of ${id}`,

@@ -56,7 +56,9 @@ export function reversePolls(): Checker {
         at.due = undefined;
         // A call is not sent if another node has taken the peer's URL.
         const isGone = !world.nodes.some(({ id }) => id === due.peer);
-        const hadClone = world.ledger.replacements.has('cloned');
+        const hadClone = [due.peer, world.nodes[node]!.id].some((id) =>
+          world.ledger.wasDisplaced(id),
+        );
         if (world.excused('displaced-member', isGone || hadClone)) return;
         return nodeFinding(world, INVARIANT, node, `ignores the invitation of ${due.peer}`);
       }

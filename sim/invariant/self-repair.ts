@@ -5,6 +5,7 @@ import { WATERMARK_KEY, watermarkOf } from '../../core/crdt/pruning.ts';
 import type { StoredRecord } from '../../core/crdt/record.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { includes } from '../check/content.ts';
+import { DamageWindow } from '../check/damage-window.ts';
 import { recordsIn } from '../check/deltas.ts';
 import { nodeFinding, recordFinding, recordText, timeText } from '../check/explanation.ts';
 import { storedBy } from '../check/writes.ts';
@@ -33,6 +34,7 @@ export function selfRepair(): Checker {
    * and a checker that can name the record has had its turn.
    */
   let pending: Finding | undefined;
+  const damage = new DamageWindow();
   const take = (): Finding | undefined => {
     const finding = pending;
     pending = undefined;
@@ -41,8 +43,9 @@ export function selfRepair(): Checker {
   return {
     name: 'self-repair',
     assumesHonestPeers: true,
-    watches: ['mark', 'sent', 'phase', 'start'],
+    watches: ['mark', 'sent', 'delivered', 'phase', 'start'],
     observe: (seen, world) => {
+      damage.observe(seen, world);
       if (seen.kind === 'sent') return seen.message.from === pending?.nodes[0] ? take() : undefined;
       if (seen.kind === 'phase') return take();
       // Every process scrubs its disk and compares it with its peers.
@@ -54,12 +57,10 @@ export function selfRepair(): Checker {
       if (repair === undefined) return undefined;
       const { node } = seen;
       const [cause, what] = repair;
-      const { damagedKeys } = world.ledger;
       const { past, id = '' } = world.ledger.volume(node);
-      const damage = damagedKeys.size > 0;
       const hasCause = {
-        damage,
-        'damage of its own': past.includes('damaged') || (damage && past.includes('cloned')),
+        damage: damage.isOpenAt(seen.atUs),
+        'damage of its own': world.ledger.mayBeDamaged(node),
         replacement: past.length > 0 || world.ledger.wasDisplaced(id),
       };
       if (world.excused('disk-repair', hasCause[cause])) return undefined;

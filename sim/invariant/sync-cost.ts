@@ -67,8 +67,9 @@ class Process implements Judge {
     const offsetMs = now.wallMs - now.monoMs;
     const isClockSet = Math.abs(offsetMs - this.#clockOffsetMs) >= CLOCK_STEP_MS;
     if (input.kind === 'tick') this.#clockOffsetMs = offsetMs;
-    // A shutdown is a command. Any message may have waited for a load.
-    const mayReset = input.kind === 'measure-clocks' || input.kind === 'command' || !isExact;
+    const isLeaving = input.kind === 'command' && input.command.kind === 'leave';
+    // Any message may have waited for a load.
+    const mayReset = input.kind === 'measure-clocks' || isLeaving || !isExact;
     if (hasNewMembers || isClockSet || mayReset || gossip.source !== undefined)
       this.#silent.clear();
     else if (input.kind === 'unreachable') {

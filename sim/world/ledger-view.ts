@@ -48,6 +48,8 @@ export interface LedgerView {
   readonly hasForgery: boolean;
   /** Whether damage has hit this row, and some disk has lacked one of its writes ever since. */
   isUnrepaired(key: string): boolean;
+  /** Whether this machine's disk was damaged, or may be a copy of one that was. */
+  mayBeDamaged(node: number): boolean;
   /** A machine's current disk. */
   volume(node: number): Volume;
   /** Oldest first. */

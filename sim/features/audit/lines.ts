@@ -20,8 +20,11 @@ const MAX_VALUE_LENGTH = 300;
 export function auditLines(): Checker {
   const hooks = on({
     step: (step, world) => {
-      const wrong = world.nodes[step.node]!.release ? undefined : wrongStep(step, world);
-      return wrong ? nodeFinding(world, INVARIANT, step.node, wrong) : undefined;
+      const wrong = wrongStep(step, world);
+      if (!wrong) return undefined;
+      if (world.excused('earlier-release', world.nodes[step.node]!.release !== undefined))
+        return undefined;
+      return nodeFinding(world, INVARIANT, step.node, wrong);
     },
   });
   return { name: 'audit-lines', assumesHonestPeers: true, ...hooks };

@@ -19,7 +19,7 @@ export function standings(): Checker {
       if (kind === 'withdraw-from-ca') isIntact = false;
       if (input.kind === 'command' && 'records' in input.command)
         isIntact &&= input.command.records?.revocations.length === 0;
-      if (input.kind !== 'configure' || world.nodes[node]!.release) return undefined;
+      if (input.kind !== 'configure') return undefined;
       const { cas, issuers } = input.policy;
       if (issuers === undefined) return undefined;
       world.judged();
@@ -27,7 +27,9 @@ export function standings(): Checker {
         .filter(({ id }) => id.startsWith(CA))
         .map((ca) => wrongStanding(ca, issuers, isIntact))
         .find(Boolean);
-      return wrong ? nodeFinding(world, INVARIANT, node, wrong) : undefined;
+      if (!wrong || world.excused('earlier-release', world.nodes[node]!.release !== undefined))
+        return undefined;
+      return nodeFinding(world, INVARIANT, node, wrong);
     },
   });
   return { name: 'standings', assumesHonestPeers: true, ...hooks };
