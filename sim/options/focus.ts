@@ -267,6 +267,8 @@ const TAKEOVERS: Focus = {
     pausesPerHour: [60, 180],
     driftPpm: [0, 20_000],
     faultSecs: [12, 25],
+    sticky: [0],
+    nodes: [3, 3, 4],
   },
 };
 

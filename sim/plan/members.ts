@@ -45,7 +45,7 @@ function planRemovals(draws: Draws, options: Options, first: number): readonly D
     const [node] = candidates.splice(draws.below(candidates.length, NODE_CHOICE, 0, count), 1);
     const atUs = partOf(options, draws, 30, 70, WHEN, count);
     decisions.push({ kind: 'operator', atUs, node: 0, operation: 'remove', with: { node: node! } });
-    if (draws.chance(500_000, RETURN, count, 0)) {
+    if (draws.chance(750_000, RETURN, count, 0)) {
       decisions.push({
         kind: 'return',
         atUs: partOf(options, draws, 75, 95, RETURN, count),

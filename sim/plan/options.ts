@@ -249,7 +249,7 @@ export const RUN_OPTIONS = {
     default: 0,
     min: 0,
     max: 8,
-    swarm: [0, 0, 1],
+    swarm: [0, 1],
     about: 'Nodes that are permanently removed during the run.',
   },
   destroy: {
