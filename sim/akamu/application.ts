@@ -62,7 +62,8 @@ export const APPLICATION: Application = {
       fillArchive(first!.disk, crypto, options.nodes > 1 ? hash : undefined, expiries);
   },
   policyOf,
-  inEffect: (policy, machine, options) => {
+  // Standings are derived, so those of an earlier release must not survive an upgrade.
+  inEffect: ({ issuers: _, ...policy }, machine, options) => {
     const current = hasCaChanges(options) ? withCaKeys(policy, machine) : policy;
     const label = { name: `n${machine.index}`, version: 'simulated' };
     // A node gets the retention as soon as its release has that setting.
