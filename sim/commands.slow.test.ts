@@ -1,5 +1,5 @@
 // Every command of the core is simulated. Running the default swarm would take minutes, so this test
-// takes a few of each operation that its first 40 seeds plan, and runs them in one small cluster.
+// takes a few of each operation that its first seeds plan, and runs them in one small cluster.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -12,6 +12,8 @@ import type { Decision } from './plan/plan.ts';
 import { run } from './run.ts';
 import { defaultPlan } from './workloads.ts';
 
+/** Some operations come only from a race, and a seed that has races runs about a third of them. */
+const SEEDS = 200;
 /** An operation may need an object that another one creates, so each runs several times. */
 const ROUNDS = 8;
 const GAP_US = 100 * MS;
@@ -51,7 +53,7 @@ test('the default swarm plans operations that make every command of the core suc
 
 function sample(): readonly Decision[] {
   const byOperation = new Map<string, Decision[]>();
-  for (let seed = 1; seed <= 40; seed++) {
+  for (let seed = 1; seed <= SEEDS; seed++) {
     for (const decision of defaultPlan(seed, { nodes: OPTIONS.nodes }, 'any').decisions) {
       const isMail = decision.kind === 'client' && decision.with['mails'] === true;
       if (!isMail && decision.kind !== 'operator') continue;

@@ -12,7 +12,7 @@ import { realCrypto } from './real-crypto.ts';
 const SETUP = { ...AKAMU, realCrypto };
 
 test('with real cryptography the invariants hold, and the trace is reproducible', () => {
-  const plan = defaultPlan(5, { nodes: 3, realCrypto: 1 });
+  const plan = defaultPlan(5, { nodes: 3, realCrypto: 1, safetySecs: 120 });
   const { verdict, violations, marks, traceHash } = run(plan, SETUP);
   assert.is(verdict, 'pass', JSON.stringify(violations));
   assert.ok(marks['a certificate was revoked']! > 0, JSON.stringify(marks));
