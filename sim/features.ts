@@ -1,7 +1,7 @@
 // The list of features, and Akamu's workload, which is composed of them.
 
 import { planFollowUps } from './features/acme/client/follow-ups.ts';
-import { planEdgeCases } from './features/acme/edge-cases.ts';
+import { planEdgeCases } from './features/acme/edge-case-plan.ts';
 import { planRekeys } from './features/cluster/rekey.ts';
 import { results } from './features/results.ts';
 import { planRaces } from './races/plan.ts';

@@ -69,7 +69,7 @@ export class Traffic {
     return this.#peers.get(peer)!;
   }
 
-  /** Takes in a step, unless another checker has passed it already. */
+  /** Records a step, unless another checker has already done so. */
   see(step: Observed<'step'>): void {
     if (step === this.#step) return;
     const { now, input, effects } = step;

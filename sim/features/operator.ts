@@ -68,7 +68,7 @@ export class Operator implements Actor {
   readonly world: World;
   readonly #features: readonly OperatorActions[];
   #open = 0;
-  /** The first attempt at each kind of command that is unanswered or failing, last retried last. */
+  /** The first attempt at each kind of command that is pending or failing, by its latest retry. */
   readonly #unanswered = new Map<string, Moment>();
 
   constructor(world: World, features: readonly OperatorActions[]) {

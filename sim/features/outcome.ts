@@ -1,4 +1,4 @@
-// The frame of the checkers that compare all that a transaction does with a reference model: its
+// Base for checkers that compare everything a transaction does with a reference model: its
 // response, the fields that it writes and the events that it audits.
 
 import { sameJson } from '../../core/crdt/canonical.ts';

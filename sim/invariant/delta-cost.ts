@@ -1,5 +1,5 @@
-// Checks each delta that a node sends: it stays within its limits, has nothing that its receiver has
-// or was sent earlier in the chain. If more is to follow, it moves the cursor and starts with the
+// Checks each delta that a node sends: it stays within its limits, and has no record that its receiver
+// has or was sent earlier in the chain. If more is to follow, it moves the cursor and starts with the
 // urgent records.
 // Detects: wasted transfers, which leave every result correct. Misses: a delta that is smaller than
 // it could be; the limits for a new node; an urgent record that is left for a later delta.

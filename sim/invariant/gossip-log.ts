@@ -18,7 +18,7 @@ const UNCONFIRMED = 'writes that no peer has stored';
 
 type Line = Extract<Effect, { kind: 'log' }>;
 
-/** What a process has been through. */
+/** The events in a process that can justify a log line. */
 class Past {
   steps = 0;
   resends = 0;

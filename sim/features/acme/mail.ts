@@ -78,24 +78,20 @@ export class SimulatedMail {
 
   /** Sends each wrong reply once. */
   #mislead(at: number, [reply, ...rest]: readonly MailReply[], then: () => void): void {
-    if (reply === undefined) {
-      then();
-      return;
-    }
-    const world = this.#world;
-    const { index } = world.cluster[at % world.cluster.length]!;
-    this.#inFlight++;
-    sendWithTimeout(
-      world,
-      (end) => world.command(world.options.clients, index, reply, end),
-      () => {
-        this.#inFlight--;
-        this.#mislead(at, rest, then);
-      },
-    );
+    if (reply === undefined) then();
+    else this.#send(at, reply, () => this.#mislead(at, rest, then));
   }
 
   #handOver(at: number, reply: MailReply): void {
+    const world = this.#world;
+    this.#send(at, reply, (isTaken, node) => {
+      if (isTaken) world.mark('an email reply was accepted', node);
+      else if (this.#isWanted(reply.token))
+        this.#later(retryPauseUs(AGAIN_US, world.options), () => this.#handOver(at + 1, reply));
+    });
+  }
+
+  #send(at: number, reply: MailReply, ended: (isTaken: boolean, node: number) => void): void {
     const world = this.#world;
     const { index } = world.cluster[at % world.cluster.length]!;
     this.#inFlight++;
@@ -104,10 +100,7 @@ export class SimulatedMail {
       (end) => world.command(world.options.clients, index, reply, end),
       (answer) => {
         this.#inFlight--;
-        const isTaken = answer?.kind === 'response' && answer.response.status === 200;
-        if (isTaken) world.mark('an email reply was accepted', index);
-        else if (this.#isWanted(reply.token))
-          this.#later(retryPauseUs(AGAIN_US, world.options), () => this.#handOver(at + 1, reply));
+        ended(answer?.kind === 'response' && answer.response.status === 200, index);
       },
     );
   }

@@ -1,10 +1,11 @@
 // CA rollover and revoked intermediates in the simulator.
 
 import type { Feature } from '../feature.ts';
+import { CA_EDGE_CASES } from './edge-cases.ts';
 import { revokedKeys, rollover, rootCrls, servedChains } from './invariants.ts';
 import { MUTANTS } from './mutants.ts';
 import { CA_ACTIONS } from './operations.ts';
-import { CA_EDGE_CASES, CA_MODELS } from './results.ts';
+import { CA_MODELS } from './results.ts';
 import { standings } from './standings.ts';
 
 export const CA_FEATURE: Feature = {

@@ -1,34 +1,16 @@
-// The reference model for the commands that store a CA's files and records, and commands that every
-// node must refuse.
+// The reference model for the commands that store a CA's files and records.
 
 import { registerMember } from '../../../core/crdt/fields.ts';
-import { MAX_CA_FILE_LENGTH } from '../../../core/features/ca/files.ts';
 import type { CaRecords } from '../../../core/features/ca/records.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { formatTime } from '../../../core/lib/time.ts';
 import { ANYTHING } from '../../check/difference.ts';
 import { bodyOf } from '../../check/response-body.ts';
-import { type EdgeCase, invalid } from '../operator.ts';
 import { type Answered, contentOf } from '../outcome.ts';
 import { type CommandModels, mayBeGated, refused } from '../results.ts';
 
 const NO_RECORDS: CaRecords = { issuers: [], chains: [], revocations: [] };
 const KINDS = { key: 'ca-issuer', chain: 'ca-chain', file: 'ca-file' };
-
-export const CA_EDGE_CASES: readonly EdgeCase[] = [
-  invalid(
-    { kind: 'add-ca-file', ca: 'default', pem: 'x'.repeat(MAX_CA_FILE_LENGTH + 1) },
-    'too_large',
-  ),
-  invalid({ kind: 'hold-ca-key', ca: 'default', key: 'unknown' }, 'not_found'),
-  (operator, node) =>
-    operator.inTurn(node, [
-      { kind: 'add-ca-file', ca: 'other', pem: 'x'.repeat(MAX_CA_FILE_LENGTH) },
-      { kind: 'ca-files', ca: 'other' },
-      { kind: 'ca-files', ca: 'default' },
-      { kind: 'withdraw-from-ca', type: 'key', id: 'other/unknown' },
-    ]),
-];
 
 export const CA_MODELS: CommandModels = {
   'ca-files': ({ ca }, { all }) => {

@@ -2,13 +2,14 @@
 
 import type { Feature } from '../feature.ts';
 import { job } from '../operator.ts';
+import { CLUSTER_EDGE_CASES } from './edge-cases.ts';
 import { exclusion } from './exclusion.ts';
 import { featureGates } from './feature-gates.ts';
 import { keyRotation } from './key-rotation.ts';
 import { MUTANTS } from './mutants.ts';
 import { CLUSTER_OPERATIONS, removeLostNodes } from './operations.ts';
 import { rekey, showProgress } from './rekey.ts';
-import { CLUSTER_EDGE_CASES, CLUSTER_MODELS } from './results.ts';
+import { CLUSTER_MODELS } from './results.ts';
 
 export const CLUSTER: Feature = {
   checkers: [keyRotation, exclusion, featureGates],

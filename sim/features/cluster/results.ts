@@ -1,37 +1,15 @@
-// The reference model for the cluster's commands, and commands that every node must refuse.
+// The reference model for the cluster's commands.
 // The status is compared with the node's view of its peers, which the checkers of gossip judge.
 
 import { vectorOf } from '../../../core/crdt/replica.ts';
-import { MAX_SECRET_ROTATIONS } from '../../../core/features/cluster/rekey.ts';
 import { PROTOCOL } from '../../../core/gossip/versions/protocol.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
 import { ANYTHING, SOME_TEXT } from '../../check/difference.ts';
 import { bodyOf } from '../../check/response-body.ts';
-import { type EdgeCase, invalid } from '../operator.ts';
 import type { Answered } from '../outcome.ts';
 import { type CommandModels, type Expected, refused } from '../results.ts';
 
 const SINGLE_NODE = refused('not_enabled');
-const STRANGER = 'stranger';
-
-export const CLUSTER_EDGE_CASES: readonly EdgeCase[] = [
-  invalid(
-    { kind: 'rekey', fingerprint: 'x', generation: MAX_SECRET_ROTATIONS + 1, shares: {} },
-    'conflict',
-  ),
-  invalid(
-    { kind: 'rekey', fingerprint: 'x', generation: 1, shares: { [STRANGER]: 'x' } },
-    'conflict',
-  ),
-  (operator, node) => {
-    const { secret } = operator.world.nodes[node]!;
-    operator.command(node, { kind: 'remove', node: STRANGER });
-    operator.command(node, { kind: 'rekey-progress', fingerprint: secret!.current });
-    operator.command(node, { kind: 'confirm-clock', timeMs: 0 });
-  },
-  (operator, node) =>
-    operator.inTurn(node, [{ kind: 'sync' }, { kind: 'status' }, { kind: 'status' }]),
-];
 
 export const CLUSTER_MODELS: CommandModels = {
   status: (_, answered) => {

@@ -3,9 +3,9 @@
 import type { Feature } from '../feature.ts';
 import { job } from '../operator.ts';
 import { singleSignOn } from './invariant.ts';
-import { OIDC_MODELS } from './model.ts';
 import { MUTANTS } from './mutants.ts';
 import { disable, logIn, OIDC_EDGE_CASES } from './people.ts';
+import { OIDC_MODELS } from './results.ts';
 
 export const OIDC: Feature = {
   checkers: [singleSignOn],

@@ -1,5 +1,5 @@
 // Commands about operators that every node must refuse, and an operator's life from creation to
-// deletion, with a login after each change. model.ts judges those.
+// deletion, with a login after each change. results.ts judges those.
 
 import type { Command } from '../../../core/modules.ts';
 import { type EdgeCase, invalid } from '../operator.ts';

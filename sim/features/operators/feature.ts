@@ -4,7 +4,7 @@ import type { Feature } from '../feature.ts';
 import { ACCOUNT_OPERATIONS } from './accounts.ts';
 import { OPERATOR_EDGE_CASES } from './edge-cases.ts';
 import { disabledOperators } from './invariant.ts';
-import { OPERATOR_MODELS } from './model.ts';
+import { OPERATOR_MODELS } from './results.ts';
 import { tokenlessAccess } from './tokenless.ts';
 
 export const OPERATORS: Feature = {

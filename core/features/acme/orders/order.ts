@@ -199,9 +199,6 @@ function orderBody(tx: Transaction, policy: Policy, order: Draft): JsonObject {
   };
 }
 
-/** Begins the error of an order that is invalid only because of an authorization. */
-export const AUTHORIZATION_FAILED = 'an authorization of this order is';
-
 /** Why an order is invalid: its stored error, its expiry, or a failed authorization. */
 function orderError(tx: Transaction, order: Draft): Json {
   const stored = ORDER.read(order, 'error');
@@ -211,7 +208,7 @@ function orderError(tx: Transaction, order: Draft): Json {
   const lost = authorizationStatuses(tx, order).find(
     (status) => status !== 'valid' && status !== 'pending',
   );
-  return errorObject('unauthorized', `${AUTHORIZATION_FAILED} ${lost}`);
+  return errorObject('unauthorized', `an authorization of this order is ${lost}`);
 }
 
 function readIdentifiers(

@@ -10,7 +10,7 @@ import type { InternetActor } from '../internet.ts';
 import { SimulatedInternet } from '../internet.ts';
 import { ACCOUNT_STAGES } from './account.ts';
 import { CERTIFICATE_STAGES } from './certificate.ts';
-import { problemOf } from './exchange-metadata.ts';
+import { idOf, problemOf } from './exchange-metadata.ts';
 import { type FlowContext, isNext, type Next, type Stage, type Stages } from './flow.ts';
 import { FollowUps } from './follow-ups.ts';
 import { detourOf, interference, rememberOrder } from './interruptions.ts';
@@ -218,7 +218,6 @@ function unfinished({ index, running, waiting }: ClientState): Wait | undefined 
 function awaitedRecords({
   memory: { order, authorizations = [], at = 0 },
 }: Flow): readonly string[] {
-  const idOf = (url: string): string => url.slice(url.lastIndexOf('/') + 1);
   const keys = authorizations.map((url) => `authorization/${idOf(url)}`);
   if (at < keys.length) return [keys[at]!];
   return order === undefined ? keys : [`order/${idOf(order)}`, ...keys];

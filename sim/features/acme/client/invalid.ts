@@ -26,7 +26,7 @@ const MAILBOX = { type: 'email', value: 'a@mail.example' };
 const PEM = toBase64Url(toUtf8('-----BEGIN CERTIFICATE-----'));
 const ORDER = order({});
 
-/** Each row is built only when it is picked. */
+/** A row that depends on the client or the run is a function. */
 const ROWS: readonly (Row | ((context: FlowContext) => Row | undefined))[] = [
   [{ ...ORDER, header: { alg: 'none' } }, '400 badSignatureAlgorithm', 'use one of'],
   [{ ...ORDER, header: { alg: 'RS256' } }, MALFORMED, 'this key requires'],
@@ -194,7 +194,7 @@ const ROWS: readonly (Row | ((context: FlowContext) => Row | undefined))[] = [
   onLatest('orders', '/finalize', {}, 'with a "csr"'),
 ];
 
-/** Undefined if the client lacks what the request is about. */
+/** Undefined if the request needs an order, an authorization or a CA that does not exist. */
 export function invalidRequest(context: FlowContext): RequestSpec | undefined {
   const row = ROWS[Number(context.flow.with['pick'] ?? 0) % ROWS.length]!;
   const [spec, outcome = '', phrase = ''] = (typeof row === 'function' ? row(context) : row) ?? [];

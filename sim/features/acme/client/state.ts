@@ -92,7 +92,7 @@ export interface Memory {
   /** The server requires an external account binding. */
   mustBind?: boolean;
   polls?: number;
-  /** The latest write of an authorization that it has made up for. */
+  /** The latest lost write of an authorization, after which it has responded again. */
   lostWrite?: Write | undefined;
   /** How often it has fetched its STAR certificate. */
   fetches?: number;

@@ -1,4 +1,4 @@
-// Compares all that ACME does with the reference model: every header and member of a response, every
+// Compares everything ACME does with the reference model: every header and member of a response, every
 // field that is stored, every audit event, and every request to the validator or the signer.
 // answers.ts checks that the status of a response is the right one.
 // Misses: 503s, results that waited for the disk, and the writes of earlier releases.

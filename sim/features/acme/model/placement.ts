@@ -21,7 +21,7 @@ import { authorizationStatus } from './status.ts';
 import type { Exchange } from './types.ts';
 
 /** RFC 8550 §4.4. */
-export const MAIL_TERMS = {
+const MAIL_TERMS = {
   keyUsages: ['digitalSignature', 'contentCommitment', 'keyEncipherment', 'keyAgreement'],
   purposes: [MAIL_PURPOSE],
   subject: {},

@@ -2,7 +2,7 @@
 
 import { toId } from '../../../core/lib/id.ts';
 import { ROLES } from '../../../core/lib/role.ts';
-import { hasLock, nameOf, operatorsOf, rightsFields, session } from '../operators/model.ts';
+import { hasLock, nameOf, operatorsOf, rightsFields, session } from '../operators/results.ts';
 import { isActive, rightsOf } from '../operators/rights.ts';
 import { type CommandModels, mayBeGated, refused } from '../results.ts';
 

@@ -1,0 +1,19 @@
+// Commands about a CA's files and keys that every node must refuse, or that are just within a limit.
+
+import { MAX_CA_FILE_LENGTH } from '../../../core/features/ca/files.ts';
+import { type EdgeCase, invalid } from '../operator.ts';
+
+export const CA_EDGE_CASES: readonly EdgeCase[] = [
+  invalid(
+    { kind: 'add-ca-file', ca: 'default', pem: 'x'.repeat(MAX_CA_FILE_LENGTH + 1) },
+    'too_large',
+  ),
+  invalid({ kind: 'hold-ca-key', ca: 'default', key: 'unknown' }, 'not_found'),
+  (operator, node) =>
+    operator.inTurn(node, [
+      { kind: 'add-ca-file', ca: 'other', pem: 'x'.repeat(MAX_CA_FILE_LENGTH) },
+      { kind: 'ca-files', ca: 'other' },
+      { kind: 'ca-files', ca: 'default' },
+      { kind: 'withdraw-from-ca', type: 'key', id: 'other/unknown' },
+    ]),
+];
