@@ -204,6 +204,16 @@ function clusterWithDisplacedPage(): Cluster {
   return cluster;
 }
 
+test('a page that is continued is not set aside', () => {
+  const rig = new Rig();
+  for (let n = 0; n < 11; n++) append(rig, JSON.stringify({ n, text: 'x'.repeat(300) }));
+  assert.is(pageAt(rig, headId('node-a')).page, 2);
+  const stored = rig.effects.flatMap((effect) => {
+    return effect.kind === 'persist' ? [...effect.records, ...(effect.local ?? [])] : [];
+  });
+  assert.not(stored.some(({ kind }) => kind === 'audit.replaced'));
+});
+
 test('a displaced page becomes a fork as soon as the winning branch arrives', () => {
   const cluster = clusterWithDisplacedPage();
   cluster.heal();

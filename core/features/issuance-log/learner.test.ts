@@ -2,7 +2,11 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { IssuanceLog } from './issuance-log.ts';
 import { Learner } from './learner.ts';
+import { LOG_LIMITS } from './limits.ts';
+import { LOG } from './testing/logged.ts';
+import { firstVotes } from './votes.ts';
 
 const BATCH = { entries: ['x'], voters: ['a'] };
 
@@ -36,6 +40,18 @@ test('one peer with the batch is enough, once the others have responded or faile
   assert.is(learner.chosen, undefined);
   learner.receive('b', undefined);
   assert.is(learner.chosen, BATCH);
+});
+
+test('a node backs off after a fruitless inquiry only if a peer had reported a longer log', () => {
+  const nextInquiryMs = (peerSize: number): number => {
+    const log = new IssuanceLog(LOG);
+    log.begin('a', { votes: firstVotes(['a']), head: '', epoch: 0, voter: 'a', count: 0 }, 0);
+    log.notePeerSize(peerSize, 0);
+    log.concludeInquiry(false, 0);
+    log.notePeerSize(1, 1);
+    return log.catchUpMonoMs;
+  };
+  assert.equal([0, 1].map(nextInquiryMs), [1, LOG_LIMITS.logRetryMs]);
 });
 
 test.run();

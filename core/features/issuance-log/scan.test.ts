@@ -5,8 +5,12 @@ import * as assert from 'uvu/assert';
 import { keyText } from '../../crdt/record.ts';
 import { issue } from '../../testing/client.ts';
 import { Rig } from '../../testing/rig.ts';
+import type { Transaction } from './app.ts';
+import { FORMAT } from './format.ts';
+import { IssuanceLog } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';
 import { indexKey, knownKey } from './rows.ts';
+import { saveBacklog } from './scan.ts';
 
 const LOG = { id: 'log', founder: 'a', intervalMs: 60_000, voteFile: 'a 0\n' };
 const policy = { log: LOG };
@@ -83,6 +87,35 @@ test('a full scan is repeated if the last one is old or the clock cannot date it
     const next = restarted(rig, afterMs);
     pass(next, 3);
     assert.ok(isScanComplete(next));
+  }
+});
+
+test('a backlog is saved only if it is complete and small, and was not saved recently', () => {
+  const { now, node } = new Rig();
+  const isSavedAfter = (change: (log: IssuanceLog) => unknown): boolean => {
+    const log = new IssuanceLog(LOG);
+    log.backlog.takeIncomplete();
+    change(log);
+    const written: unknown[] = [];
+    const tx = { now, replica: node.context.replica, write: (key: unknown) => written.push(key) };
+    saveBacklog(tx as unknown as Transaction, log);
+    return written.length > 0;
+  };
+  const fill = (count: number) => (log: IssuanceLog) => {
+    for (let serial = 0; serial < count; serial++) log.backlog.add(String(serial));
+  };
+  assert.ok(isSavedAfter(fill(FORMAT.tileWidth)));
+  assert.not(isSavedAfter(fill(FORMAT.tileWidth + 1)));
+  assert.not(isSavedAfter((log) => log.backlog.leaveOut()));
+  for (const state of [
+    { scannedTo: '' },
+    { news: [{ origin: 'a.1', afterSeq: 0, limit: 1 }] },
+    { noteMonoMs: now.monoMs + 1 },
+  ]) {
+    assert.not(
+      isSavedAfter((log) => Object.assign(log, state)),
+      JSON.stringify(state),
+    );
   }
 });
 
