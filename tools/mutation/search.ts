@@ -37,9 +37,11 @@ export async function search(
     const fired = mutants.filter((site) => reached.has(site));
     // Others ended the run before these, or steered it away from them.
     const hidden = mutants.filter((site) => !reached.has(site));
-    if (fired.length === 0) throw new Error(`two runs of seed ${seed} differ`);
     if (failure === undefined) {
-      groups.push(hidden);
+      // None fires if the baseline reached them only to fill a cache that outlives its run.
+      if (fired.length > 0) groups.push(hidden);
+    } else if (fired.length === 0) {
+      throw new Error(`seed ${seed} fails before it reaches a mutant: ${failure}`);
     } else if (isAlone) {
       catches.set(mutants[0]!, { seed, failure });
     } else {
