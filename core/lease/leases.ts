@@ -242,7 +242,7 @@ export class Leases {
       // All that follow expire later still.
       if (expiryMonoMs > monoMs) break;
     }
-    assert(this.#nextMonoMs > monoMs, 'no lease must stay due after a tick');
+    assert(this.#nextMonoMs > monoMs, 'a tick must handle every lease that is due');
     return effects;
   }
 

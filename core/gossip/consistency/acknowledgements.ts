@@ -118,7 +118,7 @@ export class Acknowledgements {
         break;
       }
     }
-    assert(this.nextMonoMs > monoMs, 'no held answer must stay overdue after a flush');
+    assert(this.nextMonoMs > monoMs, 'a flush must handle every held answer that is due');
   }
 
   /** Forgets nodes that are no longer members. */

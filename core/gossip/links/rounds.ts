@@ -92,7 +92,7 @@ export class Rounds {
       return monoMs >= retryMonoMs && this.beginRequest(peer, monoMs);
     });
     const due = [...retries, ...this.#inTurn(monoMs, vector), ...this.#overdue(monoMs, vector)];
-    assert(this.nextMonoMs > monoMs, 'no round, push or retry must stay due after a tick');
+    assert(this.nextMonoMs > monoMs, 'a tick must start every round, push or retry that is due');
     return due.map(({ peer }) => peer);
   }
 

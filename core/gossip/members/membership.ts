@@ -425,12 +425,12 @@ export class Membership {
       const { size } = this.members;
       assert(!this.members.has(this.#self.node), 'a node must not be among its own peers');
       assert(size <= LIMITS.members, 'the number of members must stay within its limit');
-      assert(this.#issuers.size <= size, 'only members must be known as issuers of nonces');
+      assert(this.#issuers.size <= size, 'a known issuer of nonces must be a member');
       assert(
         [...this.#table.inState('displaced').values()].every(
           ({ successor }) => successor === this.#self.node || this.members.has(successor),
         ),
-        'only a member or this node must displace a member',
+        'the successor of a displaced member must be a member or this node',
       );
       const notified = this.isOffline ? [] : [...this.#table.inState('leaving').values()];
       const former = [...this.replaced.values()].slice(-LIMITS.members);

@@ -25,6 +25,8 @@ const NAME = { type: 'dns', value: 'valid.example' };
 const MAILBOX = { type: 'email', value: 'a@mail.example' };
 const PEM = toBase64Url(toUtf8('-----BEGIN CERTIFICATE-----'));
 const ORDER = order({});
+/** Without `edgeCases`, `pick` wraps around after these rows. Saved scenarios rely on that. */
+const BASIC_ROWS = 30;
 
 /** A row that depends on the client or the run is a function. */
 const ROWS: readonly (Row | ((context: FlowContext) => Row | undefined))[] = [
@@ -48,7 +50,11 @@ const ROWS: readonly (Row | ((context: FlowContext) => Row | undefined))[] = [
   [order({ identifiers: ['valid.example'] }), MALFORMED, 'must be an object'],
   [order({ identifiers: [NAME, MAILBOX] }), REJECTED, 'cannot mix'],
   [order({ notAfter: 'tomorrow' }), MALFORMED, 'RFC 3339'],
-  [order({ notBefore: '2140-01-02T00:00:00Z' }), MALFORMED, 'too far'],
+  [
+    order({ notBefore: '2040-01-02T00:00:00Z', notAfter: '2040-01-01T00:00:00Z' }),
+    MALFORMED,
+    'too far',
+  ],
   [order({ profile: 7 }), MALFORMED, 'must be a string'],
   [{ ...ORDER, payload: 'look' }, MALFORMED, 'requires a JSON object'],
   [post('new-account', { termsOfServiceAgreed: true }), MALFORMED, 'with "jwk"'],
@@ -154,14 +160,14 @@ const ROWS: readonly (Row | ((context: FlowContext) => Row | undefined))[] = [
     '400 invalidProfile',
     'this directory offers short$',
   ],
-  withOtherCas([post('retired/new-order', ORDER.payload!), '403 malformed', 'is retired']),
-  withOtherCas([post('lab/new-order', ORDER.payload!), REJECTED, 'valid.example']),
-  withOtherCas([post('lab/new-order', { identifiers: [MAILBOX] }), REJECTED, 'S/MIME']),
-  withOtherCas([
+  [post('retired/new-order', ORDER.payload!), '403 malformed', 'is retired'],
+  [post('lab/new-order', ORDER.payload!), REJECTED, 'valid.example'],
+  [post('lab/new-order', { identifiers: [MAILBOX] }), REJECTED, 'S/MIME'],
+  [
     post('lab/new-order', { identifiers: [NAME], profile: 'short' }),
     '400 invalidProfile',
     'offers none',
-  ]),
+  ],
 
   // External account bindings (§7.3.4)
   (context) => [registration(context, { onlyReturnExisting: 'no' }), MALFORMED, 'true or false'],
@@ -194,9 +200,10 @@ const ROWS: readonly (Row | ((context: FlowContext) => Row | undefined))[] = [
   onLatest('orders', '/finalize', {}, 'with a "csr"'),
 ];
 
-/** Undefined if the request needs an order, an authorization or a CA that does not exist. */
+/** Undefined if the request needs an order or an authorization that does not exist. */
 export function invalidRequest(context: FlowContext): RequestSpec | undefined {
-  const row = ROWS[Number(context.flow.with['pick'] ?? 0) % ROWS.length]!;
+  const count = context.world.options.edgeCases > 0 ? ROWS.length : BASIC_ROWS;
+  const row = ROWS[Number(context.flow.with['pick'] ?? 0) % count]!;
   const [spec, outcome = '', phrase = ''] = (typeof row === 'function' ? row(context) : row) ?? [];
   return spec && { ...spec, isInvalid: true, refusal: { outcome, phrase } };
 }
@@ -233,10 +240,6 @@ function star(terms: JsonObject): JsonObject {
 
 function withMembers(members: JsonObject): RequestSpec {
   return { ...ORDER, body: (jws) => JSON.stringify({ ...jws, ...members }) };
-}
-
-function withOtherCas(row: Row) {
-  return ({ world }: FlowContext) => (world.options.edgeCases > 0 ? row : undefined);
 }
 
 function onAccount(suffix: string, payload: JsonObject, outcome: string, phrase: string) {
