@@ -7,7 +7,7 @@ import type { StoredRecord } from './crdt/record.ts';
 import { LIMITS } from './lib/limits.ts';
 import { Client } from './testing/client.ts';
 import { Cluster } from './testing/cluster.ts';
-import type { Rig } from './testing/rig.ts';
+import { Rig } from './testing/rig.ts';
 
 function loadsOf(rig: Rig, act: () => void): number {
   const before = rig.effects.length;
@@ -43,6 +43,18 @@ test('a restarted node does not look up new keys in its database', () => {
   assert.is(loads, 0);
   const names = [...b.database.values()].filter(({ kind }) => kind === 'certificate');
   assert.is(names.length, 2);
+});
+
+test('a restarted single node does not look up new keys either', () => {
+  const first = new Rig();
+  Client.registered(first);
+  const rig = new Rig({ database: first.database, metadata: first.metadata });
+  rig.advance(3000);
+  Client.registered(rig);
+  assert.is(
+    loadsOf(rig, () => Client.registered(rig)),
+    0,
+  );
 });
 
 test('existing records of one kind are found across several pages', () => {

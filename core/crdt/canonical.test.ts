@@ -79,6 +79,11 @@ test('sorting members preserves the content, and JSON.stringify then gives the c
   assert.is(canonical({ b: 1, a: { 10: 1, 9: -0 } }), '{"a":{"10":1,"9":0},"b":1}');
 });
 
+test('the estimated size includes the length of every string', () => {
+  const sizeWith = (text: string) => estimateSize({ a: text, b: [{ c: text }] });
+  assert.is(sizeWith('x'.repeat(1000)) - sizeWith(''), 2000);
+});
+
 /** The engine decides the enumeration order of numeric keys. */
 function isNumbered(value: Json): boolean {
   return /"\d+":/.test(JSON.stringify(value));

@@ -97,4 +97,10 @@ test('a checkpoint with an impossible number is rejected', () => {
   }
 });
 
+test('a checkpoint of a node without writes is accepted', () => {
+  const cursor = syncRequest(midTransfer().receiver.state, 'n0').cursor!;
+  const checkpoint = { ...cursor.checkpoint!, revision: 0, total: 0 };
+  assert.is(cursorFromJson(cursorToJson({ ...cursor, checkpoint }))?.checkpoint?.total, 0);
+});
+
 test.run();

@@ -80,6 +80,13 @@ test('a missing or mistyped member is rejected, and an unknown one is ignored', 
   for (const other of [null, [], 'x', undefined]) assert.is(decodeDelta(SCHEMA, other), undefined);
 });
 
+test('the name of a chain has at most 80 characters', () => {
+  const decoded = (length: number) =>
+    decodeRequest(encodeRequest({ ...REQUEST, chain: 'x'.repeat(length) }));
+  assert.ok(decoded(80));
+  assert.is(decoded(81), undefined);
+});
+
 test('one invalid field causes the whole page to be rejected', () => {
   for (const fields of [
     { status: 'ready' },

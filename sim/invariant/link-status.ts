@@ -132,7 +132,8 @@ class Process implements Judge {
       return (
         differs('the origin', link.history.origin, origin ?? link.history.origin) ??
         differs('reversed calls', link.history.isIncomingReversed, input.isReversed === true) ??
-        this.#vectorError(peer, vector)
+        this.#vectorError(peer, vector) ??
+        lastWriteError(origin, reply.page)
       );
     }
     if (input.kind !== 'sync-response' || answered === undefined) return undefined;
@@ -161,11 +162,9 @@ class Process implements Judge {
     );
   }
 
-  /** A diff shows only the entries that differ from its base. A full sync hides the vector. */
   #vectorError(peer: string, json: Json | undefined): Mismatch {
     const { seen } = this.#traffic.gossip.links.to(peer);
-    const shown = isJsonObject(json) ? (json['but'] as [string, number][]) : originalVector(json!);
-    for (const [origin, seq] of shown ?? []) {
+    for (const [origin, seq] of shownEntries(json)) {
       const mismatch = differs(`the position of ${origin}`, seen?.get(origin) ?? 0, seq);
       if (mismatch !== undefined) return mismatch;
     }
@@ -176,6 +175,18 @@ class Process implements Judge {
 export function linkStatus(): Checker {
   const hooks = perTraffic((traffic, world) => new Process(traffic, world));
   return { name: 'link-status', assumesHonestPeers: true, ...hooks };
+}
+
+/** A delta names the requester's last write, which confirms it or reveals a restored backup. */
+function lastWriteError(origin: Json | undefined, { complete, known }: JsonObject): Mismatch {
+  if (!isJsonObject(complete)) return undefined;
+  const seq = new Map(shownEntries(complete['vector'])).get(origin as string);
+  return seq ? differs('the last write', String(known), `${origin},${seq}`) : undefined;
+}
+
+/** A diff shows only the entries that differ from its base. A full sync hides the vector. */
+function shownEntries(json: Json | undefined): Iterable<[origin: string, seq: number]> {
+  return (isJsonObject(json) ? (json['but'] as [string, number][]) : originalVector(json!)) ?? [];
 }
 
 function unknownAt({ monoMs }: Now): Expected {

@@ -101,4 +101,14 @@ test('first contact with a peer counts only once', () => {
   assert.is(bootstrap.noteSynced('b', true, 1), false);
 });
 
+test('a waiting node says whether any peer has synced with it', () => {
+  const bootstrap = new Bootstrap(SCHEMA, 15 * SECOND);
+  assert.is(bootstrap.waitsFor(false, false), 'waiting for the first sync with a peer');
+  bootstrap.noteSynced('b', false, 0);
+  assert.is(
+    bootstrap.waitsFor(false, false),
+    'waiting for the first sync with the remaining peers',
+  );
+});
+
 test.run();

@@ -117,7 +117,6 @@ export class Bootstrap {
   ): boolean {
     this.#startMonoMs ??= monoMs;
     this.#wasEstablished ??= isEstablished;
-    if (this.#isOver) return true;
     const sync = {
       wasEstablished: this.#wasEstablished,
       knowsOfData,
@@ -125,7 +124,7 @@ export class Bootstrap {
       sources,
       hasTimedOut: monoMs - this.#waitingSinceMonoMs >= this.#timeoutMs,
     };
-    this.#isOver = isInitialSyncDone(sync, membership);
+    this.#isOver ||= isInitialSyncDone(sync, membership);
     return this.#isOver;
   }
 

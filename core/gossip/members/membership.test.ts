@@ -212,6 +212,17 @@ test('a cloned database is logged once, however often the clone responds', () =>
   assert.equal(membersOf(rig), ['b']);
 });
 
+test('a listed URL at which a clone responds is tried again after a short pause', () => {
+  const rig = new Cluster(['a']).rig('a');
+  const url = urlOf('clone');
+  rig.submit({ kind: 'configure', policy: rig.policy, peers: [url] });
+  rig.advance(100);
+  rig.submit({ kind: 'handshake', url, descriptor: { ...descriptorOf('a'), url } });
+  rig.effects.length = 0;
+  rig.advance(5000);
+  assert.ok(rig.effects.some((each) => each.kind === 'send-handshake' && each.url === url));
+});
+
 test('nodes know their configured peers after one round, and the rest after another', () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   const only = (name: string, peers: readonly string[]): void => {
