@@ -32,6 +32,8 @@ export function sweeps(): Checker {
   const start = (): AtNode => ({ bootMs: 0, nextMs: 0, reports: new Map(), count: 0 });
   const hooks = perProcess(start, (at, step, world) => {
     const { input, now } = step;
+    if (isPurgeLost(step))
+      return nodeFinding(world, INVARIANT, step.node, 'purges tombstones, but deletes no row');
     if (input.kind === 'sync-response' && isJsonObject(input.page) && input.page['complete']) {
       const earliestMs = at.reports.get(input.from) ?? Infinity;
       at.reports.set(input.from, Math.min(earliestMs, Number(input.page['clockMs'])));
@@ -44,6 +46,14 @@ export function sweeps(): Checker {
     return finding;
   });
   return { name: 'sweeps', assumesHonestPeers: true, ...hooks };
+}
+
+/** Unlike `judge`, this needs only one sweep. */
+function isPurgeLost({ effects }: Observed<'step'>): boolean {
+  const purges = effects.some(
+    (one) => one.kind === 'mark' && one.name === 'tombstones were purged',
+  );
+  return purges && !effects.some((one) => one.kind === 'persist' && one.forget.length > 0);
 }
 
 function judge(at: AtNode, step: Observed<'step'>, world: WorldView): Finding | undefined {
