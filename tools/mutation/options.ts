@@ -10,7 +10,8 @@ import { integerOption } from '../rig/command-line.ts';
 export const USAGE: string = `Usage: npm run mutate -- [PLACE...] [OPTIONS]
 
 Plants mechanical mutants in core/, and reports how many the default swarm
-catches. A PLACE is a folder, a file or FILE:LINE, such as core/lease.
+catches. A PLACE is a folder, a file or FILE:LINE, such as core/lease. A line
+can have several sites.
 
   --seed N        picks the sample of mutants (default: 1)
   --mutants N     the size of the sample (default: 100)
@@ -18,7 +19,8 @@ catches. A PLACE is a folder, a file or FILE:LINE, such as core/lease.
   --from N        the swarm's first seed (default: 1)
   --jobs N        threads (default: all cores)
   --checkout DIR  score this checkout, after npm ci
-  --unreached     first list every site that no seed reaches
+  --unreached     first list every site that no seed reaches; add --mutants 0
+                  to stop there
   --verbose       also list the caught mutants, each with its seed and failure
 
 Survivors do not change the exit code.`;

@@ -46,7 +46,9 @@ export async function score(
 
   const chosen = sample(sites, eligible, options.seed, options.mutants);
   if (chosen.length === 0) return;
-  output.print(row('Sample', `${countText(chosen.length, 'mutant')}, from seed ${options.seed}`));
+  output.print(
+    row('Sample', `${countText(chosen.length, 'mutant')}, picked by --seed ${options.seed}`),
+  );
   const catches = await findCatches(runners, batches, chosen, output);
   const mutants = chosen.map((site): Mutant => {
     const fate = catches.has(site) ? 'caught' : isReached(site) ? 'passed' : 'unreached';
@@ -115,8 +117,8 @@ async function findCatches(
       seeds++;
     });
     cpuSecs += batch.cpuSecs;
-    const cost = `${countText(seeds, 'seed')}, which take ${Math.round(cpuSecs)} CPU-seconds`;
-    output.print(row('Caught', `${catches.size} in ${cost}`));
+    const cost = `${Math.round(cpuSecs)} CPU-seconds without mutants`;
+    output.print(row('Caught', `${catches.size} by ${countText(seeds, 'seed')} (${cost})`));
   }
   return catches;
 }
