@@ -159,6 +159,8 @@ export const EXCHANGE: readonly Mutant[] = [
     what: 'every response to a peer is dropped',
     catchers: ['liveness: convergence', 'liveness: nodes'],
     seeds: 1,
+    // A client could be stuck too, and would be reported first.
+    options: { clients: 0 },
     build: onEffect(() => (effect) => (effect.kind === 'reply' ? [] : [effect])),
   },
   {

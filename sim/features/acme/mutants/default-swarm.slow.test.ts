@@ -1,5 +1,5 @@
 // The default swarm catches these mutants without options of their own. To save time, the test runs
-// only those of its first 40 seeds whose plans can reach the defect.
+// only those of its first 100 seeds whose plans can reach the defect.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -10,7 +10,7 @@ import { answers } from '../invariant/answers.ts';
 import { GUARDS } from './guards.ts';
 
 const DAY_SECS = 86_400;
-const PLANS = Array.from({ length: 40 }, (_, index) => defaultPlan(index + 1, {}, 'any'));
+const PLANS = Array.from({ length: 100 }, (_, index) => defaultPlan(index + 1, {}, 'any'));
 
 const CAN_REACH: { readonly [mutant: string]: (plan: Plan) => boolean } = {
   'never expires a valid authorization': ({ options }) => options.safetySecs > DAY_SECS,

@@ -121,7 +121,7 @@ export const PROTOCOL: readonly Mutant[] = [
   {
     name: "lists another account's order",
     what: "an account's order list ends with the newest order of any account",
-    catchers: ['answers'],
+    catchers: ['transactions'],
     seeds: 4,
     build: (base) => {
       let last: readonly Json[] = [];
