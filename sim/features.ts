@@ -112,7 +112,7 @@ const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world,
 
 /**
  * Marks that a swarm of at least REQUIRED_MARKS_SEEDS seeds must hit. Each occurs in one run in
- * twelve or more, so a miss means lost coverage: by chance, only one swarm in thousands misses.
+ * twenty-five or more, so a miss means lost coverage: by chance, hardly one swarm in a thousand misses.
  */
 const REQUIRED_MARKS: readonly MarkName[] = [
   'records merged from a peer',

@@ -12,7 +12,7 @@ import type { Plan, WorkloadName } from './plan/plan.ts';
 import type { Workload } from './run.ts';
 
 /** The size from which a swarm must hit the required marks of its workload. */
-export const REQUIRED_MARKS_SEEDS = 100;
+export const REQUIRED_MARKS_SEEDS = 200;
 
 /** The plan for a seed, using the default planners. With `any`, the seed picks the workload. */
 export function defaultPlan(

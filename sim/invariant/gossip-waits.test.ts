@@ -16,4 +16,19 @@ test("a client's barrier may wait for one that a rekey has started", () => {
   assert.is(findingOf(gossipWaits, UNCHANGED, options, { seed: 4, workload: 'acme' }), '');
 });
 
+test('the wait for a push to all peers starts over when the oldest held answer is released', () => {
+  const options = {
+    nodes: 3,
+    clients: 4,
+    safetySecs: 10,
+    pageRecords: 1000,
+    delayUs: 30_000,
+    pushDelayMs: 500,
+    pushPaceMs: 2000,
+    gossipIntervalMs: 5000,
+    fanOut: 1,
+  };
+  assert.is(findingOf(gossipWaits, UNCHANGED, options), '');
+});
+
 test.run();

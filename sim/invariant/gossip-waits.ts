@@ -191,6 +191,8 @@ class Process implements Judge {
     } else if (effect.kind === 'release') {
       this.#waits.delete(effect.request);
       this.#held--;
+      // The next push is timed from the oldest answer that is still held.
+      for (const { peer } of links) this.#of(peer).set('pushed a held write to', false, 0);
     } else if ('isHeld' in effect && effect.isHeld) {
       this.#of(effect.request).set('released its answer to request', true, LIMITS.acknowledgeMs);
       this.#held++;
