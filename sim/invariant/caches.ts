@@ -15,6 +15,7 @@ import type { Persist } from '../../core/runtime/contract.ts';
 import type { State } from '../../core/runtime/state.ts';
 import { type Checker, countPersists, type Finding, on } from '../check/checker.ts';
 import { nodeFinding, recordFinding, versionText } from '../check/explanation.ts';
+import { isMergeAt } from '../check/writes.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { SimApp } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
@@ -50,7 +51,7 @@ export function caches(): Checker {
         nodes[node]!.unsynced++;
         last = effect;
       }
-      return last && uncached(world, node, last);
+      return last && uncached(world, node, last, isMergeAt(effects, effects.indexOf(last)));
     },
     durable: (seen, world) => {
       const { node, changes } = seen;
@@ -80,13 +81,20 @@ function stateOf(world: WorldView, node: number): State<SimApp> {
 }
 
 /** Only a bulk transfer bypasses memory. The other keys of a commit may evict its records. */
-function uncached(world: WorldView, node: number, persist: Persist): Finding | undefined {
+function uncached(
+  world: WorldView,
+  node: number,
+  persist: Persist,
+  isMerge: boolean,
+): Finding | undefined {
   const { records, forget, local = [] } = persist;
   const record = records.at(-1);
   if (record === undefined || records.length > LIMITS.bulkRecords) return undefined;
   const { cache, recent, replica } = stateOf(world, node);
   const { origin, seq } = record.dot;
-  const isLatest = origin === replica.origin && seq === replica.seq && records.length === 1;
+  // A merge can store an own dot again, after the index has evicted it.
+  const isLatest =
+    !isMerge && origin === replica.origin && seq === replica.seq && records.length === 1;
   const isCached = forget.length + local.length > 0 || cache.peek(record) !== undefined;
   if (isCached && !(isLatest && recent && !recent.rows(origin, seq - 1, 1))) return undefined;
   const what = `does not keep ${keyText(record)} in memory, which it has just stored`;
