@@ -111,8 +111,8 @@ export const PLANNERS: readonly Planner[] = [
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];
 
 /**
- * Marks that a swarm of at least REQUIRED_MARKS_SEEDS seeds must hit. Each occurs in one run in
- * twenty-five or more, so a miss means lost coverage: by chance, hardly one swarm in a thousand misses.
+ * Marks that a swarm of at least REQUIRED_MARKS_SEEDS seeds must hit. The rarest occurs in one
+ * run in forty, so a miss means lost coverage: by chance, only one swarm in a hundred misses.
  */
 const REQUIRED_MARKS: readonly MarkName[] = [
   'records merged from a peer',

@@ -45,7 +45,7 @@ class Process implements Judge {
     const { hasNewMembers } = this.#traffic;
     if (!this.#membership.isLoaded || !(isChanged || hasNewMembers)) return undefined;
     world.judged();
-    let error = this.#hostError() ?? this.#driftError(!hasNewMembers);
+    let error = this.#hostError() ?? this.#driftError();
     for (const record of this.#records.values()) error ??= this.#recordError(record, world);
     if (error === undefined || world.excused('disk-repair', this.#hasLostRecord)) return undefined;
     return nodeFinding(world, INVARIANT, node, error);
@@ -118,8 +118,7 @@ class Process implements Judge {
     );
   }
 
-  /** The log follows announcements only, so it may lag behind a change of members. */
-  #driftError(isLogged: boolean): string | undefined {
+  #driftError(): string | undefined {
     const own = this.#fingerprints;
     const differing = this.#membership.peers.flatMap((peer) => {
       const theirs = (objectIn(this.#records.get(peer), 'announcement')['settings'] ??
@@ -133,7 +132,7 @@ class Process implements Judge {
     const settings = textOf(differing.map(([name]) => name));
     return (
       differs('a drift of', textOf(reported), textOf(differing.map(String))) ??
-      (isLogged ? differs('in its log a drift of', this.#loggedDrift, settings) : undefined)
+      differs('in its log a drift of', this.#loggedDrift, settings)
     );
   }
 }

@@ -39,9 +39,9 @@ export class DriftLog {
   #revision = 0;
   #settings = '';
 
-  update(membership: MembershipView, out: Effects): void {
+  update(membership: MembershipView, haveMembersChanged: boolean, out: Effects): void {
     const { revision } = membership.announcements;
-    if (!membership.isLoaded || revision === this.#revision) return;
+    if (!membership.isLoaded || (revision === this.#revision && !haveMembersChanged)) return;
     this.#revision = revision;
     const drift = settingsDrift(membership);
     const settings = drift.map(({ setting }) => setting).join(', ');
