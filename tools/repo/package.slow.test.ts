@@ -3,13 +3,15 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const PROGRAM = /^dist\/(?:core|io|server|sim)\/.+\.js$/;
+/** The bundle contains these, so a package needs only those that another file imports. */
+const BUNDLED = /^dist\/server\/(?!main\.js|bundle\.js)/;
 const ONLY_FOR_TESTS = /\.(?:test|contract)\.js$|\/testing\//;
 const IMPORT = /^(?:import|export)\b[^;]*?\bfrom '([^']+)'|\bimport\('([^']+)'\)/gm;
 
@@ -31,7 +33,9 @@ test('a package has the compiled program, the docs, the deployment files and the
   assert.ok(program.includes('dist/server/main.js'), 'the command');
   assert.ok(program.includes('dist/server/bundle.js'), 'the bundle that it runs');
   assert.ok(program.includes('dist/server/console/script/main.js'), 'the web console');
+  assert.ok(program.includes('dist/server/host/build-date.js'), 'the file that dates the build');
   assert.ok(program.includes('dist/sim/cli/main.js'), 'the simulator');
+  assert.not.ok(program.includes('dist/server/program.js'), 'the bundle replaces it');
 });
 
 test('a package has every file that its docs link to', () => {
@@ -57,16 +61,19 @@ test('a package has no tests and none of their tools', () => {
 test('whatever the packed program imports is in the package or in its dependencies', () => {
   const { dependencies, optionalDependencies } = readManifest();
   const packages = Object.keys({ ...dependencies, ...optionalDependencies });
-  const packed = new Set(program.map((path) => join(ROOT, path)));
-  const missing = program.flatMap((path) => {
-    return importsOf(path).filter((name) => {
-      if (name.startsWith('node:')) return false;
-      if (name.startsWith('.')) return !packed.has(resolve(ROOT, path, '..', name));
-      return !packages.some((known) => name === known || name.startsWith(`${known}/`));
-    });
-  });
+  const used = new Set(program.filter((path) => !BUNDLED.test(path)));
+  const missing: string[] = [];
+  // The iteration also visits the modules that it adds.
+  for (const path of used) {
+    if (!program.includes(path)) missing.push(path);
+    for (const name of importsOf(path)) {
+      const isPackage = packages.some((known) => name === known || name.startsWith(`${known}/`));
+      if (name.startsWith('.')) used.add(join(path, '..', name));
+      else if (!name.startsWith('node:') && !isPackage) missing.push(name);
+    }
+  }
   // The simulator loads it for --undo, after checking that it runs in a checkout.
-  assert.equal(missing, ['esbuild']);
+  assert.equal(missing, ['esbuild'], 'package.json must list these in "files" or "dependencies"');
 });
 
 test('the lock file tells npm not to compile better-sqlite3', () => {
@@ -99,7 +106,7 @@ function packedPaths(): readonly string[] {
     ]) {
       cpSync(join(ROOT, name), join(folder, name), { recursive: true });
     }
-    for (const name of ['prod.toml', 'key.pem', 'dist/akamu.db', 'dist/server/notes.txt']) {
+    for (const name of ['prod.toml', 'key.pem', 'dist/akamu.db', 'dist/core/notes.txt']) {
       writeFileSync(join(folder, name), 'secret');
     }
     writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...readManifest(), scripts: {} }));
