@@ -5,11 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { printLine } from '../../sim/cli/command/output.ts';
+import { terminal } from '../../sim/cli/command/terminal.ts';
 import { readCommandLine } from '../rig/command-line.ts';
 import { writeBundle } from './bundle.ts';
 import { readOptions, USAGE } from './options.ts';
 import { isWithin } from './sample.ts';
-import { type Output, score } from './score.ts';
+import { score } from './score.ts';
 import { ThreadRunner } from './trial.ts';
 
 const options = readCommandLine(USAGE, readOptions);
@@ -18,15 +19,7 @@ process.on('exit', () => rmSync(folder, { recursive: true }));
 process.on('SIGINT', () => process.exit(130));
 process.on('SIGTERM', () => process.exit(143));
 
-const output: Output = {
-  print(lines) {
-    output.progress('');
-    for (const line of lines) printLine(line);
-  },
-  progress(text) {
-    if (process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
-  },
-};
+const output = terminal(printLine, process.stderr, process.env['TERM']);
 
 try {
   const bundle = join(folder, 'simulator.mjs');

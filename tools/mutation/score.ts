@@ -1,6 +1,7 @@
 // Scores the default swarm: runs its seeds without mutants to learn what each reaches, and then
 // replays them with a sample of mutants.
 
+import type { Output } from '../../sim/cli/command/terminal.ts';
 import { countText, numberText, row } from '../../sim/report/layout.ts';
 import type { Site } from './instrument.ts';
 import type { Options } from './options.ts';
@@ -8,11 +9,6 @@ import { listLines, type Mutant, percent, siteLine, tableLines } from './report.
 import { isWithin, sample } from './sample.ts';
 import { type Baseline, type Catches, search } from './search.ts';
 import type { Runner } from './trial.ts';
-
-export interface Output {
-  print(lines: readonly string[]): void;
-  progress(text: string): void;
-}
 
 /** Consecutive seeds, and the CPU time that they took without mutants. */
 interface Batch {
@@ -41,12 +37,16 @@ export async function score(
   const unreached = eligible.filter((site) => !isReached(site)).map((site) => sites[site]!);
   const share = percent(unreached.length, eligible.length);
   const total = numberText(eligible.length);
-  output.print(row('Sites', `${total}, of which no seed reaches ${unreached.length} (${share})`));
-  if (options.listsUnreached) output.print([...unreached.map(siteLine), '']);
+  printAll(
+    output,
+    row('Sites', `${total}, of which no seed reaches ${unreached.length} (${share})`),
+  );
+  if (options.listsUnreached) printAll(output, [...unreached.map(siteLine), '']);
 
   const chosen = sample(sites, eligible, options.seed, options.mutants);
   if (chosen.length === 0) return;
-  output.print(
+  printAll(
+    output,
     row('Sample', `${countText(chosen.length, 'mutant')}, picked by --seed ${options.seed}`),
   );
   const catches = await findCatches(runners, batches, chosen, output);
@@ -55,7 +55,7 @@ export async function score(
     return { ...sites[site]!, fate };
   });
   const withFate = (fate: Mutant['fate']) => mutants.filter((mutant) => mutant.fate === fate);
-  output.print([
+  printAll(output, [
     ...(options.isVerbose ? catchLines(sites, catches) : []),
     ...listLines('Reached, but passed', withFate('passed')),
     ...listLines('Never reached', withFate('unreached')),
@@ -118,9 +118,13 @@ async function findCatches(
     });
     cpuSecs += batch.cpuSecs;
     const cost = `${Math.round(cpuSecs)} CPU-seconds without mutants`;
-    output.print(row('Caught', `${catches.size} by ${countText(seeds, 'seed')} (${cost})`));
+    printAll(output, row('Caught', `${catches.size} by ${countText(seeds, 'seed')} (${cost})`));
   }
   return catches;
+}
+
+function printAll(output: Output, lines: readonly string[]): void {
+  for (const line of lines) output.print(line);
 }
 
 function catchLines(sites: readonly Site[], catches: Catches): readonly string[] {
