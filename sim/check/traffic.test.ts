@@ -49,12 +49,12 @@ test('a node must not report direct responses as reversed', () => {
   const confuses = onInput((one) =>
     one.kind === 'sync-response' ? { ...one, isReversed: true } : one,
   );
-  assert.match(findingOf([linkStatus], confuses), 'the last direct response: undefined');
+  assert.match(findingOf([linkStatus], confuses), 'the last direct response is absent');
 });
 
 test('the host must be told of every member', () => {
   const hides = editing((one) => [one.kind === 'members' ? { ...one, members: [] } : one]);
-  assert.match(findingOf([memberStatus], hides), 'reports to its host the members');
+  assert.match(findingOf([memberStatus], hides), "the host's member list is");
 });
 
 test('a warning needs a cause, and readiness a log line', () => {

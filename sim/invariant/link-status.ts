@@ -8,6 +8,7 @@ import { isJsonObject, type Json, type JsonObject } from '../../core/lib/json.ts
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
+import { difference } from '../check/difference.ts';
 import { nodeFinding } from '../check/explanation.ts';
 import { type Judge, perTraffic, roundsPerRotation, type Traffic } from '../check/traffic.ts';
 import type { Options } from '../plan/options.ts';
@@ -62,7 +63,7 @@ class Process implements Judge {
         this.#statusError(each, known, now) ??
         (each === peer && isExact && !hasNewMembers ? this.#messageError(each, step) : undefined);
       if (mismatch === undefined) continue;
-      error ??= `reports for ${each} ${mismatch}`;
+      error ??= `misreports ${each}: ${mismatch}`;
       known.status = undefined;
     }
     return error === undefined ? undefined : nodeFinding(world, INVARIANT, node, error);
@@ -109,12 +110,12 @@ class Process implements Judge {
     const incoming = history.isIncomingReversed ? 'incoming' : undefined;
     const whileUp = isOutgoingReversed ? 'outgoing' : incoming;
     return (
-      differs('up', link.isUp(), isUp) ??
-      differs('the last response', history.responseMonoMs, responseMonoMs) ??
-      differs('the last direct response', history.directResponseMonoMs, directResponseMonoMs) ??
-      differs('reachable', link.canCall(), isUp && !isOutgoingReversed) ??
-      differs('live', isLive, expected.earliestMonoMs >= sinceMonoMs || (isLive && mayBeLive)) ??
-      differs('blocked', blocked, isUp ? whileUp : blocked && isLive ? 'outgoing' : undefined)
+      difference('up', link.isUp(), isUp) ??
+      difference('the last response', history.responseMonoMs, responseMonoMs) ??
+      difference('the last direct response', history.directResponseMonoMs, directResponseMonoMs) ??
+      difference('reachable', link.canCall(), isUp && !isOutgoingReversed) ??
+      difference('live', isLive, expected.earliestMonoMs >= sinceMonoMs || (isLive && mayBeLive)) ??
+      difference('blocked', blocked, isUp ? whileUp : blocked && isLive ? 'outgoing' : undefined)
     );
   }
 
@@ -122,16 +123,20 @@ class Process implements Judge {
   #messageError(peer: string, { input, effects, now }: Observed<'step'>): Mismatch {
     const { gossip, answered } = this.#traffic;
     const link = gossip.links.to(peer);
-    if (input.kind === 'unreachable') return differs('possibly up', link.mayBeUp(), false);
+    if (input.kind === 'unreachable') return difference('possibly up', link.mayBeUp(), false);
     if (effects.some((one) => one.kind === 'mark' && one.name === 'a divergence was noticed'))
-      return differs('equal digests', link.history.agrees, false);
+      return difference('in agreement', link.history.agrees, false);
     if (input.kind === 'sync-request') {
       const reply = effects.find((one) => one.kind === 'reply');
       if (!isJsonObject(reply?.page) || reply.page['records'] === undefined) return undefined;
       const { origin, vector } = input.ask as JsonObject;
       return (
-        differs('the origin', link.history.origin, origin ?? link.history.origin) ??
-        differs('reversed calls', link.history.isIncomingReversed, input.isReversed === true) ??
+        difference('the origin', link.history.origin, origin ?? link.history.origin) ??
+        difference(
+          'called in reverse',
+          link.history.isIncomingReversed,
+          input.isReversed === true,
+        ) ??
         this.#vectorError(peer, vector) ??
         lastWriteError(origin, reply.page)
       );
@@ -141,12 +146,14 @@ class Process implements Judge {
     const clockMs = gossip.clockOf(peer, now.monoMs);
     const isSettled = answered.isExhausted && this.#traffic.context.replica.isEstablished;
     return (
-      differs('the last sync', gossip.syncedMonoMs, now.monoMs) ??
+      difference('the last sync', gossip.syncedMonoMs, now.monoMs) ??
       (isJsonObject(complete) ? this.#vectorError(peer, complete['vector']) : undefined) ??
       (isSettled
-        ? (differs('the clock', clockMs, wallMs) ?? this.#backlogError(peer))
+        ? (difference('the clock', clockMs, wallMs) ?? this.#backlogError(peer))
         : undefined) ??
-      (clockMs ? differs('a skew of', gossip.skewMsOf(peer, now), clockMs - now.wallMs) : undefined)
+      (clockMs
+        ? difference('the skew', gossip.skewMsOf(peer, now), clockMs - now.wallMs)
+        : undefined)
     );
   }
 
@@ -155,17 +162,17 @@ class Process implements Judge {
     const { gossip, context, links } = this.#traffic;
     const isMissing = gossip.missingPeers.includes(gossip.membership.urlOf(peer));
     if (isMissing || !links.every(({ isExhausted }) => isExhausted))
-      return differs('missing', isMissing, false);
+      return difference('missing', isMissing, false);
     return (
-      differs('the initial sync as over', gossip.isSynced, true) ??
-      differs('a backlog', gossip.servesIncompleteData(context), false)
+      difference('synced', gossip.isSynced, true) ??
+      difference('backlogged', gossip.servesIncompleteData(context), false)
     );
   }
 
   #vectorError(peer: string, json: Json | undefined): Mismatch {
     const { seen } = this.#traffic.gossip.links.to(peer);
     for (const [origin, seq] of shownEntries(json)) {
-      const mismatch = differs(`the position of ${origin}`, seen?.get(origin) ?? 0, seq);
+      const mismatch = difference(`the position of ${origin}`, seen?.get(origin) ?? 0, seq);
       if (mismatch !== undefined) return mismatch;
     }
     return undefined;
@@ -181,7 +188,7 @@ export function linkStatus(): Checker {
 function lastWriteError(origin: Json | undefined, { complete, known }: JsonObject): Mismatch {
   if (!isJsonObject(complete)) return undefined;
   const seq = new Map(shownEntries(complete['vector'])).get(origin as string);
-  return seq ? differs('the last write', String(known), `${origin},${seq}`) : undefined;
+  return seq ? difference('the last write', String(known), `${origin},${seq}`) : undefined;
 }
 
 /** A diff shows only the entries that differ from its base. A full sync hides the vector. */
@@ -196,8 +203,4 @@ function unknownAt({ monoMs }: Now): Expected {
 function peerOf(input: Input): string | undefined {
   if (input.kind === 'request') return input.via?.from;
   return 'from' in input ? (input.from as string) : 'peer' in input ? input.peer : undefined;
-}
-
-function differs(name: string, reported: unknown, expected: unknown): Mismatch {
-  return reported === expected ? undefined : `${name}: ${reported}, instead of ${expected}`;
 }

@@ -13,6 +13,7 @@ import { toHex } from '../../core/lib/bytes.ts';
 import type { Json, JsonObject } from '../../core/lib/json.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
+import { difference } from '../check/difference.ts';
 import { nodeFinding } from '../check/explanation.ts';
 import { type Judge, perTraffic, type Traffic } from '../check/traffic.ts';
 import type { Effect } from '../world/types.ts';
@@ -48,7 +49,7 @@ class Process implements Judge {
     let error = this.#hostError() ?? this.#driftError();
     for (const record of this.#records.values()) error ??= this.#recordError(record, world);
     if (error === undefined || world.excused('disk-repair', this.#hasLostRecord)) return undefined;
-    return nodeFinding(world, INVARIANT, node, error);
+    return nodeFinding(world, INVARIANT, node, `misreports the members: ${error}`);
   }
 
   /** Returns true if a `node` record has changed. */
@@ -76,29 +77,37 @@ class Process implements Judge {
       .flatMap(([node, url]) => (node === id ? url : []));
     const issuer = this.#membership.withIssuer(toHex(nonceIssuerId(id)));
     const error =
-      differs(`${id} as removed`, removed.has(id), isRemoved) ??
-      differs(`${id} as a member`, members.has(id), isMember) ??
-      differs(`the nonces of ${id} as its own`, issuer === id, isMember) ??
-      differs(`the aliases of ${id}`, textOf(this.#membership.aliasesOf(id)), textOf(aliases));
+      difference(`the removal of ${id}`, removed.has(id), isRemoved) ??
+      difference(`the membership of ${id}`, members.has(id), isMember) ??
+      difference(`the nonce ownership of ${id}`, issuer === id, isMember) ??
+      difference(
+        `the alias list of ${id}`,
+        textOf(this.#membership.aliasesOf(id)),
+        textOf(aliases),
+      );
     if (error !== undefined || id === self.node || isRemoved) return error;
     // The oldest of too many replaced nodes is forgotten.
     const isFull = replaced.size + removed.size >= LIMITS.removedMembers;
     const isMissing = successor !== undefined && !replaced.has(id);
     const isForgotten = world.excused('displaced-member', isMissing && isFull);
     return (
-      differs(
+      difference(
         `the successor of ${id}`,
         isForgotten ? successor : replaced.get(id)?.successor,
         successor,
       ) ??
-      differs(`the protocol of ${id}`, announcements.of(id).protocol, protocol) ??
-      differs(
+      difference(`the protocol of ${id}`, announcements.of(id).protocol, protocol) ??
+      difference(
         `the name of ${id}`,
         announcements.labelOf(id)?.name,
         (label as JsonObject)?.['name'],
       ) ??
       // A record may return to keys from before a rotation.
-      differs(`old keys of ${id}`, isMember && members.get(id)!.madeMs < descriptor.madeMs, false)
+      difference(
+        `the use of old keys of ${id}`,
+        isMember && members.get(id)!.madeMs < descriptor.madeMs,
+        false,
+      )
     );
   }
 
@@ -111,9 +120,13 @@ class Process implements Judge {
     const expected = isOffline ? [] : [...members.values(), ...former];
     const isComplete = !isOffline && removed.size <= LIMITS.removedMembers;
     return (
-      differs('to its host the members', keys(staying), keys(expected)) ??
+      difference("the host's member list", keys(staying), keys(expected)) ??
       (isComplete
-        ? differs('to its host as removed', textOf([...refused, ...leaving]), textOf([...removed]))
+        ? difference(
+            "the host's removal list",
+            textOf([...refused, ...leaving]),
+            textOf([...removed]),
+          )
         : undefined)
     );
   }
@@ -131,8 +144,8 @@ class Process implements Judge {
     );
     const settings = textOf(differing.map(([name]) => name));
     return (
-      differs('a drift of', textOf(reported), textOf(differing.map(String))) ??
-      differs('in its log a drift of', this.#loggedDrift, settings)
+      difference('the drift', textOf(reported), textOf(differing.map(String))) ??
+      difference('the logged drift', this.#loggedDrift, settings)
     );
   }
 }
@@ -152,8 +165,4 @@ function listIn(record: StoredRecord | undefined, field: string): readonly Json[
 
 function textOf(items: readonly string[]): string {
   return [...new Set(items)].sort().join(', ');
-}
-
-function differs(name: string, reported: unknown, expected: unknown): string | undefined {
-  return reported === expected ? undefined : `reports ${name}: ${reported}, instead of ${expected}`;
 }
