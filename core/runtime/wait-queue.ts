@@ -80,10 +80,14 @@ export class WaitQueue<T extends Task> {
 
   /** The tasks that have timed out. */
   expire(monoMs: number): readonly T[] {
-    const tasks = this.#remove(this.all.filter(({ untilMonoMs }) => untilMonoMs <= monoMs));
-    for (const task of tasks) this.#latest.delete(task);
-    this.#nextMonoMs = this.all.reduce((next, one) => Math.min(next, one.untilMonoMs), Infinity);
-    return tasks;
+    const expired: Waiting<T>[] = [];
+    this.#nextMonoMs = Number.POSITIVE_INFINITY;
+    for (const waiting of this.all) {
+      if (waiting.untilMonoMs <= monoMs) expired.push(waiting);
+      else this.#nextMonoMs = Math.min(this.#nextMonoMs, waiting.untilMonoMs);
+    }
+    for (const { task } of expired) this.#latest.delete(task);
+    return this.#remove(expired);
   }
 
   /** Forgets the request whose client has gone. */
