@@ -13,6 +13,8 @@ export class DamageWindow {
   #endUs = -Infinity;
   /** The messages that were sent during the damage. A duplicate can arrive at any later time. */
   readonly #stale = new WeakSet<Message>();
+  /** The damaged keys that may be unrepaired. Only a disk replacement can add to them. */
+  #suspects: string[] = [];
 
   isOpenAt(atUs: number): boolean {
     return atUs <= this.#endUs;
@@ -20,11 +22,14 @@ export class DamageWindow {
 
   observe(seen: Observation, { ledger, nodes }: WorldView): void {
     if (ledger.damagedKeys.size === 0) return;
+    if (seen.kind === 'disk') this.#suspects = [...ledger.damagedKeys];
+    while (this.#suspects.length > 0 && !ledger.isUnrepaired(this.#suspects.at(-1)!))
+      this.#suspects.pop();
     const { atUs } = seen;
     if (seen.kind === 'delivered' && this.#stale.has(seen.message))
       this.#endUs = Math.max(this.#endUs, atUs + HANDLING_US);
     const isDamaged =
-      [...ledger.damagedKeys].some((key) => ledger.isUnrepaired(key)) ||
+      this.#suspects.length > 0 ||
       (this.isOpenAt(atUs) && nodes.some((node) => lags(node, ledger.mayBeDamaged(node.index))));
     this.#endUs = isDamaged ? Infinity : Math.min(this.#endUs, atUs + HANDLING_US);
     if (isDamaged && seen.kind === 'sent') this.#stale.add(seen.message);

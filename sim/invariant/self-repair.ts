@@ -43,7 +43,7 @@ export function selfRepair(): Checker {
   return {
     name: 'self-repair',
     assumesHonestPeers: true,
-    watches: ['mark', 'sent', 'delivered', 'phase', 'start'],
+    watches: ['mark', 'sent', 'delivered', 'phase', 'start', 'disk'],
     observe: (seen, world) => {
       damage.observe(seen, world);
       if (seen.kind === 'sent') return seen.message.from === pending?.nodes[0] ? take() : undefined;
