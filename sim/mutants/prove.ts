@@ -1,10 +1,9 @@
-// Runs a mutant seed after seed until a checker catches it. A seed counts only if the unmutated
-// build passes it, so a false positive proves nothing.
+// Runs a mutant seed after seed until one of its catchers objects. A seed counts only if the
+// unmutated build passes it with all checkers, so a false positive proves nothing.
 // Invariant: a proof is a function of the mutant and the first seed.
 
 import type { Mutant, Mutation } from '../check/mutant.ts';
 import type { Result } from '../check/verdict.ts';
-import { RUNTIME_CHECKERS } from '../invariant/all.ts';
 import { type Plan, sorted } from '../plan/plan.ts';
 import { run, type Setup } from '../run.ts';
 import { defaultPlan, workloadOf } from '../workloads.ts';
@@ -27,11 +26,11 @@ const MAX_VIOLATIONS = 10;
 
 /** How thorough a proof is. */
 export interface Effort {
-  /** Runs only the mutant's own catchers, up to the first violation. That is faster. */
+  /** Stops at the first violation, and skips the unmutated build. That is faster. */
   readonly isBrief: boolean;
 }
 
-/** Tries up to `maxSeeds` seeds, starting at `from`. A brief proof skips the unmutated build. */
+/** Tries up to `maxSeeds` seeds, starting at `from`. */
 export function prove(
   mutant: Mutant,
   from: number,
@@ -41,9 +40,7 @@ export function prove(
   const baselineFailures: number[] = [];
   for (let seed = from; seed < from + maxSeeds; seed++) {
     const plan = mutantPlan(mutant, seed);
-    const setup = isBrief
-      ? { checkers: ownCheckers(mutant, plan), maxViolations: 1 }
-      : { maxViolations: MAX_VIOLATIONS };
+    const setup = { maxViolations: isBrief ? 1 : MAX_VIOLATIONS };
     const catchers = catchersOf(runDefective(mutant, plan, setup));
     if (catchers.length === 0) continue;
     if (!isBrief && runCorrect(mutant, plan).verdict !== 'pass') {
@@ -61,7 +58,10 @@ export function mutantPlan({ options, workload, script = [] }: Mutant, seed: num
   return { ...plan, decisions: sorted([...plan.decisions, ...script]) };
 }
 
-/** The catchers, and the checkers that decide when a run has settled. */
+/**
+ * The catchers, and the checkers that decide when a run has settled. Most mutants edit a node's inputs
+ * or effects, which other checkers would notice at once. That would hide whether the catchers work.
+ */
 function ownCheckers({ catchers }: Mutant, plan: Plan): Setup['checkers'] {
   return workloadOf(plan).checkers.filter((make) => {
     const { name, unsettled } = make();
@@ -73,26 +73,20 @@ function runCorrect({ basis }: Mutant, plan: Plan): Result {
   return runWith(plan, basis === undefined ? {} : { build: basis });
 }
 
-/** Runs a plan with the defect built in. */
+/** Runs a plan with the defect built in, by default with the mutant's own checkers. */
 export function runDefective(mutant: Mutant, plan: Plan, setup: Partial<Setup>): Result {
   const { basis, patches = [] } = mutant;
   const build: Mutation = (plain) => mutant.build(basis?.(plain) ?? plain);
   const undo = patches.map((exchange) => exchange());
   try {
-    return runWith(plan, { ...setup, build });
+    return runWith(plan, { checkers: ownCheckers(mutant, plan), ...setup, build });
   } finally {
     for (const restore of undo.reverse()) restore();
   }
 }
 
-/**
- * Most mutants edit the inputs or effects of a node behind its back. The checkers of the runtime's
- * bookkeeping would notice that at once, and hide whether the intended checker works.
- */
 function runWith(plan: Plan, setup: Partial<Setup>): Result {
-  const workload = workloadOf(plan);
-  const checkers = workload.checkers.filter((one) => !RUNTIME_CHECKERS.includes(one));
-  return run(plan, { ...workload, checkers, maxEvents: MAX_EVENTS, ...setup });
+  return run(plan, { ...workloadOf(plan), maxEvents: MAX_EVENTS, ...setup });
 }
 
 /** A defect may also be caught by an assertion in the core. */
