@@ -7,10 +7,7 @@ import { isJsonObject } from '../../core/lib/json.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Observed } from './checker.ts';
 import { peersIn } from './peers.ts';
-
-/** Marks a response that carries no delta, because one side lacked a base vector. */
-const UNKNOWN_BASE = 'a version vector was resent in full';
-const REJECTED = 'rejected invalid data from peer';
+import { REJECTED, RESENT } from './traffic.ts';
 
 export class Link {
   readonly peer: string;
@@ -106,7 +103,7 @@ export class Syncs {
     // Syncs overlap after a long pause, and their responses can wait for the disk together.
     link.streak = input.isReversed ? 0 : link.streak + Number(link.requested >= link.responded);
     link.responded = this.now;
-    if (effects.some((one) => one.kind === 'mark' && one.name === UNKNOWN_BASE)) {
+    if (effects.some((one) => one.kind === 'mark' && one.name === RESENT)) {
       if (!effects.some((one) => one.kind === 'send-sync' && one.peer === link.peer))
         link.fail(now.monoMs);
       return;

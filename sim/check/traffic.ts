@@ -12,8 +12,10 @@ import type { Effect, Input } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 import { type Finding, type Hooks, type Observed, on } from './checker.ts';
 
+/** Marks a response that carries no delta, because a base vector was missing on one side. */
 export const RESENT = 'a version vector was resent in full';
-const REJECTIONS = ['rejected invalid data from peer', 'unexpected sync message from peer'];
+export const REJECTED = 'rejected invalid data from peer';
+const REJECTIONS = [REJECTED, 'unexpected sync message from peer'];
 
 export class PeerTraffic {
   readonly peer: string;
