@@ -104,7 +104,7 @@ export const PLANNERS: readonly Planner[] = [
   planOidc,
   planImports,
   planConfirmations,
-  planEdgeCases,
+  planEdgeCases(FEATURES),
   planFollowUps(planAllFaults),
 ];
 

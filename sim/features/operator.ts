@@ -23,9 +23,11 @@ export type EdgeCase = (operator: Operator, node: number, pick: number) => void;
 
 /** What operators do with one feature. */
 export interface OperatorActions {
+  /** The feature's folder, which names it in plans and scenario files. */
+  readonly name: string;
   /** By their names in plans and scenario files. */
   readonly operations?: { readonly [name: string]: Operation };
-  /** The operation `edge-case` picks from those of all features. */
+  /** For the operation `edge-case`. Scenarios select them by index, so only append. */
   readonly edgeCases?: readonly EdgeCase[];
   /** Runs before any decision. */
   readonly start?: (operator: Operator) => void;
@@ -81,9 +83,9 @@ export class Operator implements Actor {
     const decision = planned as OperatorDecision;
     for (const { operations } of this.#features) operations?.[decision.operation]?.(this, decision);
     if (decision.operation !== 'edge-case') return;
-    const all = this.#features.flatMap(({ edgeCases = [] }) => edgeCases);
-    const pick = Number(decision.with['pick'] ?? 0);
-    all[pick % all.length]!(this, this.member(decision.node), pick);
+    const { feature, row = 0, pick = 0 } = decision.with;
+    const { edgeCases } = this.#features.find(({ name }) => name === feature)!;
+    edgeCases?.[Number(row)]?.(this, this.member(decision.node), Number(pick));
   }
 
   heal(): void {

@@ -14,6 +14,7 @@ const NEEDED = {
   bend: 'url',
   node: 2,
   what: 'order',
+  feature: 'acme',
 } as const;
 
 function refusal(text: string): string {

@@ -11,6 +11,7 @@ import { RENEWED_NAMES, TARGET_NAMES } from '../features/acme/client/misuse.ts';
 import { KEY_CHANGE_DEFECTS } from '../features/acme/client/request.ts';
 import { RENEWAL_REQUEST_NAMES } from '../features/acme/client/subscription.ts';
 import { CHOICES, KEYED } from '../features/acme/profiles.ts';
+import { FEATURES } from '../features.ts';
 import {
   COUNT,
   IDENTIFIERS,
@@ -62,6 +63,7 @@ const RENEWAL_REQUEST: OperationMember = {
 };
 const STAGE: OperationMember = { notation: oneOf(RESUMABLE), default: 'finalize' };
 const KEY: OperationMember = { notation: oneOf(KEYS), default: 'new' };
+const FEATURE: OperationMember = { notation: oneOf(FEATURES.map(({ name }) => name)) };
 const OWNER: OperationMember = { notation: oneOf(['own', 'other', 'nobody']), default: 'own' };
 
 /** Actor → operation → members of `with`. */
@@ -106,6 +108,7 @@ export const OPERATIONS: {
     directory: {},
     wrong: { bend: { notation: oneOf(DEFECTS) } },
     invalid: { pick: PICK },
+    'edge-case': { pick: PICK },
     unusual: { pick: PICK },
     'follow-up': { node: { notation: NODE } },
     'invalid-key-change': {
@@ -174,7 +177,7 @@ export const OPERATIONS: {
     'preview-manually': { pick: PICK },
     'due-notices': { pick: PICK },
     'issue-manually': { pick: PICK },
-    'edge-case': { pick: PICK },
+    'edge-case': { feature: FEATURE, row: PICK, pick: PICK },
   },
 };
 

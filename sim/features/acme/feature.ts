@@ -37,6 +37,7 @@ import { situations } from './situations.ts';
 import { TRACER } from './tracer.ts';
 
 export const ACME: Feature = {
+  name: 'acme',
   checkers: [
     durableBeforeVisible,
     leases,

@@ -11,6 +11,7 @@ import { auditLines } from './lines.ts';
 const LONGEST = '{"line":"long"}'.padEnd(AUDIT_LIMITS.auditLineLength);
 
 export const AUDIT: Feature = {
+  name: 'audit',
   checkers: [auditLog, auditedActions, auditLines, keptAuditLines],
   tracer: {
     details: (event) =>

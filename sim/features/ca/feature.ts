@@ -9,6 +9,7 @@ import { CA_MODELS } from './results.ts';
 import { standings } from './standings.ts';
 
 export const CA_FEATURE: Feature = {
+  name: 'ca',
   ...CA_ACTIONS,
   checkers: [rollover, revokedKeys, rootCrls, servedChains, standings],
   mutants: MUTANTS,

@@ -47,7 +47,7 @@ export const planCaChanges: Planner = planActs(
   },
 );
 
-export const CA_ACTIONS: OperatorActions = {
+export const CA_ACTIONS: Omit<OperatorActions, 'name'> = {
   start: (operator) => {
     const { world } = operator;
     SIGNED.set(operator, new Set());

@@ -12,6 +12,7 @@ import { rekey, showProgress } from './rekey.ts';
 import { CLUSTER_MODELS } from './results.ts';
 
 export const CLUSTER: Feature = {
+  name: 'cluster',
   checkers: [keyRotation, exclusion, featureGates],
   mutants: MUTANTS,
   operations: { ...CLUSTER_OPERATIONS, rekey: job(rekey), 'rekey-progress': job(showProgress) },

@@ -5,4 +5,8 @@ import { replayGrants } from './invariant/replay-grants.ts';
 import { withdrawals } from './invariant/withdrawals.ts';
 import { MUTANTS } from './mutants.ts';
 
-export const INSTALLATION: Feature = { checkers: [withdrawals, replayGrants], mutants: MUTANTS };
+export const INSTALLATION: Feature = {
+  name: 'installation',
+  checkers: [withdrawals, replayGrants],
+  mutants: MUTANTS,
+};

@@ -12,6 +12,7 @@ import { LOG_EDGE_CASES, LOG_MODELS } from './results.ts';
 import { TRACER } from './tracer.ts';
 
 export const ISSUANCE_LOG: Feature = {
+  name: 'issuance-log',
   checkers: [logContent, logMajority, logConsistency, logCompleteness, logVotes, logVoters],
   mutants: MUTANTS,
   tracer: TRACER,

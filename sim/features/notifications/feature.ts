@@ -7,6 +7,7 @@ import { notify } from './job.ts';
 import { MUTANTS } from './mutants.ts';
 
 export const NOTIFICATIONS: Feature = {
+  name: 'notifications',
   checkers: [notifications],
   mutants: MUTANTS,
   operations: { 'due-notices': job(notify) },

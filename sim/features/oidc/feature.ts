@@ -8,6 +8,7 @@ import { disable, logIn, OIDC_EDGE_CASES } from './people.ts';
 import { OIDC_MODELS } from './results.ts';
 
 export const OIDC: Feature = {
+  name: 'oidc',
   checkers: [singleSignOn],
   mutants: MUTANTS,
   operations: { 'oidc-login': job(logIn), 'oidc-disable': job(disable) },

@@ -8,6 +8,7 @@ import { OPERATOR_MODELS } from './results.ts';
 import { tokenlessAccess } from './tokenless.ts';
 
 export const OPERATORS: Feature = {
+  name: 'operators',
   checkers: [disabledOperators, tokenlessAccess],
   operations: ACCOUNT_OPERATIONS,
   tracer: {

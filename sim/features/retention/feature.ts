@@ -9,6 +9,7 @@ import { RETENTION_EDGE_CASES, RETENTION_MODELS } from './results.ts';
 import { pruningWatermark } from './watermark.ts';
 
 export const RETENTION: Feature = {
+  name: 'retention',
   checkers: [pruning, pruningWatermark],
   mutants: MUTANTS,
   operations: {

@@ -19,6 +19,7 @@ import { RECALL_KINDS, recallCommandOf } from './recalls.ts';
 import { REVOCATION_MODELS } from './results.ts';
 
 export const REVOCATION: Feature = {
+  name: 'revocation',
   checkers: [recallAnswers, crl, crlEntries, crlCost, recalls, ocsp, imports],
   mutants: MUTANTS,
   operations: {

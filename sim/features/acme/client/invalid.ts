@@ -1,5 +1,5 @@
 // Requests that every node must reject in every state, each with the error that it must get and a
-// phrase of its detail. Scenarios select them by index, so only append.
+// phrase of its detail. Scenarios select them by index, so only append, and only to `EDGE_ROWS`.
 
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
@@ -7,7 +7,7 @@ import type { JsonObject } from '../../../../core/lib/json.ts';
 import { DAY_MS, formatTime } from '../../../../core/lib/time.ts';
 import { EPOCH_MS } from '../../../lib/clock.ts';
 import { BASE_URL, POLICY, SHARED_KID } from '../policy.ts';
-import { type FlowContext, pathOf } from './flow.ts';
+import { type FlowContext, pathOf, pick } from './flow.ts';
 import {
   externalBinding,
   type Header,
@@ -17,6 +17,8 @@ import {
 } from './request.ts';
 
 type Row = readonly [spec: RequestSpec, outcome: string, phrase: string];
+/** A row that depends on the client or the run is a function. */
+type Table = readonly (Row | ((context: FlowContext) => Row | undefined))[];
 
 const MALFORMED = '400 malformed';
 const REJECTED = '400 rejectedIdentifier';
@@ -25,11 +27,9 @@ const NAME = { type: 'dns', value: 'valid.example' };
 const MAILBOX = { type: 'email', value: 'a@mail.example' };
 const PEM = toBase64Url(toUtf8('-----BEGIN CERTIFICATE-----'));
 const ORDER = order({});
-/** Without `edgeCases`, `pick` wraps around after these rows. Saved scenarios rely on that. */
-const BASIC_ROWS = 30;
 
-/** A row that depends on the client or the run is a function. */
-const ROWS: readonly (Row | ((context: FlowContext) => Row | undefined))[] = [
+/** For the operation `invalid`. Released scenarios rely on its `pick` wrapping around after these. */
+const ROWS: Table = [
   [{ ...ORDER, header: { alg: 'none' } }, '400 badSignatureAlgorithm', 'use one of'],
   [{ ...ORDER, header: { alg: 'RS256' } }, MALFORMED, 'this key requires'],
   [{ ...ORDER, header: { jwk: { kty: 'EC' } } }, MALFORMED, 'exactly one of'],
@@ -69,6 +69,11 @@ const ROWS: readonly (Row | ((context: FlowContext) => Row | undefined))[] = [
     'single',
   ),
   onAccount('', { contact: 'mailto:a@example.org' }, MALFORMED, 'array of strings'),
+];
+
+/** For the operation `edge-case`. */
+const EDGE_ROWS: Table = [
+  ...ROWS,
 
   // Contacts (RFC 8555 §7.3)
   onAccount('', { contact: ['a@example.org'] }, '400 invalidContact', 'not a URL'),
@@ -200,10 +205,23 @@ const ROWS: readonly (Row | ((context: FlowContext) => Row | undefined))[] = [
   onLatest('orders', '/finalize', {}, 'with a "csr"'),
 ];
 
-/** Undefined if the request needs an order or an authorization that does not exist. */
+/** The flow for the `index`-th edge case, wrapping around. It keeps its row when the table grows. */
+export function edgeCaseFlow(index: number) {
+  return { operation: 'edge-case', with: { pick: index % EDGE_ROWS.length } };
+}
+
 export function invalidRequest(context: FlowContext): RequestSpec | undefined {
-  const count = context.world.options.edgeCases > 0 ? ROWS.length : BASIC_ROWS;
-  const row = ROWS[Number(context.flow.with['pick'] ?? 0) % count]!;
+  return requestFrom(ROWS, context);
+}
+
+/** Undefined in a run without `edgeCases`, which does not have the CAs that some rows name. */
+export function edgeCaseRequest(context: FlowContext): RequestSpec | undefined {
+  return context.world.options.edgeCases > 0 ? requestFrom(EDGE_ROWS, context) : undefined;
+}
+
+/** Undefined if the request needs an order or an authorization that does not exist. */
+function requestFrom(table: Table, context: FlowContext): RequestSpec | undefined {
+  const row = pick(context, table)!;
   const [spec, outcome = '', phrase = ''] = (typeof row === 'function' ? row(context) : row) ?? [];
   return spec && { ...spec, isInvalid: true, refusal: { outcome, phrase } };
 }

@@ -16,7 +16,7 @@ import {
   refused,
   type Stages,
 } from './flow.ts';
-import { invalidRequest } from './invalid.ts';
+import { edgeCaseRequest, invalidRequest } from './invalid.ts';
 import { type KeyChangeDefect, keyChangePayload, type RequestSpec } from './request.ts';
 import type { ClientState } from './state.ts';
 import { unusualRequest } from './unusual.ts';
@@ -69,6 +69,11 @@ export const MISUSE_STAGES: Stages = {
 
   invalid: {
     request: (context) => invalidRequest(context) ?? done('there is nothing to get wrong'),
+    take: outcomeOf,
+  },
+
+  'edge-case': {
+    request: (context) => edgeCaseRequest(context) ?? done('there is nothing to get wrong'),
     take: outcomeOf,
   },
 

@@ -14,6 +14,7 @@ import { CSR_DEFECTS } from './certificate.ts';
 import { DEFECTS } from './exchange-metadata.ts';
 import { KEYS } from './flow.ts';
 import { RESUMABLE } from './interruptions.ts';
+import { edgeCaseFlow } from './invalid.ts';
 import { RENEWED_NAMES, TARGET_NAMES } from './misuse.ts';
 import { KEY_CHANGE_DEFECTS } from './request.ts';
 import { RENEWAL_REQUEST_NAMES } from './subscription.ts';
@@ -81,13 +82,15 @@ export const planClients: Planner = (draws, options) => {
 };
 
 /** Clients take turns, and go through the invalid requests from a random start. */
-export const planInvalid: Planner = (draws, { invalidPerHour, clients, safetySecs }) => {
+export const planInvalid: Planner = (draws, options) => {
+  const { invalidPerHour, edgeCases, clients, safetySecs } = options;
   if (invalidPerHour === 0 || clients === 0) return [];
   const first = draws.below(1000, FIRST_INVALID, 0, 0);
   const times = drawTimes(draws, 'client.invalid', 0, HOUR / invalidPerHour, safetySecs * SECOND);
   return times.map((atUs, count) => {
     const pick = first + count;
-    return { kind: 'client', atUs, client: pick % clients, operation: 'invalid', with: { pick } };
+    const flow = edgeCases > 0 ? edgeCaseFlow(pick) : { operation: 'invalid', with: { pick } };
+    return { kind: 'client', atUs, client: pick % clients, ...flow };
   });
 };
 

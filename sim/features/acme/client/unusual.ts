@@ -4,7 +4,7 @@
 
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
-import { type FlowContext, pathOf } from './flow.ts';
+import { type FlowContext, pathOf, pick } from './flow.ts';
 import { longContact, longName } from './invalid.ts';
 import type { RequestSpec } from './request.ts';
 
@@ -53,8 +53,13 @@ const ROWS: readonly (RequestSpec | ((context: FlowContext) => RequestSpec))[] =
   ({ client }) => ({ target: `${pathOf(client.account!)}/orders?after=&x`, payload: 'look' }),
 ];
 
+/** The flow for the `index`-th request, wrapping around. It keeps its row when the table grows. */
+export function unusualFlow(index: number) {
+  return { operation: 'unusual', with: { pick: index % ROWS.length } };
+}
+
 export function unusualRequest(context: FlowContext): RequestSpec {
-  const row = ROWS[Number(context.flow.with['pick'] ?? 0) % ROWS.length]!;
+  const row = pick(context, ROWS)!;
   return typeof row === 'function' ? row(context) : row;
 }
 
