@@ -1,7 +1,7 @@
 // Follows the syncs of one process, for the checkers that judge the timing and the status of gossip.
-// Its stopwatch stands still while the process waits for a read or oversleeps its alarm, so a pause,
-// a slow disk or a clock jump never makes the process late. A missing alarm does.
-// Invariant: it learns from inputs and effects only, except for who the peers are.
+// Its stopwatch stops while the process waits for a read or for an overdue timer. So a pause, a slow
+// disk or a clock jump never makes the process late, but failing to set a timer does.
+// Invariant: it learns from inputs and effects only, except for the list of peers.
 
 import type { Gossip } from '../../core/gossip/gossip.ts';
 import type { Json, JsonObject } from '../../core/lib/json.ts';

@@ -1,4 +1,4 @@
-// The reference model for what a revocation stores, whoever requests it (RFC 5280 §5.3.1).
+// The reference model for what a revocation stores, from a client or an operator (RFC 5280 §5.3.1).
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
