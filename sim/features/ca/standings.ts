@@ -45,7 +45,7 @@ function wrongStanding(
   if (issuer === undefined || issuer.isWithdrawn) return `signs with ${id}, which has no standing`;
   const name = `distrusts periods of ${id}: the list`;
   if (isRevoked) return difference(name, issuer.untrusted, [{ fromMs: 0 }]);
-  if (issuer.compromise) return `takes ${id} for compromised, although it is not revoked`;
+  if (issuer.compromise) return `treats ${id} as compromised, although it is not revoked`;
   // The chain in use is sound, so every period has ended.
   const wrong = issuer.untrusted.filter(({ untilMs }) => isIntact || untilMs === undefined);
   return difference(name, wrong, []);

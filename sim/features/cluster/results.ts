@@ -101,7 +101,7 @@ function member(id: string, { node, step }: Answered): object {
   const link = gossip!.links.to(id);
   const { responseMonoMs, directResponseMonoMs, agrees, origin } = link.history;
   const ago = (monoMs?: number) => (monoMs === undefined ? null : step.now.monoMs - monoMs);
-  const lacks = (all: ReadonlyMap<string, number>, held: ReadonlyMap<string, number>): number =>
+  const lag = (all: ReadonlyMap<string, number>, held: ReadonlyMap<string, number>): number =>
     [...all].reduce((sum, [each, seq]) => sum + Math.max(0, seq - (held.get(each) ?? 0)), 0);
   const { seen } = link;
   const ours = vectorOf(replica);
@@ -116,13 +116,13 @@ function member(id: string, { node, step }: Answered): object {
     blocked: ANYTHING,
     lastExchangeMs: ago(responseMonoMs),
     lastCallMs: ago(directResponseMonoMs),
-    lagEvents: seen ? { there: lacks(ours, seen), here: lacks(seen, ours) } : null,
+    lagEvents: seen ? { there: lag(ours, seen), here: lag(seen, ours) } : null,
     digest: isEqual ? 'equal' : agrees === false ? 'different' : 'unknown',
     incarnation: origin?.split('.').at(-1) ?? null,
   };
 }
 
-/** A member goes by its label if no other has it. A former member never does. */
+/** A current member is named by its label if that is unique. A former member never is. */
 function namesOf({ node }: Answered): object {
   const { self, present, removed, replaced, announcements } = node.node!.context.gossip!.membership;
   const members = [self, ...present].map((each) => each.node);

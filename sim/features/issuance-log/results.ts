@@ -22,12 +22,12 @@ export const LOG_MODELS: CommandModels = {
     const shown = (body['voters'] ?? []) as readonly { readonly votes: boolean }[];
     const voters = log.slot.votes.voters.map((id, at) => {
       const isMember = id === node.id || cluster?.membership.members.has(id) === true;
-      const isGone = cluster?.membership.removed.has(id) || cluster?.membership.replaced.has(id);
-      const answers = isMember && !isGone && cluster?.links.to(id).canCall() === true;
+      const hasLeft = cluster?.membership.removed.has(id) || cluster?.membership.replaced.has(id);
+      const isReachable = isMember && !hasLeft && cluster?.links.to(id).canCall() === true;
       const votes =
         id === node.id
           ? shown[at]?.votes === true
-          : answers && !log.absent.has(id) && !log.forkedPeers.has(id);
+          : isReachable && !log.absent.has(id) && !log.forkedPeers.has(id);
       const url = cluster && isMember ? SOME_TEXT : null;
       return { node: id, url, votes, reason: votes ? null : SOME_TEXT };
     });

@@ -19,7 +19,7 @@ import {
 } from '../results.ts';
 import { isActive, type Rights, rightsOf } from './rights.ts';
 
-const UNLIMITED = refused('invalid_request', 'can be restricted');
+const NOT_LIMITABLE = refused('invalid_request', 'can be restricted');
 const INVALID = refused('invalid_credentials', 'invalid or revoked');
 const DISABLED = refused('conflict', 'permanently disabled');
 const LAST = { ...refused('conflict', 'no active administrator'), needsSync: true };
@@ -34,8 +34,8 @@ export const OPERATOR_MODELS: CommandModels = {
     return operators && { result: { operators } };
   },
   tokenless: (_, answered) => {
-    const hasNone = answered.world.ledger.volume(answered.node.index).past.length === 0;
-    if (!hasNone || answered.all('operator')?.length !== 0) return undefined;
+    const hasOriginalDisk = answered.world.ledger.volume(answered.node.index).past.length === 0;
+    if (!hasOriginalDisk || answered.all('operator')?.length !== 0) return undefined;
     const mayHaveHad = answered.node.disk.get('operator.seen', 'ever') !== undefined;
     return mayHaveHad ? undefined : { result: { access: /^(?:allowed|unknown)$/ } };
   },
@@ -96,8 +96,8 @@ export function session(operator: StoredRecord, nowMs: number): object {
 }
 
 /** The fields that hold these rights. */
-export function rightsFields({ role, cas }: Rights): object {
-  return { role: [role, ...(cas ?? [])].join(' '), rank: role, cas: cas?.join(' ') ?? '' };
+export function rightsFields(rights: Rights): object {
+  return { role: textOf(rights), rank: rights.role, cas: rights.cas?.join(' ') ?? '' };
 }
 
 function onOperator<C extends { readonly operator: string }>(
@@ -123,12 +123,12 @@ function create(command: CommandOf<'create-operator'>, answered: Answered): Expe
   const { nowMs, before, after } = answered;
   if (days > 0 && mayBeGated(answered, 'token-expiry')) return undefined;
   const rights = { role, cas: limitOf(command.cas) };
-  if (!isLimitable(rights)) return UNLIMITED;
+  if (!isLimitable(rights)) return NOT_LIMITABLE;
   const all = operatorsOf(answered);
   if (all === undefined) return undefined;
   if (command.isFirst) return all.length > 0 ? refused('already_exists', 'first') : undefined;
   if (all.some((each) => nameOf(each) === name)) return refused('already_exists', 'this name');
-  // A late duplicate of the command has met the tombstone.
+  // A late duplicate of the command finds the tombstone.
   if (before('operator', id) !== undefined) return undefined;
   const created = after('operator', id);
   const fields = {
@@ -160,7 +160,7 @@ function edit(
   const role = command.role ?? old.role;
   const rights = { role, cas: command.cas === undefined ? old.cas : limitOf(command.cas) };
   const setsRights = command.role !== undefined || command.cas !== undefined;
-  if (setsRights && !isLimitable(rights)) return UNLIMITED;
+  if (setsRights && !isLimitable(rights)) return NOT_LIMITABLE;
   const fields = {};
   const events: object[] = [];
   const change = (written: object, event: string, details: object = {}): void => {
@@ -189,7 +189,7 @@ function identify(proof: OperatorProof, answered: Answered): Expected | undefine
       : [before('operator', proof.operator)];
   if (found === undefined || found.length > 1) return undefined;
   const [operator] = found;
-  // A token may be new on another node, unless its operator is gone.
+  // A token may be new on another node, unless its operator is inactive.
   const unknown = { ...INVALID, needsSync: proof.kind === 'token' };
   if (!isActive(operator)) return operator === undefined ? unknown : INVALID;
   if (hasLock(answered, operator.id)) return undefined;

@@ -7,13 +7,16 @@ import { CERTIFICATE, NOTICE } from '../../../core/features/acme/records/kinds.t
 import { certificateSpec } from '../../../core/features/acme/records/records.ts';
 import type { ImportItem } from '../../../core/features/revocation/import.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
+import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { ANYTHING, SOME_TEXT } from '../../check/difference.ts';
 import { readField } from '../../check/read-field.ts';
-import { issued, lacksCrl, revocation } from '../acme/model/revocation.ts';
+import { isCrlMissing, issued, revocation } from '../acme/model/revocation.ts';
 import { recallOf } from '../acme/model/status.ts';
 import type { Answered, Scene } from '../outcome.ts';
 import { BY, type CommandModels, type CommandOf, mayBeGated, refused } from '../results.ts';
 import { serialEntries } from './invariant/imports.ts';
+
+const { keyCompromise, superseded } = REVOCATION_REASONS;
 
 export const REVOCATION_MODELS: CommandModels = {
   revoke: ({ serial, reason = 0, recall, cas }, scene) => {
@@ -25,8 +28,8 @@ export const REVOCATION_MODELS: CommandModels = {
     const isWanted = recall === undefined || sameJson(active ?? null, recall);
     const actor = { by: BY, via: recall && 'recall' };
     const changes = isWanted ? revocation(certificate, reason, actor, scene) : undefined;
-    // A STAR order goes on if the certificate is being replaced, unless its key is compromised.
-    const ends = reason === 1 || (reason !== 4 && recall === undefined);
+    // A STAR order continues if the certificate is being replaced, unless its key is compromised.
+    const ends = reason === keyCompromise || (reason !== superseded && recall === undefined);
     const order = scene.before('order', spec.renewalOf ?? '');
     const cancels = changes && ends && order && !('canceled' in order.fields);
     const cancellation = cancels && { [`order/${order.id}`]: { canceled: { atMs: scene.nowMs } } };
@@ -36,10 +39,10 @@ export const REVOCATION_MODELS: CommandModels = {
       serial,
       names: spec.identifiers.map(({ value }) => value),
       status: current.fields['status'],
-      reason: 'compromise' in current.fields ? 1 : (stored?.reason ?? 0),
+      reason: 'compromise' in current.fields ? keyCompromise : (stored?.reason ?? 0),
       revokedMs: stored?.atMs ?? null,
       changed: changes !== undefined,
-      missingCrl: lacksCrl(current, scene) ? { cause: SOME_TEXT, fix: SOME_TEXT } : undefined,
+      missingCrl: isCrlMissing(current, scene) ? { cause: SOME_TEXT, fix: SOME_TEXT } : undefined,
     };
     return { ...changes, result, writes: { ...changes?.writes, ...cancellation } };
   },
@@ -51,9 +54,10 @@ export const REVOCATION_MODELS: CommandModels = {
       .map((record) => ({ record, recall: nextRecall(command, record, scene) }))
       .filter(({ record, recall }) => !sameJson(recallOf(record) ?? null, recall));
     const notice = `notice/recall/${command.recall}`;
-    const told = Math.max(timeOf(command.recall, 'told', scene) ?? 0, ...recalls.map(atMsOf));
+    const timesMs = recalls.map(({ recall }) => recall.atMs);
+    const told = Math.max(timeOf(command.recall, 'told', scene) ?? 0, ...timesMs);
     const revokes = command.revokeMs !== undefined || command.revokesReplaced === true;
-    const count = revokes ? current.filter((record) => lacksCrl(record, scene)).length : 0;
+    const count = revokes ? current.filter((record) => isCrlMissing(record, scene)).length : 0;
     const unlisted = count > 0 ? { cause: SOME_TEXT, fix: SOME_TEXT, count } : undefined;
     const result = { changed: recalls.length, current: current.length, unlisted };
     if (recalls.length === 0) return { result };
@@ -133,8 +137,8 @@ function importOutcomes(item: ImportItem, { policy, before, nowMs }: Answered): 
   const isRevoked = isSame ? stored.fields['status'] === 'revoked' : entries.length > 0;
   const isCompromised = isSame
     ? 'compromise' in stored.fields
-    : entries.some(({ reason }) => reason === 1);
-  const isKnown = isRevoked && (item.revocation.reason !== 1 || isCompromised);
+    : entries.some(({ reason }) => reason === keyCompromise);
+  const isKnown = isRevoked && (item.revocation.reason !== keyCompromise || isCompromised);
   return { certificate, revocation: isKnown ? 'known' : 'imported' };
 }
 
@@ -157,7 +161,7 @@ function importWrites(
     item.revocation ?? [],
   ].flat();
   const status = all.length > 0 ? 'revoked' : 'valid';
-  const isCompromised = all.some(({ reason }) => reason === 1);
+  const isCompromised = all.some(({ reason }) => reason === keyCompromise);
   const fields = { made, status, revocation: ANYTHING };
   if (!isCompromised) return [[`certificate/${serial}`, fields]];
   return [
@@ -200,8 +204,4 @@ function currentOf(serials: readonly string[], { before, nowMs }: Scene): readon
 
 function timeOf(recall: string, field: 'told' | 'over', { before }: Scene): number | undefined {
   return readField(NOTICE, before('notice', `recall/${recall}`), field);
-}
-
-function atMsOf({ recall }: { readonly recall: { readonly atMs: number } }): number {
-  return recall.atMs;
 }

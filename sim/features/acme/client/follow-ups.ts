@@ -111,7 +111,7 @@ function followUpsOf(
     case 'revoke': {
       const { der, key } = memory.target!;
       const serial = readSerial(fromBase64Url(der)!)!;
-      // A key that was reported as compromised must open no account.
+      // A key that was reported as compromised must not be able to register.
       const isStolen = flow.with['by'] !== 'other';
       const stolen = [
         { ...REGISTRATION, bareKey: key },

@@ -23,7 +23,7 @@ interface Entries {
 
 const INVARIANT = 'a search finds exactly the records that match';
 
-/** A simulated certificate has only its CA to be grouped by. Databases keep this across releases. */
+/** Simulated certificates are grouped only by their CA. Databases keep this across releases. */
 const DEFAULT_GROUP = '933b5bde77abc21c';
 
 const ENTRIES: { readonly [kind: string]: (record: StoredRecord) => Entries } = {
@@ -108,7 +108,7 @@ function certificate(record: StoredRecord): Entries {
   };
 }
 
-/** Statistics count failures by their problem type, for longer than their records last. */
+/** Statistics count failures by their problem type, even after their records are deleted. */
 function failure(record: StoredRecord): readonly object[] {
   if (record.fields['status'] !== 'invalid') return [];
   const type = String(registerMember(record, 'error', 'type') ?? 'other');

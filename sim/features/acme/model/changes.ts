@@ -10,6 +10,7 @@ import {
   certificateSpec,
 } from '../../../../core/features/acme/records/records.ts';
 import { fromBase64Url } from '../../../../core/lib/bytes.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { ANYTHING } from '../../../check/difference.ts';
 import { readField } from '../../../check/read-field.ts';
 import type { Changes } from '../../outcome.ts';
@@ -18,6 +19,8 @@ import { newAuthorization, newOrder } from './placement.ts';
 import { revocation } from './revocation.ts';
 import { authorizationStatus, challengeStatus } from './status.ts';
 import type { Exchange } from './types.ts';
+
+const { keyCompromise, cessationOfOperation } = REVOCATION_REASONS;
 
 /** By route. All other requests change nothing by the time they are answered. */
 export const CHANGES: { readonly [route: string]: (exchange: Exchange) => Changes | undefined } = {
@@ -48,7 +51,8 @@ export const CHANGES: { readonly [route: string]: (exchange: Exchange) => Change
     // Control of the names is no evidence of key compromise, so that becomes cessationOfOperation.
     const hasKey = account === undefined || account === certificateSpec(certificate).account;
     const actor = { by: account === undefined ? 'its key' : `account ${account}`, via: 'acme' };
-    return revocation(certificate, given === 1 && !hasKey ? 5 : given, actor, exchange);
+    const reason = given === keyCompromise && !hasKey ? cessationOfOperation : given;
+    return revocation(certificate, reason, actor, exchange);
   },
 };
 
@@ -134,7 +138,7 @@ function challenge({ id, ids, payload, before, after, nowMs }: Exchange): Change
     const above = payload['ancestorDomain'];
     return { writes: { [key]: { [type]: 'processing', ...(above && { above }) } } };
   }
-  // control.ts checks that an attestation that is accepted is for this device and challenge.
+  // control.ts checks that an accepted attestation is for this device and challenge.
   const details = { authorization: id, type, name: authorizationSpec(record).identifier.value };
   if (after('authorization', id)!.fields['status'] === 'invalid') {
     const error = { type: /badAttestationStatement$/, detail: ANYTHING, status: 400 };

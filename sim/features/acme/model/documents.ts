@@ -225,7 +225,7 @@ function starCertificate({ id, web, response, after, policy, nowMs }: Exchange) 
   const { chainPem } = policy.cas.find((each) => each.id === ca) ?? policy.cas[0];
   const next = renewalPeriod(after('order', id)!, Number(renewal.split('.')[1] ?? 0) + 1);
   const freshSecs = Math.floor((Math.min(next.notBeforeMs, notAfterMs) - nowMs) / 1000);
-  // One that stands in for its replacement must not be cached.
+  // A certificate that is served in place of its replacement must not be cached.
   const cached = new RegExp(`^public, max-age=(?:0|${Math.max(0, freshSecs)})$`);
   const headers = {
     'Content-Type': 'application/pem-certificate-chain',

@@ -22,7 +22,7 @@ export function periodOf(ca: CaPolicy, validityMs: number, requested: Period, no
   return { notBeforeMs, notAfterMs };
 }
 
-/** A certificate begins a tenth of its validity early, and at most an hour. */
+/** A certificate is backdated by a tenth of its validity, up to an hour. */
 export function backdatingOf(validityMs: number = Infinity): number {
   return Math.min(CLOCK_GRACE_MS, wholeSecond(validityMs / 10));
 }

@@ -45,7 +45,7 @@ export function newOrder(exchange: Exchange): Changes {
       : authorization(proofs[at]!, name, isShared ? subject : undefined, exchange);
   }
   const granted = names.filter((_, at) => authorizationSpec(proofs[at]!).grantedBy !== undefined);
-  const kid = granted.length === 0 ? undefined : bindingOf(exchange)?.kid;
+  const kid = granted.length === 0 ? undefined : eabKeyOf(exchange)?.kid;
   const { issuer, period } = issuerOf(exchange, names[0]!.type === 'email');
   const autoRenewal = renewalOf(payload['auto-renewal']);
   const { replaces } = payload;
@@ -85,7 +85,7 @@ export function newAuthorization(exchange: Exchange): Changes {
   return { writes: { [`authorization/${id}`]: fields }, events };
 }
 
-/** The fields of a new authorization for a name, or for the `domain` that it lies in. */
+/** The fields of a new authorization for a name, or for its parent `domain`. */
 function authorization(
   record: StoredRecord,
   name: RequestedIdentifier,
@@ -121,15 +121,15 @@ function authorization(
   return { made, status: grantedBy ? 'valid' : 'pending', mail };
 }
 
-/** The EAB key that grants a name. While its feature gate may be closed, the record says. */
+/** The EAB key that grants a name. While its feature gate may be closed, the record is trusted. */
 function grantOf(record: StoredRecord, name: RequestedIdentifier, exchange: Exchange) {
   if (!exchange.isOpen('eab-policy')) return authorizationSpec(record).grantedBy;
-  const { kid = '', grants = [] } = bindingOf(exchange) ?? {};
+  const { kid = '', grants = [] } = eabKeyOf(exchange) ?? {};
   const isActive = exchange.before('eab', kid)?.fields['status'] === 'active';
   return isActive && grants.some((grant) => grantCovers(grant, name)) ? kid : undefined;
 }
 
-function bindingOf({ account, before }: Exchange) {
+function eabKeyOf({ account, before }: Exchange) {
   return ACCOUNT.read(before('account', account!)!, 'eab');
 }
 

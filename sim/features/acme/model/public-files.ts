@@ -1,16 +1,18 @@
-// The reference model for what anyone may fetch: directories (RFC 8555 §7.1.1), the CA's certificates
-// and CRLs, and the status of a certificate. sim/features/revocation checks what the last two list.
+// The reference model for public resources: directories (RFC 8555 §7.1.1), the CA's certificates
+// and CRLs, and the status of a certificate. sim/features/revocation checks the contents of the last two.
 
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import type { CaPolicy } from '../../../../core/features/ca/policy.ts';
 import { fromBase64 } from '../../../../core/lib/bytes.ts';
 import { formatTime } from '../../../../core/lib/time.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { ANYTHING } from '../../../check/difference.ts';
 import { BASE_URL } from '../policy.ts';
 import { issued } from './revocation.ts';
 import type { Document, Exchange } from './types.ts';
 
+const { keyCompromise, cACompromise } = REVOCATION_REASONS;
 const CA_PATH = /^\/ca\/(?:([^/]+)\/)?(status\/\w+|[^/]+)$/;
 const NO_CACHE = { 'Cache-Control': 'no-cache' };
 
@@ -108,11 +110,11 @@ function status(ca: CaPolicy, serial: string, { after, policy }: Exchange) {
   const own = CERTIFICATE.read(record, 'revocation');
   const ofIssuer = policy.issuers?.find(({ id }) => id === ca.id)?.compromise;
   // RFC 6960 §2.7: to a leaf, the keyCompromise of its issuer is a cACompromise.
-  const inherited = ofIssuer?.reason === 1 ? 2 : ofIssuer?.reason;
+  const inherited = ofIssuer?.reason === keyCompromise ? cACompromise : ofIssuer?.reason;
   const body = {
     status: (own ?? ofIssuer) ? 'revoked' : 'good',
     since: formatTime((own ?? ofIssuer)?.atMs ?? notBeforeMs),
-    reason: 'compromise' in record.fields ? 1 : (own?.reason ?? inherited),
+    reason: 'compromise' in record.fields ? keyCompromise : (own?.reason ?? inherited),
     expires: formatTime(notAfterMs),
   };
   return { body, headers: NO_CACHE };

@@ -73,7 +73,7 @@ export const ACME_MODELS: CommandModels = {
     return { result, writes: { [`eab/${kid}`]: { made, status: 'revoked' } }, events };
   },
 
-  // An end is never before the notification.
+  // A notice cannot end before it was sent.
   'note-notices': ({ ids, what, atMs }, { before }) => {
     const writes = ids.map((id) => {
       const { told = 0, [what]: stored = 0 } = before('notice', id)?.fields ?? {};
@@ -112,7 +112,7 @@ export const ACME_MODELS: CommandModels = {
     }
     const record = after('certificate', String(serial));
     if (record === undefined) return undefined;
-    // The policy and the time of its arrival have fixed the rest.
+    // These depend on the policy and the time when the command arrived.
     const { ca, notBeforeMs, notAfterMs } = certificateSpec(record);
     const { profile, key } = command;
     const { names, keyType } = summaryOf(command, answered);

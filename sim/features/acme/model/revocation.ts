@@ -39,7 +39,7 @@ export function revocation(
 }
 
 /** Whether a certificate needs a CRL that this node cannot sign. */
-export function lacksCrl(certificate: StoredRecord, { policy, nowMs }: Scene): boolean {
+export function isCrlMissing(certificate: StoredRecord, { policy, nowMs }: Scene): boolean {
   const { ca, notAfterMs } = certificateSpec(certificate);
   return notAfterMs > nowMs && !policy.cas.some(({ id }) => id === ca);
 }

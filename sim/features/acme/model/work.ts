@@ -156,10 +156,10 @@ export function wrongSigning({ request, caa }: EffectOf<'issue'>, scene: Scene) 
   );
 }
 
-/** Judges the commit that ends an order with the signer's answer. */
+/** Judges the commit that ends an order with the signer's result. */
 export function wrongConclusion({ order: id, result, csr }: InputOf<'issued'>, scene: Scene) {
   const order = scene.before('order', id)!;
-  if (ORDER.read(order, 'csr')?.csr !== csr) return 'the answer is for another CSR';
+  if (ORDER.read(order, 'csr')?.csr !== csr) return 'the result is for another CSR';
   const denial = result.ok ? denialOf(order, scene) : undefined;
   if ('certificate' in result && denial === undefined)
     return wrongChanges(scene, issuance(order, result.certificate, scene));
@@ -250,7 +250,7 @@ export function wrongCrlOrder(order: EffectOf<'build-crl'>, { after, policy, now
   });
 }
 
-/** Why an order that has a CSR must not be signed now, if that is so. */
+/** Why an order that has a CSR must not be signed now; undefined if it may be. */
 function denialOf(order: StoredRecord, scene: Scene): string | undefined {
   const { before: get, policy, nowMs } = scene;
   const spec = orderSpec(order);
@@ -260,7 +260,7 @@ function denialOf(order: StoredRecord, scene: Scene): string | undefined {
   if (hasLostGrant({ get }, order)) return 'its grant has ended';
   if (isClosedNow({ get, policy }, order)) return 'the name policy denies it';
   if (spec.profile !== undefined && !policy.profiles?.has(spec.profile))
-    return 'its profile is gone';
+    return 'its profile was deleted';
   const isCompromised = get('compromised-key', ORDER.read(order, 'csr')?.spkiHash ?? '');
   return isCompromised && 'its key was reported as compromised';
 }

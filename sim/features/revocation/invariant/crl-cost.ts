@@ -1,4 +1,4 @@
-// Checks that a node signs a CRL only when its last one will not do. Anyone can request a CRL, and
+// Checks that a node signs a CRL only when its last one is outdated. Anyone can request a CRL, and
 // building one reads every revocation.
 
 import type { EffectOf } from '../../../../core/modules.ts';
