@@ -27,7 +27,7 @@ const CAN_REACH: { readonly [mutant: string]: (plan: Plan) => boolean } = {
 
 for (const [name, canReach] of Object.entries(CAN_REACH)) {
   test(`default seeds catch the mutant that ${name}`, () => {
-    const { basis: _, ...mutant } = GUARDS.find((mutant) => mutant.name === name)!;
+    const mutant = GUARDS.find((each) => each.name === name)!;
     const plans = PLANS.filter((plan) => plan.options.realCrypto === 0 && canReach(plan));
     assert.ok(
       plans.some(

@@ -62,13 +62,9 @@ export const GUARDS: readonly Mutant[] = [
     catchers: ['answers'],
     seeds: 4,
     options: ALONE,
-    basis: (plain) => ({
-      ...plain,
-      createNode: (machine, env) => {
-        machine.policy = { ...machine.policy, authorizationExpiryMs: 15_000 };
-        return plain.createNode(machine, env);
-      },
-    }),
+    script: [
+      { kind: 'reload', atUs: 1, node: 0, peers: 'all', policy: { authorizationExpiryMs: 15_000 } },
+    ],
     build: UNCHANGED,
     patches: [
       reading('authorization', (fields) => {
