@@ -41,7 +41,7 @@ export const SYMPTOMS = {
     '{node} would act on records that do not match its version vector.',
   'expired records and old tombstones are removed':
     'An operator would see the database of {node} grow without end.',
-  'a node reads from its disk only what its memory cannot tell':
+  'a node does not read from disk what it has in memory':
     'Clients and peers of {node} would wait for needless database reads.',
   'a node polls a peer if it is invited, and only then':
     'Behind a one-way firewall, the peers of {node} would be cut off, or get needless calls.',
@@ -51,7 +51,7 @@ export const SYMPTOMS = {
   // Gossip
   'every wait of gossip ends within its bound':
     'Clients would wait longer for {node}, or find its writes missing on other nodes for longer.',
-  'a node syncs only as much as it has a reason to':
+  'a node sends no needless syncs':
     'An operator would see {node} use more requests or bandwidth than replication needs.',
   'the status of a peer matches its messages':
     'An operator would see a peer of {node} as healthier or less healthy than it is.',
@@ -134,6 +134,8 @@ export const SYMPTOMS = {
     'Starting a clone of {node} for a minute would take the original out of service.',
   'a node that has yielded resumes once it is alone':
     '{node} would stay out of service after its copy was shut down.',
+  'a node that stops hands over its leases and its writes':
+    'After {node} has stopped, its work would wait for its leases to expire, or its last writes would be missing.',
   'nodes accept messages only from members':
     'An unknown or removed node could read or change data on {node}.',
   'a node that cannot call a peer invites reverse syncs':

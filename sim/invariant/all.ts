@@ -18,6 +18,7 @@ import { founding } from './founding.ts';
 import { gossipLog } from './gossip-log.ts';
 import { gossipWaits } from './gossip-waits.ts';
 import { hungDisk } from './hung-disk.ts';
+import { inquiryWaits } from './inquiry-waits.ts';
 import { leaseEpochs } from './lease-epochs.ts';
 import { linkStatus } from './link-status.ts';
 import { memberStatus } from './member-status.ts';
@@ -29,6 +30,7 @@ import { pendingEffects } from './pending-effects.ts';
 import { readiness } from './readiness.ts';
 import { succession } from './rebuilt-nodes.ts';
 import { repairCost } from './repair-cost.ts';
+import { repairWaits } from './repair-waits.ts';
 import { resurrection } from './resurrection.ts';
 import { reversePolls } from './reverse-polls.ts';
 import { reverseSyncs } from './reverse-syncs.ts';
@@ -87,6 +89,8 @@ export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   linkStatus,
   memberStatus,
   gossipWaits,
+  repairWaits,
+  inquiryWaits,
   syncCost,
   gossipLog,
   clockStatus,

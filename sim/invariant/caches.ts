@@ -21,7 +21,7 @@ import type { SimApp } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'memory matches the disk';
-const SAVES_READS = 'a node reads from its disk only what its memory cannot tell';
+const SAVES_READS = 'a node does not read from disk what it has in memory';
 /** A smaller Bloom filter may be full. */
 const MIN_FILTER_BITS = 2 ** 20;
 /** The fewest commits between two full comparisons. A large disk gets one for each four of its rows. */

@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { UNCHANGED } from '../check/mutant.ts';
+import { Acknowledgements } from '../../core/gossip/consistency/acknowledgements.ts';
+import { patch, UNCHANGED } from '../check/mutant.ts';
 import { findingOf } from '../testing/small-run.ts';
 import { gossipWaits } from './gossip-waits.ts';
 
@@ -29,6 +30,15 @@ test('the wait for a push to all peers starts over when the oldest held answer i
     fanOut: 1,
   };
   assert.is(findingOf(gossipWaits, UNCHANGED, options), '');
+});
+
+test('a held answer must not wait for the next push or round', () => {
+  const isLate = patch(Acknowledgements, 'flush', (real) => {
+    return function flush(this: Acknowledgements, monoMs, out) {
+      if (this.nextMonoMs <= monoMs) real.call(this, monoMs, out);
+    };
+  });
+  assert.match(findingOf(gossipWaits, UNCHANGED, {}, { patch: isLate }), 'held write to any peer');
 });
 
 test.run();

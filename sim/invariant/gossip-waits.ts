@@ -1,7 +1,8 @@
 // Checks that every wait of gossip ends within its bound. The next round makes up for most mistakes,
 // so without this a node that forgets a push, a retry or an alarm would only be slower.
 // Times are on the stopwatch of check/traffic.ts, so no fault excuses a delay.
-// Misses: syncs of a node that is passive or downloading; the initial sync (readiness.ts).
+// Misses: syncs of a node that is passive or downloading; the initial sync (readiness.ts), repairs
+// (repair-waits.ts) and inquiries (inquiry-waits.ts).
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import type { Dot } from '../../core/crdt/record.ts';
@@ -11,6 +12,7 @@ import { readAnnouncement } from '../../core/gossip/versions/announcements.ts';
 import type { Json, JsonObject } from '../../core/lib/json.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
+import { Deadlines } from '../check/deadlines.ts';
 import { nodeFinding } from '../check/explanation.ts';
 import {
   backOffMs,
@@ -42,45 +44,13 @@ type Duty =
   | 'pushed its write to'
   | 'synced for a barrier with'
   | 'pushed a held write to'
+  | 'pushed a held write to any peer'
   | 'sent a removal notice to'
   | 'sent a handshake to'
   | 'released its answer to request'
   | 'given up its stalled download'
   | 'stored its announcement'
   | 'continued its scrub';
-
-/** The open waits for one subject. */
-class Waits {
-  readonly #open = new Map<Duty, { readonly sinceMs: number; readonly limitMs: number }>();
-  readonly #traffic: Traffic;
-
-  constructor(traffic: Traffic) {
-    this.#traffic = traffic;
-  }
-
-  /** Begins the wait unless it is open, or ends it if it is not due. */
-  set(duty: Duty, isDue: boolean, limitMs: number): void {
-    if (!isDue) this.#open.delete(duty);
-    else if (!this.#open.has(duty))
-      this.#open.set(duty, { sinceMs: this.#traffic.stopwatchMs, limitMs });
-  }
-
-  clear(): void {
-    if (this.#open.size > 0) this.#open.clear();
-  }
-
-  /** Describes a wait that has outlasted its bound, once. */
-  takeOverdue(subject: string | number): string | undefined {
-    for (const [duty, { sinceMs, limitMs }] of this.#open) {
-      const waitedMs = this.#traffic.stopwatchMs - sinceMs;
-      if (waitedMs <= limitMs) continue;
-      this.#open.delete(duty);
-      const what = `${duty} ${subject}`.trimEnd();
-      return `has not ${what} after ${waitedMs} ms; the limit is ${limitMs} ms`;
-    }
-    return undefined;
-  }
-}
 
 /** The handshakes at one URL since it was last confirmed. */
 interface Handshakes {
@@ -94,7 +64,7 @@ class Process implements Judge {
   readonly #traffic: Traffic;
   readonly #options: Options;
   /** By peer, URL or request. */
-  readonly #waits = new Map<string | number, Waits>();
+  readonly #waits = new Map<string | number, Deadlines<Duty>>();
   /** By peer, the last own write since the two last synced. */
   readonly #unpushed = new Map<string, Dot>();
   readonly #handshakes = new Map<string, Handshakes>();
@@ -102,6 +72,8 @@ class Process implements Judge {
   #peers: readonly string[] = [];
   #leaving: readonly string[] = [];
   #held = 0;
+  /** The requests whose answers were held since its last sync began. */
+  readonly #newlyHeld = new Set<number>();
   /** When its last barrier began, and the ID of the next. Commands also start barriers. */
   #barrierMs = -Infinity;
   #nextBarrier: string;
@@ -134,8 +106,8 @@ class Process implements Judge {
     return overdue === undefined ? undefined : nodeFinding(world, INVARIANT, node, overdue);
   }
 
-  #of(subject: string | number): Waits {
-    if (!this.#waits.has(subject)) this.#waits.set(subject, new Waits(this.#traffic));
+  #of(subject: string | number): Deadlines<Duty> {
+    if (!this.#waits.has(subject)) this.#waits.set(subject, new Deadlines(this.#traffic));
     return this.#waits.get(subject)!;
   }
 
@@ -147,8 +119,7 @@ class Process implements Judge {
       const wasDown = traffic.isExact && !traffic.gossip.links.to(link.peer).isUp();
       if (wasDown && !link.isRejected) this.#expectNow(link, 'called back');
     } else if (input.kind === 'sync-response') {
-      if (input.from === this.#source)
-        this.#of(ITSELF).set('given up its stalled download', false, 0);
+      if (input.from === this.#source) this.#of(ITSELF).end('given up its stalled download');
       const { records, next, isEstablished } = input.page as JsonObject;
       const hasMore = next && isEstablished && (records as Json[]).length > 0;
       if (hasMore && traffic.answered && traffic.isExact && this.#hasAccepted(input))
@@ -173,6 +144,7 @@ class Process implements Judge {
     if (effect.kind === 'send-sync') {
       this.#of(effect.peer).clear();
       this.#unpushed.delete(effect.peer);
+      this.#newlyHeld.clear();
     } else if (effect.kind === 'send-handshake') this.#handshakesAt(effect.url).inFlight++;
     else if (effect.kind === 'persist') this.#noteCommit(effect, isMergeAt(effects, at));
     else if (effect.kind === 'members') {
@@ -191,11 +163,13 @@ class Process implements Judge {
     } else if (effect.kind === 'release') {
       this.#waits.delete(effect.request);
       this.#held--;
+      this.#newlyHeld.delete(effect.request);
       // The next push is timed from the oldest answer that is still held.
-      for (const { peer } of links) this.#of(peer).set('pushed a held write to', false, 0);
+      for (const { peer } of links) this.#of(peer).end('pushed a held write to');
     } else if ('isHeld' in effect && effect.isHeld) {
       this.#of(effect.request).set('released its answer to request', true, LIMITS.acknowledgeMs);
       this.#held++;
+      this.#newlyHeld.add(effect.request);
     }
   }
 
@@ -206,7 +180,7 @@ class Process implements Judge {
       if (kind === 'node' && id === node) {
         this.#announced = fields['announcement'];
         // Two copies of a node overwrite each other's.
-        this.#of(ITSELF).set('stored its announcement', false, 0);
+        this.#of(ITSELF).end('stored its announcement');
       }
     if (forget.some(({ kind, id }) => kind === 'node' && id === node)) this.#announced = undefined;
     if (records.length === 0) return;
@@ -246,7 +220,7 @@ class Process implements Judge {
     const retryMs = backOffMs(isCounted ? failures : Infinity, options);
     waits.set('retried its failed sync with', !isUp, retryMs);
     waits.set('pushed a held write to', isUp && this.#held > 0, LIMITS.acknowledgeRetryMs);
-    if (!isUp) waits.set('synced for a barrier with', false, 0);
+    if (!isUp) waits.end('synced for a barrier with');
     // A push goes to as many peers as a round does.
     const reachesAll = options.fanOut === 0 || options.fanOut >= traffic.links.length;
     const write = reachesAll && isUp ? this.#unpushed.get(peer) : undefined;
@@ -286,6 +260,9 @@ class Process implements Judge {
     const own = this.#of(ITSELF);
     for (const peer of this.#leaving)
       this.#of(peer).set('sent a removal notice to', this.#traffic.to(peer).inFlight === 0, 0);
+    // The first push may only wait for a sync in flight.
+    const mustPush = this.#newlyHeld.size > 0 && links.every(({ inFlight }) => inFlight === 0);
+    own.set('pushed a held write to any peer', mustPush && hasRounds, 0);
     this.#source = gossip.source;
     own.set('given up its stalled download', this.#source !== undefined, LIMITS.downloadStallMs);
     const hasTicks = hasRounds && links.length > 0;

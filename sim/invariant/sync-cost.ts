@@ -14,7 +14,7 @@ import type { Options } from '../plan/options.ts';
 import type { Effect, Input } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 
-const INVARIANT = 'a node syncs only as much as it has a reason to';
+const INVARIANT = 'a node sends no needless syncs';
 
 /** Pushes, barriers and held answers are over this long after their cause. */
 const AFTERMATH_MS = 7000;

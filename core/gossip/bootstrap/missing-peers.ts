@@ -63,7 +63,7 @@ export class MissingPeers {
 }
 
 /** Earlier releases forward any value, so a malformed one is ignored and not rejected. */
-function readMissingPeers(record: StoredRecord): readonly string[] {
+export function readMissingPeers(record: StoredRecord): readonly string[] {
   const value = registerValue(NODE.stored(record, 'missing'));
   return Array.isArray(value) ? value.filter(isNodeUrl) : [];
 }

@@ -41,9 +41,9 @@ export interface Situation {
   readonly isCalled: boolean;
 }
 
-const INQUIRY_EVERY_MS = 2_000;
+export const INQUIRY_EVERY_MS = 2_000;
 /** How long a decision waits for a handshake that hangs. */
-const RESPONSE_WAIT_MS = 3_000;
+export const RESPONSE_WAIT_MS = 3_000;
 /** How long the peers get to call or answer this process, before it yields on weaker evidence. */
 const GRACE_MS = 10_000;
 /** A restored backup needs one renewal. Two copies that no peer sees would renew in turn forever. */

@@ -69,7 +69,10 @@ export type MembershipView = Pick<
   | 'isGenuine'
 > & {
   readonly announcements: Pick<Announcements, 'own' | 'of' | 'labelOf' | 'has' | 'revision'>;
-  readonly duplicates: Pick<Duplicates, 'hasYielded' | 'hasResumed' | 'mayRenew' | 'isInDoubt'>;
+  readonly duplicates: Pick<
+    Duplicates,
+    'url' | 'hasYielded' | 'hasResumed' | 'mayRenew' | 'isInDoubt'
+  >;
 };
 
 export class Membership {

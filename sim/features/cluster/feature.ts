@@ -10,9 +10,10 @@ import { MUTANTS } from './mutants.ts';
 import { CLUSTER_OPERATIONS, removeLostNodes } from './operations.ts';
 import { rekey, showProgress } from './rekey.ts';
 import { CLUSTER_MODELS } from './results.ts';
+import { shutdown } from './shutdown.ts';
 
 export const CLUSTER: Feature = {
-  checkers: [keyRotation, exclusion, featureGates],
+  checkers: [keyRotation, exclusion, featureGates, shutdown],
   mutants: MUTANTS,
   operations: { ...CLUSTER_OPERATIONS, rekey: job(rekey), 'rekey-progress': job(showProgress) },
   heal: removeLostNodes,

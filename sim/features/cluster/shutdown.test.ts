@@ -1,0 +1,64 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { Leases } from '../../../core/lease/leases.ts';
+import {
+  type Mutation,
+  onCommand,
+  onEffect,
+  type Patch,
+  patch,
+  UNCHANGED,
+} from '../../check/mutant.ts';
+import { SECOND } from '../../lib/clock.ts';
+import type { Options } from '../../plan/options.ts';
+import { findingOf } from '../../testing/small-run.ts';
+import { shutdown } from './shutdown.ts';
+
+/** A node takes the lease for cluster-wide jobs, and then leaves. */
+function leaving(build: Mutation, options: Partial<Options> = {}, patch?: Patch): string {
+  const script = ['take-duty', 'leave'].map((operation, at) => {
+    return { kind: 'operator', atUs: (3 + at) * SECOND, node: 0, operation, with: {} } as const;
+  });
+  const setting = { script, workload: 'acme', patch } as const;
+  return findingOf(shutdown, build, { clients: 0, safetySecs: 10, ...options }, setting);
+}
+
+function withResult(members: object): Mutation {
+  return onEffect(() => (effect) => {
+    if (effect.kind !== 'result' || !effect.result.ok) return [effect];
+    const { value } = effect.result;
+    if (!('left' in value)) return [effect];
+    return [{ ...effect, result: { ok: true, value: { ...value, ...members } } }];
+  });
+}
+
+test('a correct shutdown passes, and so does a release without the command', () => {
+  assert.is(leaving(UNCHANGED), '');
+  assert.is(leaving(UNCHANGED, { older: 1, olderRelease: 1 }), '');
+});
+
+test('a node must release its leases', () => {
+  const keeps = patch(Leases, 'step', (real) => {
+    return function step(this: Leases, monoMs, input) {
+      return input.kind === 'release' ? [] : real.call(this, monoMs, input);
+    };
+  });
+  assert.match(leaving(UNCHANGED, {}, keeps), 'keeps its lease on lease/duty');
+});
+
+test('a node must wait for a peer that is up', () => {
+  const waitsForNoPeer = onCommand('leave', () => ({ to: 'another' }));
+  assert.match(leaving(waitsForNoPeer), 'although n1 may be up');
+});
+
+test('a node must not wait beyond its timeout', () => {
+  const neverEnds = onEffect(() => (effect) => (effect.kind === 'result' ? [] : [effect]));
+  assert.match(leaving(neverEnds), 'has not finished leaving');
+});
+
+test('the result counts the leases, and names only peers that are behind', () => {
+  assert.match(leaving(withResult({ left: 0 })), 'result.left is 0 instead of 1');
+  assert.match(leaving(withResult({ lacking: ['http://n1'] })), 'result.lacking');
+});
+
+test.run();

@@ -1,0 +1,98 @@
+// Checks the command `leave`, which a server sends before it stops. It releases the node's leases,
+// waits no longer than its timeout, gives up early only on unreachable peers, and names exactly the
+// peers that are missing a write of this node.
+// Misses: the release of leases whose records have to be read first.
+
+import { vectorOf } from '../../../core/crdt/replica.ts';
+import { EMPTY_VECTOR, hasUnseenWrites } from '../../../core/crdt/version-vector.ts';
+import { leaseOf } from '../../../core/lease/leases.ts';
+import type { JsonObject } from '../../../core/lib/json.ts';
+import { LIMITS } from '../../../core/lib/limits.ts';
+import { SHUTDOWN_LIMITS } from '../../../core/shutdown.ts';
+import type { Checker, Finding, Observed } from '../../check/checker.ts';
+import { Deadlines } from '../../check/deadlines.ts';
+import { difference } from '../../check/difference.ts';
+import { nodeFinding } from '../../check/explanation.ts';
+import { bodyOf } from '../../check/response-body.ts';
+import { type Judge, perTraffic, type Traffic } from '../../check/traffic.ts';
+import { storedBy } from '../../check/writes.ts';
+import type { WorldView } from '../../world/world.ts';
+
+const INVARIANT = 'a node that stops hands over its leases and its writes';
+
+/** A `leave` that has no result yet. */
+interface Leave {
+  readonly sinceMonoMs: number;
+  readonly deadlines: Deadlines<'finished leaving'>;
+  /** How many leases it has released; undefined if it had to wait for a read. */
+  readonly left: number | undefined;
+}
+
+class Process implements Judge {
+  readonly #traffic: Traffic;
+  /** By request. */
+  readonly #open = new Map<number, Leave>();
+
+  constructor(traffic: Traffic) {
+    this.#traffic = traffic;
+  }
+
+  judge(step: Observed<'step'>, world: WorldView): Finding | undefined {
+    const { input, effects } = step;
+    let wrong: string | undefined;
+    if (input.kind === 'command' && input.command.kind === 'leave') {
+      const hasCommand = world.nodes[step.node]!.release?.commands.includes('leave') ?? true;
+      if (hasCommand) wrong = this.#begin(input.request, step);
+    }
+    for (const [request, leave] of this.#open) {
+      wrong ??= leave.deadlines.takeOverdue();
+      const at = effects.findIndex((one) => one.kind === 'respond' && one.request === request);
+      const effect = effects[at];
+      if (effect?.kind !== 'respond') continue;
+      this.#open.delete(request);
+      // The node's state is that at the end of the step.
+      const isCurrent = !effects.slice(at).some(({ kind }) => kind === 'persist');
+      if (!isCurrent || !this.#traffic.isExact) continue;
+      world.judged();
+      wrong ??= this.#judgeResult(leave, bodyOf(effect.response), step.now.monoMs);
+    }
+    return wrong === undefined ? undefined : nodeFinding(world, INVARIANT, step.node, wrong);
+  }
+
+  #begin(request: number, step: Observed<'step'>): string | undefined {
+    const { context, gossip, isExact } = this.#traffic;
+    const deadlines = new Deadlines<'finished leaving'>(this.#traffic);
+    deadlines.set('finished leaving', true, SHUTDOWN_LIMITS.leaveMs + 2 * LIMITS.waitCheckMs);
+    const released = storedBy(step).filter((record) => leaseOf(record)?.released);
+    const left = isExact ? released.length : undefined;
+    this.#open.set(request, { sinceMonoMs: step.now.monoMs, deadlines, left });
+    if (!isExact || gossip.membership.isStopped) return undefined;
+    const isChallenge = released.some(({ kind }) => kind === 'authorization');
+    if (isChallenge) return 'releases a challenge as it leaves, which may have sent its email';
+    const kept = context.leases!.own.find(({ kind }) => kind !== 'authorization');
+    if (kept === undefined || released.length === SHUTDOWN_LIMITS.leftAtOnce) return undefined;
+    return `keeps its lease on ${kept.kind}/${kept.id} as it leaves`;
+  }
+
+  #judgeResult(leave: Leave, result: JsonObject, monoMs: number): string | undefined {
+    const { context, gossip } = this.#traffic;
+    const { membership, links } = gossip;
+    if (membership.isStopped) return undefined;
+    const behind = membership.peers.filter((peer) => {
+      const { seen = EMPTY_VECTOR } = links.to(peer);
+      return hasUnseenWrites(membership.self.node, vectorOf(context.replica), seen);
+    });
+    const waitedMs = monoMs - leave.sinceMonoMs;
+    const reachable = behind.find((peer) => links.to(peer).mayBeUp());
+    if (reachable !== undefined && waitedMs < SHUTDOWN_LIMITS.leaveMs)
+      return `leaves after ${waitedMs} ms, although ${reachable} may be up and is missing its writes`;
+    const lacking = behind.length > 0 ? behind.map((peer) => membership.urlOf(peer)) : undefined;
+    const wrong = difference('result', result, { left: leave.left ?? result['left'], lacking });
+    return wrong && `runs leave: ${wrong}`;
+  }
+}
+
+export function shutdown(): Checker {
+  const hooks = perTraffic((traffic) => new Process(traffic));
+  return { name: 'shutdown', assumesHonestPeers: true, ...hooks };
+}
