@@ -54,6 +54,16 @@ function expiredAgeMs(leases: Leases, record: StoredRecord, monoMs: number): num
   return mayTakeOver(leases.stateOf(record, monoMs)) ? leases.ageMs(record, monoMs) : undefined;
 }
 
+test('work without a lease is free for one TTL, and is taken over like any other after that', () => {
+  const leases = leasesOf('a');
+  const record = { ...order('x'), fields: { status: 'processing' } };
+  store(leases, record, 0);
+  assert.equal(
+    [TTL_MS - 1, TTL_MS, LAPSE_MS].map((monoMs) => leases.stateOf(record, monoMs)),
+    ['free', 'foreign', 'expired'],
+  );
+});
+
 test("an update resets a lease's age", () => {
   const leases = leasesOf('b');
   store(leases, order('x'), 0);

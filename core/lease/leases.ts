@@ -144,8 +144,7 @@ export class Leases {
     const { ttlMs } = this.#options;
     const ageMs = this.ageMs(record, monoMs);
     if (isOwn) return ageMs >= ttlMs ? 'overdue' : ageMs >= ttlMs / 3 ? 'aging' : 'held';
-    if (ageMs >= ttlMs) return 'foreign';
-    return lease === undefined ? 'free' : 'foreign';
+    return lease === undefined && ageMs < ttlMs ? 'free' : 'foreign';
   }
 
   /** For how long this node has seen the lease unchanged. */

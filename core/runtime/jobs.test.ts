@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { leaseOf } from '../lease/leases.ts';
+import { claim } from '../crdt/lattice.ts';
+import { leaseOf, OWNERSHIP_TTL_MS } from '../lease/leases.ts';
 import { Client, path } from '../testing/client.ts';
 import { Cluster } from '../testing/cluster.ts';
 import { encodeCsr, Rig } from '../testing/rig.ts';
@@ -28,6 +29,18 @@ test('work that began before there were leases belongs to the node that wrote it
     { issues: 1, holder: 'a', watched: 1 },
     { issues: 0, holder: undefined, watched: 1 },
   ]);
+});
+
+test('a lease that no module knows is watched only until it expires', () => {
+  const cluster = new Cluster(['a']);
+  const { leases, now } = cluster.rig('a').node.context;
+  const fields = { claim: claim(undefined, '000000000001-0000-b', 'b') };
+  const record = { kind: 'lease', id: 'of-a-later-release', fields };
+  leases!.step(now.monoMs, { kind: 'stored', record, isActive: true });
+  cluster.rig('a').advance(OWNERSHIP_TTL_MS);
+  assert.is(leases!.size, 1);
+  cluster.rig('a').advance(OWNERSHIP_TTL_MS);
+  assert.is(leases!.size, 0);
 });
 
 test.run();

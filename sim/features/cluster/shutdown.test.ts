@@ -1,25 +1,37 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Leases } from '../../../core/lease/leases.ts';
+import { departureOf } from '../../../core/runtime/leases.ts';
 import {
   type Mutation,
   onCommand,
   onEffect,
+  onStep,
   type Patch,
   patch,
   UNCHANGED,
 } from '../../check/mutant.ts';
 import { SECOND } from '../../lib/clock.ts';
 import type { Options } from '../../plan/options.ts';
+import type { Decision } from '../../plan/plan.ts';
 import { findingOf } from '../../testing/small-run.ts';
 import { shutdown } from './shutdown.ts';
 
+/** The other node goes down first. */
+const PEER_DOWN = {
+  before: [{ kind: 'crash', atUs: 3 * SECOND, node: 1, boundary: 0, downUs: 6 * SECOND }],
+} as const;
+
 /** A node takes the lease for cluster-wide jobs, and then leaves. */
-function leaving(build: Mutation, options: Partial<Options> = {}, patch?: Patch): string {
+function leaving(
+  build: Mutation,
+  options: Partial<Options> = {},
+  { patch, before = [] }: { patch?: Patch; before?: readonly Decision[] } = {},
+): string {
   const script = ['take-duty', 'leave'].map((operation, at) => {
-    return { kind: 'operator', atUs: (3 + at) * SECOND, node: 0, operation, with: {} } as const;
+    return { kind: 'operator', atUs: (4 + at) * SECOND, node: 0, operation, with: {} } as const;
   });
-  const setting = { script, workload: 'acme', patch } as const;
+  const setting = { script: [...before, ...script], workload: 'acme', patch } as const;
   return findingOf(shutdown, build, { clients: 0, safetySecs: 10, ...options }, setting);
 }
 
@@ -43,12 +55,30 @@ test('a node must release its leases', () => {
       return input.kind === 'release' ? [] : real.call(this, monoMs, input);
     };
   });
-  assert.match(leaving(UNCHANGED, {}, keeps), 'keeps its lease on lease/duty');
+  assert.match(leaving(UNCHANGED, {}, { patch: keeps }), 'keeps its lease on lease/duty');
 });
 
 test('a node must wait for a peer that is up', () => {
   const waitsForNoPeer = onCommand('leave', () => ({ to: 'another' }));
   assert.match(leaving(waitsForNoPeer), 'although n1 may be up');
+});
+
+test('a node must try a peer again that is down', () => {
+  const options = { gossipIntervalMs: 500, exchangeTimeoutMs: 300 };
+  assert.is(leaving(UNCHANGED, options, PEER_DOWN), '');
+  const skipsRetry = onCommand('leave', () => ({ to: 'n1' }));
+  assert.match(leaving(skipsRetry, options, PEER_DOWN), 'without trying n1 again');
+});
+
+test("a node must not take the log's write slot back", () => {
+  const returnsAtOnce = onStep((step, { machine }) => (now, input) => {
+    const effects = step(now, input);
+    departureOf(machine.node!.context).untilMonoMs = 0;
+    return effects;
+  });
+  const options = { logSecs: 1, manualPerHour: 7200 };
+  assert.is(leaving(UNCHANGED, options, PEER_DOWN), '');
+  assert.match(leaving(returnsAtOnce, options, PEER_DOWN), 'write slot although it is leaving');
 });
 
 test('a node must not wait beyond its timeout', () => {

@@ -1,11 +1,11 @@
-// Checks the command `leave`, which a server sends before it stops. It releases the node's leases,
-// waits no longer than its timeout, gives up early only on unreachable peers, and names exactly the
-// peers that are missing a write of this node.
+// Checks the command `leave`, which a server sends before it stops. It releases the node's leases and
+// does not take the log's back. It tries every peer again, gives up early only on unreachable ones,
+// keeps to its timeout, and names exactly the peers that are missing a write of this node.
 // Misses: the release of leases whose records have to be read first.
 
 import { vectorOf } from '../../../core/crdt/replica.ts';
 import { EMPTY_VECTOR, hasUnseenWrites } from '../../../core/crdt/version-vector.ts';
-import { leaseOf } from '../../../core/lease/leases.ts';
+import { LEASE, leaseOf } from '../../../core/lease/leases.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
 import { SHUTDOWN_LIMITS } from '../../../core/shutdown.ts';
@@ -15,7 +15,7 @@ import { difference } from '../../check/difference.ts';
 import { nodeFinding } from '../../check/explanation.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { type Judge, perTraffic, type Traffic } from '../../check/traffic.ts';
-import { storedBy } from '../../check/writes.ts';
+import { isMergeAt, storedBy } from '../../check/writes.ts';
 import type { WorldView } from '../../world/world.ts';
 
 const INVARIANT = 'a node that stops hands over its leases and its writes';
@@ -32,6 +32,7 @@ class Process implements Judge {
   readonly #traffic: Traffic;
   /** By request. */
   readonly #open = new Map<number, Leave>();
+  #awayUntilMonoMs = 0;
 
   constructor(traffic: Traffic) {
     this.#traffic = traffic;
@@ -39,10 +40,10 @@ class Process implements Judge {
 
   judge(step: Observed<'step'>, world: WorldView): Finding | undefined {
     const { input, effects } = step;
-    let wrong: string | undefined;
+    let wrong = step.now.monoMs < this.#awayUntilMonoMs ? this.#judgeClaims(step) : undefined;
     if (input.kind === 'command' && input.command.kind === 'leave') {
       const hasCommand = world.nodes[step.node]!.release?.commands.includes('leave') ?? true;
-      if (hasCommand) wrong = this.#begin(input.request, step);
+      if (hasCommand) wrong = this.#begin(input.request, step) ?? wrong;
     }
     for (const [request, leave] of this.#open) {
       wrong ??= leave.deadlines.takeOverdue();
@@ -67,11 +68,27 @@ class Process implements Judge {
     const left = isExact ? released.length : undefined;
     this.#open.set(request, { sinceMonoMs: step.now.monoMs, deadlines, left });
     if (!isExact || gossip.membership.isStopped) return undefined;
+    this.#awayUntilMonoMs = step.now.monoMs + SHUTDOWN_LIMITS.awayMs;
+    const skipped = gossip.membership.peers.find((peer) => !gossip.links.to(peer).mayBeUp());
+    if (skipped !== undefined) return `leaves without trying ${skipped} again`;
     const isChallenge = released.some(({ kind }) => kind === 'authorization');
     if (isChallenge) return 'releases a challenge as it leaves, which may have sent its email';
     const kept = context.leases!.own.find(({ kind }) => kind !== 'authorization');
     if (kept === undefined || released.length === SHUTDOWN_LIMITS.leftAtOnce) return undefined;
     return `keeps its lease on ${kept.kind}/${kept.id} as it leaves`;
+  }
+
+  /** A server that is stopping no longer asks for the other lease, that of cluster-wide jobs. */
+  #judgeClaims({ effects }: Observed<'step'>): string | undefined {
+    const { node } = this.#traffic.context.options;
+    const written = effects.flatMap((effect, at) => {
+      return effect.kind === 'persist' && !isMergeAt(effects, at) ? effect.records : [];
+    });
+    const slot = written.find(({ kind, id }) => kind === LEASE.name && id.startsWith('log/'));
+    const lease = slot && leaseOf(slot);
+    return lease?.node === node && !lease.released
+      ? "claims the log's write slot although it is leaving"
+      : undefined;
   }
 
   #judgeResult(leave: Leave, result: JsonObject, monoMs: number): string | undefined {
