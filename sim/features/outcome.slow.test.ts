@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import type { Checker } from '../check/checker.ts';
 import { AKAMU } from '../features.ts';
 import { quiet } from '../options/table.ts';
+import type { Options } from '../plan/options.ts';
 import { run } from '../run.ts';
 import { defaultPlan } from '../workloads.ts';
 import type { Effect } from '../world/types.ts';
@@ -12,7 +13,13 @@ import type { Effect } from '../world/types.ts';
 const OPTIONS = quiet({ nodes: 1, clients: 2, safetySecs: 30, flowsPerHour: 720, followUps: 1 });
 
 /** The first finding of a checker that sees `to` in place of `from` in the effects of one kind. */
-function findingOf(name: string, kind: Effect['kind'], from: string, to: string): string {
+function findingOf(
+  name: string,
+  kind: Effect['kind'],
+  from: string,
+  to: string,
+  options: Partial<Options> = {},
+): string {
   const altered = (effect: Effect): Effect => {
     if (effect.kind !== kind) return effect;
     const text = JSON.stringify(effect);
@@ -24,7 +31,7 @@ function findingOf(name: string, kind: Effect['kind'], from: string, to: string)
       seen.kind === 'step' ? { ...seen, effects: seen.effects.map(altered) } : seen,
       world,
     );
-  const plan = defaultPlan(1, { ...OPTIONS, operatorsPerHour: 720 }, 'acme');
+  const plan = defaultPlan(1, { ...OPTIONS, operatorsPerHour: 720, ...options }, 'acme');
   const { violations } = run(plan, { ...AKAMU, checkers: [() => ({ ...checker, observe })] });
   return violations[0]?.explanation.at(-1) ?? '';
 }
@@ -45,6 +52,26 @@ for (const [name, kind, from, to, expected] of ALTERATIONS) {
     assert.match(findingOf(name, kind, from, to), expected);
   });
 }
+
+const FIRST_RELEASE = { older: 1, olderRelease: 1 };
+
+test('a node of an earlier release is judged too', () => {
+  const found = (name: string, kind: Effect['kind'], from: string, to: string) =>
+    findingOf(name, kind, from, to, FIRST_RELEASE);
+  assert.match(found('transactions', 'respond', 'rel=\\"up', 'rel=\\"down'), 'headers.Link is');
+  assert.match(found('transactions', 'validate', '"ca.sim"', '"x.sim"'), 'caaIdentities.0 is');
+  assert.match(found('results', 'respond', 'unknown_route', 'conflict'), 'code is "conflict"');
+});
+
+test('what an earlier release does differently is excused and counted', () => {
+  const checkers = AKAMU.checkers.filter((create) =>
+    /^(?:transactions|results)$/.test(create().name),
+  );
+  const plan = defaultPlan(1, { ...OPTIONS, ...FIRST_RELEASE, edgeCases: 60 }, 'acme');
+  const { violations, excused } = run(plan, { ...AKAMU, checkers });
+  assert.equal(violations, []);
+  assert.ok(excused['earlier-release']! > 0);
+});
 
 test('every edge case gets the response that its table or the model expects', () => {
   const plan = defaultPlan(1, { ...OPTIONS, edgeCases: 60 }, 'acme');

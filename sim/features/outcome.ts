@@ -2,7 +2,7 @@
 // response, the fields that it writes and the events that it audits.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
-import { keyText, type StoredRecord } from '../../core/crdt/record.ts';
+import { type Fields, keyText, type StoredRecord } from '../../core/crdt/record.ts';
 import { featureGate } from '../../core/gossip/versions/gates.ts';
 import type { Feature } from '../../core/gossip/versions/protocol.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
@@ -10,7 +10,7 @@ import type { Hooks, Observed } from '../check/checker.ts';
 import { difference } from '../check/difference.ts';
 import { nodeFinding } from '../check/explanation.ts';
 import { type Held, perWrite, type Reply, storedBy } from '../check/writes.ts';
-import { asSeenBy } from '../world/release.ts';
+import { asSeenBy, knownFields } from '../world/release.ts';
 import type { Effect } from '../world/types.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
@@ -150,9 +150,11 @@ export function perTransaction(judge: Judge): Hooks {
 
 /** Describes the first way in which a transaction differs from what it must do. */
 export function wrongChanges(
-  { records, effects, before, after, hasSynced }: Scene & Partial<Answered>,
-  { writes = {}, events = [], needsSync }: Changes,
+  scene: Scene & Partial<Answered>,
+  changes: Changes,
 ): string | undefined {
+  const { node, records, effects, before, after, hasSynced } = scene;
+  const { writes = {}, events = [], needsSync } = forRelease(changes, scene);
   if (needsSync && !hasSynced) return 'it has not synced with its peers';
   for (const [key, fields = {}] of Object.entries(writes)) {
     const at = key.indexOf('/');
@@ -167,7 +169,8 @@ export function wrongChanges(
   for (const record of records) {
     const key = keyText(record);
     const old = before(record.kind, record.id)?.fields ?? {};
-    for (const [field, value] of record.kind === 'audit' ? [] : Object.entries(record.fields)) {
+    const { fields } = asSeenBy(node.release, record);
+    for (const [field, value] of record.kind === 'audit' ? [] : Object.entries(fields)) {
       if (field in (writes[key] ?? {}) || IGNORED_FIELDS.includes(field)) continue;
       if (sameJson(value, old[field] ?? null)) continue;
       if (isOwn || REQUESTED.test(`${key}.${field}`)) return `${key}.${field} is written`;
@@ -178,6 +181,26 @@ export function wrongChanges(
     effect.kind === 'log' && effect.event ? [{ ...effect.fields, event: effect.event }] : [],
   );
   return difference('events', audited, events);
+}
+
+/** An earlier release omits the fields that it does not know, or stores them in another form. */
+function forRelease(changes: Changes, { node: { release }, world }: Scene): Changes {
+  if (release === undefined) return changes;
+  const writes: { [key: string]: Fields } = {};
+  let isOmitted = false;
+  for (const [key, expected = {}] of Object.entries(changes.writes ?? {})) {
+    const [kind = ''] = key.split('/');
+    const fields = expected as Fields;
+    const stored = knownFields(release, kind, release.spell?.(fields) ?? fields);
+    isOmitted ||= Object.keys(fields).some(
+      (name) => fields[name] !== undefined && !(name in stored),
+    );
+    writes[key] = stored;
+  }
+  if (!world.excused('earlier-release', isOmitted)) return { ...changes, writes };
+  // Events are compared only if they follow a commit.
+  const commits = Object.values(writes).some((fields) => Object.keys(fields).length > 0);
+  return { ...changes, writes, ...(!commits && { events: [] }) };
 }
 
 /** The value of a register, or else the field itself. */

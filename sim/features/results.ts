@@ -1,6 +1,6 @@
 // Compares the result of each command, and all that it writes and audits, with the reference model
 // of its feature.
-// Misses: 503s (reasons-for-503.ts), commands without a model, and nodes of an earlier release.
+// Misses: 503s (reasons-for-503.ts), and commands without a model.
 
 import type { Command } from '../../core/modules.ts';
 import type { Refusal } from '../../core/runtime/result.ts';
@@ -30,10 +30,14 @@ const REFUSALS = new WeakMap<Command, Expected>();
 export function results(models: CommandModels): Checker {
   const reply = (answered: Answered): string | undefined => {
     const { input, response, node, world } = answered;
-    if (input.kind !== 'command' || response.status === 503 || node.release) return undefined;
+    if (input.kind !== 'command' || response.status === 503) return undefined;
     const { command } = input;
     const model = (models as { readonly [kind: string]: Model<never> })[command.kind];
-    const expected = REFUSALS.get(command) ?? model?.(command as never, answered);
+    if (model === undefined && !REFUSALS.has(command)) return undefined;
+    const isUnknown = node.release?.commands.includes(command.kind) === false;
+    const expected = world.excused('earlier-release', isUnknown)
+      ? refused('unknown_route')
+      : (REFUSALS.get(command) ?? model?.(command as never, answered));
     if (expected === undefined) return undefined;
     world.judged();
     const wrong =

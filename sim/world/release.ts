@@ -1,6 +1,6 @@
 // Which node runs an earlier release at what time, and what that release sees.
 
-import type { StoredRecord } from '../../core/crdt/record.ts';
+import type { Fields, StoredRecord } from '../../core/crdt/record.ts';
 import { FEATURES, PROTOCOL } from '../../core/gossip/versions/protocol.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Options } from '../plan/options.ts';
@@ -43,9 +43,12 @@ export function isExempt({ release }: Versioned, checker: string) {
 /** A record without the fields that the handlers of a release cannot see. */
 export function asSeenBy(release: Release | undefined, record: StoredRecord): StoredRecord {
   if (release === undefined) return record;
-  const known = release.kinds.find(({ name }) => name === record.kind)?.fields ?? {};
-  const fields = Object.entries(record.fields).filter(([name]) => Object.hasOwn(known, name));
-  return { ...record, fields: Object.fromEntries(fields) };
+  return { ...record, fields: knownFields(release, record.kind, record.fields) };
+}
+
+export function knownFields({ kinds }: Release, kind: string, fields: Fields): Fields {
+  const known = kinds.find(({ name }) => name === kind)?.fields ?? {};
+  return Object.fromEntries(Object.entries(fields).filter(([name]) => Object.hasOwn(known, name)));
 }
 
 /** When a node is upgraded; infinite if that is not before the faults end. */

@@ -1,7 +1,7 @@
 // Compares everything ACME does with the reference model: every header and member of a response, every
 // field that is stored, every audit event, and every request to the validator or the signer.
 // answers.ts checks that the status of a response is the right one.
-// Misses: 503s, results that waited for the disk, and the writes of earlier releases.
+// Misses: 503s, and results that waited for the disk.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
@@ -41,7 +41,7 @@ export function transactions(): Checker {
 function wrongReply(answered: Answered): string | undefined {
   const { input, response, node, world } = answered;
   if (input.kind !== 'request' || response.from !== undefined) return undefined;
-  if (response.status === 503 || isExempt(node, 'answers')) return undefined;
+  if (response.status === 503) return undefined;
   world.judged();
   const { web } = input;
   const metadata = metadataOf(web);
@@ -50,15 +50,17 @@ function wrongReply(answered: Answered): string | undefined {
   const exchange = { ...answered, ...metadata, web, id };
   const isSuccess = response.status < 400 && web.method !== 'OPTIONS';
   const changes = (): string | undefined =>
-    node.release
-      ? undefined
-      : wrongChanges(exchange, (isSuccess && CHANGES[route]?.(exchange)) || {});
+    wrongChanges(exchange, (isSuccess && CHANGES[route]?.(exchange)) || {});
   // The models read the records that a valid request has created.
   const wrong =
     isSuccess && !isStored(exchange)
       ? `it succeeds with ${response.status}`
       : (wrongDocument(exchange) ?? changes() ?? wrongHaste(exchange));
-  return wrong && `answers ${web.method} ${web.target}: ${wrong}`;
+  if (wrong === undefined) return undefined;
+  // Some requests are invalid because of profiles or STAR terms, which the first release ignores.
+  if (world.excused('earlier-release', !metadata.isGenuine && isExempt(node, 'answers')))
+    return undefined;
+  return `answers ${web.method} ${web.target}: ${wrong}`;
 }
 
 /** A poll waits a while for work in progress, so that a client gets the result sooner. */
@@ -184,8 +186,7 @@ function methodsOf(route: string): string {
 }
 
 function wrongCommit(scene: Scene): string | undefined {
-  const { step, records, before, node, world } = scene;
-  if (node.release) return undefined;
+  const { step, records, before, world } = scene;
   const { input } = step;
   const changes = (kind: string, id: string, ...fields: readonly string[]): boolean => {
     const record = records.find((each) => each.kind === kind && each.id === id);
@@ -210,7 +211,6 @@ function wrongEffect(effect: Effect, sceneOf: () => Scene): string | undefined {
   const { kind } = effect;
   if (kind !== 'validate' && kind !== 'issue' && kind !== 'build-crl') return undefined;
   const scene = sceneOf();
-  if (scene.node.release) return undefined;
   scene.world.judged();
   if (kind === 'validate')
     return prefixed(`validates ${effect.authorization}`, wrongAttempt(effect, scene));

@@ -47,7 +47,7 @@ export function newOrder(exchange: Exchange): Changes {
   const granted = names.filter((_, at) => authorizationSpec(proofs[at]!).grantedBy !== undefined);
   const kid = granted.length === 0 ? undefined : bindingOf(exchange)?.kid;
   const { issuer, period } = issuerOf(exchange, names[0]!.type === 'email');
-  const autoRenewal = renewalOf(payload['auto-renewal']);
+  const autoRenewal = policy.autoRenewal && renewalOf(payload['auto-renewal']);
   const { replaces } = payload;
   const replaced = issued(before, serialOfRenewal(String(replaces)) ?? '')?.id;
   const endMs = Math.min(nowMs + policy.orderExpiryMs, period.notAfterMs ?? Infinity);
