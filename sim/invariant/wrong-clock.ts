@@ -10,6 +10,7 @@ import type { Invariant } from '../check/invariants.ts';
 import { MS } from '../lib/clock.ts';
 import { CLIENTS, endUs } from '../plan/plan.ts';
 import type { Observation } from '../world/observation.ts';
+import { hasFeature } from '../world/release.ts';
 import { WRONG_CLOCK } from '../world/shell.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -33,9 +34,10 @@ class Past {
   /** The peers that each process has synced with. */
   readonly synced: Set<string>[] = [];
   readonly jumped = new Set<number>();
+  /** The nodes whose clock jumped before their current process had synced with a peer. */
+  readonly missedJump = new Set<number>();
   /** Each machine's clocks when the run began. */
   first: readonly Now[] | undefined;
-  hadOlder = false;
   hasFault = false;
   steadyFromUs = 0;
   hiddenUntilUs = -Infinity;
@@ -65,7 +67,7 @@ function follow(past: Past, seen: Observation, { nodes }: WorldView): void {
   if (seen.kind === 'start') {
     past.first ??= nodes.map((node) => node.now());
     past.synced[seen.node] = new Set();
-    past.hadOlder ||= nodes[seen.node]!.release !== undefined;
+    if (past.jumped.has(seen.node)) past.missedJump.add(seen.node);
   } else if (seen.kind === 'dropped') {
     if (seen.message.from < CLIENTS && seen.message.to < CLIENTS) past.lostUs = seen.atUs;
   } else if (seen.kind === 'fault') {
@@ -73,6 +75,7 @@ function follow(past: Past, seen: Observation, { nodes }: WorldView): void {
     past.hasFault = true;
     const isJump = decision.kind === 'clock' && decision.monoByUs === 0 && !decision.wallPpm;
     const untilUs = TRANSIENT.has(decision.kind) ? Math.max(seen.atUs, endUs(decision)) : Infinity;
+    if (isJump && !past.synced[decision.node]?.size) past.missedJump.add(decision.node);
     if (isJump) past.jumped.add(decision.node);
     else if (decision.kind !== 'crash') past.hiddenUntilUs = Math.max(past.hiddenUntilUs, untilUs);
   } else if (seen.kind === 'step') {
@@ -96,6 +99,8 @@ function judge(past: Past, node: number, isServed: boolean, world: WorldView): F
   if (gaps.length > 0 && (outvoted ?? cutOff) !== undefined) world.judged();
   if (outvoted !== isServed && cutOff !== isServed) return undefined;
   if (world.excused('clock-doubt', mayBeMisled(past, isServed, world))) return undefined;
+  if (world.excused('earlier-release', isServed && cannotLearnOfJump(node, past, world)))
+    return undefined;
   const [ifServed, ifRejected]: [Invariant, Invariant] =
     outvoted === isServed
       ? [
@@ -127,6 +132,12 @@ function mayBeMisled(past: Past, isServed: boolean, world: WorldView): boolean {
   return hasDrifted || nowUs < untilUs + resyncMs * MS + steadyUs(world);
 }
 
+/** Of two nodes, one that has missed its own jump depends on its peer to report it. */
+function cannotLearnOfJump(node: number, { missedJump }: Past, { nodes }: WorldView): boolean {
+  if (nodes.length !== 2 || !missedJump.has(node)) return false;
+  return !hasFeature(nodes[1 - node]!, 'clock-reports');
+}
+
 /** False unless two peers are far off in one direction. True if all agree, and two have synced. */
 function isOutvoted(gaps: number[], synced: number, { options }: WorldView): boolean | undefined {
   const farMs = Math.min(LIMIT_MS - TRANSIT_MS, options.clockToleranceSecs * 500);
@@ -142,7 +153,7 @@ function isOutvoted(gaps: number[], synced: number, { options }: WorldView): boo
  */
 function isCutOff(node: number, gaps: number[], past: Past, world: WorldView) {
   const { nodes, clockToleranceSecs } = world.options;
-  const { jumped, first, hadOlder } = past;
+  const { jumped, first } = past;
   if (2 * (gaps.filter((ms) => Math.abs(ms) < SLACK_MS).length + 1) > nodes) return false;
   const wrongMs = Math.min(clockToleranceSecs * 1000 + SLACK_MS, LIMIT_MS + TRANSIT_MS);
   if (gaps.some((ms) => Math.abs(ms) < wrongMs)) return undefined;
@@ -150,5 +161,5 @@ function isCutOff(node: number, gaps: number[], past: Past, world: WorldView) {
   const hasWitness =
     jumped.size === 1 && world.nodes.some(({ index, boot }) => boot === 1 && !jumped.has(index));
   const hadSameTime = first![0]!.wallMs === first![1]!.wallMs;
-  return hasWitness && hadSameTime && !hadOlder ? jumped.has(node) : undefined;
+  return hasWitness && hadSameTime ? jumped.has(node) : undefined;
 }
