@@ -260,6 +260,8 @@ function* unsettled(
     if (wait !== undefined) yield { ...wait, who: actor.name };
   }
   for (const checker of recorder.eachChecker()) {
+    // The run does not wait for such a checker. `conclude` counts it if it is still unsettled.
+    if (recorder.mayBeMisled(checker)) continue;
     const wait = waitOf(checker.unsettled?.(world));
     if (wait !== undefined) yield { ...wait, who: checker.name };
   }
@@ -267,6 +269,13 @@ function* unsettled(
 
 function conclude(world: Simulation, recorder: Recorder): void {
   for (const checker of recorder.eachChecker()) {
+    if (recorder.mayBeMisled(checker)) {
+      recorder.excuseFindings(() => [
+        checker.unsettled?.(world),
+        ...(checker.atEnd?.(world) ?? []),
+      ]);
+      continue;
+    }
     for (const finding of checker.atEnd?.(world) ?? [])
       recorder.report(checker.name, { ...finding, isFinal: true });
     for (const [name, count] of checker.marks?.() ?? []) recorder.mark(name, count);

@@ -98,7 +98,7 @@ export class Simulation implements World, Environment {
     this.liars = new ByzantineNodes(
       options,
       this.draws,
-      (name, node) => this.#noteLie(name, node),
+      (name, node) => this.mark(name, node),
       parts.application.pollLies,
     );
     this.network = new Network(this);
@@ -279,13 +279,6 @@ export class Simulation implements World, Environment {
 
   died(node: number, downUs: number): void {
     this.startLater(node, downUs > 0 ? downUs : RESTART_US);
-  }
-
-  /** Some checkers could not even read a forged message, so they stop before the first is sent. */
-  #noteLie(name: string, node: number): void {
-    if (this.excused('forged-data', !this.ledger.hasForgery))
-      this.#recorder.dismiss(({ assumesHonestPeers = false }) => assumesHonestPeers);
-    this.mark(name, node);
   }
 
   /** Sends an operator's request to a node's admin listener. */

@@ -7,7 +7,7 @@ import { RETIRED_LIMITS } from './plan/limits.ts';
 import { defaultPlan } from './workloads.ts';
 
 const PLANS = Array.from({ length: 40 }, (_, index) => defaultPlan(index + 1, {}, 'any'));
-/** Byzantine nodes turn many checkers off, so they get a swarm of their own. */
+/** Forged data excuses the findings of many checkers, so Byzantine nodes get a swarm of their own. */
 const EXEMPT = ['liars', 'liesPpm', ...Object.keys(RETIRED_LIMITS)];
 
 test('the first 40 seeds vary every option, apart from Byzantine nodes', () => {

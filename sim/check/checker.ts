@@ -60,7 +60,7 @@ export interface Checker {
   readonly name: string;
   /** The kinds of observation that `observe` receives. */
   readonly watches: readonly ObservationKind[];
-  /** The checker assumes honest peers, so it stops when a Byzantine node first forges a message. */
+  /** Once a forged message has reached a node, `forged-data` excuses each of its findings. */
   readonly assumesHonestPeers?: boolean;
   observe(observation: Observation, world: WorldView): Finding | undefined;
   /**

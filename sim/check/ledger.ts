@@ -46,8 +46,10 @@ export class Ledger implements LedgerView {
     this.#clocks.observe(seen);
     if (seen.kind === 'durable' || seen.kind === 'replayed') this.#commit(seen);
     else if (seen.kind === 'disk') this.#replace(seen);
-    else if (seen.kind === 'mark') this.hasForgery ||= seen.name.startsWith('lie: ');
-    else if (seen.kind === 'start') {
+    else if (seen.kind === 'delivered') {
+      const { original, to } = seen.message;
+      this.hasForgery ||= original !== undefined && this.#world.nodes[to]!.isUp;
+    } else if (seen.kind === 'start') {
       const volume = this.volume(seen.node);
       if (volume.id !== undefined && volume.id !== seen.id) this.#displacedIds.add(volume.id);
       volume.id = seen.id;

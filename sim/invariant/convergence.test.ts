@@ -30,7 +30,7 @@ test('equal nodes have settled', () => {
 test('two timestamps for one deletion are caught, unless a message was forged', () => {
   const findings = [false, true].map((isForged) => {
     const history = new History(convergence());
-    if (isForged) history.see({ kind: 'mark', atUs: 0, node: 1, name: 'lie: a later time' });
+    if (isForged) history.forge(1, 0);
     for (const node of [0, 1]) {
       const deleted = { at: stamp(node), value: true };
       const metadata = node === 0 ? {} : { 'replica/seen/n0.1': '1' };

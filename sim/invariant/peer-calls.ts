@@ -86,7 +86,7 @@ export function peerCalls(): Checker {
       return nodeFinding(world, INVARIANT, node, what);
     },
   });
-  return { name: 'peer-calls', assumesHonestPeers: true, ...hooks };
+  return { name: 'peer-calls', ...hooks };
 }
 
 function overdue(at: AtNode, node: number, world: WorldView): Finding | undefined {

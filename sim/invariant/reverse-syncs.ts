@@ -53,7 +53,9 @@ export function reverseSyncs(): Checker {
     delivered: ({ message: { to, senderId, content } }) => {
       if (content.kind === 'page') link(to, senderId).failures = 0;
     },
-    sent: ({ message: { from, to, content } }, world) => {
+    sent: ({ message }, world) => {
+      const { from, to } = message;
+      const content = message.original ?? message.content;
       // Only a sync response names a protocol, and only if both nodes have one.
       if (content.kind !== 'page' || !isJsonObject(content.page) || !content.page['protocol'])
         return;
@@ -74,5 +76,5 @@ export function reverseSyncs(): Checker {
       return nodeFinding(world, INVARIANT, from, `cannot call n${to}, but sends it no invitation`);
     },
   });
-  return { name: 'reverse-syncs', assumesHonestPeers: true, ...hooks };
+  return { name: 'reverse-syncs', ...hooks };
 }

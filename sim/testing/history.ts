@@ -22,6 +22,7 @@ export class History {
   readonly disks: Disk[];
   readonly findings: Finding[] = [];
   readonly unlisted: Set<number> = new Set();
+  readonly paused: Set<number> = new Set();
   readonly world: WorldView;
   readonly #checker: Checker;
   readonly #ledger: Ledger;
@@ -69,7 +70,8 @@ export class History {
 
   #view(disk: Disk, index: number): WorldView['nodes'][number] {
     const now = { wallMs: EPOCH_MS, monoMs: 1 };
-    const state = { isUp: true, isReady: true, isPaused: false, boot: 1, now: () => now };
+    const isPaused = this.paused.has(index);
+    const state = { isUp: true, isReady: true, isPaused, boot: 1, now: () => now };
     return { index, id: `n${index}`, disk, policy: POLICY, ...state };
   }
 
@@ -163,6 +165,13 @@ export class History {
 
   visible(node: number, effect: Effect): void {
     this.see({ kind: 'visible', atUs: ++this.#atUs, node, effect });
+  }
+
+  /** A forged message reaches a node. */
+  forge(from: number, to: number): void {
+    const original = { kind: 'unreachable', exchange: 1, boot: 1 } as const;
+    const message = { id: 1, from, to, content: { ...original, exchange: 2 }, original };
+    this.see({ kind: 'delivered', atUs: ++this.#atUs, message });
   }
 
   /** A request reaches the core of a node. */

@@ -6,6 +6,7 @@ import type { Checker, CheckerFactory, Finding, Violation } from '../check/check
 import { RunningHash } from '../lib/hash.ts';
 import type { Allowance } from '../world/allowances.ts';
 import type { Observation, ObservationKind } from '../world/observation.ts';
+import type { Unsettled } from '../world/wait.ts';
 import type { WorldView } from '../world/world.ts';
 import { foldObservation } from './hash.ts';
 import { LastChanges } from './last-changes.ts';
@@ -28,7 +29,7 @@ export class Recorder {
   readonly judged: Map<string, number> = new Map();
   readonly excused: Map<Allowance, number> = new Map();
   readonly violations: Violation[] = [];
-  checkers: readonly Checker[];
+  readonly checkers: readonly Checker[];
   readonly tracers: readonly Tracer[];
   readonly lastChanges: LastChanges;
   readonly #watching = new Map<ObservationKind, Checker[]>();
@@ -89,16 +90,27 @@ export class Recorder {
     if (watching === undefined) return;
     for (const checker of watching) {
       this.#current = checker;
+      if (this.mayBeMisled(checker)) {
+        this.excuseFindings(() => [checker.observe(observation, this.#world)]);
+        continue;
+      }
       const finding = checker.observe(observation, this.#world);
       if (finding !== undefined) this.report(checker.name, finding);
     }
   }
 
-  /** Stops these checkers for the rest of the run. */
-  dismiss(isDismissed: (checker: Checker) => boolean): void {
-    const keep = (checkers: readonly Checker[]) => checkers.filter((one) => !isDismissed(one));
-    this.checkers = keep(this.checkers);
-    for (const [kind, checkers] of this.#watching) this.#watching.set(kind, keep(checkers));
+  /** Whether a checker assumes honest peers, although a forged message has reached a node. */
+  mayBeMisled({ assumesHonestPeers = false }: Checker): boolean {
+    return assumesHonestPeers && this.#world.ledger.hasForgery;
+  }
+
+  /** Counts what such a checker finds. It may also throw on malformed data, which counts as one. */
+  excuseFindings(check: () => readonly (Finding | Unsettled)[]): void {
+    try {
+      for (const finding of check()) if (finding !== undefined) this.countExcused('forged-data');
+    } catch {
+      this.countExcused('forged-data');
+    }
   }
 
   /** Yields each checker, and credits it with what is judged until the next. */
@@ -106,8 +118,9 @@ export class Recorder {
     for (this.#current of this.checkers) yield this.#current;
   }
 
+  /** A case counts only if it could have failed the run. */
   countJudged(): void {
-    add(this.judged, this.#current.name, 1);
+    if (!this.mayBeMisled(this.#current)) add(this.judged, this.#current.name, 1);
   }
 
   countExcused(allowance: Allowance): void {

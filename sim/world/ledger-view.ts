@@ -44,7 +44,7 @@ export interface LedgerView {
    * node still takes over the vector, so it lacks what was swept until a repair brings it.
    */
   readonly ignoredDay: number;
-  /** A Byzantine node has forged a message. Gossip can carry its effects to any node and record. */
+  /** A forged message has reached a running node. Gossip can carry its effects to any other. */
   readonly hasForgery: boolean;
   /** Whether damage has hit this row, and some disk has lacked one of its writes ever since. */
   isUnrepaired(key: string): boolean;

@@ -87,6 +87,8 @@ export interface Message {
   readonly senderId?: string;
   readonly to: Endpoint;
   readonly content: Content;
+  /** Set if a Byzantine sender has forged `content`: what its honest core sent. */
+  readonly original?: Content;
 }
 
 /**

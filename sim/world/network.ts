@@ -88,7 +88,8 @@ export class Network {
     const sending = { link, key, due: link.pending.due(content.kind, queue.nowUs) };
     const sender = isClient(from) ? { from } : { from, senderId: this.#host.idOf(from) };
     const altered = this.#altered(sending, content);
-    const message = { id: ++this.#messages, ...sender, to, content: altered };
+    const forgery = altered !== content && { original: content };
+    const message = { id: ++this.#messages, ...sender, to, content: altered, ...forgery };
     for (const decision of sending.due) {
       if (decision.fate !== 'altered') this.#apply(link, decision);
     }
