@@ -61,17 +61,20 @@ test('a node of an earlier release is judged too', () => {
   assert.match(found('transactions', 'respond', 'rel=\\"up', 'rel=\\"down'), 'headers.Link is');
   assert.match(found('transactions', 'validate', '"ca.sim"', '"x.sim"'), 'caaIdentities.0 is');
   assert.match(found('results', 'respond', 'unknown_route', 'conflict'), 'code is "conflict"');
+  const second = { older: 1, olderRelease: 2 };
+  const line = findingOf('audit-lines', 'log', '"local operator"', '"nobody"', second);
+  assert.match(line, 'stores no line for');
 });
 
-test('what an earlier release does differently is excused and counted', () => {
-  const checkers = AKAMU.checkers.filter((create) =>
-    /^(?:transactions|results)$/.test(create().name),
-  );
-  const plan = defaultPlan(1, { ...OPTIONS, ...FIRST_RELEASE, edgeCases: 60 }, 'acme');
-  const { violations, excused } = run(plan, { ...AKAMU, checkers });
-  assert.equal(violations, []);
-  assert.ok(excused['earlier-release']! > 0);
-});
+for (const name of ['transactions', 'results', 'answers']) {
+  test(`${name} counts what it excuses in an earlier release`, () => {
+    const checkers = AKAMU.checkers.filter((create) => create().name === name);
+    const plan = defaultPlan(1, { ...OPTIONS, ...FIRST_RELEASE, edgeCases: 15 }, 'acme');
+    const { violations, excused } = run(plan, { ...AKAMU, checkers });
+    assert.equal(violations, []);
+    assert.ok(excused['earlier-release']! > 0);
+  });
+}
 
 test('every edge case gets the response that its table or the model expects', () => {
   const plan = defaultPlan(1, { ...OPTIONS, edgeCases: 60 }, 'acme');

@@ -7,6 +7,7 @@ import type { Refusal } from '../../core/runtime/result.ts';
 import type { Checker } from '../check/checker.ts';
 import { difference, SOME_TEXT } from '../check/difference.ts';
 import { bodyOf } from '../check/response-body.ts';
+import type { Versioned } from '../world/release.ts';
 import { type Answered, type Changes, perTransaction, wrongChanges } from './outcome.ts';
 
 export type CommandOf<K extends Command['kind']> = Extract<Command, { readonly kind: K }>;
@@ -34,8 +35,7 @@ export function results(models: CommandModels): Checker {
     const { command } = input;
     const model = (models as { readonly [kind: string]: Model<never> })[command.kind];
     if (model === undefined && !REFUSALS.has(command)) return undefined;
-    const isUnknown = node.release?.commands.includes(command.kind) === false;
-    const expected = world.excused('earlier-release', isUnknown)
+    const expected = world.excused('earlier-release', lacksCommand(node, command))
       ? refused('unknown_route')
       : (REFUSALS.get(command) ?? model?.(command as never, answered));
     if (expected === undefined) return undefined;
@@ -59,6 +59,10 @@ export function expectRefusal(command: Command, refusal: Expected): void {
 
 export function isInvalidCommand(command: Command): boolean {
   return REFUSALS.has(command);
+}
+
+export function lacksCommand({ release }: Versioned, { kind }: Command): boolean {
+  return release !== undefined && !release.commands.includes(kind);
 }
 
 /** Whether a feature gate may be the reason for the response. */

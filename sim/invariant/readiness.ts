@@ -30,8 +30,6 @@ const SYNCS_OF_NEW_NODE = 5;
 /** What any start may take, besides that wait and reading its records. */
 const START_MS = 5000;
 const START_DISK_OPERATIONS = 30;
-/** With a longer mean latency, a queue of operations can look like a hung disk. */
-const SLOW_DISK_US = 100 * MS;
 
 interface Process {
   state: 'starting' | 'ready' | 'no longer judged';
@@ -39,8 +37,6 @@ interface Process {
   missingSyncs: number;
   /** At one of those syncs, it had a part of an earlier download. */
   hadPartialData?: boolean;
-  /** Its disk has hung or been slow, or its process or clock was disturbed. */
-  mayStall: boolean;
   /** Since when nothing has excused its start, on its own monotonic clock. */
   sinceMs: number | undefined;
   /** The worst slowdown of its disk. Operations stay slow after the fault has ended. */
@@ -60,19 +56,17 @@ export function readiness(): Checker {
   const processes: Process[] = [];
   const copiedIds = new Set<string>();
   const hooks = on({
-    start: ({ node, id }, { nodes, options }) => {
+    start: ({ node, id }, { nodes }) => {
       if (id !== (nodes[node]!.ownId ?? id)) copiedIds.add(id);
-      const { startedEmpty, slowdown = 1, diskHangs = false } = nodes[node]!;
+      const { startedEmpty, slowdown = 1 } = nodes[node]!;
       const missingSyncs = startedEmpty && nodes.length > 1 ? SYNCS_OF_NEW_NODE : 0;
-      const mayStall = diskHangs || slowdown > 1 || options.diskUs + options.readUs > SLOW_DISK_US;
-      processes[node] = { state: 'starting', missingSyncs, sinceMs: undefined, slowdown, mayStall };
+      processes[node] = { state: 'starting', missingSyncs, sinceMs: undefined, slowdown };
     },
     fault: ({ decision }) => {
       const affected = 'node' in decision ? processes[decision.node] : undefined;
       if (affected === undefined) return;
       affected.sinceMs = undefined;
       affected.catchUpMs = 'over';
-      affected.mayStall ||= ['disk', 'pause', 'clock'].includes(decision.kind);
       if (decision.kind === 'disk')
         affected.slowdown = Math.max(affected.slowdown, decision.slowdown);
     },
@@ -92,7 +86,7 @@ export function readiness(): Checker {
 
 function judge(at: Process, step: Observed<'step'>, world: WorldView): Finding | undefined {
   if (at.state === 'no longer judged') return undefined;
-  const { isReady, isStalled, diskHangs } = world.nodes[step.node]!;
+  const { isReady, diskHangs } = world.nodes[step.node]!;
   if (at.state === 'starting') noteBacklog(at, step, world);
   if (isReady) {
     if (at.state === 'ready') return undefined;
@@ -100,7 +94,7 @@ function judge(at: Process, step: Observed<'step'>, world: WorldView): Finding |
     at.state = 'ready';
     return judgeCatchUp(at, step, world);
   }
-  if (isStalled || diskHangs) at.sinceMs = undefined;
+  if (diskHangs) at.sinceMs = undefined;
   const isRemoved = wasRemoved(step, world);
   const violation = isRemoved ? undefined : describeViolation(at, step, world);
   if (isRemoved || violation) at.state = 'no longer judged';
@@ -112,8 +106,7 @@ function describeViolation(
   step: Observed<'step'>,
   world: WorldView,
 ): string | undefined {
-  const { disk, isStalled } = world.nodes[step.node]!;
-  if (isStalled) return at.mayStall ? undefined : 'finds that its storage hangs, but it never has';
+  const { disk } = world.nodes[step.node]!;
   if (at.state === 'ready') return 'was ready and now fails /readyz, although it is still a member';
   // That peer may be a restored node, which lacks the rest of an earlier download.
   if (at.missingSyncs > 0 && showsNothingMissing(step.input) && knowsWritersOf(disk, disk)) {

@@ -8,9 +8,9 @@ import { nodeFinding } from '../../check/explanation.ts';
 import type { Invariant } from '../../check/invariants.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { type Held, perWrite } from '../../check/writes.ts';
-import { asSeenBy, isExempt } from '../../world/release.ts';
+import { asSeenBy } from '../../world/release.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
-import { isInvalidCommand } from '../results.ts';
+import { isInvalidCommand, lacksCommand } from '../results.ts';
 
 type Lookup = (
   kind: 'certificate' | 'notice' | 'revoked-serial',
@@ -48,7 +48,8 @@ export function commandChecker<K extends Command['kind']>(
       const { command } = input;
       const { status } = response;
       const view = world.nodes[node]!;
-      if (status === 503 || isInvalidCommand(command) || isExempt(view, 'answers'))
+      // results.ts checks that an invalid or unknown command is refused.
+      if (status === 503 || isInvalidCommand(command) || lacksCommand(view, command))
         return undefined;
       world.judged();
       const records = { before: lookupIn(before, view), after: lookupIn(after, view) };

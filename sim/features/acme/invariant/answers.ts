@@ -50,7 +50,11 @@ export function answers(): Checker {
         const model = createStore(seen, world);
         return { model, open: new Map(), authenticated: new WeakSet(), commands: new Map() };
       },
-      (node, step, world) => follow(node, responses, step, world),
+      (node, step, world) => {
+        const finding = follow(node, responses, step, world);
+        const isOlder = isExempt(world.nodes[step.node]!, 'answers');
+        return finding && world.excused('earlier-release', isOlder) ? undefined : finding;
+      },
     ),
   };
 }
@@ -62,11 +66,6 @@ function follow(
   world: WorldView,
 ): Finding | undefined {
   const { model, open, commands } = at;
-  if (isExempt(world.nodes[node]!, 'answers')) {
-    // The other models still need to learn which key created each account.
-    for (const one of effects) if (one.kind === 'persist') model.apply(one.records, one.forget);
-    return undefined;
-  }
   if (input.kind === 'request') open.set(input.request, input.web);
   if (input.kind === 'abandon') open.delete(input.request);
   if (input.kind === 'configure') model.policy = input.policy;
