@@ -1,12 +1,13 @@
 // Compares the result of each command, and all that it writes and audits, with the reference model
 // of its feature.
-// Misses: 503s (reasons-for-503.ts), commands without a model, and nodes of an earlier release.
+// Misses: 503s (reasons-for-503.ts), and commands without a model.
 
 import type { Command } from '../../core/modules.ts';
 import type { Refusal } from '../../core/runtime/result.ts';
 import type { Checker } from '../check/checker.ts';
 import { difference, SOME_TEXT } from '../check/difference.ts';
 import { bodyOf } from '../check/response-body.ts';
+import type { Versioned } from '../world/release.ts';
 import { type Answered, type Changes, perTransaction, wrongChanges } from './outcome.ts';
 
 export type CommandOf<K extends Command['kind']> = Extract<Command, { readonly kind: K }>;
@@ -30,10 +31,13 @@ const REFUSALS = new WeakMap<Command, Expected>();
 export function results(models: CommandModels): Checker {
   const reply = (answered: Answered): string | undefined => {
     const { input, response, node, world } = answered;
-    if (input.kind !== 'command' || response.status === 503 || node.release) return undefined;
+    if (input.kind !== 'command' || response.status === 503) return undefined;
     const { command } = input;
     const model = (models as { readonly [kind: string]: Model<never> })[command.kind];
-    const expected = REFUSALS.get(command) ?? model?.(command as never, answered);
+    if (model === undefined && !REFUSALS.has(command)) return undefined;
+    const expected = world.excused('earlier-release', lacksCommand(node, command))
+      ? refused('unknown_route')
+      : (REFUSALS.get(command) ?? model?.(command as never, answered));
     if (expected === undefined) return undefined;
     world.judged();
     const wrong =
@@ -55,6 +59,10 @@ export function expectRefusal(command: Command, refusal: Expected): void {
 
 export function isInvalidCommand(command: Command): boolean {
   return REFUSALS.has(command);
+}
+
+export function lacksCommand({ release }: Versioned, { kind }: Command): boolean {
+  return release !== undefined && !release.commands.includes(kind);
 }
 
 /** Whether a feature gate may be the reason for the response. */
