@@ -66,7 +66,6 @@ export function readiness(): Checker {
       const affected = 'node' in decision ? processes[decision.node] : undefined;
       if (affected === undefined) return;
       affected.sinceMs = undefined;
-      affected.catchUpMs = 'over';
       if (decision.kind === 'disk')
         affected.slowdown = Math.max(affected.slowdown, decision.slowdown);
     },

@@ -1,5 +1,5 @@
 // With the option `clockCheck`, compares each node's verdict on its own clock with the true clocks.
-// Until the first fault, no request may be refused wrongly. Otherwise, requests are judged once the
+// Until the first jump, no request may be refused wrongly. Otherwise, requests are judged once the
 // clocks have been steady and all nodes ready for a while. A fault other than a jump or a restart
 // can hide a peer's clock, which excuses a wrong verdict until the nodes have synced again.
 
@@ -38,7 +38,6 @@ class Past {
   readonly missedJump = new Set<number>();
   /** Each machine's clocks when the run began. */
   first: readonly Now[] | undefined;
-  hasFault = false;
   steadyFromUs = 0;
   hiddenUntilUs = -Infinity;
   /** When a message between two nodes was last lost. */
@@ -72,7 +71,6 @@ function follow(past: Past, seen: Observation, { nodes }: WorldView): void {
     if (seen.message.from < CLIENTS && seen.message.to < CLIENTS) past.lostUs = seen.atUs;
   } else if (seen.kind === 'fault') {
     const { decision } = seen;
-    past.hasFault = true;
     const isJump = decision.kind === 'clock' && decision.monoByUs === 0 && !decision.wallPpm;
     const untilUs = TRANSIENT.has(decision.kind) ? Math.max(seen.atUs, endUs(decision)) : Infinity;
     if (isJump && !past.synced[decision.node]?.size) past.missedJump.add(decision.node);
@@ -94,7 +92,9 @@ function judge(past: Past, node: number, isServed: boolean, world: WorldView): F
   const gaps = times.filter((_, index) => index !== node).map((ms) => ms - times[node]!);
   const isSteady = world.nowUs >= past.steadyFromUs + steadyUs(world);
   if (isServed && !isSteady) return undefined;
-  const outvoted = past.hasFault ? undefined : isOutvoted(gaps, past.synced[node]!.size, world);
+  // After a jump, a node also goes by whose clock it was, so a single peer is enough.
+  const outvoted =
+    past.jumped.size > 0 ? undefined : isOutvoted(gaps, past.synced[node]!.size, world);
   const cutOff = isSteady ? isCutOff(node, gaps, past, world) : undefined;
   if (gaps.length > 0 && (outvoted ?? cutOff) !== undefined) world.judged();
   if (outvoted !== isServed && cutOff !== isServed) return undefined;
