@@ -290,6 +290,11 @@ export class Link {
     if (this.#step('reset')) this.#endBackOff(0);
   }
 
+  /** Allows a retry now. Unlike `reset`, it does not suggest that the peer is back. */
+  skipBackOff(): void {
+    if (this.#outage !== undefined) this.#endBackOff(0);
+  }
+
   updateHistory({ endsSync, isReversed, isIncoming, result }: Synced, monoMs: number): void {
     const before = this.#history;
     this.#history = {

@@ -50,9 +50,12 @@ export class Peers {
     if (stepMs >= CLOCK_STEP_MS) this.#links.retryUnreachable();
   }
 
-  /** Runs a round with every peer now, whatever its back-off. The host reads their clocks in it. */
+  /**
+   * Runs a round with every peer now, whatever its back-off. The host reads their clocks in it, every
+   * few seconds. So a peer that is down stays down, or every barrier would wait for it and time out.
+   */
   measureClocks(monoMs: number, out: Effects): void {
-    this.#links.retryUnreachable();
+    for (const link of this.#links.active) link.skipBackOff();
     for (const peer of this.#membership.peers)
       if (this.#rounds.beginRequest(peer, monoMs)) this.sync(peer, out, 'round');
   }
