@@ -261,7 +261,7 @@ function* unsettled(
   }
   for (const checker of recorder.eachChecker()) {
     // The run does not wait for such a checker. `conclude` counts it if it is still unsettled.
-    if (recorder.mayBeMisled(checker)) continue;
+    if (recorder.isExcusedByForgery(checker)) continue;
     const wait = waitOf(checker.unsettled?.(world));
     if (wait !== undefined) yield { ...wait, who: checker.name };
   }
@@ -269,7 +269,7 @@ function* unsettled(
 
 function conclude(world: Simulation, recorder: Recorder): void {
   for (const checker of recorder.eachChecker()) {
-    if (recorder.mayBeMisled(checker)) {
+    if (recorder.isExcusedByForgery(checker)) {
       recorder.excuseFindings(() => [
         checker.unsettled?.(world),
         ...(checker.atEnd?.(world) ?? []),

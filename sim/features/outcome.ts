@@ -184,7 +184,7 @@ export function wrongChanges(
 }
 
 /** An earlier release omits the fields that it does not know, or stores them in another form. */
-function forRelease(changes: Changes, { node: { release }, world }: Scene): Changes {
+function forRelease(changes: Changes, { node: { release } }: Scene): Changes {
   if (release === undefined) return changes;
   const writes: { [key: string]: Fields } = {};
   let isOmitted = false;
@@ -197,7 +197,7 @@ function forRelease(changes: Changes, { node: { release }, world }: Scene): Chan
     );
     writes[key] = stored;
   }
-  if (!world.excused('earlier-release', isOmitted)) return { ...changes, writes };
+  if (!isOmitted) return { ...changes, writes };
   // Events are compared only if they follow a commit.
   const commits = Object.values(writes).some((fields) => Object.keys(fields).length > 0);
   return { ...changes, writes, ...(!commits && { events: [] }) };

@@ -35,7 +35,7 @@ export function results(models: CommandModels): Checker {
     const { command } = input;
     const model = (models as { readonly [kind: string]: Model<never> })[command.kind];
     if (model === undefined && !REFUSALS.has(command)) return undefined;
-    const expected = world.excused('earlier-release', lacksCommand(node, command))
+    const expected = world.excused('earlier-release', isUnknownCommand(node, command))
       ? refused('unknown_route')
       : (REFUSALS.get(command) ?? model?.(command as never, answered));
     if (expected === undefined) return undefined;
@@ -61,7 +61,7 @@ export function isInvalidCommand(command: Command): boolean {
   return REFUSALS.has(command);
 }
 
-export function lacksCommand({ release }: Versioned, { kind }: Command): boolean {
+export function isUnknownCommand({ release }: Versioned, { kind }: Command): boolean {
   return release !== undefined && !release.commands.includes(kind);
 }
 

@@ -15,15 +15,15 @@ import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'every wait of gossip ends within its bound';
 
-const ASKED = 'sent the handshakes of its inquiry';
+const SENT = 'sent the handshakes of its inquiry';
 const ENDED = 'ended its inquiry without a sign of a copy';
 
 class Process implements Judge {
   readonly #traffic: Traffic;
-  readonly #deadlines: Deadlines<typeof ASKED | typeof ENDED>;
+  readonly #deadlines: Deadlines<typeof SENT | typeof ENDED>;
   /** When it last had a sign of a copy, and when it last sent an inquiry's handshakes. */
   #signMs = -Infinity;
-  #askedMonoMs = -Infinity;
+  #sentMonoMs = -Infinity;
 
   constructor(traffic: Traffic) {
     this.#traffic = traffic;
@@ -36,7 +36,7 @@ class Process implements Judge {
     const isInquiring = duplicates.url !== undefined && isLoaded && !isRemoved;
     if (isInquiring) world.judged();
     const wrong = overdue ?? this.#judgeHandshakes(step);
-    this.#deadlines.set(ASKED, isInquiring, INQUIRY_EVERY_MS);
+    this.#deadlines.set(SENT, isInquiring, INQUIRY_EVERY_MS);
     if (this.#showsCopy(step.input, world.options)) {
       this.#signMs = this.#traffic.stopwatchMs;
       this.#deadlines.end(ENDED);
@@ -53,9 +53,9 @@ class Process implements Judge {
       return one.kind === 'send-handshake' && one.inquiry ? one.url : [];
     });
     if (urls.length === 0) return undefined;
-    this.#deadlines.end(ASKED);
-    const pauseMs = now.monoMs - this.#askedMonoMs;
-    this.#askedMonoMs = now.monoMs;
+    this.#deadlines.end(SENT);
+    const pauseMs = now.monoMs - this.#sentMonoMs;
+    this.#sentMonoMs = now.monoMs;
     if (pauseMs < INQUIRY_EVERY_MS) return `repeats its inquiry after only ${pauseMs} ms`;
     const { gossip, links } = this.#traffic;
     const skipped = links.find(({ peer }) => !urls.includes(gossip.membership.urlOf(peer)));

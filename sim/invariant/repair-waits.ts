@@ -1,10 +1,10 @@
 // Checks that each stage of a repair ends. The requests travel in ordinary syncs, which have bounds
 // of their own (gossip-waits.ts), so these bounds count syncs. Only a scrub, an unfinished transfer
-// or a lagging peer may hold a stage up, and no repair outlasts the faults.
+// or a lagging peer may hold a stage up, and every repair must end after the faults do.
 // Misses: a node that repeats a comparison for as long as the digests differ (digests.ts).
 
 import { sameJson } from '../../core/crdt/canonical.ts';
-import { type ReplicaState, vectorOf } from '../../core/crdt/replica.ts';
+import { fullSyncWith, type ReplicaState, vectorOf } from '../../core/crdt/replica.ts';
 import { currentSketch } from '../../core/crdt/scrub.ts';
 import { countWritesAhead } from '../../core/crdt/version-vector.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../core/lib/json.ts';
@@ -43,8 +43,9 @@ class Process implements Judge {
 
   /** The peers that it is repairing itself from, and will call again. */
   get sources(): readonly string[] {
-    const { links, hasRounds } = this.#traffic;
-    return hasRounds ? links.map(({ peer }) => peer).filter((peer) => this.#stages.has(peer)) : [];
+    const { links, hasRounds, context } = this.#traffic;
+    const peers = hasRounds ? links.map(({ peer }) => peer) : [];
+    return peers.filter((peer) => this.#stages.has(peer) || fullSyncWith(context.replica, peer));
   }
 
   judge({ node, input, effects }: Observed<'step'>, world: WorldView): Finding | undefined {

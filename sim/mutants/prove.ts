@@ -1,4 +1,4 @@
-// Runs a mutant seed after seed until one of its catchers objects. A seed counts only if the
+// Runs a mutant seed after seed until a checker catches it. A seed counts only if the
 // unmutated build passes it with all checkers, so a false positive proves nothing.
 // Invariant: a proof is a function of the mutant and the first seed.
 

@@ -4,7 +4,7 @@ import type { CheckerFactory } from '../check/checker.ts';
 import type { Mutation, Patch } from '../check/mutant.ts';
 import { quiet } from '../options/table.ts';
 import type { Options } from '../plan/options.ts';
-import type { Decision, WorkloadName } from '../plan/plan.ts';
+import { type Decision, sorted, type WorkloadName } from '../plan/plan.ts';
 import { run } from '../run.ts';
 import { defaultPlan, workloadOf } from '../workloads.ts';
 
@@ -26,7 +26,7 @@ export function findingOf(
   { seed = 1, workload = 'kv', script = [], patch }: Setting = {},
 ): string {
   const drawn = defaultPlan(seed, { ...OPTIONS, ...options }, workload);
-  const decisions = [...drawn.decisions, ...script].sort((a, b) => a.atUs - b.atUs);
+  const decisions = sorted([...drawn.decisions, ...script]);
   const setup = { ...workloadOf(drawn), checkers: [checker], build, maxEvents: 5000 };
   const restore = patch?.();
   try {

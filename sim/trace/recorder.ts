@@ -90,7 +90,7 @@ export class Recorder {
     if (watching === undefined) return;
     for (const checker of watching) {
       this.#current = checker;
-      if (this.mayBeMisled(checker)) {
+      if (this.isExcusedByForgery(checker)) {
         this.excuseFindings(() => [checker.observe(observation, this.#world)]);
         continue;
       }
@@ -100,7 +100,7 @@ export class Recorder {
   }
 
   /** Whether a checker assumes honest peers, although a forged message has reached a node. */
-  mayBeMisled({ assumesHonestPeers = false }: Checker): boolean {
+  isExcusedByForgery({ assumesHonestPeers = false }: Checker): boolean {
     return assumesHonestPeers && this.#world.ledger.hasForgery;
   }
 
@@ -120,7 +120,7 @@ export class Recorder {
 
   /** A case counts only if it could have failed the run. */
   countJudged(): void {
-    if (!this.mayBeMisled(this.#current)) add(this.judged, this.#current.name, 1);
+    if (!this.isExcusedByForgery(this.#current)) add(this.judged, this.#current.name, 1);
   }
 
   countExcused(allowance: Allowance): void {

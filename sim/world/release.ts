@@ -35,7 +35,7 @@ export function hasFeature(node: Versioned, feature: keyof typeof SINCE): boolea
   return protocolOf(node) >= SINCE[feature];
 }
 
-/** Whether a checker must skip what a node does, because its release gave no such guarantee. */
+/** Whether a node runs a release that did not give the guarantee that a checker tests. */
 export function isExempt({ release }: Versioned, checker: string) {
   return release !== undefined && Object.hasOwn(release.exempt, checker);
 }

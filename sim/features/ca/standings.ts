@@ -27,8 +27,8 @@ export function standings(): Checker {
         .filter(({ id }) => id.startsWith(CA))
         .map((ca) => wrongStanding(ca, issuers, isIntact))
         .find(Boolean);
-      const lacksStandings = world.nodes[node]!.release?.settings.includes('issuers') === false;
-      if (!wrong || world.excused('earlier-release', lacksStandings)) return undefined;
+      const hasNoStandings = world.nodes[node]!.release?.settings.includes('issuers') === false;
+      if (!wrong || world.excused('earlier-release', hasNoStandings)) return undefined;
       return nodeFinding(world, INVARIANT, node, wrong);
     },
   });

@@ -1,7 +1,8 @@
-// Checks the command `leave`, which a server sends before it stops. It releases the node's leases and
-// does not take the log's back. It tries every peer again, gives up early only on unreachable ones,
-// keeps to its timeout, and names exactly the peers that are missing a write of this node.
-// Misses: the release of leases whose records have to be read first.
+// Checks the command `leave`, which a server sends before it stops. The node must release its leases,
+// and must not reclaim the log's write slot. It must try every peer again, give up early only on
+// unreachable ones, keep to its timeout, and name exactly the peers that are missing its writes.
+// Misses: the release of leases whose records have to be read first, and a `leave` that waits for a
+// single peer, which the simulator does not send.
 
 import { vectorOf } from '../../../core/crdt/replica.ts';
 import { EMPTY_VECTOR, hasUnseenWrites } from '../../../core/crdt/version-vector.ts';
@@ -17,6 +18,7 @@ import { bodyOf } from '../../check/response-body.ts';
 import { type Judge, perTraffic, type Traffic } from '../../check/traffic.ts';
 import { isMergeAt, storedBy } from '../../check/writes.ts';
 import type { WorldView } from '../../world/world.ts';
+import { isUnknownCommand } from '../results.ts';
 
 const INVARIANT = 'a node that stops hands over its leases and its writes';
 
@@ -41,10 +43,9 @@ class Process implements Judge {
   judge(step: Observed<'step'>, world: WorldView): Finding | undefined {
     const { input, effects } = step;
     let wrong = step.now.monoMs < this.#awayUntilMonoMs ? this.#judgeClaims(step) : undefined;
-    if (input.kind === 'command' && input.command.kind === 'leave') {
-      const hasCommand = world.nodes[step.node]!.release?.commands.includes('leave') ?? true;
-      if (hasCommand) wrong = this.#begin(input.request, step) ?? wrong;
-    }
+    const isLeave = input.kind === 'command' && input.command.kind === 'leave';
+    if (isLeave && !isUnknownCommand(world.nodes[step.node]!, input.command))
+      wrong = this.#begin(input.request, step) ?? wrong;
     for (const [request, leave] of this.#open) {
       wrong ??= leave.deadlines.takeOverdue();
       const at = effects.findIndex((one) => one.kind === 'respond' && one.request === request);
@@ -78,7 +79,7 @@ class Process implements Judge {
     return `keeps its lease on ${kept.kind}/${kept.id} as it leaves`;
   }
 
-  /** A server that is stopping no longer asks for the other lease, that of cluster-wide jobs. */
+  /** Only the log's slot: a stopping server no longer requests the lease for cluster-wide jobs. */
   #judgeClaims({ effects }: Observed<'step'>): string | undefined {
     const { node } = this.#traffic.context.options;
     const written = effects.flatMap((effect, at) => {

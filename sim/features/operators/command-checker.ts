@@ -10,7 +10,7 @@ import { bodyOf } from '../../check/response-body.ts';
 import { type Held, perWrite } from '../../check/writes.ts';
 import { asSeenBy } from '../../world/release.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
-import { isInvalidCommand, lacksCommand } from '../results.ts';
+import { isInvalidCommand, isUnknownCommand } from '../results.ts';
 
 type Lookup = (
   kind: 'certificate' | 'notice' | 'revoked-serial',
@@ -49,7 +49,7 @@ export function commandChecker<K extends Command['kind']>(
       const { status } = response;
       const view = world.nodes[node]!;
       // results.ts checks that an invalid or unknown command is refused.
-      if (status === 503 || isInvalidCommand(command) || lacksCommand(view, command))
+      if (status === 503 || isInvalidCommand(command) || isUnknownCommand(view, command))
         return undefined;
       world.judged();
       const records = { before: lookupIn(before, view), after: lookupIn(after, view) };

@@ -89,7 +89,7 @@ function follow(
       finding ??= recordFinding(world, INVARIANT, node, id, `runs ${command.kind} ${id}: ${error}`);
     }
     if (web !== undefined && effect.response.handedBack === undefined) {
-      world.judged();
+      if (!isExempt(world.nodes[node]!, 'answers')) world.judged();
       const { response } = effect;
       const wrong =
         response.from === undefined
