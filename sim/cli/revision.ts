@@ -8,16 +8,22 @@ import { fileURLToPath } from 'node:url';
 export const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const GIT_TIMEOUT_MS = 10_000;
 
-/** `commit 1a2b3c4d`, `commit 1a2b3c4d-dirty`, or `version 1.2.3` outside a git checkout. */
+/** `commit 1a2b3c4d`, `commit 1a2b3c4d-dirty`, or `version 1.2.3+1a2b3c4` outside a git checkout. */
 export function revisionText(root: string = ROOT): string {
   // Without this test, a package installed inside another project would report that one's commit.
   const isCheckout = existsSync(join(root, '.git'));
   const commit = isCheckout ? git(root, 'rev-parse', '--short=8', 'HEAD') : undefined;
-  if (commit === undefined) {
-    return `version ${JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).version}`;
-  }
+  if (commit === undefined) return `version ${versionOf(root)}`;
   const isClean = git(root, 'status', '--porcelain', '--untracked-files=no') === '';
   return `commit ${commit}${isClean ? '' : '-dirty'}`;
+}
+
+/** The version of a package and, if its build recorded one, the commit. */
+function versionOf(root: string): string {
+  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const file = join(root, 'dist/server/commit.txt');
+  const commit = existsSync(file) ? readFileSync(file, 'utf8') : '';
+  return commit === '' ? version : `${version}+${commit}`;
 }
 
 /** Undefined if git is missing or fails. */

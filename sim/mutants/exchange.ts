@@ -149,7 +149,7 @@ export const EXCHANGE: readonly Mutant[] = [
   {
     name: 'omits the sketch from a repair response',
     what: 'the requester waits for a sketch that never arrives',
-    catchers: ['liveness: convergence'],
+    catchers: ['repair-waits'],
     seeds: 3,
     options: { damagesPerHour: 200 },
     build: onDeltaSent(({ repair: _, ...page }) => page),

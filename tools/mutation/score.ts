@@ -37,10 +37,7 @@ export async function score(
   const unreached = eligible.filter((site) => !isReached(site)).map((site) => sites[site]!);
   const share = percent(unreached.length, eligible.length);
   const total = numberText(eligible.length);
-  printAll(
-    output,
-    row('Sites', `${total}, of which no seed reaches ${unreached.length} (${share})`),
-  );
+  printAll(output, row('Sites', `${total}; ${unreached.length} never reached (${share})`));
   if (options.listsUnreached) printAll(output, [...unreached.map(siteLine), '']);
 
   const chosen = sample(sites, eligible, options.seed, options.mutants);
@@ -118,7 +115,7 @@ async function findCatches(
     });
     cpuSecs += batch.cpuSecs;
     const cost = `${Math.round(cpuSecs)} CPU-seconds without mutants`;
-    printAll(output, row('Caught', `${catches.size} by ${countText(seeds, 'seed')} (${cost})`));
+    printAll(output, row('Caught', `${catches.size} after ${countText(seeds, 'seed')} (${cost})`));
   }
   return catches;
 }

@@ -237,6 +237,9 @@ gitTest('the revision is the commit with a dirty flag, or else the package versi
     writeFileSync(join(installed, 'package.json'), '{"version":"1.2.4"}');
     assert.is(revisionText(root), `${commit}-dirty`);
     assert.is(revisionText(installed), 'version 1.2.4');
+    mkdirSync(join(installed, 'dist/server'), { recursive: true });
+    writeFileSync(join(installed, 'dist/server/commit.txt'), '1a2b3c4');
+    assert.is(revisionText(installed), 'version 1.2.4+1a2b3c4');
   });
 });
 
