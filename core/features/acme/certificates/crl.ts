@@ -43,7 +43,7 @@ export function revocationList(call: Call): Outcome {
   const { tx } = call;
   const ca = requestedCa(call);
   const list = freshCrl(tx, ca);
-  if (list === undefined) return waitFor('crl', ca.id, ACME_LIMITS.finalizeWaitMs);
+  if (list === undefined) return waitForBuilds(tx, [ca]);
   return crlAnswer(list.der, 'application/pkix-crl', `${list.number}-${tagOf(tx)}`);
 }
 
@@ -57,11 +57,9 @@ export function chainCrls(call: Call): Outcome {
   const all = policy.cas.filter((ca) => (ca.successorOf ?? ca.id) === configured);
   const unexpired = all.filter(({ validUntilMs }) => tx.now.wallMs < validUntilMs);
   const issuers = unexpired.length > 0 ? unexpired : all;
-  // A miss restarts the handler, which must not happen after a build was ordered.
-  tx.need(issuers.flatMap(idsOf).map((each) => ({ kind: 'crl', id: each })));
   const lists = issuers.map((ca) => freshCrl(tx, ca));
-  const pending = issuers[lists.indexOf(undefined)];
-  if (pending !== undefined) return waitFor('crl', pending.id, ACME_LIMITS.finalizeWaitMs);
+  const pending = issuers.filter((_, index) => lists[index] === undefined);
+  if (pending.length > 0) return waitForBuilds(tx, pending);
   const ofRoots = rootCrlsOf(issuers);
   const blocks = [
     ...issuers.map((ca) => crlsOf(tx.node).pem(ca.id)),
@@ -86,24 +84,18 @@ function crlAnswer(body: Uint8Array | string, contentType: string, etag: string)
 }
 
 /**
- * A CRL that was requested after every revocation the client may have seen. Undefined while it is
- * being built; throws 503 if that took too long.
+ * A CRL that was requested after every revocation the client may have seen. Undefined if it has
+ * to be built; throws 503 if that has failed or took too long.
  */
 function freshCrl(
   tx: Transaction,
   ca: CaPolicy,
 ): { readonly number: number; readonly der: Uint8Array } | undefined {
   const lists = crlsOf(tx.node);
-  const waiting = waitingOf(tx.memory);
   const list = lists.current(ca.id);
   const { wallMs } = tx.now;
-  // A `thisUpdate` in the future means that the clock was set back.
-  const isInTime = list !== undefined && list.thisUpdateMs <= wallMs && wallMs < list.renewAtMs;
-  const isComplete = list?.stale === false && idsOf(ca).every((id) => list.ids.includes(id));
-  const isFresh = isInTime && isComplete && list.revokedCaCount === ca.revokedCaCount;
-  const awaited = waiting.get(ca.id);
-  const isGood = isFresh || (awaited !== undefined && list !== undefined && list.number >= awaited);
-  if (isGood && list.der !== undefined) return { number: list.number, der: list.der };
+  if (list?.der !== undefined && isRecentEnough(tx, ca))
+    return { number: list.number, der: list.der };
   if (tx.memory.waited ? hasOutage(tx.node, ca.id) : isBackingOff(tx.node, ca.id)) {
     const last = lists.lastSigned(ca.id);
     if (last?.der === undefined || wallMs < last.thisUpdateMs || last.nextUpdateMs <= wallMs) {
@@ -115,11 +107,37 @@ function freshCrl(
   if (tx.memory.waited) {
     throw problem('serverInternal', 'the CRL is not ready yet', { status: 503 });
   }
-  // One build at a time: starting another would discard the CRL that earlier requests wait for.
-  const isInProgress = list !== undefined && list.der === undefined;
-  if (!isGood && !isInProgress) order(tx, ca, lists);
-  if (isGood || !isInProgress) waiting.set(ca.id, lists.current(ca.id)!.number);
   return undefined;
+}
+
+/** Whether the latest CRL, signed or not, can answer this request. */
+function isRecentEnough(tx: Transaction, ca: CaPolicy): boolean {
+  const list = crlsOf(tx.node).current(ca.id);
+  if (list === undefined) return false;
+  if (list.number >= (waitingOf(tx.memory).get(ca.id) ?? Infinity)) return true;
+  const { wallMs } = tx.now;
+  // A `thisUpdate` in the future means that the clock was set back.
+  const isInTime = list.thisUpdateMs <= wallMs && wallMs < list.renewAtMs;
+  const isComplete = !list.stale && idsOf(ca).every((id) => list.ids.includes(id));
+  return isInTime && isComplete && list.revokedCaCount === ca.revokedCaCount;
+}
+
+/**
+ * Orders the CRLs that are needed, and waits for the first. Nothing may fail or restart the handler
+ * after an order: the cache would wait forever for a build that was never started.
+ */
+function waitForBuilds(tx: Transaction, issuers: readonly CaPolicy[]): Outcome {
+  const lists = crlsOf(tx.node);
+  tx.need(issuers.flatMap(idsOf).map((id) => ({ kind: 'crl', id })));
+  for (const ca of issuers) {
+    const list = lists.current(ca.id);
+    // One build at a time: starting another would discard the CRL that earlier requests wait for.
+    const isInProgress = list !== undefined && list.der === undefined;
+    if (!isInProgress) order(tx, ca, lists);
+    else if (!isRecentEnough(tx, ca)) continue;
+    waitingOf(tx.memory).set(ca.id, lists.current(ca.id)!.number);
+  }
+  return waitFor('crl', issuers[0]!.id, ACME_LIMITS.finalizeWaitMs);
 }
 
 /** Caches a signed CRL and wakes the requests that wait for it. */

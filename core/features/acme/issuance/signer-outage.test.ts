@@ -37,10 +37,10 @@ function finalize(rig: Rig): (at: Rig) => string {
 }
 
 /** Requests the CRL, and fails its signature. */
-function fetchUnsigned(rig: Rig): ReturnType<typeof read> {
+function fetchUnsigned(rig: Rig, target = '/ca/crl'): ReturnType<typeof read> {
   const { lister } = rig;
   rig.lister = () => undefined;
-  const { id } = rig.request({ method: 'GET', target: '/ca/crl', contentType: '', body: '' });
+  const { id } = rig.request({ method: 'GET', target, contentType: '', body: '' });
   const { ca, number } = rig.listOrders.at(-1)!;
   rig.submit({ kind: 'crl-unsigned', ca, number });
   rig.lister = lister;
@@ -96,6 +96,18 @@ test('without a CRL that is still valid, the answer is 503', () => {
   accepted(new Client(rig).get('/ca/crl'));
   rig.advance(POLICY.cas[0].crlNextUpdateMs);
   refused(fetchUnsigned(rig), 'serverInternal', /cannot be signed right now/, 503);
+});
+
+test("an outage of one issuer does not block another's CRL after a request for both", () => {
+  const [first] = POLICY.cas;
+  const next = { ...first, id: 'default.b', successorOf: 'default' };
+  const rig = new Rig({ policy: { cas: [first, next] } });
+  const client = new Client(rig);
+  refused(fetchUnsigned(rig, '/ca/default.b/crl'), 'serverInternal', /cannot be signed/, 503);
+  refused(client.get('/ca/crl.pem'), 'serverInternal', /cannot be signed/, 503);
+  rig.advance(ACME_LIMITS.finalizeWaitMs);
+  accepted(client.get('/ca/default/crl'));
+  accepted(client.get('/ca/crl.pem'));
 });
 
 test.run();
