@@ -18,7 +18,7 @@ interface Process {
   /** By peer ID: the URL of its latest sync request, and when a sync last succeeded. */
   readonly urls: Map<string, string>;
   readonly syncedUs: Map<string, number>;
-  /** The peers that were all calling it when a copy of it started. */
+  /** The peers that were all calling it when its only copy started. */
   callers?: readonly Process[];
   /** Since when it has served next to a copy, or has stayed stopped without one. */
   sharedSinceUs?: number | undefined;
@@ -37,10 +37,11 @@ export function copies(): Checker {
         hasYielded: false,
       };
       const peers = nodes.filter((each) => each.id !== id).map(({ index }) => processes[index]!);
-      for (const { index } of nodes.filter((each) => each.id === id && each.isUp)) {
-        const at = processes[index]!;
-        if (peers.length > 0 && peers.every((peer) => peer?.callees.has(at))) at.callers = peers;
-      }
+      // A third copy settles nothing: a peer may have restarted, and met the second one first.
+      const [original, another] = nodes.filter((each) => each.id === id && each.index !== node);
+      if (!original?.isUp || another !== undefined) return;
+      const at = processes[original.index]!;
+      if (peers.length > 0 && peers.every((peer) => peer?.callees.has(at))) at.callers = peers;
     },
     step: (step, world) => {
       noteSyncs(processes, step, world);

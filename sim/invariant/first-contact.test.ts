@@ -25,6 +25,13 @@ test('a new node that has caught up with one peer may serve', () => {
   assert.equal(history.invariants, []);
 });
 
+test('a new node may serve once an operator has told it to stop waiting', () => {
+  const history = joined(9);
+  history.step(1, { kind: 'command', request: 1, command: { kind: 'stop-waiting' } });
+  history.commit(1, [], { 'replica/established': '1' });
+  assert.equal(history.invariants, []);
+});
+
 test('a restart neither raises nor lowers what a new node must have', () => {
   for (const seen of [9, 10]) {
     const history = joined(seen);

@@ -2,7 +2,7 @@
 // must hold everything that some peer held when both were first up. A restart does not move that
 // time, because a sync that a peer began for one process can reach the next in reverse.
 // Detects: serving partway through the first sync, or with only the journal's records.
-// Misses: nodes without configured peers.
+// Misses: nodes without configured peers, and those that an operator has told to stop waiting.
 // A peer that is removed or unlisted, or whose disk is replaced meanwhile, counts as empty. So does one
 // whose sync began for the node's previous disk, and may bring the new one an old delta.
 
@@ -32,7 +32,12 @@ export function firstContact(): Checker {
     assumesHonestPeers: true,
     ...on({
       start: (seen, world) => begin(seen, had, world),
-      step: (seen, world) => follow(seen, syncs, world),
+      step: (seen, world) => {
+        const { node, input } = seen;
+        if (input.kind === 'command' && input.command.kind === 'stop-waiting')
+          had.delete(world.ledger.volume(node));
+        follow(seen, syncs, world);
+      },
       durable: (seen, world) => judge(seen, had, syncs, world),
       replayed: ({ node, changes }, world) => {
         if (!changes.some(({ metadata }) => metadata.get(ESTABLISHED) === '1')) return undefined;
