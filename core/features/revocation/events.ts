@@ -4,13 +4,16 @@ import { type By, defineEvents, event } from '../../lib/event.ts';
 import { auditor } from '../audit/trail.ts';
 
 type Recall = { recall: string; count: number } & By;
+type Imported = { certificates: number; revocations: number; source: string | undefined } & By;
 
 export const revocationEvent = defineEvents({
   'recall-started': event<Recall>('info', 'ca: certificates recalled'),
   'recall-ended': event<Recall>('info', 'ca: certificates recalled no more', 'recall ended'),
-  'certificates-imported': event<{ certificates: number; revocations: number } & By>(
+  'certificates-imported': event<Imported>('info', 'ca: certificates imported'),
+  'crl-imported': event<{ ca: string; signed: string } & By>('info', 'ca: CRL imported'),
+  'imports-vouched': event<{ ca: string; serial: string; until: string } & By>(
     'info',
-    'ca: certificates imported',
+    'ca: imported certificates vouched for',
   ),
 });
 

@@ -26,7 +26,7 @@ import {
   serialKeys,
 } from '../acme/records/revoked-serial.ts';
 import type { Revocation } from '../acme/records/serial-entry.ts';
-import { IMPORTED } from '../ca/imported.ts';
+import { ARCHIVED, IMPORTED } from '../ca/imported.ts';
 import { caById, idsOf } from '../ca/policy.ts';
 import { audit } from './events.ts';
 
@@ -45,17 +45,22 @@ export interface ImportItem {
   readonly serial: string;
   readonly certificate?: Leaf;
   readonly revocation?: Revocation;
+  /** Akamu issued the certificate, and its status comes from an archive, so it needs no CRL. */
+  readonly isArchived?: true;
 }
 
 export interface ImportCommand {
   readonly items: readonly ImportItem[];
   readonly dryRun?: boolean;
+  /** Where unsigned revocations come from, for the audit log. */
+  readonly source?: string | undefined;
 }
 
 export type ImportOutcome = 'imported' | 'known' | 'expired' | 'serial-taken' | 'untrusted-issuer';
 type ItemResult = { readonly certificate?: ImportOutcome; readonly revocation?: ImportOutcome };
 
-export function importItems(tx: Transaction, { items, dryRun }: ImportCommand, by: string = LOCAL) {
+export function importItems(tx: Transaction, command: ImportCommand, by: string = LOCAL) {
+  const { items, dryRun, source } = command;
   if (items.length > IMPORT_PAGE) {
     return refusal('too_large', 'too many items', `import at most ${IMPORT_PAGE} at a time`);
   }
@@ -74,7 +79,7 @@ export function importItems(tx: Transaction, { items, dryRun }: ImportCommand, b
   if (tx.drafts.size > 0) {
     const certificates = results.filter(({ certificate }) => certificate === 'imported').length;
     const revocations = results.filter(({ revocation }) => revocation === 'imported').length;
-    audit(tx, { kind: 'certificates-imported', certificates, revocations, by });
+    audit(tx, { kind: 'certificates-imported', certificates, revocations, source, by });
   }
   return done({ results });
 }
@@ -127,7 +132,8 @@ function apply(tx: Transaction, item: ImportItem, result: ItemResult, by: string
   const { ca, serial } = item;
   if (result.certificate !== 'imported' && result.revocation !== 'imported') return;
   if (result.certificate === 'imported') {
-    const spec = { ...item.certificate!, ca, order: IMPORTED, account: IMPORTED, operator: by };
+    const order = item.isArchived ? ARCHIVED : IMPORTED;
+    const spec = { ...item.certificate!, ca, order, account: IMPORTED, operator: by };
     tx.put(CERTIFICATE, serial, { made: first(tx.timestamp(), spec), status: 'valid' });
   }
   if (matchingCertificate(tx, item) === undefined) {

@@ -2,15 +2,19 @@
 
 import type { Module } from '../../runtime/module.ts';
 import type { AcmeApp } from '../acme/app.ts';
+import { addCrlEvidence, IMPORT_EVIDENCE, vouch } from './evidence.ts';
 import { importItems } from './import.ts';
 import { changeRecall } from './recall.ts';
 import { advanceRecalls } from './recall-step.ts';
 import { revokeSerial } from './revoke.ts';
 
 export const revocation = {
+  kinds: [IMPORT_EVIDENCE],
   commands: {
     revoke: { run: revokeSerial, isAcknowledged: true },
     import: { run: importItems, isAcknowledged: true },
+    'add-crl-evidence': { run: addCrlEvidence, isAcknowledged: true },
+    vouch: { run: vouch, isAcknowledged: true },
     recall: { run: changeRecall, isAcknowledged: true },
     'end-recall': { run: changeRecall, isAcknowledged: true },
     'note-replaced': { run: changeRecall },

@@ -2,6 +2,7 @@
 // built from it. Invariant: it can read everything that crl.ts writes.
 
 import { toHex } from '../../../core/lib/bytes.ts';
+import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { contextTag, TAG } from '../der.ts';
 import {
   DerReader,
@@ -16,8 +17,10 @@ import {
 } from '../der-reader.ts';
 import { type Certificate, formatSerial } from './certificate.ts';
 import type { RevokedEntry } from './crl.ts';
+import { issuingPointOf } from './distribution-point.ts';
 import { type Extension, findExtension, readExtensions } from './extension-reader.ts';
 import { isSameName } from './name.ts';
+import { OID, type OidName } from './oids.ts';
 import { readPublicKey } from './public-key.ts';
 import { refuse } from './refusal.ts';
 import { readSignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
@@ -41,6 +44,20 @@ export interface AnyCrl extends Omit<RevocationList, 'nextUpdateMs' | 'revoked'>
   readonly entries: readonly DerValue[];
   readonly extensions: readonly Extension[];
 }
+
+/** The extensions of CRLs and of their entries that we act on, or that change no status. */
+const KNOWN_OIDS: readonly string[] = [
+  OID.authorityKeyIdentifier,
+  OID.crlNumber,
+  OID.deltaCrlIndicator,
+  OID.issuingDistributionPoint,
+  OID.freshestCrl,
+  OID.reasonCode,
+  OID.invalidityDate,
+  OID.holdInstructionCode,
+];
+/** Every critical extension has these bytes. */
+const BOOLEAN_HEADER = Buffer.of(TAG.boolean, 1);
 
 /** Parses a DER CRL. Throws Refusal or DerError; the signature is not verified. */
 export function parseCrl(der: Uint8Array): RevocationList {
@@ -76,7 +93,7 @@ export function parseAnyCrl(der: Uint8Array): AnyCrl {
     issuer,
     thisUpdateMs,
     nextUpdateMs: nextUpdate && readTime(nextUpdate, 'nextUpdate'),
-    number: numberIn(extensions),
+    number: numberIn(extensions, 'crlNumber') ?? 0n,
     entries: entries ? readChildren(entries, what) : [],
     extensions,
     tbs: tbs.bytes,
@@ -90,12 +107,29 @@ export function isDelta({ extensions }: AnyCrl): boolean {
   return findExtension(extensions, 'deltaCrlIndicator') !== undefined;
 }
 
+/** The number of the CRL that a delta CRL builds on; undefined for any other. */
+export function baseNumberOf({ extensions }: AnyCrl): bigint | undefined {
+  return numberIn(extensions, 'deltaCrlIndicator');
+}
+
 /** Whether its entries can be for other issuers' certificates (RFC 5280 §5.2.5). */
 export function isIndirect({ extensions }: AnyCrl): boolean {
-  const what = 'issuingDistributionPoint';
-  const found = findExtension(extensions, what);
-  const members = found ? readChildren(readDer(found.value, TAG.sequence, what), what) : [];
-  return members.some(({ tag, content }) => tag === contextTag(4, 'primitive') && content[0] !== 0);
+  return issuingPointOf(extensions)?.isIndirect ?? false;
+}
+
+/** The OID of a critical extension that we do not know. It makes the whole CRL unusable (§5.2, §5.3). */
+export function unknownCriticalOid(crl: AnyCrl): string | undefined {
+  const ofEntries = entriesWith(crl, BOOLEAN_HEADER).flatMap((each) => readEntry(each).extensions);
+  return [...crl.extensions, ...ofEntries].find(({ oid, critical }) => {
+    return critical && !KNOWN_OIDS.includes(oid);
+  })?.oid;
+}
+
+export function heldSerials(crl: AnyCrl): readonly string[] {
+  const { certificateHold } = REVOCATION_REASONS;
+  return entriesWith(crl, Buffer.of(TAG.enumerated, 1, certificateHold))
+    .map(readCrlEntry)
+    .flatMap(({ serial, reason }) => (reason === certificateHold ? serial : []));
 }
 
 /** Whether this certificate's subject signed the CRL. */
@@ -109,31 +143,38 @@ export function isCrlSignedBy(
   return verifySignature(algorithm, key.value, list.tbs, list.signature);
 }
 
-export function listsSerial({ entries }: AnyCrl, serial: string): boolean {
-  const digits = Buffer.from(serial, 'hex');
-  return entries.some((entry) => {
-    // Searching the bytes first spares parsing nearly every entry of a long list.
-    const { buffer, byteOffset, length } = entry.bytes;
-    const mayMatch = Buffer.from(buffer, byteOffset, length).includes(digits);
-    return mayMatch && readCrlEntry(entry).serial === serial;
+export function listsSerial(crl: AnyCrl, serial: string): boolean {
+  const candidates = entriesWith(crl, Buffer.from(serial, 'hex'));
+  return candidates.some((entry) => readCrlEntry(entry).serial === serial);
+}
+
+/** Searching the bytes first spares parsing nearly every entry of a long list. */
+function entriesWith({ entries }: AnyCrl, bytes: Buffer): readonly DerValue[] {
+  return entries.filter(({ content: { buffer, byteOffset, length } }) => {
+    return Buffer.from(buffer, byteOffset, length).includes(bytes);
   });
 }
 
-function numberIn(extensions: readonly Extension[]): bigint {
-  const found = findExtension(extensions, 'crlNumber');
-  if (found === undefined) return 0n;
+function numberIn(extensions: readonly Extension[], name: OidName): bigint | undefined {
+  const found = findExtension(extensions, name);
+  if (found === undefined) return undefined;
   const value = readDer(found.value, TAG.integer, 'its number');
   return BigInt(`0x${toHex(readUnsigned(value, 'its number'))}`);
 }
 
 export function readCrlEntry(entry: DerValue): RevokedEntry {
+  const { extensions, ...revoked } = readEntry(entry);
+  const found = findExtension(extensions, 'reasonCode');
+  if (found === undefined) return { ...revoked, reason: 0 };
+  const code = readDer(found.value, TAG.enumerated, 'its reason');
+  return { ...revoked, reason: readSmallInteger(code, 'its reason') };
+}
+
+function readEntry(entry: DerValue) {
   const what = 'an entry';
   const fields = readSequence(entry.bytes, what);
   const serial = formatSerial(fields.next(TAG.integer, 'its serial number'));
   const atMs = readTime(fields.any('its time'), 'its time');
-  const extensions = fields.optional(TAG.sequence, 'its extensions');
-  const found = extensions && findExtension(readExtensions(extensions.bytes, what), 'reasonCode');
-  if (found === undefined) return { serial, atMs, reason: 0 };
-  const code = readDer(found.value, TAG.enumerated, 'its reason');
-  return { serial, atMs, reason: readSmallInteger(code, 'its reason') };
+  const block = fields.optional(TAG.sequence, 'its extensions');
+  return { serial, atMs, extensions: block ? readExtensions(block.bytes, what) : [] };
 }

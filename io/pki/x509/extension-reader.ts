@@ -67,19 +67,6 @@ export function readAltNames(value: Uint8Array, what: string): Identifier[] {
   return names.map((name) => readGeneralName(name, what));
 }
 
-/** The URLs in cRLDistributionPoints (RFC 5280 §4.2.1.13). Throws Refusal or DerError. */
-export function crlUrlsOf(extensions: readonly Extension[]): readonly string[] {
-  const what = 'cRLDistributionPoints';
-  const found = findExtension(extensions, 'crlDistributionPoints');
-  const members = (values: readonly DerValue[], tag: number): DerValue[] =>
-    values.flatMap((value) => readChildren(value, what)).filter((member) => member.tag === tag);
-  const points = members(found ? [readDer(found.value, TAG.sequence, what)] : [], TAG.sequence);
-  // A point's `distributionPoint` and its `fullName` have the same tag.
-  const first = contextTag(0, 'constructed');
-  const names = members(members(members(points, first), first), contextTag(6, 'primitive'));
-  return names.map(({ content }) => Buffer.from(content).toString('latin1'));
-}
-
 export function readBasicConstraints(value: Uint8Array): { ca: boolean; pathLength?: number } {
   const fields = readSequence(value, 'basicConstraints');
   const ca = fields.optional(TAG.boolean, 'cA');
@@ -128,7 +115,7 @@ function readExtension(member: DerValue, what: string): Extension {
 }
 
 /** Some CAs encode TRUE as BER allows, not as 0xff. */
-function isTrue(flag: DerValue | undefined): boolean {
+export function isTrue(flag: DerValue | undefined): boolean {
   return flag?.content.some((byte) => byte !== 0) ?? false;
 }
 

@@ -6,6 +6,7 @@ import { equalBytes, toHex } from '../../../core/lib/bytes.ts';
 import { SUBJECT_PARTS, type SubjectPart } from '../../../core/lib/x509.ts';
 import { characterString, sequence, setOf, TAG } from '../der.ts';
 import {
+  type DerValue,
   readChildren,
   readDer,
   readObjectIdentifier,
@@ -17,6 +18,16 @@ import { refuse } from './refusal.ts';
 
 /** The maximum length of a common name or organization, in characters (RFC 5280 appendix A.1). */
 export const MAX_NAME_PART = 64;
+
+/** By OID, as OpenSSL and RFC 4514 abbreviate them. */
+export const ATTRIBUTE_LABELS: ReadonlyMap<string, string> = new Map([
+  [OID.commonName, 'CN'],
+  [OID.country, 'C'],
+  [OID.locality, 'L'],
+  [OID.state, 'ST'],
+  [OID.organization, 'O'],
+  [OID.organizationalUnit, 'OU'],
+]);
 
 export type NameParts = { readonly [part in SubjectPart | 'commonName']?: string | undefined };
 
@@ -59,16 +70,28 @@ export function isSameName(left: Uint8Array, right: Uint8Array): boolean {
 function comparable(name: Uint8Array): string {
   const what = 'the name';
   const attributes = readChildren(readDer(name, TAG.sequence, what), what).map((relative) => {
-    const each = readChildren(relative, what).map(({ bytes }) => {
-      const fields = readSequence(bytes, what);
-      const type = readObjectIdentifier(fields.next(TAG.objectIdentifier, 'a type'), what);
-      const value = fields.any('a value');
+    const each = readChildren(relative, what).map((attribute) => {
+      const { oid: type, value } = readAttribute(attribute);
       const text = readString(value)?.normalize('NFKC').toLowerCase().trim().replace(/\s+/g, ' ');
       return `${type}=${text ?? toHex(value.bytes)}`;
     });
     return each.sort();
   });
   return JSON.stringify(attributes);
+}
+
+/** The attributes of a DER name, in order. Throws DerError. */
+export function attributesOf(name: Uint8Array): readonly ReturnType<typeof readAttribute>[] {
+  const what = 'the name';
+  return readChildren(readDer(name, TAG.sequence, what), what)
+    .flatMap((relative) => readChildren(relative, what))
+    .map(readAttribute);
+}
+
+function readAttribute({ bytes }: DerValue): { readonly oid: string; readonly value: DerValue } {
+  const fields = readSequence(bytes, 'the name');
+  const oid = readObjectIdentifier(fields.next(TAG.objectIdentifier, 'a type'), 'the name');
+  return { oid, value: fields.any('a value') };
 }
 
 /** All common names in a DER name, in order. Throws Refusal or DerError. */

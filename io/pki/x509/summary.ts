@@ -5,7 +5,6 @@ import { hash } from 'node:crypto';
 import { toHex } from '../../../core/lib/bytes.ts';
 import { TAG } from '../der.ts';
 import {
-  DerReader,
   readBitString,
   readChildren,
   readDer,
@@ -17,6 +16,7 @@ import {
 import { parseCertificate } from './certificate.ts';
 import { findExtension, readAltNames, readKeyUsage } from './extension-reader.ts';
 import { KEY_USAGE } from './extensions.ts';
+import { ATTRIBUTE_LABELS, attributesOf } from './name.ts';
 import { OID, type OidName } from './oids.ts';
 import { kindOfAlgorithm } from './public-key.ts';
 import { attempt } from './refusal.ts';
@@ -37,15 +37,6 @@ export interface CertificateSummary {
   /** Names from RFC 5280, or the OID where it has none. */
   readonly extendedKeyUsages: readonly string[];
 }
-
-const ATTRIBUTES: ReadonlyMap<string, string> = new Map([
-  [OID.commonName, 'CN'],
-  [OID.country, 'C'],
-  [OID.locality, 'L'],
-  [OID.state, 'ST'],
-  [OID.organization, 'O'],
-  [OID.organizationalUnit, 'OU'],
-]);
 
 const PURPOSES: ReadonlyMap<string, string> = new Map([
   [OID.serverAuth, 'serverAuth'],
@@ -87,16 +78,9 @@ export function summarize(der: Uint8Array): CertificateSummary | null {
 }
 
 function nameText(name: Uint8Array): string {
-  const what = 'a name';
-  const sets = readChildren(readDer(name, TAG.sequence, what), what);
-  const parts = sets
-    .flatMap((set) => readChildren(set, what))
-    .map((attribute) => {
-      const fields = new DerReader(attribute.content, what);
-      const oid = readObjectIdentifier(fields.next(TAG.objectIdentifier, 'a type'), what);
-      const value = fields.any('a value');
-      return `${ATTRIBUTES.get(oid) ?? oid}=${readString(value) ?? `#${toHex(value.bytes)}`}`;
-    });
+  const parts = attributesOf(name).map(({ oid, value }) => {
+    return `${ATTRIBUTE_LABELS.get(oid) ?? oid}=${readString(value) ?? `#${toHex(value.bytes)}`}`;
+  });
   return parts.join(', ');
 }
 

@@ -17,6 +17,9 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: stri
     'ca: certificate revoked': 'revoked certificate {serial}',
     'ca: certificates imported':
       'imported certificates ({certificates}) and revocations ({revocations})',
+    'ca: CRL imported': 'imported the CRL that CA {ca} signed at {signed}',
+    'ca: imported certificates vouched for':
+      'vouched for the certificates of CA {ca} that were imported until {until}',
     'ca: issuance failed': 'could not issue a certificate: {detail}',
     'ca: certificates recalled': 'recalled certificates',
     'ca: certificates recalled no more': 'ended a recall',

@@ -1,4 +1,5 @@
-// `akamu cert export`: streams certificates to a file, one line of JSON each.
+// `akamu cert export`: streams certificates to a file, one line of JSON each. The revocations whose
+// certificates are not stored follow them.
 
 import { pluralize } from '../../../core/lib/time.ts';
 import { printable } from '../../../io/printable.ts';
@@ -16,11 +17,12 @@ import { withProgress } from '../../cli/progress.ts';
 import { fetchPages, formatTimestamp } from '../../cli/search-results.ts';
 import { findServer, warn } from '../../cli/server-command.ts';
 import { queryOf } from '../acme/cli/certificates.ts';
-import { checkFilters, fetchFirst, type Query } from '../acme/cli/filters.ts';
+import { checkFilters, fetchFirst, isIssuedBy, type Query } from '../acme/cli/filters.ts';
 
 export async function exportToFile(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'FILE')!;
-  const query = { ...queryOf(values), pem: true, soonest: true };
+  const filters = queryOf(values);
+  const query = { ...filters, pem: true, soonest: true };
   const server = await findServer(values, context);
   if ((await callAdmin(server, 'GET', '/readyz')).status !== 200) {
     throw new AdminFailure(
@@ -29,7 +31,10 @@ export async function exportToFile(values: OptionValues, context: Context): Prom
   }
   await checkFilters(server, query);
   const last = await fetchFirst(server, { ...query, pem: false, soonest: false });
+  const caller = await requestAdmin(server, 'GET', '/admin/session');
+  const { cas } = caller as { readonly cas: readonly string[] | null };
   let count = 0;
+  const serials = { written: 0, leftOut: 0 };
   await withProgress(context, 'exporting', (report) => {
     async function* chunks(): AsyncGenerator<string> {
       let firstMs: number | undefined;
@@ -41,19 +46,55 @@ export async function exportToFile(values: OptionValues, context: Context): Prom
         count += items.length;
         yield items.map((item) => `${JSON.stringify(item)}\n`).join('');
       }
+      if (cas === null) yield* revokedSerialLines(server, filters, serials);
     }
     return writeNewFile(file, chunks());
   });
-  context.stderr(`wrote ${pluralize(count, 'certificate')} to ${printable(file)}\n`);
-  const gap = await describeGap(server, query);
+  const more = serials.written > 0 ? ` and ${serialsText(serials.written)}` : '';
+  context.stderr(`wrote ${pluralize(count, 'certificate')}${more} to ${printable(file)}\n`);
+  if (serials.leftOut > 0) {
+    const fix = 'to include them, filter only by --ca or --state revoked';
+    warn(context, `left out ${serialsText(serials.leftOut)}; ${fix}`);
+  }
+  const gap = await describeGap(server, query, cas);
   if (gap !== undefined) warn(context, gap);
 }
 
+function serialsText(count: number): string {
+  return `${pluralize(count, 'revocation')} without a certificate`;
+}
+
+/** Such a revocation has only an issuer and a state, so any other filter leaves it out. */
+async function* revokedSerialLines(
+  server: AdminServer,
+  { ca, state = 'revoked', ...others }: Query,
+  counts: { written: number; leftOut: number },
+): AsyncGenerator<string> {
+  if (state !== 'revoked') return;
+  const isFiltered = Object.values(others).some((value) => value !== undefined);
+  try {
+    for await (const page of fetchPages(server, 'GET /admin/revoked-serials', {})) {
+      const items = page.items.filter((item) => isIssuedBy(ca, item.ca));
+      counts[isFiltered ? 'leftOut' : 'written'] += items.length;
+      if (isFiltered) continue;
+      yield items.map((item) => `${JSON.stringify({ ...item, state, pem: null })}\n`).join('');
+    }
+  } catch (error) {
+    if (!(error instanceof AdminFailure && error.status === 404)) throw error;
+    server.onWarning?.('this server is too old to export revocations without a certificate');
+  }
+}
+
 /** Why the archive may be incomplete. */
-async function describeGap(server: AdminServer, query: Query): Promise<string | undefined> {
-  const caller = await requestAdmin(server, 'GET', '/admin/session');
-  const { cas } = caller as { readonly cas: readonly string[] | null };
-  if (cas !== null) return `you can export only from these CAs: ${printable(cas.join(', '))}`;
+async function describeGap(
+  server: AdminServer,
+  query: Query,
+  cas: readonly string[] | null,
+): Promise<string | undefined> {
+  if (cas !== null) {
+    const limit = 'and no revocations without a certificate';
+    return `you can export only from these CAs: ${printable(cas.join(', '))}, ${limit}`;
+  }
   if (query.state === 'revoked') return undefined;
   const retention = await callRoute(server, 'GET /admin/retention', {}, 'days');
   // A server of an earlier release does not send `mayHavePruned`.

@@ -16,8 +16,9 @@ export const retentionFeature: Feature = {
       summary: 'Write certificates to an archive file.',
       details: [
         'Writes every matching certificate as a line of JSON, earliest expiry first, with its PEM,',
-        'its account and any revocation. There is no limit on their number. A period without',
-        'certificates gives an empty file, but an unknown CA, name, account or key is an error.',
+        'its account and any revocation. Revocations without a certificate follow. There is no',
+        'limit on their number. A period without certificates gives an empty file, but an unknown',
+        'CA, name, account or key is an error.',
       ],
       argument: {
         name: 'FILE',

@@ -36,16 +36,43 @@ export const REVOCATION_COMMANDS: readonly Command[] = [
     summary: 'Import certificates and CRLs signed by this CA.',
     details: [
       'Use it after moving from other CA software, or to bring back what a restore has lost. It',
-      'lists what it skips, never replaces a certificate or undoes a revocation, and is safe to',
-      'repeat. Imported revocations are permanent. Needs an administrator.',
+      'lists what it skips, and counts the certificates that no current CRL covers. It never',
+      'replaces a certificate or undoes a revocation, and is safe to repeat. Imported revocations',
+      'are permanent. Needs an administrator.',
     ],
     argument: {
       name: 'PATH',
       isList: true,
-      doc: 'PEM or DER files, archives from `akamu cert export`, directories, or - for standard input.',
+      doc: "PEM or DER files, OpenSSL's index.txt, archives from `akamu cert export`, directories, or - for standard input.",
     },
-    options: [DRY_RUN, ...SERVER_OPTIONS, JSON_OPTION],
+    options: [
+      {
+        name: 'trust-index',
+        value: 'CA',
+        doc: 'PATH is the index.txt of this CA: also take its revocations that have no certificate.',
+      },
+      DRY_RUN,
+      ...SERVER_OPTIONS,
+      JSON_OPTION,
+    ],
     run: lazy(async () => (await import('./import/cli.ts')).importPaths),
+  },
+  {
+    words: ['cert', 'vouch'],
+    summary: 'Accept imported certificates that no CRL covers.',
+    details: [
+      'Lists the imported certificates that the old CA may have revoked, and asks you to confirm',
+      'that it has not. This ends the finding about them. First revoke any that you doubt. Needs',
+      'an administrator.',
+    ],
+    options: [
+      { name: 'ca', value: 'ID', doc: 'Only the certificates of this CA.' },
+      { ...DRY_RUN, doc: 'Only list them.' },
+      YES,
+      ...SERVER_OPTIONS,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./import/vouch.ts')).vouchForImports),
   },
   {
     words: ['revoke'],

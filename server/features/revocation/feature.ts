@@ -12,6 +12,7 @@ export const revocationFeature: Feature = {
   checks: async () => [
     (await import('./checks.ts')).RECALL_CHECK,
     (await import('./refused-crls.ts')).CRL_CHECK,
+    (await import('./import/check.ts')).COVERAGE_CHECK,
   ],
   commands: REVOCATION_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,

@@ -5,7 +5,7 @@
 
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { type Certificate, formatIssuer, formatSubject } from '../../../io/pki/x509/certificate.ts';
-import { crlUrlsOf } from '../../../io/pki/x509/extension-reader.ts';
+import { crlUrlsOf } from '../../../io/pki/x509/distribution-point.ts';
 import { attempt } from '../../../io/pki/x509/refusal.ts';
 import { formatDate } from '../../../io/printable.ts';
 import { isSignedBy } from '../ca/authority/chain/chain.ts';

@@ -1,6 +1,7 @@
 // Finds likely mistakes in certificate filters, which would otherwise look like an empty result.
 // Invariant: a CA that was removed from the config can still be searched.
 
+import { isWithin } from '../../../../core/lib/role.ts';
 import { quote } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
@@ -65,6 +66,11 @@ export async function fetchFirst(
     if (items.length > 0) return items[0];
   }
   return undefined;
+}
+
+/** Whether an issuer passes the filter --ca, which names a CA or one of its keys. */
+export function isIssuedBy(ca: string | undefined, issuer: string): boolean {
+  return ca === undefined || ca === issuer || isWithin([ca], issuer);
 }
 
 async function isConfigured(server: AdminServer, ca: string): Promise<boolean> {

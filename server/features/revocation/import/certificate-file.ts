@@ -1,6 +1,7 @@
 // Finds the certificate that `akamu revoke FILE` means, and imports it if the server lacks it.
 // Invariant: the serial number alone never counts as a match, because other CAs use the same ones.
 
+import type { X509Certificate } from 'node:crypto';
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { readX509Certificates } from '../../../../io/pki/credentials.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
@@ -11,13 +12,9 @@ import { SKIP_REASONS } from './contract.ts';
 
 /** Returns its serial number. The file may also hold its chain and its key. */
 export async function ensureStored(server: AdminServer, file: string): Promise<string> {
-  const [leaf, ...others] = readX509Certificates(file).filter(({ ca }) => !ca);
-  if (leaf === undefined) {
-    const fix = 'to revoke an intermediate, see: akamu ca root-list --help';
-    throw new FileError(file, 'has only CA certificates', fix);
-  }
-  if (others.length > 0)
-    throw new FileError(file, 'has several leaf certificates', 'revoke one at a time');
+  const [leaf, ...others] = lowestOf(readX509Certificates(file));
+  if (leaf === undefined || others.length > 0)
+    throw new FileError(file, 'has several certificates', 'revoke one at a time');
   const pem = toPem('CERTIFICATE', leaf.raw);
   const serial = serialOf(leaf.serialNumber);
   // Only an administrator may import, but other roles may revoke a stored certificate.
@@ -26,7 +23,20 @@ export async function ensureStored(server: AdminServer, file: string): Promise<s
   const { results } = await callRoute(server, 'POST /admin/import/certs', input, 'results');
   const { outcome, detail } = results[0]!;
   if (outcome === 'imported' || outcome === 'known') return serial!;
+  if (outcome === 'ca-certificate') {
+    const fix = 'to revoke an intermediate, see: akamu ca root-list --help';
+    throw new FileError(file, `is ${SKIP_REASONS[outcome]}`, fix);
+  }
   throw new AdminFailure(
     `cannot revoke ${file}: ${SKIP_REASONS[outcome]}${detail ? ` (${detail})` : ''}`,
+  );
+}
+
+/** The leaves, or else the CAs that have issued no other certificate in the file. */
+function lowestOf(certificates: readonly X509Certificate[]): readonly X509Certificate[] {
+  const leaves = certificates.filter(({ ca }) => !ca);
+  if (leaves.length > 0) return leaves;
+  return certificates.filter(
+    (ca) => !certificates.some((each) => each !== ca && each.checkIssued(ca)),
   );
 }

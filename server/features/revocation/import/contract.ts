@@ -5,6 +5,8 @@ export const MAX_CERTIFICATE_BYTES = 32 * 1024;
 export const MAX_NAMES = 500;
 /** A certificate as PEM, or as a line of an archive. */
 export const MAX_ITEM_LENGTH = 128 * 1024;
+/** A line of index.txt. */
+export const MAX_LINE_LENGTH = 16 * 1024;
 /** In DER: about 300,000 entries. */
 export const MAX_CRL_BYTES = 16 * 1024 * 1024;
 /** Enough for such a CRL as PEM. */
@@ -14,9 +16,11 @@ export const SKIP_REASONS = {
   'other-issuer': 'signed by another issuer',
   'untrusted-issuer': 'signed by a key that is revoked, withdrawn or not on this node',
   expired: 'expired',
-  'ca-certificate': 'a CA certificate',
+  'ca-certificate': "this CA's own certificate, or one that a parent has signed",
   'serial-taken': 'another certificate has this serial number',
   hold: 'a hold, which Akamu cannot release',
+  unmatched: 'no certificate has this serial number',
+  mismatch: 'the certificate with this serial number does not match',
   invalid: 'malformed or unsupported',
 } as const;
 

@@ -1,5 +1,5 @@
-// Reads the files of an import: PEM, DER and archives, compressed or not, recognized by content.
-// Invariant: text is streamed, so memory does not grow with a bundle. Only certificates and CRLs
+// Reads the files of an import: PEM, DER, archives and index.txt, compressed or not, recognized by content.
+// Invariant: text is streamed, so memory does not grow with a bundle. Only certificates, CRLs and lines
 // come out, so a private key in the same file or directory never reaches the server.
 
 import { createReadStream, readdirSync, realpathSync, statSync } from 'node:fs';
@@ -11,11 +11,12 @@ import { scanPem } from '../../../../core/lib/pem.ts';
 import { detectEncoding, FileError, systemError } from '../../../../io/files/operator-file.ts';
 import { certificatesAndCrls, readCertificates } from '../../../../io/pki/credentials.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
-import { MAX_CRL_BYTES, MAX_ITEM_LENGTH, MAX_TEXT_LENGTH } from './contract.ts';
+import { MAX_CRL_BYTES, MAX_ITEM_LENGTH, MAX_LINE_LENGTH, MAX_TEXT_LENGTH } from './contract.ts';
+import { isIndexLine } from './index-file.ts';
 
 /** `text` is in the form that the import routes take. */
 export interface Entry {
-  readonly type: 'certificate' | 'archive line' | 'CRL';
+  readonly type: 'certificate' | 'archive line' | 'archived revocation' | 'CRL' | 'index line';
   readonly text: string;
 }
 
@@ -56,6 +57,14 @@ export async function* readEntries(file: string, mayHaveNone = false): AsyncGene
     if (!isEmpty) return;
     if (CRL_NAME.test(basename(file)))
       throw new FileError(file, 'contains no CRL', 'export it again, as PEM or DER');
+    if (basename(file) === 'index.txt') {
+      if (head.toString().trim() === '') return;
+      throw new FileError(
+        file,
+        'is not in the format of openssl ca',
+        'restore its tabs, or move it away',
+      );
+    }
     // This throws an error that says what the file is, and how to convert it.
     if (!mayHaveNone || PKCS7_NAME.test(file)) readCertificates(file, head);
   } catch (error) {
@@ -69,6 +78,11 @@ export async function* readEntries(file: string, mayHaveNone = false): AsyncGene
   }
 }
 
+/** OpenSSL keeps the previous version of its database beside it, as editors do. */
+export function isStaleIndex(file: string): boolean {
+  return /(?:[.-](?:old|new|bak|orig)|~)$/i.test(file);
+}
+
 /** Read as text, it would yield its PEM files and silently lose those in DER. */
 function isTar(head: Buffer): boolean {
   return ['ustar\0', 'ustar '].includes(head.toString('latin1', 257, 263));
@@ -78,6 +92,7 @@ function readerFor(head: Buffer): typeof readPem {
   const text = new TextDecoder(detectEncoding(head)).decode(head);
   const [firstLine = ''] = text.trimStart().split('\n', 1);
   if (firstLine.startsWith('{') && firstLine.includes('"pem":')) return readArchive;
+  if (isIndexLine(text.replace(/^\s*(?:#.*\s*)*/, ''))) return readIndex;
   return head[0] === 0x30 && !text.includes('BEGIN ') ? readDer : readPem;
 }
 
@@ -111,13 +126,29 @@ async function* readDer(file: string, chunks: Chunks): AsyncGenerator<Entry> {
 }
 
 async function* readArchive(file: string, chunks: Chunks): AsyncGenerator<Entry> {
+  for await (const line of readLines(file, chunks, MAX_TEXT_LENGTH)) {
+    const text = line.trim();
+    yield { type: /"pem":\s*null/.test(text) ? 'archived revocation' : 'archive line', text };
+  }
+}
+
+async function* readIndex(file: string, chunks: Chunks): AsyncGenerator<Entry> {
+  for await (const text of readLines(file, chunks, MAX_LINE_LENGTH)) {
+    if (!text.startsWith('#')) yield { type: 'index line', text };
+  }
+}
+
+/** Leaves out blank lines. */
+async function* readLines(file: string, chunks: Chunks, maxLength: number): AsyncGenerator<string> {
   let pending = '';
   for await (const text of decode(chunks)) {
-    const lines = (pending + text).split('\n');
+    const lines = (pending + text).split(/[\r\n]+/);
+    if (lines.some(({ length }) => length > maxLength)) {
+      const problem = `has a line of over ${maxLength} characters`;
+      throw new FileError(file, problem, 'check that this is the right file');
+    }
     pending = lines.pop()!;
-    for (const line of lines)
-      if (line.trim() !== '') yield { type: 'archive line', text: line.trim() };
-    if (pending.length > MAX_TEXT_LENGTH) throw tooLarge(file);
+    yield* lines.filter((line) => line.trim() !== '');
   }
 }
 

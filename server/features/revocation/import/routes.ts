@@ -1,18 +1,37 @@
-// The admin routes that import certificates and CRLs.
+// The admin routes that import certificates and revocations, and show what they have left open.
 // Invariant: a request does a bounded amount of work, and lets clients be served in between.
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { nextCrlCounter } from '../../../../core/features/acme/certificates/crl.ts';
 import { CRL } from '../../../../core/features/acme/records/kinds.ts';
-import { IMPORT_PAGE, type ImportItem } from '../../../../core/features/revocation/import.ts';
-import { done, type Result } from '../../../../core/runtime/result.ts';
+import {
+  IMPORT_PAGE,
+  type ImportCommand,
+  type ImportItem,
+} from '../../../../core/features/revocation/import.ts';
+import { done, type Result, refusal } from '../../../../core/runtime/result.ts';
 import { isDelta } from '../../../../io/pki/x509/crl-reader.ts';
+import { quote } from '../../../../io/printable.ts';
 import { route } from '../../../api/route.ts';
 import * as s from '../../../api/schema.ts';
-import { optionalFlag } from '../../../api/shape.ts';
+import { found, PAGING, parsePaging } from '../../../api/search.ts';
+import { optionalFlag, optionalText } from '../../../api/shape.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
-import { MAX_ITEM_LENGTH, MAX_TEXT_LENGTH, type Outcome, SKIP_REASONS } from './contract.ts';
-import { entryItem, type Skipped, verifyCertificate, verifyCrl } from './verify.ts';
+import { MAX_ITEM_LENGTH, MAX_LINE_LENGTH, MAX_TEXT_LENGTH } from './contract.ts';
+import { whyNoEvidence } from './facts.ts';
+import { knownIssuers } from './issuers.ts';
+import { matchIndex } from './match-index.ts';
+import { findCoverage, findRevokedSerials } from './queries.ts';
+import {
+  COVERAGE_ITEM,
+  IMPORTED_CERTIFICATES,
+  IMPORTED_CRL,
+  IMPORTED_INDEX,
+  type ImportResult,
+  REVOKED_SERIAL,
+  VOUCHED,
+} from './schemas.ts';
+import { entryItem, type Unchanged, verifyCertificate, verifyCrl } from './verify.ts';
 
 declare module '../../../api/route.ts' {
   interface RouteLists {
@@ -24,19 +43,7 @@ declare module '../../../api/route.ts' {
 const CRL_REQUEST_MS = 3_000;
 const CRL_REQUEST_ENTRIES = 20_000;
 
-const OUTCOMES = ['imported', 'known', ...Object.keys(SKIP_REASONS)] as readonly Outcome[];
 const DRY_RUN = optionalFlag(true, 'Report what would happen, and change nothing.');
-
-const RESULT = s.object('ImportResult', 'What happened to a certificate, a CRL or a CRL entry.', {
-  outcome: s.choice(OUTCOMES, '`imported`, already `known`, or why it was skipped.'),
-  revocation: s.optional(
-    s.choice(OUTCOMES, 'The same for the revocation in a line of an archive.'),
-  ),
-  serial: s.optional(s.text('Serial number, in hex.')),
-  ca: s.optional(s.text('ID of the issuer.')),
-  detail: s.optional(s.text('Why it is invalid, or the name of the other issuer.')),
-});
-export type ImportResult = s.Infer<typeof RESULT>;
 
 export const IMPORT_ROUTES = [
   route({
@@ -45,9 +52,7 @@ export const IMPORT_ROUTES = [
     minRole: 'administrator',
     tokenless: 'never',
     description: "Import certificates that one of this CA's keys has signed.",
-    returns: s.object('ImportedCertificates', 'The outcome of importing certificates.', {
-      results: s.list(RESULT, 'One for each certificate, in order.'),
-    }),
+    returns: IMPORTED_CERTIFICATES,
     maxBytes: MAX_TEXT_LENGTH,
     body: {
       certificates: {
@@ -60,12 +65,12 @@ export const IMPORT_ROUTES = [
       dryRun: DRY_RUN,
     },
     run: async ({ node, server, body: { certificates, dryRun = false } }) => {
-      const page: (ImportItem | Skipped)[] = [];
+      const page: (ImportItem | Unchanged)[] = [];
       for (const text of certificates) {
         page.push(verifyCertificate(server.authorities, text));
         if (page.length % 10 === 0) await nextTurn();
       }
-      return importPage(node, page, dryRun);
+      return importPage(node, page, { dryRun });
     },
   }),
   route({
@@ -74,18 +79,7 @@ export const IMPORT_ROUTES = [
     minRole: 'administrator',
     tokenless: 'never',
     description: "Import the revocations in a CRL that one of this CA's keys has signed.",
-    returns: s.object('ImportedCrl', 'The outcome of importing a CRL.', {
-      results: s.list(RESULT, 'One for each entry from `offset` on, in order.'),
-      next: s.nullable(s.integer('Send the CRL again with this `offset`. Null at the end.')),
-      skipped: s.optional(RESULT),
-      ca: s.optional(s.text('ID of the issuer.')),
-      isCurrent: s.optional(
-        s.flag('False for an expired or delta CRL, which may omit revocations.'),
-      ),
-      hasHigherNumber: s.optional(
-        s.flag("True if its CRL number exceeds that of Akamu's next CRL."),
-      ),
-    }),
+    returns: IMPORTED_CRL,
     maxBytes: MAX_TEXT_LENGTH,
     body: {
       crl: { type: 'text', maxLength: MAX_TEXT_LENGTH, example: 'MIIB…', doc: 'DER, in base64.' },
@@ -109,32 +103,116 @@ export const IMPORT_ROUTES = [
         const response = await importPage(
           node,
           page.map((entry) => entryItem(crl, entry)),
-          dryRun,
+          { dryRun },
         );
         if (!response?.ok) return response;
         results.push(...response.value.results);
       } while (results.length < entries.length && performance.now() < endMs);
+      const next = offset + results.length;
+      const isLast = next >= crl.entries.length;
+      if (isLast && !dryRun && whyNoEvidence(crl, Date.now()) === undefined) {
+        const response = await node.command({
+          kind: 'add-crl-evidence',
+          ca: crl.ca,
+          crl: crl.facts,
+        });
+        if (!response?.ok) return response;
+      }
       const [record] = await node.records.load([{ kind: CRL.name, id: crl.ca }]);
       const counter = nextCrlCounter(CRL.stored(record, 'number'), Date.now());
-      const next = offset + results.length;
       return done({
         results,
-        next: next < crl.entries.length ? next : null,
+        next: isLast ? null : next,
         ca: crl.ca,
         isCurrent: !isDelta(crl) && Date.now() <= (crl.nextUpdateMs ?? Infinity),
         hasHigherNumber: crl.number >> 32n > BigInt(counter),
       });
     },
   }),
+  route({
+    method: 'POST',
+    path: '/admin/import/index',
+    minRole: 'administrator',
+    tokenless: 'never',
+    syncsFirst: true,
+    description: "Import the revocations in OpenSSL's index.txt that match stored certificates.",
+    returns: IMPORTED_INDEX,
+    maxBytes: MAX_TEXT_LENGTH,
+    body: {
+      lines: {
+        type: 'texts',
+        max: IMPORT_PAGE,
+        maxLength: MAX_LINE_LENGTH,
+        example: ['R\t290101000000Z\t260101000000Z\t0A1B\tunknown\t/CN=alice'],
+        doc: 'Lines of the file.',
+      },
+      source: {
+        type: 'text',
+        maxLength: MAX_LINE_LENGTH,
+        example: 'pki/index.txt',
+        doc: 'Name of the file, for the audit log.',
+      },
+      ca: optionalText('default', 'Also take revocations without a certificate, for this issuer.'),
+      dryRun: DRY_RUN,
+    },
+    run: async ({ node, server: { authorities }, body: { lines, source, ca, dryRun = false } }) => {
+      const issuers = knownIssuers(authorities);
+      const issuer = issuers.find(({ id }) => id === ca);
+      if (ca !== undefined && issuer === undefined) {
+        const fix = `use one of: ${issuers.map(({ id }) => id).join(', ')}`;
+        return refusal('invalid_request', `there is no CA ${quote(ca)}`, fix);
+      }
+      const page = await matchIndex(node, authorities, lines, issuer);
+      return importPage(node, page, { dryRun, source });
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/import/coverage',
+    minRole: 'auditor',
+    description: 'List the valid imported certificates, and whether a CRL covers each one.',
+    returns: s.page(COVERAGE_ITEM),
+    query: PAGING,
+    run: async ({ server: { reader, authorities }, query }) => {
+      return found(findCoverage(reader, authorities, parsePaging(query), Date.now()));
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/import/vouch',
+    minRole: 'administrator',
+    tokenless: 'never',
+    description: 'Accept imported certificates as valid, although no CRL covers them.',
+    returns: VOUCHED,
+    body: {
+      serial: {
+        type: 'text',
+        example: '0a1b',
+        doc: "The last one. It stands for all of its issuer's that were imported before it.",
+      },
+    },
+    run: async ({ node, body: { serial } }) => node.command({ kind: 'vouch', serial }),
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/revoked-serials',
+    minRole: 'auditor',
+    description: 'List the revocations whose certificates are not stored.',
+    returns: s.page(REVOKED_SERIAL),
+    query: PAGING,
+    run: async ({ server: { reader, authorities }, query }) => {
+      return found(findRevokedSerials(reader, authorities, parsePaging(query)));
+    },
+  }),
 ];
 
 async function importPage(
   node: OperatorSide,
-  page: readonly (ImportItem | Skipped)[],
-  dryRun: boolean,
+  page: readonly (ImportItem | Unchanged)[],
+  options: Omit<ImportCommand, 'items'>,
 ): Promise<Result<{ readonly results: readonly ImportResult[] }> | undefined> {
   const items = page.filter((each) => 'ca' in each);
-  const response = await node.command({ kind: 'import', items, dryRun });
+  const response = await node.command({ kind: 'import', items, ...options });
   if (!response?.ok) return response;
   let index = 0;
   const results = page.map((item): ImportResult => {

@@ -1,8 +1,10 @@
 // Counts what an import has done, and formats it. `--json` prints the public members.
 
 import { pluralize } from '../../../../core/lib/time.ts';
+import { formatSecond, truncateList } from '../../../../io/printable.ts';
 import { SKIP_REASONS } from './contract.ts';
-import type { ImportResult } from './routes.ts';
+import { type IssuerCoverage, uncoveredText } from './coverage.ts';
+import type { ImportResult } from './schemas.ts';
 
 const REASONS = { ...SKIP_REASONS, 'other-file': 'no certificate or CRL in PEM or DER' };
 /** For each reason: how many examples are kept, and how many of those are printed as text. */
@@ -15,7 +17,7 @@ type Reason = keyof typeof REASONS;
 type Example = { readonly file: string } & Pick<ImportResult, 'serial' | 'detail'>;
 
 interface SkippedGroup {
-  readonly type: 'certificate' | 'revocation' | 'CRL' | 'file';
+  readonly type: 'certificate' | 'revocation' | 'CRL' | 'index line' | 'file';
   readonly reason: Reason;
   count: number;
   readonly examples: Example[];
@@ -27,6 +29,10 @@ export class Summary {
   readonly revocations = { imported: 0, known: 0 };
   /** The number of CRLs that were accepted. */
   crls = 0;
+  /** `caveat` says why a CRL is no evidence. */
+  readonly crlFiles: { file: string; signedMs: number; caveat?: string }[] = [];
+  readonly indexFiles: { file: string; lines: number; imported: number }[] = [];
+  readonly coverage: IssuerCoverage[] = [];
   readonly skipped: SkippedGroup[] = [];
   readonly warnings: string[] = [];
   readonly errors: string[] = [];
@@ -63,8 +69,9 @@ export class Summary {
     if (this.errors.length > 0 || has('invalid') || has('serial-taken')) {
       return 'some of the input could not be imported';
     }
-    const accepted = this.certificates.imported + this.certificates.known + this.crls;
-    if (accepted > 0 || has('expired')) return undefined;
+    const counts = [this.certificates, this.revocations].flatMap(Object.values);
+    const hasInput = [...counts, this.crls, this.indexFiles.length].some((count) => count > 0);
+    if (hasInput || has('expired')) return undefined;
     const fix = has('other-issuer') ? '; compare the issuer with: akamu ca show' : '';
     return `found nothing to import${fix}`;
   }
@@ -77,10 +84,39 @@ export function summaryText(summary: Summary): string {
   return [
     `${dryRun ? 'would import' : 'imported'} ${counts('imported')}`,
     ...(certificates.known + revocations.known > 0 ? [`already had ${counts('known')}`] : []),
+    ...truncateList(sourceLines(summary), SHOWN_EXAMPLES),
+    ...summary.coverage.flatMap(coverageLines),
     ...skipped.flatMap(skippedLines),
     ...warnings.map((warning) => `warning: ${warning}`),
     ...errors.map((error) => `error: ${error}`),
   ].join('\n');
+}
+
+function sourceLines({ crlFiles, indexFiles }: Summary): readonly string[] {
+  return [
+    ...indexFiles.map(({ file, lines, imported }) => {
+      return `read ${file}: ${pluralize(lines, 'line')}, ${pluralize(imported, 'further revocation')}`;
+    }),
+    ...crlFiles.map(({ file, signedMs, caveat }) => {
+      const note = caveat === undefined ? '' : `, but is no evidence: ${caveat}`;
+      return `read ${file}: signed ${formatSecond(signedMs)}${note}`;
+    }),
+  ];
+}
+
+function coverageLines(issuer: IssuerCoverage): readonly string[] {
+  const { ca, covered, asOfMs, vouched } = issuer;
+  const details = [
+    ...(asOfMs === null
+      ? []
+      : [`${pluralize(covered, 'certificate')}: not revoked as of ${formatSecond(asOfMs)}`]),
+    ...(vouched === 0 ? [] : [`${pluralize(vouched, 'certificate')}: vouched for`]),
+    ...(uncoveredText(issuer)?.details ?? []),
+  ];
+  return [
+    `evidence for the imported certificates of CA "${ca}":`,
+    ...details.map((each) => `  ${each}`),
+  ];
 }
 
 function skippedLines({ type, reason, count, examples }: SkippedGroup): readonly string[] {

@@ -4,8 +4,13 @@
 import { hash } from 'node:crypto';
 import { string, time } from '../../../../core/crdt/shape.ts';
 import { isSerial } from '../../../../core/features/acme/records/kinds.ts';
+import type { Revocation } from '../../../../core/features/acme/records/serial-entry.ts';
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
+import type { CrlFacts } from '../../../../core/features/revocation/evidence.ts';
 import type { ImportItem } from '../../../../core/features/revocation/import.ts';
-import { isJsonObject, ownValue, parseJson } from '../../../../core/lib/json.ts';
+import { equalBytes } from '../../../../core/lib/bytes.ts';
+import { isJsonObject, type JsonObject, ownValue, parseJson } from '../../../../core/lib/json.ts';
+import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { isRevocationReason } from '../../../../core/lib/revocation-reason.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import type { DerValue } from '../../../../io/pki/der-reader.ts';
@@ -21,6 +26,7 @@ import {
   isIndirect,
   parseAnyCrl,
   readCrlEntry,
+  unknownCriticalOid,
 } from '../../../../io/pki/x509/crl-reader.ts';
 import { leafNames } from '../../../../io/pki/x509/leaf-names.ts';
 import { commonNamesOf } from '../../../../io/pki/x509/name.ts';
@@ -29,55 +35,110 @@ import { quote } from '../../../../io/printable.ts';
 import { isSignedBy } from '../../ca/authority/chain/chain.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import { MAX_CERTIFICATE_BYTES, MAX_NAMES, type SkipReason } from './contract.ts';
+import { crlFacts, isFromAkamu } from './facts.ts';
+import { type ImportIssuer, knownIssuers, ownCertificates } from './issuers.ts';
 
-export interface Skipped {
-  readonly outcome: SkipReason;
+/** Something that needs no item, usually because it is skipped. */
+export interface Unchanged {
+  readonly outcome: SkipReason | 'known';
   readonly serial?: string;
   readonly detail?: string;
 }
 
-export type VerifiedCrl = AnyCrl & { readonly ca: string };
+export type VerifiedCrl = AnyCrl & { readonly ca: string; readonly facts: CrlFacts };
 
 /** In a delta CRL, this reason ends a hold (RFC 5280 §5.3.1). */
 const REMOVE_FROM_CRL = 8;
 
 /** `text` is one PEM certificate, or a line of an archive. */
-export function verifyCertificate(authorities: Authorities, text: string): ImportItem | Skipped {
+export function verifyCertificate(authorities: Authorities, text: string): ImportItem | Unchanged {
   return orInvalid('the certificate', () => {
-    const { pem, ...status } = text.startsWith('{') ? readArchiveLine(text) : { pem: text };
-    const [block, ...others] = fromPem(pem);
-    if (block === undefined || others.length > 0) refuse('expected one PEM certificate');
-    const leaf = parseCertificate(block.der);
-    const { serial, notBeforeMs, notAfterMs } = leaf;
-    if (isCaCertificate(leaf)) return { serial, outcome: 'ca-certificate' };
-    const issuer = findIssuer(authorities, leaf.issuer, (each) => isSignedBy(leaf, each));
-    if ('outcome' in issuer) return { serial, ...issuer };
-    requireStorable(serial, notBeforeMs, notAfterMs);
-    const identifiers = leafNames(leaf);
-    if (leaf.der.length > MAX_CERTIFICATE_BYTES || identifiers.length > MAX_NAMES) {
-      refuse(`it has more than ${MAX_CERTIFICATE_BYTES} bytes or ${MAX_NAMES} names`);
-    }
-    const der = Buffer.from(leaf.der).toString('base64');
-    const spkiHash = hash('sha256', leaf.spki, 'base64url');
-    const certificate = { der, identifiers, notBeforeMs, notAfterMs, spkiHash };
-    return { ...issuer, serial, certificate, ...status };
+    if (!text.startsWith('{')) return certificateItem(authorities, text);
+    const line = parseJson(text);
+    return archiveItem(authorities, isJsonObject(line) ? line : {});
   });
 }
 
+function certificateItem(authorities: Authorities, pem: string): ImportItem | Unchanged {
+  const [block, ...others] = fromPem(pem);
+  if (block === undefined || others.length > 0) refuse('expected one PEM certificate');
+  const parsed = parseCertificate(block.der);
+  const { serial, notBeforeMs, notAfterMs } = parsed;
+  const isCa = isCaCertificate(parsed);
+  const issuer = findIssuer(authorities, parsed.issuer, (each) => isSignedBy(parsed, each));
+  const own = isCa ? ownCertificates(authorities) : [];
+  const isOwn = own.some(({ spki }) => equalBytes(spki, parsed.spki));
+  const isSibling = 'outcome' in issuer && own.some((each) => isSignedBy(parsed, each));
+  if (isOwn || isSibling) return { serial, outcome: 'ca-certificate' };
+  if ('outcome' in issuer) return { serial, ...issuer };
+  requireStorable(serial, notBeforeMs, notAfterMs);
+  // Control of a hostname must not let an ACME client revoke or replace a CA of that name.
+  const identifiers = isCa ? caNames(parsed) : leafNames(parsed);
+  if (parsed.der.length > MAX_CERTIFICATE_BYTES || identifiers.length > MAX_NAMES) {
+    refuse(`it has more than ${MAX_CERTIFICATE_BYTES} bytes or ${MAX_NAMES} names`);
+  }
+  const der = Buffer.from(parsed.der).toString('base64');
+  const spkiHash = hash('sha256', parsed.spki, 'base64url');
+  return {
+    ...issuer,
+    serial,
+    certificate: { der, identifiers, notBeforeMs, notAfterMs, spkiHash },
+  };
+}
+
+function caNames(certificate: Certificate): readonly Identifier[] {
+  return leafNames(certificate).map(({ value }) => ({
+    type: 'other' as Identifier['type'],
+    value,
+  }));
+}
+
+/** The revocation is not signed, but an administrator may revoke any certificate. */
+function archiveItem(authorities: Authorities, line: JsonObject): ImportItem | Unchanged {
+  const { pem, order, serial, issuerKey } = line;
+  const revocation = archivedRevocation(line);
+  if (string(pem)) {
+    const item = certificateItem(authorities, pem);
+    if ('outcome' in item) return item;
+    // An archive proves no more about a certificate that was itself imported.
+    const isArchived = string(order) && order !== IMPORTED;
+    return { ...item, ...(revocation && { revocation }), ...(isArchived && { isArchived }) };
+  }
+  if (pem !== null || revocation === undefined || !string(serial) || !string(issuerKey)) {
+    refuse('the line is not JSON with a "pem" member');
+  }
+  requireStorable(serial);
+  const issuer = trusted(knownIssuers(authorities).find(({ key }) => key === issuerKey));
+  return 'outcome' in issuer ? { serial, ...issuer } : { ...issuer, serial, revocation };
+}
+
+function archivedRevocation({
+  revokedMs = null,
+  reason: name,
+}: JsonObject): Revocation | undefined {
+  if (revokedMs === null) return undefined;
+  const reason = string(name) ? ownValue(REVOCATION_REASONS, name) : undefined;
+  if (!time(revokedMs) || reason === undefined) refuse('"revokedMs" or "reason" is invalid');
+  return { atMs: revokedMs, reason };
+}
+
 /** An outdated CRL is accepted: a revocation does not expire with it. */
-export function verifyCrl(authorities: Authorities, der: Uint8Array): VerifiedCrl | Skipped {
+export function verifyCrl(authorities: Authorities, der: Uint8Array): VerifiedCrl | Unchanged {
   return orInvalid('the CRL', () => {
     const crl = parseAnyCrl(der);
     const issuer = findIssuer(authorities, crl.issuer, (each) => isCrlSignedBy(crl, each));
     if ('outcome' in issuer) return issuer;
     if (isIndirect(crl)) refuse("an indirect CRL may list other issuers' certificates");
-    return { ...crl, ...issuer };
+    const oid = unknownCriticalOid(crl);
+    if (oid !== undefined) refuse(`it has the unknown critical extension ${oid}`);
+    return { ...crl, ...issuer, facts: crlFacts(crl) };
   });
 }
 
-export function entryItem(crl: VerifiedCrl, entry: DerValue): ImportItem | Skipped {
+export function entryItem(crl: VerifiedCrl, entry: DerValue): ImportItem | Unchanged {
   return orInvalid('a CRL entry', () => {
     const { serial, atMs, reason } = readCrlEntry(entry);
+    // Akamu's own holds are permanent.
     const isHold = reason === REVOCATION_REASONS.certificateHold && !isFromAkamu(crl);
     if (isHold || reason === REMOVE_FROM_CRL) return { serial, outcome: 'hold' };
     requireStorable(serial, atMs);
@@ -86,33 +147,13 @@ export function entryItem(crl: VerifiedCrl, entry: DerValue): ImportItem | Skipp
   });
 }
 
-/** Akamu's own holds are permanent. Its CRL numbers start with the time of signing, in seconds. */
-function isFromAkamu({ number, thisUpdateMs, nextUpdateMs = 0 }: AnyCrl): boolean {
-  const signedMs = Number(number >> 32n) * 1000;
-  return thisUpdateMs <= signedMs && signedMs <= nextUpdateMs;
-}
-
-/** The revocation is not signed, but an administrator may revoke any certificate. */
-function readArchiveLine(text: string): { pem: string } & Pick<ImportItem, 'revocation'> {
-  const line = parseJson(text);
-  const { pem, revokedMs = null, reason: name } = isJsonObject(line) ? line : {};
-  if (!string(pem)) refuse('the line is not JSON with a "pem" member');
-  if (revokedMs === null) return { pem };
-  const reason = string(name) ? ownValue(REVOCATION_REASONS, name) : undefined;
-  if (!time(revokedMs) || reason === undefined) refuse('"revokedMs" or "reason" is invalid');
-  return { pem, revocation: { atMs: revokedMs, reason } };
-}
-
 function findIssuer(
   authorities: Authorities,
   name: Uint8Array,
   hasSigned: (issuer: Certificate) => boolean,
-): { readonly ca: string } | Skipped {
-  for (const { id, issuer, history } of authorities.values()) {
-    if (history === undefined && hasSigned(issuer.certificate)) return { ca: id };
-    const key = history?.issuers.find(({ certificates }) => certificates.some(hasSigned));
-    if (key) return key.status === 'trusted' ? { ca: key.id } : { outcome: 'untrusted-issuer' };
-  }
+): { readonly ca: string } | Unchanged {
+  const issuer = knownIssuers(authorities).find(({ certificates }) => certificates.some(hasSigned));
+  if (issuer !== undefined) return trusted(issuer);
   const commonName = unlessMalformed(() => commonNamesOf(name, 'the issuer'))?.at(-1);
   return {
     outcome: 'other-issuer',
@@ -120,12 +161,17 @@ function findIssuer(
   };
 }
 
-function requireStorable(serial: string, ...timesMs: readonly number[]): void {
+function trusted(issuer: ImportIssuer | undefined): { readonly ca: string } | Unchanged {
+  if (issuer === undefined) return { outcome: 'other-issuer' };
+  return issuer.isTrusted ? { ca: issuer.id } : { outcome: 'untrusted-issuer' };
+}
+
+export function requireStorable(serial: string, ...timesMs: readonly number[]): void {
   if (!isSerial(serial)) refuse('a serial number is negative, or longer than 20 bytes');
   if (!timesMs.every(time)) refuse('a date is before 1970');
 }
 
-function orInvalid<T>(what: string, read: () => NoInfer<T> | Skipped): T | Skipped {
+export function orInvalid<T>(what: string, read: () => NoInfer<T> | Unchanged): T | Unchanged {
   const reading = attempt(what, read);
   return reading.ok ? reading.value : { outcome: 'invalid', detail: reading.reason };
 }

@@ -1,0 +1,78 @@
+// Adds to an import's summary which certificates its CRLs cover, and warns of the rest.
+
+import { timestampBound } from '../../../../core/crdt/hlc.ts';
+import { IssuerEvidence } from '../../../../core/features/revocation/coverage.ts';
+import type { Evidence } from '../../../../core/features/revocation/evidence.ts';
+import { parseAnyCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
+import { fetchPages } from '../../../cli/search-results.ts';
+import { addCoverage, GAP_TEXTS, uncoveredText } from './coverage.ts';
+import type { DryRun } from './dry-run.ts';
+import { crlFacts, whyNoEvidence } from './facts.ts';
+import type { Summary } from './summary.ts';
+
+/** Stands for the certificates of an issuer that were not imported. */
+const ANY_LEAF = { serial: '', notBeforeMs: 0, isCa: false, points: [], namesDelta: false };
+
+export class CoverageReport {
+  readonly #summary: Summary;
+  /** From the CRLs of this import. */
+  readonly #evidence: Evidence[] = [];
+
+  constructor(summary: Summary) {
+    this.#summary = summary;
+  }
+
+  /** Takes a CRL that the server has accepted. */
+  addCrl(file: string, ca: string, der: Uint8Array): void {
+    const crl = parseAnyCrl(der);
+    const addedMs = Date.now();
+    const caveat = whyNoEvidence(crl, addedMs);
+    if (caveat === undefined) this.#evidence.push({ ca, addedMs, crl: crlFacts(crl) });
+    this.#summary.crlFiles.push({ file, signedMs: crl.thisUpdateMs, ...(caveat && { caveat }) });
+  }
+
+  /** Judges the new certificates by the CRLs of this import alone. */
+  estimate(dryRun: DryRun): void {
+    const byIssuer = new Map<string, IssuerEvidence>();
+    for (const { ca, ...certificate } of dryRun.valid()) {
+      if (!byIssuer.has(ca)) byIssuer.set(ca, this.#evidenceOf(ca));
+      addCoverage(this.#summary.coverage, { ca, ...byIssuer.get(ca)!.coverageOf(certificate) });
+    }
+    this.#warn();
+  }
+
+  /** Asks the server, so earlier imports of these issuers count too. */
+  async fetch(server: AdminServer, issuers: ReadonlySet<string>): Promise<void> {
+    try {
+      for await (const { items } of fetchPages(server, 'GET /admin/import/coverage', {})) {
+        for (const item of items)
+          if (issuers.has(item.ca)) addCoverage(this.#summary.coverage, item);
+      }
+    } catch (error) {
+      // An earlier release has no such route, and a database in memory cannot be searched.
+      if (!(error instanceof AdminFailure)) throw error;
+      this.#summary.warn(`cannot tell which certificates the CRLs cover: ${error.message}`);
+    }
+    this.#warn();
+  }
+
+  #warn(): void {
+    const { coverage } = this.#summary;
+    for (const issuer of coverage) {
+      const text = uncoveredText(issuer);
+      if (text === undefined) continue;
+      this.#summary.warn(`${text.message}; ${text.fix}: ${text.command}`);
+    }
+    for (const ca of new Set(this.#evidence.map((each) => each.ca))) {
+      if (coverage.some((issuer) => issuer.ca === ca)) continue;
+      const importedAt = timestampBound(Date.now());
+      const { gap } = this.#evidenceOf(ca).coverageOf({ ...ANY_LEAF, importedAt });
+      if (gap) this.#summary.warn(`revocations of CA "${ca}" may be missing: ${GAP_TEXTS[gap]}`);
+    }
+  }
+
+  #evidenceOf(ca: string): IssuerEvidence {
+    return new IssuerEvidence(this.#evidence.filter((each) => each.ca === ca));
+  }
+}

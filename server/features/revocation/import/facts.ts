@@ -1,0 +1,92 @@
+// Reads from a CRL and from a certificate what the core needs to decide whether one covers the other.
+
+import { hash } from 'node:crypto';
+import type { Timestamp } from '../../../../core/crdt/hlc.ts';
+import type { CertificateFacts } from '../../../../core/features/revocation/coverage.ts';
+import {
+  type CrlFacts,
+  type CrlScope,
+  MAX_HOLDS,
+  MAX_POINT_NAMES,
+} from '../../../../core/features/revocation/evidence.ts';
+import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';
+import { type Certificate, isCaCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { type AnyCrl, baseNumberOf, heldSerials } from '../../../../io/pki/x509/crl-reader.ts';
+import {
+  type DistributionPoint,
+  distributionPointsOf,
+  issuingPointOf,
+} from '../../../../io/pki/x509/distribution-point.ts';
+import { findExtension } from '../../../../io/pki/x509/extension-reader.ts';
+import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
+
+/** Why a CRL cannot show that a certificate is good, if it cannot. Throws Refusal or DerError. */
+export function whyNoEvidence(crl: AnyCrl, nowMs: number): string | undefined {
+  const { holds, scope, thisUpdateMs } = crlFacts(crl);
+  if (isFromAkamu(crl)) return 'Akamu signed it, so it has only the revocations that Akamu knew';
+  if (thisUpdateMs > nowMs + CLOCK_GRACE_MS) return 'its date is in the future';
+  if (holds.length > MAX_HOLDS) return `it has over ${MAX_HOLDS} holds`;
+  if ((scope.names?.length ?? 0) > MAX_POINT_NAMES) return `it has over ${MAX_POINT_NAMES} URLs`;
+  return undefined;
+}
+
+/** Akamu's CRL numbers start with the time of signing, in seconds. */
+export function isFromAkamu({ number, thisUpdateMs, nextUpdateMs = 0 }: AnyCrl): boolean {
+  const signedMs = Number(number >> 32n) * 1000;
+  return thisUpdateMs <= signedMs && signedMs <= nextUpdateMs;
+}
+
+/** Throws Refusal or DerError. */
+export function crlFacts(crl: AnyCrl): CrlFacts {
+  const { thisUpdateMs, nextUpdateMs, number, extensions } = crl;
+  const baseNumber = baseNumberOf(crl);
+  return {
+    thisUpdateMs,
+    ...(nextUpdateMs !== undefined && { nextUpdateMs }),
+    number: String(number),
+    scope: scopeOf(crl),
+    ...(baseNumber !== undefined && { baseNumber: String(baseNumber) }),
+    namesDelta: findExtension(extensions, 'freshestCrl') !== undefined,
+    holds: heldSerials(crl),
+  };
+}
+
+export function certificateFacts(
+  certificate: Certificate,
+  importedAt: Timestamp,
+): CertificateFacts {
+  const { serial, notBeforeMs, extensions } = certificate;
+  return {
+    serial,
+    notBeforeMs,
+    isCa: isCaCertificate(certificate),
+    // A point that cannot be read matches no CRL's name.
+    points: unlessMalformed(() => pointsOf(certificate)) ?? [{ names: [] }],
+    namesDelta: findExtension(extensions, 'freshestCrl') !== undefined,
+    importedAt,
+  };
+}
+
+function pointsOf({ extensions }: Certificate): CertificateFacts['points'] {
+  return distributionPointsOf(extensions).map((point) => ({
+    // The names of an indirect point belong to another issuer's CRL.
+    names: point.isIndirect ? [] : nameHashes(point),
+    ...(point.reasons && { reasons: point.reasons }),
+  }));
+}
+
+function scopeOf({ extensions }: AnyCrl): CrlScope {
+  const point = issuingPointOf(extensions);
+  if (point === undefined) return {};
+  const { names, reasons, onlyLeaves, onlyCas, onlyAttributes } = point;
+  const only = onlyAttributes ? 'attributes' : onlyCas ? 'cas' : onlyLeaves && 'leaves';
+  return {
+    ...(names.length > 0 && { names: nameHashes(point) }),
+    ...(only && { only }),
+    ...(reasons && { reasons }),
+  };
+}
+
+function nameHashes({ names }: DistributionPoint): readonly string[] {
+  return names.map(({ bytes }) => hash('sha256', bytes, 'base64url')).sort();
+}

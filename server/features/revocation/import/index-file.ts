@@ -1,0 +1,92 @@
+// The database of `openssl ca` and easy-rsa, usually index.txt. Each line has six fields with tabs
+// between them: status, expiry, revocation, serial number, file name and subject.
+
+import type { Revocation } from '../../../../core/features/acme/records/serial-entry.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
+import { TAG } from '../../../../io/pki/der.ts';
+import { readTime } from '../../../../io/pki/der-reader.ts';
+import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
+import { ATTRIBUTE_LABELS, attributesOf } from '../../../../io/pki/x509/name.ts';
+import { refuse } from '../../../../io/pki/x509/refusal.ts';
+import { serialOf } from '../../ca/cli/serial.ts';
+
+export interface IndexLine {
+  readonly serial: string;
+  readonly notAfterMs: number;
+  /** As in the file, such as `/O=Example/CN=alice`. */
+  readonly subject: string;
+  readonly revocation?: Revocation;
+}
+
+/** What a line must agree with. */
+export type Indexed = Pick<Certificate, 'serial' | 'notAfterMs' | 'subject'>;
+
+const { unspecified, keyCompromise, cACompromise, certificateHold } = REVOCATION_REASONS;
+
+/** By lower-case name. OpenSSL has four of its own, of which `removeFromCRL` ends a hold. */
+const REASONS: ReadonlyMap<string, number> = new Map([
+  ...Object.entries(REVOCATION_REASONS).map(([name, code]) => [name.toLowerCase(), code] as const),
+  ['keytime', keyCompromise],
+  ['cakeytime', cACompromise],
+  ['holdinstruction', certificateHold],
+  ['removefromcrl', certificateHold],
+]);
+
+export function isIndexLine(line: string): boolean {
+  return /^[VRES]\t\d{12,14}Z\t/.test(line);
+}
+
+export function isRevokedLine(line: string): boolean {
+  return line.startsWith('R');
+}
+
+/** Throws Refusal or DerError. */
+export function parseIndexLine(line: string): IndexLine {
+  const [, expiry = '', revoked = '', digits = '', , subject] = line.split('\t');
+  const serial = serialOf(digits);
+  if (!isIndexLine(line) || subject === undefined || serial === undefined) {
+    refuse('the line is not in the format of index.txt');
+  }
+  const certificate = { serial, notAfterMs: parseDate(expiry), subject };
+  if (!isRevokedLine(line)) return certificate;
+  const [date = '', name] = revoked.split(',');
+  const reason = name === undefined ? unspecified : REASONS.get(name.toLowerCase());
+  if (reason === undefined) refuse('the line has an unknown revocation reason');
+  return { ...certificate, revocation: { atMs: parseDate(date), reason } };
+}
+
+/** What differs between a line and the certificate with its serial number, if anything. */
+export function mismatch(line: IndexLine, certificate: Indexed): string | undefined {
+  if (!hasSubject(line, certificate)) return 'its subject differs';
+  return line.notAfterMs === certificate.notAfterMs ? undefined : 'its expiry differs';
+}
+
+function parseDate(text: string): number {
+  const tag = text.length === 13 ? TAG.utcTime : TAG.generalizedTime;
+  const content = Buffer.from(text);
+  return readTime({ tag, content, bytes: content }, 'a date');
+}
+
+function hasSubject({ serial, subject: text }: IndexLine, { subject }: Indexed): boolean {
+  const attributes = attributesOf(subject);
+  // OpenSSL writes the serial number in place of an empty subject.
+  if (attributes.length === 0) return text === '' || serialOf(text) === serial;
+  let rest = unescaped(Buffer.from(text));
+  for (const { oid, value } of attributes) {
+    // OpenSSL has labels for many more attributes than we do.
+    const label = ATTRIBUTE_LABELS.get(oid) ?? '[\\w.-]+';
+    const [prefix] = new RegExp(`^[/+]${label}=`).exec(rest) ?? [];
+    const content = unescaped(value.content);
+    if (prefix === undefined || !rest.startsWith(content, prefix.length)) return false;
+    rest = rest.slice(prefix.length + content.length);
+  }
+  return rest === '';
+}
+
+/** One character for each byte. OpenSSL writes \xHH for other bytes than ASCII, and since 3.0, \/ and \+. */
+function unescaped(bytes: Uint8Array): string {
+  return Buffer.from(bytes)
+    .toString('latin1')
+    .replace(/\\x([0-9A-F]{2})/gi, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)))
+    .replace(/\\+([/+])?/g, (_, separator = '\\') => separator);
+}

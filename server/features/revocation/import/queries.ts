@@ -1,0 +1,90 @@
+// Reads what imports have stored: the coverage of certificates, and revocations without a certificate.
+// It only reads; core/features/revocation/coverage.ts decides what is covered.
+
+import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
+import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
+import {
+  REVOKED_SERIAL,
+  revocationBy,
+  revokingIssuers,
+} from '../../../../core/features/acme/records/revoked-serial.ts';
+import { ARCHIVED, IMPORTED } from '../../../../core/features/ca/imported.ts';
+import { IssuerEvidence } from '../../../../core/features/revocation/coverage.ts';
+import { IMPORT_EVIDENCE } from '../../../../core/features/revocation/evidence.ts';
+import { reasonName } from '../../../../core/lib/revocation-reason.ts';
+import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import { formatCursor, loadRecords, type Page, recordsWhere } from '../../../api/find.ts';
+import type { Paging } from '../../../api/search.ts';
+import { findPositions } from '../../acme/queries/certificates.ts';
+import { type Authorities, issuerStandings } from '../../ca/issuers.ts';
+import { certificateFacts } from './facts.ts';
+import { knownIssuers } from './issuers.ts';
+import type { CoverageItem, RevokedSerial } from './schemas.ts';
+
+/** The valid imported certificates, each with its coverage. A page can be empty. */
+export async function findCoverage(
+  reader: Reader,
+  authorities: Authorities,
+  { after, limit }: Paging,
+  nowMs: number,
+): Promise<Page<CoverageItem>> {
+  const issuers = issuerStandings(authorities);
+  const search = { account: IMPORTED, state: 'valid', issuers, after, limit } as const;
+  const found = await findPositions(reader, search, nowMs);
+  const positions = found.slice(0, limit);
+  const serials = positions.map(({ id }) => id);
+  const records = await loadRecords(reader, CERTIFICATE.name, serials);
+  const evidence = await evidenceByIssuer(reader, authorities);
+  const items = [...records.values()].flatMap((record): CoverageItem[] => {
+    const { ca: id, order, der, identifiers } = certificateSpec(record);
+    const issuer = evidence.find(({ ids }) => ids.includes(id));
+    // The scrub reports a damaged record.
+    const certificate = unlessMalformed(() => parseCertificate(Buffer.from(der, 'base64')));
+    if (issuer === undefined || certificate === undefined || order === ARCHIVED) return [];
+    const importedAt = CERTIFICATE.stored(record, 'made')!.at;
+    const coverage = issuer.evidence.coverageOf(certificateFacts(certificate, importedAt));
+    const names = identifiers.map(({ value }) => value);
+    return [{ serial: record.id, ca: issuer.id, names, importedAt, ...coverage }];
+  });
+  return { items, next: found.length > limit ? formatCursor(positions.at(-1)!) : null };
+}
+
+async function evidenceByIssuer(reader: Reader, authorities: Authorities) {
+  const records = await recordsWhere(reader, IMPORT_EVIDENCE.name);
+  const all = records.map((record) => IMPORT_EVIDENCE.read(record, 'made'));
+  return knownIssuers(authorities).map(({ id, ids }) => {
+    return { id, ids, evidence: new IssuerEvidence(all.filter(({ ca }) => ids.includes(ca))) };
+  });
+}
+
+/** The revocations that no stored certificate shows, by serial number. A page can be empty. */
+export async function findRevokedSerials(
+  reader: Reader,
+  authorities: Authorities,
+  { after, limit }: Paging,
+): Promise<Page<RevokedSerial>> {
+  const values = [after?.id ?? '', limit];
+  const records = await recordsWhere(
+    reader,
+    REVOKED_SERIAL.name,
+    'id > ? ORDER BY id LIMIT ?',
+    values,
+  );
+  const serials = records.map(({ id }) => id);
+  const certificates = await loadRecords(reader, CERTIFICATE.name, serials);
+  const issuers = knownIssuers(authorities);
+  const items = records.flatMap((record) => {
+    const certificate = certificates.get(record.id);
+    const shownBy = revokingIssuers(certificate);
+    return issuers.flatMap(({ id, ids, key }) => {
+      const revocation = revocationBy(ids, record);
+      if (revocation === undefined || shownBy.some((each) => ids.includes(each))) return [];
+      const { atMs: revokedMs, reason } = revocation;
+      return { serial: record.id, ca: id, issuerKey: key, revokedMs, reason: reasonName(reason)! };
+    });
+  });
+  const next = records.length === limit ? formatCursor({ atMs: 0, id: serials.at(-1)! }) : null;
+  return { items, next };
+}
