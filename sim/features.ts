@@ -40,7 +40,7 @@ import { OPERATORS } from './features/operators/feature.ts';
 import { RETENTION } from './features/retention/feature.ts';
 import { planRetention } from './features/retention/plan.ts';
 import { REVOCATION } from './features/revocation/feature.ts';
-import { planImports } from './features/revocation/imports.ts';
+import { planEvidence, planImports } from './features/revocation/imports.ts';
 import { planJobs } from './features/revocation/jobs.ts';
 import { planLookups } from './features/revocation/lookups.ts';
 import { planRecalls } from './features/revocation/recalls.ts';
@@ -103,6 +103,7 @@ export const PLANNERS: readonly Planner[] = [
   planRaces,
   planOidc,
   planImports,
+  planEvidence,
   planConfirmations,
   planEdgeCases(FEATURES),
   planFollowUps(planAllFaults),

@@ -151,6 +151,7 @@ export const OPERATIONS: {
     'note-replaced': { of: OF, pick: PICK },
     'revoke-recalled': { of: OF, pick: PICK },
     import: { of: OF, pick: PICK },
+    'add-evidence': { pick: PICK },
     ocsp: { of: OF, pick: PICK },
     fetch: { pick: PICK },
     'take-duty': {},

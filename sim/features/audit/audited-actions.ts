@@ -50,6 +50,10 @@ function changesIn({ kind, id, fields }: StoredRecord): readonly Change[] {
       ];
     case 'revoked-serial':
       return (fields['entries'] as readonly string[]).map((entry) => [IMPORT, entry]);
+    case 'import-evidence': {
+      const event = 'crl' in made ? 'CRL imported' : 'imported certificates vouched for';
+      return [[`ca: ${event}`, has('made')]];
+    }
     case 'account':
       return [
         ['acme: account created', has('made')],

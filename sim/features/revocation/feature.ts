@@ -4,7 +4,7 @@ import { act } from '../acme/operations.ts';
 import type { Feature } from '../feature.ts';
 import { forAll, job } from '../operator.ts';
 import { REVOCATION_EDGE_CASES } from './edge-cases.ts';
-import { runImport } from './imports.ts';
+import { runEvidence, runImport } from './imports.ts';
 import { recallAnswers } from './invariant/answers.ts';
 import { crl } from './invariant/crl.ts';
 import { crlCost } from './invariant/crl-cost.ts';
@@ -30,6 +30,7 @@ export const REVOCATION: Feature = {
     }),
     fetch: fetchFile,
     import: runImport,
+    'add-evidence': runEvidence,
     ocsp: requestStatus,
     'schedule-recall': job(scheduleRecall),
     'advance-recalls': job(advanceRecalls),

@@ -1,9 +1,10 @@
 // Operators who import on any node: the certificates and CRLs of an earlier CA in any order, and
-// what another node has, as after a restore.
+// what another node has, as after a restore. They also add the evidence for those certificates.
 // Invariant: it draws only from its own streams, and plans nothing unless `importsPerHour` is set.
 
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { certificateSpec, MANUAL } from '../../../core/features/acme/records/records.ts';
+import type { CrlFacts } from '../../../core/features/revocation/evidence.ts';
 import type { ImportItem } from '../../../core/features/revocation/import.ts';
 import { assert } from '../../../core/lib/assert.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
@@ -17,6 +18,8 @@ import { planActs } from '../operators/plan.ts';
 
 const GAP = stream('import.gap');
 const FLOW = stream('import.flow');
+const EVIDENCE_GAP = stream('evidence.gap');
+const EVIDENCE_FLOW = stream('evidence.flow');
 /** So few that imports overlap. */
 const OLD_CERTIFICATES = 11;
 const ITEMS = 3;
@@ -39,6 +42,31 @@ export const planImports: Planner = planActs(
   },
 );
 
+export const planEvidence: Planner = planActs(
+  ({ importsPerHour }) => importsPerHour / 3,
+  EVIDENCE_GAP,
+  (draws, { nodes }, count) => {
+    const sequence = draws.sequence(EVIDENCE_FLOW, count);
+    const node = sequence.below(nodes);
+    return { node, operation: 'add-evidence', with: { pick: sequence.below(1000) } };
+  },
+);
+
+/** Vouches for an old certificate if `pick` is odd. Otherwise it adds one of a few old CRLs. */
+export const runEvidence: Operation = (operator, { node, with: what }) => {
+  const pick = Number(what['pick'] ?? 0);
+  const command =
+    pick % 2 === 1
+      ? ({ kind: 'vouch', serial: oldItem(operator.world.crypto, pick, 0).serial } as const)
+      : ({ kind: 'add-crl-evidence', ca: 'default', crl: oldCrl(pick % 3) } as const);
+  operator.commandAny(node, command, false);
+};
+
+function oldCrl(daysAgo: number): CrlFacts {
+  const thisUpdateMs = EPOCH_MS - daysAgo * DAY_MS;
+  return { thisUpdateMs, number: '1', scope: {}, namesDelta: daysAgo > 0, holds: [] };
+}
+
 /** By `pick % 4`: old certificates, an old CRL, an old archive, or an export from node `of`. */
 export const runImport: Operation = (operator, { node, with: what }) => {
   const { crypto, nodes } = operator.world;
@@ -47,7 +75,8 @@ export const runImport: Operation = (operator, { node, with: what }) => {
     pick % 4 === 3
       ? exportFrom(nodes[Number(what['of'] ?? 0)]!.disk, pick)
       : Array.from({ length: ITEMS }, (_, offset) => oldItem(crypto, pick, offset));
-  operator.commandAny(node, { kind: 'import', items, dryRun: pick % 7 === 6 }, false);
+  const source = pick % 4 === 1 ? { source: 'index.txt' } : {};
+  operator.commandAny(node, { kind: 'import', items, dryRun: pick % 7 === 6, ...source }, false);
 };
 
 function oldItem(crypto: SimCrypto, pick: number, offset: number): ImportItem {

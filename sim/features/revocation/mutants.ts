@@ -107,6 +107,14 @@ export const MUTANTS: readonly Mutant[] = [
     })),
   },
   {
+    name: 'keeps a base CRL as a complete one',
+    what: 'the evidence of a CRL loses its need for a delta CRL',
+    catchers: ['results'],
+    seeds: 2,
+    options: { clients: 0, importsPerHour: 3600 },
+    build: onCommand('add-crl-evidence', ({ crl }) => ({ crl: { ...crl, namesDelta: false } })),
+  },
+  {
     name: 'acknowledges a recall without storing it',
     what: 'a recalled certificate is stored without its recall',
     catchers: ['recall-answers', 'dots'],

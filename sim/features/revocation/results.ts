@@ -1,19 +1,29 @@
 // The reference model for the results, writes and audit events of revocations, recalls and imports.
 // model.ts and invariant/ judge what needs more than one node's records, such as the true time.
 
-import { sameJson } from '../../../core/crdt/canonical.ts';
+import { canonical, sameJson } from '../../../core/crdt/canonical.ts';
 import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { CERTIFICATE, NOTICE } from '../../../core/features/acme/records/kinds.ts';
 import { certificateSpec } from '../../../core/features/acme/records/records.ts';
 import type { ImportItem } from '../../../core/features/revocation/import.ts';
+import { toBase64Url } from '../../../core/lib/bytes.ts';
+import type { JsonObject } from '../../../core/lib/json.ts';
 import { LIMITS } from '../../../core/lib/limits.ts';
+import { formatTime } from '../../../core/lib/time.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { ANYTHING, SOME_TEXT } from '../../check/difference.ts';
 import { readField } from '../../check/read-field.ts';
 import { isCrlMissing, issued, revocation } from '../acme/model/revocation.ts';
 import { recallOf } from '../acme/model/status.ts';
 import type { Answered, Scene } from '../outcome.ts';
-import { BY, type CommandModels, type CommandOf, mayBeGated, refused } from '../results.ts';
+import {
+  BY,
+  type CommandModels,
+  type CommandOf,
+  type Expected,
+  mayBeGated,
+  refused,
+} from '../results.ts';
 import { serialEntries } from './invariant/imports.ts';
 
 const { keyCompromise, superseded } = REVOCATION_REASONS;
@@ -101,7 +111,7 @@ export const REVOCATION_MODELS: CommandModels = {
     return { result, writes: Object.fromEntries(writes) };
   },
 
-  import: ({ items, dryRun }, scene) => {
+  import: ({ items, dryRun, source }, scene) => {
     if (mayBeGated(scene, 'certificate-import')) return undefined;
     const results = items.map((item) => importOutcomes(item, scene));
     const count = (part: 'certificate' | 'revocation'): number =>
@@ -112,11 +122,44 @@ export const REVOCATION_MODELS: CommandModels = {
     return {
       result: { results },
       writes: Object.fromEntries(writes),
-      events: [{ event: 'certificates-imported', ...counts, by: BY }],
+      events: [{ event: 'certificates-imported', ...counts, ...(source && { source }), by: BY }],
       needsSync: true,
     };
   },
+
+  'add-crl-evidence': ({ ca, crl }, scene) => {
+    if (!scene.policy.cas.some(({ id, isRevoked }) => id === ca && !isRevoked))
+      return refused('conflict', 'not trusted');
+    const event = { event: 'crl-imported', ca, signed: formatTime(crl.thisUpdateMs), by: BY };
+    return addedEvidence({ ca, crl }, {}, event, scene);
+  },
+
+  vouch: ({ serial }, scene) => {
+    const certificate = issued(scene.before, serial);
+    if (certificate === undefined || certificateSpec(certificate).account !== 'imported')
+      return refused('not_found');
+    const { ca } = certificateSpec(certificate);
+    const vouchedUpTo = CERTIFICATE.stored(certificate, 'made')!.at;
+    const event = { event: 'imports-vouched', ca, serial, until: SOME_TEXT, by: BY };
+    return addedEvidence({ ca, vouchedUpTo }, { ca }, event, scene);
+  },
 };
+
+/** The same evidence is stored and audited only once. */
+function addedEvidence(
+  evidence: JsonObject,
+  result: object,
+  event: object,
+  scene: Scene,
+): Expected {
+  const id = toBase64Url(scene.world.crypto.primitives.sha256(canonical(evidence)));
+  if (scene.before('import-evidence', id)) return { result: { ...result, changed: false } };
+  return {
+    result: { ...result, changed: true },
+    writes: { [`import-evidence/${id}`]: { made: { ...evidence, addedMs: scene.nowMs } } },
+    events: [event],
+  };
+}
 
 interface ImportOutcomes {
   readonly certificate?: string | undefined;

@@ -160,7 +160,7 @@ test('a dry run and bad input change nothing', async () => {
 });
 
 test('revocations are never left behind without a warning or an error', async () => {
-  const noCrl = 'warning: found no current, full CRL of CA "default"';
+  const noCrl = /warning: CA "default" has . imported certificates that may have been revoked/;
   const dryRun = (paths: string, code = 0) => akamu(`cert import issued ${paths} --dry-run`, code);
   mkdirSync('export');
   assert.match(await dryRun('export'), noCrl);
@@ -173,7 +173,7 @@ test('revocations are never left behind without a warning or an error', async ()
   assert.match(await dryRun('export/crl.pem', 1), 'error: export/crl.pem: a CRL was skipped');
   for (const flags of ['-crl_nextupdate 20200101000000Z', '-crlexts delta']) {
     oldCa(`-gencrl ${flags} -out export/crl.pem`);
-    assert.match(await dryRun('export'), new RegExp(`an expired or delta CRL.*${noCrl}`, 's'));
+    assert.match(await dryRun('export'), noCrl);
   }
   openssl('crl2pkcs7 -in crl.pem -out export/all.p7b');
   assert.match(await dryRun('export', 1), 'convert it with: openssl pkcs7');
@@ -184,9 +184,14 @@ test('an import keeps dates and reasons, says what it skips, and is audited', as
   const output = await akamu('cert import old,1.crl issued ca');
   assert.match(output, 'imported 4 certificates and 2 revocations');
   assert.match(output, 'skipped 1 certificate: expired\n  issued/04.pem: 04');
-  assert.match(output, 'skipped 3 certificates: a CA certificate');
+  assert.match(output, "skipped 3 certificates: this CA's own");
   assert.match(output, /skipped 1 revocation: a hold.*\n {2}old,1.crl: 03/);
-  assert.equal(output.match(/warning: [^;]*/g), ['warning: certificates on hold count as valid']);
+  assert.equal(output.match(/warning: [^;]*/g), [
+    'warning: certificates on hold count as valid',
+    'warning: CA "default" has 1 imported certificate that may have been revoked',
+    'warning: index.txt may have revocations that no CRL has yet',
+  ]);
+  assert.match(output, '1 certificate: on hold in the CRL');
   const atMs = Date.UTC(2024, 0, 2, 3, 4, 5);
   assert.equal(await crlEntries(), [
     { serial: '05', atMs, reason: 4 },
@@ -241,7 +246,7 @@ test('revoking a file imports it, and never revokes another with its serial numb
   pki.certify('twin', { by: 'issuing', serial: '1', extensions: ['basicConstraints=CA:FALSE'] });
   assert.match(await akamu('revoke twin.pem', 1), 'another certificate has this serial number');
   assert.match(await akamu('revoke foreign.pem', 1), 'signed by another issuer');
-  assert.match(await akamu('revoke issuing.pem', 1), 'has only CA certificates');
+  assert.match(await akamu('revoke issuing.pem', 1), 'ca root-list');
   assert.match(ocsp('web'), 'web.pem: good');
   issue('late', '06');
   assert.match(
