@@ -23,7 +23,7 @@ import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 /** Why a CRL cannot show that a certificate is good, if it cannot. Throws Refusal or DerError. */
 export function whyNoEvidence(crl: AnyCrl, nowMs: number): string | undefined {
   const { holds, scope, thisUpdateMs } = crlFacts(crl);
-  if (isFromAkamu(crl)) return 'Akamu signed it, so it has only the revocations that Akamu knew';
+  if (isFromAkamu(crl)) return 'Akamu signed it';
   if (thisUpdateMs > nowMs + CLOCK_GRACE_MS) return 'its date is in the future';
   if (holds.length > MAX_HOLDS) return `it has over ${MAX_HOLDS} holds`;
   if ((scope.names?.length ?? 0) > MAX_POINT_NAMES) return `it has over ${MAX_POINT_NAMES} URLs`;

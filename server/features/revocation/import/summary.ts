@@ -98,7 +98,7 @@ function sourceLines({ crlFiles, indexFiles }: Summary): readonly string[] {
       return `read ${file}: ${pluralize(lines, 'line')}, ${pluralize(imported, 'further revocation')}`;
     }),
     ...crlFiles.map(({ file, signedMs, caveat }) => {
-      const note = caveat === undefined ? '' : `, but is no evidence: ${caveat}`;
+      const note = caveat === undefined ? '' : `; only its revocations count, because ${caveat}`;
       return `read ${file}: signed ${formatSecond(signedMs)}${note}`;
     }),
   ];
