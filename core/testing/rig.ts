@@ -122,6 +122,7 @@ function isPlainCertificate(value: unknown): value is CertificateInfo {
 export interface RigOptions {
   readonly policy?: Partial<Policy>;
   readonly limits?: NodeOptions['limits'];
+  readonly primitives?: Partial<Primitives>;
   readonly node?: string;
   readonly gossip?: ClusterOptions;
   /** For `Cluster` nodes. The default is `local`, so a test decides when records replicate. */
@@ -200,7 +201,7 @@ export class Rig {
       ...(options.gossip !== undefined && { gossip: options.gossip }),
       nonces: { issuer: nonceIssuerId(node), boot: bootOf(this.database), key: new Uint8Array(32) },
       policy: this.policy,
-      primitives: PRIMITIVES,
+      primitives: { ...PRIMITIVES, ...options.primitives },
       ...(options.limits !== undefined && { limits: options.limits }),
     });
     this.#executor = this.#createExecutor();

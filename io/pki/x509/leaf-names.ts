@@ -1,4 +1,4 @@
-// Reads the names of a leaf that other software has issued, which need not be ones that Akamu would.
+// Reads the names of a certificate that other software has issued, which need not be ones that Akamu would.
 // Invariant: a name of an ACME type is canonical. Any other has a type that no client can validate.
 
 import {
@@ -9,7 +9,7 @@ import {
 import { sanitizeLine } from '../../printable.ts';
 import { TAG } from '../der.ts';
 import { type DerValue, readChildren, readDer } from '../der-reader.ts';
-import type { Certificate } from './certificate.ts';
+import { type Certificate, isCaCertificate } from './certificate.ts';
 import { findExtension, readGeneralName } from './extension-reader.ts';
 import { GENERAL_NAME } from './extensions.ts';
 import { commonNamesOf } from './name.ts';
@@ -18,16 +18,17 @@ import { unlessMalformed } from './refusal.ts';
 const TEXT_TAGS: readonly number[] = [GENERAL_NAME.dns, GENERAL_NAME.email, GENERAL_NAME.uri];
 const MAX_LENGTH = 250;
 
-/** The SANs, or the common name if none of them can be read. Throws DerError. */
-export function leafNames({ extensions, subject }: Certificate): readonly Identifier[] {
+/** The SANs, or the common name if none of them can be read or it is a CA. Throws DerError. */
+export function leafNames(certificate: Certificate): readonly Identifier[] {
+  const { extensions, subject } = certificate;
+  const commonNames = unlessMalformed(() => commonNamesOf(subject, 'the subject')) ?? [];
+  // Whoever controls a host of the same name must not be able to revoke a CA.
+  if (isCaCertificate(certificate)) return [...new Set(commonNames)].map(otherName);
   const what = 'subjectAltName';
   const extension = findExtension(extensions, what);
   const values = extension ? readChildren(readDer(extension.value, TAG.sequence, what), what) : [];
   const sans = values.flatMap((value) => altName(value) ?? []);
-  const names =
-    sans.length > 0
-      ? sans
-      : (unlessMalformed(() => commonNamesOf(subject, 'the subject').map(commonName)) ?? []);
+  const names = sans.length > 0 ? sans : commonNames.map(commonName);
   return [...new Map(names.map((name) => [identifierKey(name), name])).values()];
 }
 

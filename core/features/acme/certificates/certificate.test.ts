@@ -4,6 +4,7 @@ import { fromBase64Url, toBase64Url, toUtf8 } from '../../../lib/bytes.ts';
 import { pemBlock } from '../../../lib/pem.ts';
 import { Client, derOf, path, serialIn } from '../../../testing/client.ts';
 import { accepted, refused } from '../../../testing/expect.ts';
+import { holderDer } from '../../../testing/holder-der.ts';
 import { encodeCsr, POLICY, PRIMITIVES, Rig } from '../../../testing/rig.ts';
 
 interface Fixture {
@@ -263,6 +264,25 @@ test("a node that has not yet loaded a CA's new key tells clients to retry, and 
   rig.submit({ kind: 'configure', policy });
   assert.is(client.post(path(url), undefined).text, pem);
   assert.is(client.finalize(order).body['status'], 'valid');
+});
+
+test('§7.6: control of a common name gives no right to revoke an imported certificate', () => {
+  const name = 'a.example.com';
+  const info = { spkiHash: 'key', notBeforeMs: 0, notAfterMs: 2_000_000_000_000 };
+  const readCertificate = () => ({ ok: true, value: { serial: '01', ...info } }) as const;
+  const statuses = [{}, { dnsName: name }].map((san) => {
+    const rig = new Rig({ primitives: { readCertificate } });
+    const der = holderDer({ commonNames: [name], ...san });
+    const certificate = { ...info, der, identifiers: [{ type: 'dns', value: name } as const] };
+    rig.administer({
+      kind: 'import',
+      items: [{ ca: POLICY.cas[0].id, serial: '01', certificate }],
+    });
+    const client = Client.registered(rig);
+    client.prove(client.order([name]).body);
+    return client.revoke(pemBlock('CERTIFICATE', der)).status;
+  });
+  assert.equal(statuses, [403, 200]);
 });
 
 test.run();

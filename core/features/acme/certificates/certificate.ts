@@ -10,12 +10,14 @@ import { pemBlock } from '../../../lib/pem.ts';
 import { isRevocationReason, reasonName } from '../../../lib/revocation-reason.ts';
 import { senderMember } from '../../../lib/sender.ts';
 import { REVOCATION_REASONS } from '../../../lib/x509.ts';
+import { IMPORTED } from '../../ca/imported.ts';
 import type { IssuedCertificate } from '../../ca/issuance.ts';
 import { type CaPolicy, issuingCa } from '../../ca/policy.ts';
 import type { Transaction } from '../app.ts';
 import { reusableAuthorizations } from '../authorizations/authorization.ts';
 import { type Actor, audit } from '../events.ts';
 import type { Policy } from '../policy.ts';
+import { holderOf } from '../records/certificate-holder.ts';
 import { certificatePath } from '../records/creator.ts';
 import { CERTIFICATE } from '../records/kinds.ts';
 import { type CertificateSpec, certificateSpec, issuedCertificate } from '../records/records.ts';
@@ -197,8 +199,8 @@ function authorityOver(call: SignedCall, certificate: Draft): 'key' | 'names' {
     throw problem('unauthorized', "the request is not signed with the certificate's key");
   }
   if (account.id === spec.account) return 'key';
-  // Control of a name says nothing about the CA's own certificates, or about one without names.
-  if (spec.account === SERVER || spec.identifiers.length === 0) {
+  // Control of a name says nothing about the CA's own certificates, or about one without SANs.
+  if (spec.account === SERVER || spec.identifiers.length === 0 || isNamedByCommonName(spec)) {
     throw problem(
       'unauthorized',
       'this certificate can only be revoked by an operator or with its own key',
@@ -211,6 +213,13 @@ function authorityOver(call: SignedCall, certificate: Draft): 'key' | 'names' {
     'the account did not order this certificate and is not authorized for all of its names',
     STALE,
   );
+}
+
+/** An import stores the common name in place of missing SANs, and a user name can pass for a host's. */
+function isNamedByCommonName({ account, der }: CertificateSpec): boolean {
+  if (account !== IMPORTED) return false;
+  const { commonNames, hasAltNames } = holderOf(der);
+  return commonNames.length > 0 && !hasAltNames;
 }
 
 function readReason(reason: Json | undefined): number {

@@ -1,0 +1,75 @@
+// Reads from a stored certificate's DER who holds it: a person, a TLS client or a CA. The record has
+// no members for this, and cannot gain any, because it is immutable.
+// Invariant: any text can be read. A common name is for searching and display, and authorizes nothing.
+
+import { fromUtf8, toHex } from '../../../lib/bytes.ts';
+import { certificateFields, children, typeOf, type Value } from './certificate-fields.ts';
+
+export interface Holder {
+  readonly commonNames: readonly string[];
+  /** It has a DNS name, an IP address or an email address as a SAN. */
+  readonly hasAltNames: boolean;
+  readonly isCa: boolean;
+  /** It is a leaf with the EKU clientAuth, and without serverAuth. */
+  readonly isClientOnly: boolean;
+}
+
+/** Active Directory has a common name for each container. The holder's comes last. */
+export const MAX_COMMON_NAMES = 8;
+/** Longer than a search term. RFC 5280 allows 64 characters, but not every CA enforces that. */
+const MAX_NAME_LENGTH = 256;
+
+const OID = {
+  commonName: '550403',
+  subjectAltName: '551d11',
+  basicConstraints: '551d13',
+  extKeyUsage: '551d25',
+  serverAuth: '2b06010505070301',
+  clientAuth: '2b06010505070302',
+} as const;
+const TAG = { boolean: 0x01, universalString: 0x1c, bmpString: 0x1e } as const;
+/** rfc822Name, dNSName and iPAddress. */
+const ALT_NAME_TAGS = [0x81, 0x82, 0x87];
+
+export function holderOf(base64: string): Holder {
+  const { subject, extensions } = certificateFields(base64);
+  const membersOf = (oid: string): readonly Value[] => {
+    const octets = children(extensions.find((each) => typeOf(each) === oid)).at(-1);
+    return children(children(octets)[0]);
+  };
+  const [flag] = membersOf(OID.basicConstraints);
+  const isCa = flag?.tag === TAG.boolean && flag.content.some((byte) => byte !== 0);
+  const purposes = membersOf(OID.extKeyUsage).map(({ content }) => toHex(content));
+  return {
+    commonNames: commonNamesIn(subject),
+    hasAltNames: membersOf(OID.subjectAltName).some(({ tag }) => ALT_NAME_TAGS.includes(tag)),
+    isCa,
+    isClientOnly: !isCa && purposes.includes(OID.clientAuth) && !purposes.includes(OID.serverAuth),
+  };
+}
+
+function commonNamesIn(subject: Value | undefined): readonly string[] {
+  return children(subject)
+    .flatMap(children)
+    .filter((attribute) => typeOf(attribute) === OID.commonName)
+    .flatMap((attribute) => children(attribute).slice(1, 2))
+    .slice(-MAX_COMMON_NAMES)
+    .map((value) => textOf(value).slice(0, MAX_NAME_LENGTH).trim())
+    .filter((name) => name !== '');
+}
+
+/** Old CAs put UTF-8 or Latin-1 into any 8-bit string type, whatever its alphabet. */
+function textOf({ tag, content }: Value): string {
+  if (tag === TAG.bmpString) return fixedWidthText(content, 2);
+  if (tag === TAG.universalString) return fixedWidthText(content, 4);
+  return fromUtf8(content) ?? fixedWidthText(content, 1);
+}
+
+function fixedWidthText(bytes: Uint8Array, width: number): string {
+  let text = '';
+  for (let at = 0; at + width <= bytes.length; at += width) {
+    const point = bytes.subarray(at, at + width).reduce((sum, byte) => sum * 256 + byte, 0);
+    text += String.fromCodePoint(point > 0x10ffff ? 0xfffd : point);
+  }
+  return text;
+}
