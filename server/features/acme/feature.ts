@@ -8,6 +8,7 @@ export const acmeFeature: Feature = {
   name: 'acme',
   checks: async () => [
     (await import('./checks/certificates.ts')).CERTIFICATE_CHECK,
+    (await import('./checks/client-auth.ts')).CLIENT_AUTH_CHECK,
     (await import('./checks/clients.ts')).CLIENT_CHECK,
     (await import('./checks/failures.ts')).FAILURE_CHECK,
     (await import('./checks/listener.ts')).LISTENER_CHECK,

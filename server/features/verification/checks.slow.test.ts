@@ -228,4 +228,29 @@ test('a reload warns that a restart would fail, and still succeeds', async () =>
   assert.equal(await codes(), ['ca-files-unusable']);
 });
 
+test('a person whom an earlier release imported is found, and reported while ACME is open', async () => {
+  await moveFromEasyRsa();
+  const extensions = [
+    'basicConstraints=CA:FALSE',
+    'keyUsage=digitalSignature',
+    'extendedKeyUsage=clientAuth',
+    'subjectAltName=email:jane@example.com',
+  ];
+  pki.certify('jdoe', { by: 'vpn', days: 300, extensions });
+  await run('cert import @jdoe.pem');
+  assert.equal(await codes(), ['client-auth-open']);
+  await node.stop();
+  const database = connectSqlite(node.databaseFile);
+  database.exec("DELETE FROM search_terms WHERE term IN ('cn:jdoe', 'client:default', 'holder')");
+  database.close();
+  await node.start();
+  assert.match(await run('cert list --name JDOE'), 'CN=jdoe, jane@example.com');
+  assert.not.match(await run('cert list --source acme'), /jdoe|host/);
+  assert.equal(await codes(), ['client-auth-open']);
+  edit('external_account_required = false', 'external_account_required = true');
+  await run('reload');
+  assert.equal(await codes(), []);
+  assert.match(await run('cert revoke --name jdoe --yes'), /CN=jdoe.* 1 certificate revoked/);
+});
+
 test.run();

@@ -22,8 +22,6 @@ import { type Verdict, verify } from './verify.ts';
 
 declare module '../../health/check.ts' {
   interface CheckContext {
-    /** A new object after every change of the CAs or the config. */
-    readonly policy: () => Policy;
     readonly answer: RequestHandler;
   }
 }

@@ -238,7 +238,7 @@ export function mailTerms({ id, validityMs }: CaPolicy): CertificateTerms {
   };
 }
 
-function isRestricted({ allowedBindings, allowedAccounts }: Profile): boolean {
+export function isRestricted({ allowedBindings, allowedAccounts }: Profile): boolean {
   return allowedBindings.length + allowedAccounts.length > 0;
 }
 

@@ -9,12 +9,20 @@ import { registerValue } from '../../../crdt/lattice.ts';
 import type { Fields } from '../../../crdt/record.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../../lib/json.ts';
 import { DAY_MS } from '../../../lib/time.ts';
+import { IMPORTED } from '../../ca/imported.ts';
 import { certificateGroup } from './certificate-group.ts';
+import { holderOf } from './certificate-holder.ts';
 
 /** The fields of terms. Those without a colon take no value. */
 export const TERMS = {
   /** Certificates, sorted by notAfter. */
   name: 'name:',
+  /** Apart from the names, because renewals go by those. */
+  commonName: 'cn:',
+  /** Imported and manual certificates that are for TLS clients only, by CA key. */
+  client: 'client:',
+  /** Marks the imported and manual certificates for which the two above have been derived. */
+  holder: 'holder',
   account: 'account:',
   key: 'key:',
   address: 'from:',
@@ -48,9 +56,8 @@ export function certificateTerms(fields: Fields): readonly SearchTerm[] {
   const { notBeforeMs, notAfterMs, identifiers, account, spkiHash, sender } = membersOf(
     registerValue(fields['made']),
   );
-  const names = listOf(identifiers).map((identifier) => membersOf(identifier)['value']);
   return [
-    ...names.flatMap((name) => at(notAfterMs, TERMS.name, name)),
+    ...namesIn(identifiers).flatMap((name) => at(notAfterMs, TERMS.name, name)),
     ...at(notAfterMs, TERMS.account, account),
     ...at(notAfterMs, TERMS.key, spkiHash),
     ...at(notAfterMs, TERMS.address, membersOf(sender)['from']),
@@ -60,6 +67,26 @@ export function certificateTerms(fields: Fields): readonly SearchTerm[] {
     ...at(notAfterMs, TERMS.recall, membersOf(registerValue(fields['recall']))['id']),
     ...(fields['renewed'] === undefined ? NONE : at(notAfterMs, TERMS.replaced)),
     ...groupTerms(fields),
+    ...holderTerms(fields),
+  ];
+}
+
+/** The terms of an imported or manual certificate that only its DER tells. */
+export function holderTerms(fields: Fields): readonly SearchTerm[] {
+  const { notAfterMs, identifiers, account, operator, ca, der } = membersOf(
+    registerValue(fields['made']),
+  );
+  if (typeof der !== 'string' || (account !== IMPORTED && operator === undefined)) return NONE;
+  const { commonNames, isClientOnly } = holderOf(der);
+  const names = namesIn(identifiers).map((name) => foldTerm(TERMS.name, name));
+  // Akamu takes the common name from the names. One that is there needs no second term.
+  const others = (account === IMPORTED ? commonNames : [])
+    .map((name) => foldTerm(TERMS.commonName, name))
+    .filter((name) => !/^[ -~]*$/.test(name) || !names.includes(name.replace(/\.$/, '')));
+  return [
+    ...[...new Set(others)].flatMap((name) => at(notAfterMs, TERMS.commonName, name)),
+    ...(isClientOnly ? at(notAfterMs, TERMS.client, ca) : NONE),
+    ...at(notAfterMs, TERMS.holder),
   ];
 }
 
@@ -121,7 +148,24 @@ function isTime(atMs: Json | undefined): atMs is number {
 
 /** Names and contacts are case-insensitive; hashes and ids are exact. */
 export function foldTerm(field: string, value: string): string {
+  if (field === TERMS.commonName) return foldText(value);
   return field === TERMS.name || field === TERMS.contact ? value.toLowerCase() : value;
+}
+
+/**
+ * Folds case, composition and spaces in any script, much as RFC 4518 does. Upper case joins ß with ss.
+ * Lower case leaves a final sigma and the dot of İ, which a part of a name would not match. What
+ * cannot be printed becomes U+FFFD, as in lists.
+ */
+function foldText(text: string): string {
+  const lower = text.normalize('NFKC').toLowerCase().toUpperCase().toLowerCase();
+  const plain = lower.replaceAll('ς', 'σ').replaceAll('i\u0307', 'i').normalize('NFKC');
+  return plain.replace(/[\p{Cc}\p{Cf}\p{Cs}]/gu, '\ufffd').replace(/\s+/g, ' ');
+}
+
+function namesIn(identifiers: Json | undefined): readonly string[] {
+  const values = listOf(identifiers).map((identifier) => membersOf(identifier)['value']);
+  return values.filter((value) => typeof value === 'string');
 }
 
 function listOf(value: Json | undefined): readonly Json[] {

@@ -14,7 +14,6 @@ import {
   findCertificates,
 } from '../queries/certificates.ts';
 import { withRequesters } from '../queries/requesters.ts';
-import { CERTIFICATE_SOURCES } from '../queries/states.ts';
 
 export interface CertificateList extends Page<CertificateItem> {
   /** Only if the query asked for it. */
@@ -23,13 +22,6 @@ export interface CertificateList extends Page<CertificateItem> {
 
 /** Members of the query of `GET /admin/certs`. */
 export const LIST_OPTIONS = {
-  source: {
-    type: 'text',
-    optional: true,
-    choices: CERTIFICATE_SOURCES,
-    example: 'acme',
-    doc: 'Ordered by ACME clients (acme), issued by operators (manual), either (users), issued by Akamu to itself (server), or any (all, the default).',
-  },
   format: {
     type: 'text',
     optional: true,

@@ -1,13 +1,17 @@
 // Admin routes to search and revoke certificates. Invariant: the core validates each command.
 
+import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
-import { type Refusal, refusal } from '../../../../core/runtime/result.ts';
+import { done, type Refusal, refusal } from '../../../../core/runtime/result.ts';
+import { within } from '../../../../io/timeout.ts';
 import { OutOfScope, route } from '../../../api/route.ts';
 import { found, notFound, PAGING, parsePaging, parseTimeParameter } from '../../../api/search.ts';
 import { BadRequest } from '../../../api/shape.ts';
 import { findAuthority, issuerStandings } from '../../ca/issuers.ts';
 import { showCertificate } from '../queries/certificates.ts';
 import { addressFilter } from '../queries/clients.ts';
+import { holderIndex } from '../queries/holder-index.ts';
+import { namedAs } from '../queries/renewals.ts';
 import { withRequester } from '../queries/requesters.ts';
 import { LIST_OPTIONS, listCertificates } from './certificate-list.ts';
 import { CERTIFICATE_QUERY } from './parameters.ts';
@@ -19,7 +23,14 @@ import {
 
 const UNKNOWN = 'certificate not found';
 const MISSING = ['not_found', 'peers_unreachable'];
+/** Less than a command waits for its answer. */
+const INDEX_WAIT_MS = 10_000;
 const SERIAL = /^[0-9a-f]{1,40}$/;
+const STILL_INDEXING = refusal(
+  'unavailable',
+  'this node is still indexing the common names of imported certificates',
+  'retry in a minute, or search by serial number',
+);
 
 declare module '../../../api/route.ts' {
   interface RouteLists {
@@ -37,7 +48,7 @@ export const CERTIFICATE_ROUTES = [
     description: 'Search certificates, latest expiry first.',
     returns: CERTIFICATE_LIST,
     query: { ...CERTIFICATE_QUERY, ...PAGING, ...LIST_OPTIONS },
-    run: async ({ caller: { cas }, query, server }) => {
+    run: async ({ caller: { cas }, node, query, server }) => {
       const { endsAfter, endsBefore, issuedAfter, issuedBefore, serial, ...rest } = query;
       if (serial !== undefined && !SERIAL.test(serial)) {
         throw new BadRequest(
@@ -66,6 +77,11 @@ export const CERTIFICATE_ROUTES = [
         ...addressFilter(query),
         ...parsePaging(query),
       };
+      if (query.name !== undefined) {
+        const indexing = found(holderIndex(server.reader, node).then(() => ({})));
+        const indexed = await within(INDEX_WAIT_MS, indexing);
+        if (!indexed?.ok) return indexed ?? STILL_INDEXING;
+      }
       return listCertificates(server.reader, search);
     },
   }),
@@ -81,7 +97,9 @@ export const CERTIFICATE_ROUTES = [
       const issuers = issuerStandings(server.authorities);
       const lookup = showCertificate(server.reader, params.serial, Date.now(), cas, issuers);
       return found(
-        lookup.then((shown) => withRequester(server.reader, within(cas, shown, missing), cas)),
+        lookup.then((shown) =>
+          withRequester(server.reader, requireScope(cas, shown, missing), cas),
+        ),
         UNKNOWN,
       );
     },
@@ -110,9 +128,15 @@ export const CERTIFICATE_ROUTES = [
       const answer = await node.command({ kind: 'revoke', ...body, ...(cas && { cas }) });
       if (cas !== undefined && answer?.ok === false && MISSING.includes(answer.code)) {
         const lookup = showCertificate(server.reader, body.serial, Date.now(), cas);
-        within(cas, await lookup.catch(() => undefined), answer);
+        requireScope(cas, await lookup.catch(() => undefined), answer);
       }
-      if (!answer?.ok || answer.value.missingCrl === undefined) return answer;
+      if (!answer?.ok) return answer;
+      if (answer.value.missingCrl === undefined) {
+        const key = { kind: CERTIFICATE.name, id: answer.value.serial };
+        // The revocation stands even if the names cannot be read.
+        const [record] = await node.records.load([key]).catch(() => []);
+        return done({ ...answer.value, ...(record && namedAs(record)) });
+      }
       const { cause, fix } = answer.value.missingCrl;
       const error = `the revocation is stored, but no CRL lists it, because ${cause}`;
       return refusal('not_published', error, fix);
@@ -121,7 +145,7 @@ export const CERTIFICATE_ROUTES = [
 ];
 
 /** Throws `answer` if the certificate's CA is not one of the caller's `cas`. */
-function within<T extends { readonly ca: string }>(
+function requireScope<T extends { readonly ca: string }>(
   cas: readonly string[] | undefined,
   shown: T | undefined,
   answer: Refusal,

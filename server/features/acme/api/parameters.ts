@@ -5,6 +5,7 @@ import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import { optionalFlag, optionalText } from '../../../api/shape.ts';
 import {
   ACCOUNT_STATES,
+  CERTIFICATE_SOURCES,
   CERTIFICATE_STATES,
   MISSED_DAYS,
   ORDER_STATES,
@@ -26,14 +27,25 @@ const CLIENT = {
 export const CERTIFICATE_QUERY = {
   name: optionalText(
     '*.example.com',
-    'Filter by SAN. Matches a substring, or the whole value if it contains the wildcard `*`.',
-    NAME,
+    'Filter by SAN, or by the common name of an imported certificate. Matches a substring, or the whole value if it contains the wildcard `*`.',
+    {
+      ...NAME,
+      doc: "Filter by SAN or common name: a substring, or a pattern such as '*.example.com'.",
+    },
   ),
   serial: optionalText('0a1b', 'Filter by serial number prefix, in lowercase hex.', {
     value: 'SERIAL',
     doc: 'Filter by serial number prefix.',
   }),
   account: optionalText('ID', 'Filter by account ID, or `imported`.', { value: 'ID' }),
+  source: {
+    ...optionalText(
+      'acme',
+      'Ordered by ACME clients (acme), issued by operators (manual), either or imported (users), issued by Akamu to itself (server), or any (all, the default).',
+      { value: 'SOURCE' },
+    ),
+    choices: CERTIFICATE_SOURCES,
+  },
   key: optionalText('hash', 'Filter by the SHA-256 hash of the public key (SPKI), in base64url.', {
     value: 'HASH',
     doc: 'Filter by public key hash, as shown by `akamu cert show`.',

@@ -5,6 +5,7 @@ import { compareText } from '../../../../core/crdt/canonical.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, truncateList } from '../../../../io/printable.ts';
 import { check, type Finding } from '../../../health/check.ts';
+import { type Named, shownNames } from '../queries/names.ts';
 import { MISSED_DAYS, type RenewalState } from '../queries/states.ts';
 import { findUnrenewed, needingRenewal, type Unrenewed } from '../queries/unrenewed.ts';
 
@@ -89,10 +90,10 @@ function staleBeforeMs({ renewal, sinceMs, notAfterMs }: Unrenewed, nowMs: numbe
   return isUrgent ? sinceMs : Math.min(sinceMs, nowMs - HOUR_MS);
 }
 
-export function certificateLine({
-  names,
-  notAfterMs,
-  serial,
-}: Pick<Unrenewed, 'names' | 'notAfterMs' | 'serial'>): string {
+export function certificateLine(
+  certificate: Named & Pick<Unrenewed, 'notAfterMs' | 'serial'>,
+): string {
+  const { notAfterMs, serial } = certificate;
+  const names = shownNames(certificate);
   return `${formatDate(notAfterMs)}  ${truncateList(names, MAX_NAMES).join(', ')}  (${serial.slice(0, 12)})`;
 }

@@ -20,6 +20,7 @@ import { findServer, show } from '../../../cli/server-command.ts';
 import { serialDigits } from '../../ca/cli/serial.ts';
 import { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CertificateDetails, CertificateItem } from '../queries/certificates.ts';
+import { shownNames } from '../queries/names.ts';
 import { warnAboutFilters } from './filters.ts';
 import { listedSerial, serialFrom } from './serial.ts';
 
@@ -119,18 +120,19 @@ function beginningOf(text: string): string | undefined {
   return /^[0-9a-f]{1,40}$/.test(digits) ? digits : undefined;
 }
 
-function rowOf({ serial, notAfterMs, state, renewed, names }: CertificateItem): readonly string[] {
+function rowOf(item: CertificateItem): readonly string[] {
+  const { serial, notAfterMs, state, renewed } = item;
   const standing = state === 'valid' && renewed ? 'renewed' : state;
-  return [listedSerial(serial), formatDate(notAfterMs), standing, names.join(', ')];
+  return [listedSerial(serial), formatDate(notAfterMs), standing, shownNames(item).join(', ')];
 }
 
 function textOf(certificate: CertificateDetails): string {
-  const { serial, names, state, notBeforeMs, notAfterMs, account, order, ca, key } = certificate;
+  const { serial, state, notBeforeMs, notAfterMs, account, order, ca, key } = certificate;
   const { revokedMs, reason, renewed, profile = null, operator = null, pem } = certificate;
   const since = revokedMs === null ? '' : ` since ${formatTimestamp(revokedMs)}, ${reason}`;
   const head = formatDetails([
     ['serial', serial],
-    ['names', names.join(', ')],
+    ['names', shownNames(certificate).join(', ')],
     ['state', `${state}${since}`],
     ['valid', `${formatTimestamp(notBeforeMs)} to ${formatTimestamp(notAfterMs)} UTC`],
     ['renewed', renewed ? `yes${account === IMPORTED ? '' : ' (by the same account)'}` : 'no'],

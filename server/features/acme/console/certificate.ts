@@ -18,6 +18,7 @@ import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
 import { type Detail, renderDetails } from '../../../console/tables.ts';
 import type { CertificateDetails } from '../queries/certificates.ts';
+import { shownNames } from '../queries/names.ts';
 import { statusBadge } from './certificates.ts';
 import { clientRows, eabKeyRow, renderRequester } from './requester.ts';
 
@@ -38,12 +39,12 @@ const SAN_TYPES: ReadonlyMap<string, string> = new Map([
 ]);
 
 export function certificatePage(certificate: CertificateDetails, viewer: Viewer): Html {
-  const { serial, names, state, pem, revokedMs, reason } = certificate;
+  const { serial, state, pem, revokedMs, reason } = certificate;
   const canRevoke =
     (state === 'valid' || state === 'untrusted') && may(viewer, 'POST /admin/revoke');
   const actions = html`${certificateButtons(pem, serial)}
 ${canRevoke ? revocation(certificate) : undefined}`;
-  return html`${heading(namesText(names, 1) || serial, { parent: ['/certificates', 'Certificates'], actions })}
+  return html`${heading(namesText(shownNames(certificate), 1) || serial, { parent: ['/certificates', 'Certificates'], actions })}
 ${revokedMs === null ? undefined : html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}. Reason: ${reason ?? 'unspecified'}.</p>`}
 ${state === 'untrusted' ? html`<p class="notice"><b>Untrusted:</b> part of the chain that it was issued with is revoked, withdrawn or expired.</p>` : undefined}
 ${renderDetails(contentsOf(certificate, viewer))}
@@ -97,14 +98,16 @@ function issuanceOf(certificate: CertificateDetails, viewer: Viewer): Detail[] {
   ];
 }
 
-function revocation({ serial, names, renewed }: CertificateDetails): Html {
+function revocation(certificate: CertificateDetails): Html {
+  const { serial, renewed, isCa } = certificate;
+  const issued = isCa ? ', and every certificate that this CA has issued' : '';
   const warning = renewed ? '' : ' It has not been renewed, so it may still be in use.';
   return renderDialog({
     id: 'revoke',
     kind: 'destructive',
     button: 'Revoke',
-    title: `Revoke the certificate for ${namesText(names)}?`,
-    text: `Clients that check the CRL or OCSP will reject it.${warning} You cannot undo this.`,
+    title: `Revoke the certificate for ${namesText(shownNames(certificate))}?`,
+    text: `Clients that check the CRL or OCSP will reject it${issued}.${warning} You cannot undo this.`,
     call: 'POST /admin/revoke',
     fields: html`<input type="hidden" name="serial" value="${serial}">
 <label>Reason ${renderSelect('reason:integer', REASONS, '0')}</label>`,

@@ -28,6 +28,7 @@ import type { CaList } from '../../ca/api/authorities.ts';
 import type { CertificateList } from '../api/certificate-list.ts';
 import { MAX_EXPORTED } from '../queries/certificate-export.ts';
 import type { CertificateItem } from '../queries/certificates.ts';
+import { shownNames } from '../queries/names.ts';
 import { CERTIFICATE_STATES, MISSED_DAYS, RECALL_PROGRESS } from '../queries/states.ts';
 import { manualDialogs } from './manual.ts';
 import { renderRequester } from './requester.ts';
@@ -75,7 +76,8 @@ export function certificatesPage(found: CertificateList, viewer: Viewer, caList?
   const cas = caList?.items ?? [];
   const query = certificateQuery(viewer.query);
   const results = renderResults(found, viewer, 'certificates', COLUMNS, (item) => {
-    const { serial, names, issuedMs, notAfterMs } = item;
+    const { serial, issuedMs, notAfterMs } = item;
+    const names = shownNames(item);
     return [
       html`<a href="${UI}/certificates/${encodeURIComponent(serial)}" title="${names.join(', ')}">${namesText(names) || serial}</a>`,
       statusBadge(item),

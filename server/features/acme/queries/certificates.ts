@@ -4,6 +4,7 @@
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { revocationReason } from '../../../../core/features/acme/certificates/compromise.ts';
+import { MAX_COMMON_NAMES } from '../../../../core/features/acme/records/certificate-holder.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import {
   certificateSpec,
@@ -41,8 +42,7 @@ import type { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CERTIFICATE_DETAILS, CERTIFICATE_ITEM } from '../api/schemas/certificates.ts';
 import { clientDetails, matchesClient } from './clients.ts';
 import { resolveTerms } from './patterns.ts';
-import { type Hit, nameHits, namesOf, queryHits, Renewals } from './renewals.ts';
-import type { CertificateSource } from './states.ts';
+import { type Hit, namedAs, nameHits, queryHits, Renewals } from './renewals.ts';
 import { expiryRange, renewalFilter } from './unrenewed.ts';
 import { hasUntrustedChain } from './untrusted.ts';
 
@@ -53,7 +53,6 @@ type ParsedDates = { readonly [name in `${DateFilter}Ms`]?: number | undefined }
 export type CertificateSearch = Omit<Inputs<typeof CERTIFICATE_QUERY>, DateFilter> &
   ParsedDates &
   Paging & {
-    readonly source?: CertificateSource | undefined;
     readonly pem?: boolean | undefined;
     /** The only CAs that the caller may know about. */
     readonly cas?: readonly string[] | undefined;
@@ -130,7 +129,7 @@ export async function findPositions(
   const positions = new Map<string, Position>();
   let { after } = search;
   // A certificate has a row for each matching name. Every batch has room for a whole certificate.
-  let size = limit + 1 + MAX_VALUES;
+  let size = limit + 1 + MAX_VALUES + MAX_COMMON_NAMES;
   while (positions.size <= limit) {
     // The cursor comes first: of two bounds on a column, SQLite seeks to the first.
     const { sql, values } = all([afterCursor(after, direction), ...filters]);
@@ -142,9 +141,7 @@ export async function findPositions(
     let hits: readonly Hit[] = rows.filter(({ id }) => id !== cutOff);
     after = hits.at(-1);
     if (filterByRenewal) hits = await filterByRenewal(hits);
-    if (notRenewed && search.name === undefined) {
-      hits = await expandToNames(reader, hits, isForReplacement(search));
-    }
+    if (notRenewed) hits = await expandToNames(reader, hits, isForReplacement(search));
     const renewals = new Renewals(reader, nowMs, cas);
     if (notRenewed) hits = await renewals.notRenewed(hits);
     else if (cas !== undefined) hits = await renewals.visible(hits);
@@ -226,7 +223,7 @@ async function sourceOf(reader: Reader, search: CertificateSearch): Promise<read
   ];
   const first =
     name !== undefined
-      ? await resolveTerms(reader, TERMS.name, name)
+      ? await resolveTerms(reader, [TERMS.name, TERMS.commonName], name)
       : { sql: 't.term = ?', values: [exact.shift() ?? TERMS.ends] };
   const rest = exact.map((term) => ({ sql: hasTerm('?'), values: [term] }));
   return [first, ...rest];
@@ -282,15 +279,17 @@ function isForReplacement({ notRenewed, state, group }: CertificateSearch): bool
   return notRenewed === true && (state === 'untrusted' || group !== undefined);
 }
 
-/** Replaces each hit with one for every name of its certificate. */
+/** Replaces each hit that is not on a name with one for every name of its certificate. */
 async function expandToNames(
   reader: Reader,
   hits: readonly Hit[],
   keepsNameless: boolean,
 ): Promise<readonly Hit[]> {
-  const ids = hits.map(({ id }) => id);
+  const isOnName = ({ term }: Hit): boolean => term.startsWith(TERMS.name);
+  const ids = hits.filter((hit) => !isOnName(hit)).map(({ id }) => id);
   const records = await loadRecords(reader, 'certificate', ids);
   return hits.flatMap((hit) => {
+    if (isOnName(hit)) return [hit];
     const record = records.get(hit.id);
     if (record === undefined || CERTIFICATE.read(record, 'made') === undefined) return [];
     const named = nameHits(record);
@@ -323,7 +322,7 @@ function itemOf(
   const isRevoked = CERTIFICATE.read(record, 'status') === 'revoked';
   return {
     serial: record.id,
-    names: namesOf(record),
+    ...namedAs(record),
     state: certificateStanding(record, issuers, nowMs),
     issuedMs: issuedMsOf(record),
     notBeforeMs,

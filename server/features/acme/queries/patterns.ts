@@ -38,10 +38,27 @@ export function termsLike(field: string, text: string): Sql {
   };
 }
 
-/** Like `termsLike`, for terms with many entries each. If few terms match, the condition lists them. */
-export async function resolveTerms(reader: Reader, field: string, text: string): Promise<Sql> {
-  const terms = await findDistinctTerms(reader, termPattern(field, text), LONG_LIST + 1);
-  return terms.length > LONG_LIST ? termsLike(field, text) : oneOf('t.term', terms);
+/**
+ * Like `termsLike`, for terms with many entries each, in one field or several. If few terms match, the
+ * condition lists them.
+ */
+export async function resolveTerms(
+  reader: Reader,
+  fields: string | readonly string[],
+  text: string,
+): Promise<Sql> {
+  const terms: string[] = [];
+  const ranges: Sql[] = [];
+  for (const field of [fields].flat()) {
+    const found = await findDistinctTerms(reader, termPattern(field, text), LONG_LIST + 1);
+    terms.push(...found);
+    if (found.length > 0) ranges.push(termsLike(field, text));
+  }
+  if (terms.length <= LONG_LIST) return oneOf('t.term', terms);
+  return {
+    sql: ranges.map(({ sql }) => `(${sql})`).join(' OR '),
+    values: ranges.flatMap(({ values }) => values),
+  };
 }
 
 /** A fixed prefix narrows the index range. */

@@ -8,6 +8,7 @@
 
 import { MAX_TERM_LENGTH } from '../../../../core/crdt/columns.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
+import { holderOf } from '../../../../core/features/acme/records/certificate-holder.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import { TERMS, termOf } from '../../../../core/features/acme/records/search-terms.ts';
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
@@ -16,6 +17,7 @@ import { isWithin } from '../../../../core/lib/role.ts';
 import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { groupBy, paddedChunks, placeholders, type Sql } from '../../../api/find.ts';
+import type { Named } from './names.ts';
 
 /** A row of `search_terms` for a certificate; `atMs` is its expiry. */
 export interface Hit {
@@ -131,6 +133,17 @@ export class Renewals {
 
 export function namesOf(record: StoredRecord): readonly string[] {
   return certificateSpec(record).identifiers.map(({ value }) => value);
+}
+
+/** The names, and what else identifies an imported certificate. */
+export function namedAs(record: StoredRecord) {
+  const { account, der } = certificateSpec(record);
+  const holder = account === IMPORTED ? holderOf(der) : undefined;
+  return {
+    names: namesOf(record),
+    ...(holder && { commonNames: holder.commonNames }),
+    ...(holder?.isCa && { isCa: true }),
+  } satisfies Named;
 }
 
 /** A hit for each name of a certificate. */

@@ -10,7 +10,6 @@ export type OrderState = (typeof ORDER_STATES)[number];
 
 /** Who asked for a certificate: an ACME client, an operator, either one, Akamu itself, or anyone. */
 export const CERTIFICATE_SOURCES = ['acme', 'manual', 'users', 'server', 'all'] as const;
-export type CertificateSource = (typeof CERTIFICATE_SOURCES)[number];
 
 /** An unrenewed certificate is `overdue` near its expiry, then `missed` for `MISSED_DAYS` after it. */
 export const RENEWAL_STATES = ['overdue', 'missed'] as const;

@@ -14,12 +14,12 @@ import { canceledMsOf } from '../../../../core/features/acme/star/auto-renewal.t
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { LONG_LIST, loadRecords, type Position } from '../../../api/find.ts';
-import { DIALECTS, nameHits, namesOf, Renewals } from './renewals.ts';
+import type { Named } from './names.ts';
+import { DIALECTS, namedAs, nameHits, Renewals } from './renewals.ts';
 import { MISSED_DAYS, type RenewalState } from './states.ts';
 
-export interface Unrenewed {
+export interface Unrenewed extends Named {
   readonly serial: string;
-  readonly names: readonly string[];
   readonly ca: string;
   readonly issuedMs: number;
   readonly notAfterMs: number;
@@ -153,7 +153,7 @@ async function classify(
       renewalOf !== undefined && endsBy(orders.get(renewalOf), Math.max(nowMs, notAfterMs));
     return {
       serial: record.id,
-      names: namesOf(record),
+      ...namedAs(record),
       ca,
       issuedMs: issuedMsOf(record),
       notAfterMs,

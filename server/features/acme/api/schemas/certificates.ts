@@ -8,6 +8,8 @@ import { CLIENT, REQUESTER } from './accounts.ts';
 const CERTIFICATE = {
   serial: s.text('Serial number, in lowercase hex.'),
   names: s.texts('SANs.'),
+  commonNames: s.optional(s.texts('Common names in the subject of an imported certificate.')),
+  isCa: s.optional(s.flag('True for the imported certificate of a subordinate CA.')),
   state: s.choice(
     CERTIFICATE_STATES,
     'Certificate state. It is `untrusted` if part of the chain that it was issued with is revoked, withdrawn or expired.',
@@ -67,6 +69,8 @@ export const REASON_CODE = s.integer('Revocation reason code (RFC 5280 §5.3.1).
 export const REVOKED_CERTIFICATE = s.object('RevokedCertificate', 'The certificate is revoked.', {
   serial: CERTIFICATE.serial,
   names: CERTIFICATE.names,
+  commonNames: CERTIFICATE.commonNames,
+  isCa: CERTIFICATE.isCa,
   status: s.choice(['revoked'], 'Certificate state.'),
   reason: REASON_CODE,
   revokedMs: CERTIFICATE.revokedMs,

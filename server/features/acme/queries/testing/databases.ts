@@ -141,6 +141,7 @@ export interface Sample {
   readonly to: number;
   readonly ca?: string;
   readonly account?: string;
+  readonly operator?: string;
   readonly der?: string;
   readonly isRevoked?: boolean;
   /** The ID of its STAR order. */
@@ -157,6 +158,7 @@ export function certificateOf(seq: number, sample: Sample): StoredRecord {
     order: 'o',
     spkiHash: 'k',
     der: sample.der ?? 'MIIB',
+    ...(sample.operator !== undefined && { operator: sample.operator }),
     ...(sample.renewalOf !== undefined && { renewalOf: sample.renewalOf }),
     identifiers: names.map((name) => ({ type: 'dns', value: name })),
     notBeforeMs: NOW + Math.round(from * HOUR),

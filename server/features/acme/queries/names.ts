@@ -1,0 +1,18 @@
+// How lists, confirmations and findings name a certificate.
+// Invariant: it shows every name by which a search finds the certificate. Commands load this file, so
+// it imports nothing.
+
+export interface Named {
+  readonly names: readonly string[];
+  readonly commonNames?: readonly string[] | undefined;
+  readonly isCa?: boolean | undefined;
+}
+
+/** The common names that are not among the names come first, the holder's before its containers'. */
+export function shownNames({ names, commonNames = [], isCa }: Named): readonly string[] {
+  const known = names.map((name) => name.toLowerCase());
+  const others = commonNames.filter((name) => !known.includes(name.toLowerCase())).reverse();
+  const labeled = others.map((name) => (name.includes(',') ? `CN="${name}"` : `CN=${name}`));
+  const all = [...labeled, ...names];
+  return isCa ? [`${all[0] ?? ''} (CA)`.trimStart(), ...all.slice(1)] : all;
+}
