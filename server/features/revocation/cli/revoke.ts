@@ -28,6 +28,7 @@ import { fetchLive, PREVIEW, preview, queryOf } from '../../acme/cli/certificate
 import { warnAboutFilters } from '../../acme/cli/filters.ts';
 import { serialFrom } from '../../acme/cli/serial.ts';
 import type { CertificateItem } from '../../acme/queries/certificates.ts';
+import { shownNames } from '../../acme/queries/names.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { SERIAL_DIGITS, serialDigits, serialOf } from '../../ca/cli/serial.ts';
 import { ensureStored } from '../import/certificate-file.ts';
@@ -72,10 +73,11 @@ export async function revokeCertificate(values: OptionValues, context: Context):
   report(values, context, answer, revokedText);
 }
 
-function revokedText({ serial, names, reason, revokedMs, changed }: Revoked): string {
+function revokedText(revoked: Revoked): string {
+  const { serial, reason, revokedMs, changed } = revoked;
   const name = reasonName(reason) ?? reason;
   const since = revokedMs === null ? '' : ` as of ${new Date(revokedMs).toISOString()}`;
-  return `${serial} (${names.join(', ')}) is revoked${since}, reason ${name}${alreadySuffix(changed)}`;
+  return `${serial} (${shownNames(revoked).join(', ')}) is revoked${since}, reason ${name}${alreadySuffix(changed)}`;
 }
 
 /** Revokes the given certificate, or all matching ones after a preview and confirmation. */

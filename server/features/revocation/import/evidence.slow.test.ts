@@ -239,7 +239,7 @@ test('--trust-index takes a line without a certificate, but none that contradict
 test("a subordinate CA is listed, and revoked on its issuer's CRL", async () => {
   assert.match(await akamu('cert list --name mesh'), /^03 .* valid +mesh/m);
   writeFileSync('chain.pem', read('ca/cert.pem') + read('mesh.pem'));
-  assert.match(await akamu('revoke chain.pem --reason cACompromise'), '03 (mesh) is revoked');
+  assert.match(await akamu('revoke chain.pem --reason cACompromise'), '03 (mesh (CA)) is revoked');
   assert.equal(await revokedSerials(), ['03', '05', '06', '08']);
 });
 

@@ -205,7 +205,7 @@ test('an import keeps dates and reasons, says what it skips, and is audited', as
 
 test('imported certificates are found by name and serial number, and count as renewed', async () => {
   assert.match(await akamu('cert list --name vpn'), /^0100 .* valid +vpn$/m);
-  assert.match(await akamu('cert list --name spiffe'), /revoked +spiffe:/);
+  assert.match(await akamu('cert list --name spiffe'), /revoked +CN=.*, spiffe:/);
   assert.match(await akamu('cert show 01'), /renewed +no/);
   await akamu('cert create web.example.com --out renewed.crt');
   assert.match(await akamu('cert show 01'), /renewed +yes/);

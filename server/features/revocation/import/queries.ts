@@ -18,6 +18,8 @@ import type { Reader } from '../../../../io/store/reader.ts';
 import { formatCursor, loadRecords, type Page, recordsWhere } from '../../../api/find.ts';
 import type { Paging } from '../../../api/search.ts';
 import { findPositions } from '../../acme/queries/certificates.ts';
+import { shownNames } from '../../acme/queries/names.ts';
+import { namedAs } from '../../acme/queries/renewals.ts';
 import { type Authorities, issuerStandings } from '../../ca/issuers.ts';
 import { certificateFacts } from './facts.ts';
 import { knownIssuers } from './issuers.ts';
@@ -38,14 +40,14 @@ export async function findCoverage(
   const records = await loadRecords(reader, CERTIFICATE.name, serials);
   const evidence = await evidenceByIssuer(reader, authorities);
   const items = [...records.values()].flatMap((record): CoverageItem[] => {
-    const { ca: id, order, der, identifiers } = certificateSpec(record);
+    const { ca: id, order, der } = certificateSpec(record);
     const issuer = evidence.find(({ ids }) => ids.includes(id));
     // The scrub reports a damaged record.
     const certificate = unlessMalformed(() => parseCertificate(Buffer.from(der, 'base64')));
     if (issuer === undefined || certificate === undefined || order === ARCHIVED) return [];
     const importedAt = CERTIFICATE.stored(record, 'made')!.at;
     const coverage = issuer.evidence.coverageOf(certificateFacts(certificate, importedAt));
-    const names = identifiers.map(({ value }) => value);
+    const names = shownNames(namedAs(record));
     return [{ serial: record.id, ca: issuer.id, names, importedAt, ...coverage }];
   });
   return { items, next: found.length > limit ? formatCursor(positions.at(-1)!) : null };

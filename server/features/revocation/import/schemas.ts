@@ -40,7 +40,7 @@ export const IMPORTED_INDEX = s.object('ImportedIndex', 'The outcome of importin
 export const COVERAGE_ITEM = s.object('ImportCoverage', 'The evidence for a certificate.', {
   serial: SERIAL,
   ca: ISSUER,
-  names: s.texts('Its names.'),
+  names: s.texts('Its common name and SANs, as lists show them.'),
   importedAt: s.text('A timestamp that sorts in the order of the imports.'),
   asOfMs: s.optional(s.time('When its best CRL was signed')),
   gap: s.optional(s.choice(GAPS, 'Why no CRL covers it. Absent once it is vouched for.')),

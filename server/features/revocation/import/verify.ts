@@ -10,7 +10,6 @@ import type { CrlFacts } from '../../../../core/features/revocation/evidence.ts'
 import type { ImportItem } from '../../../../core/features/revocation/import.ts';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { isJsonObject, type JsonObject, ownValue, parseJson } from '../../../../core/lib/json.ts';
-import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { isRevocationReason } from '../../../../core/lib/revocation-reason.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import type { DerValue } from '../../../../io/pki/der-reader.ts';
@@ -72,8 +71,7 @@ function certificateItem(authorities: Authorities, pem: string): ImportItem | Un
   if (isOwn || isSibling) return { serial, outcome: 'ca-certificate' };
   if ('outcome' in issuer) return { serial, ...issuer };
   requireStorable(serial, notBeforeMs, notAfterMs);
-  // Control of a hostname must not let an ACME client revoke or replace a CA of that name.
-  const identifiers = isCa ? caNames(parsed) : leafNames(parsed);
+  const identifiers = leafNames(parsed);
   if (parsed.der.length > MAX_CERTIFICATE_BYTES || identifiers.length > MAX_NAMES) {
     refuse(`it has more than ${MAX_CERTIFICATE_BYTES} bytes or ${MAX_NAMES} names`);
   }
@@ -84,13 +82,6 @@ function certificateItem(authorities: Authorities, pem: string): ImportItem | Un
     serial,
     certificate: { der, identifiers, notBeforeMs, notAfterMs, spkiHash },
   };
-}
-
-function caNames(certificate: Certificate): readonly Identifier[] {
-  return leafNames(certificate).map(({ value }) => ({
-    type: 'other' as Identifier['type'],
-    value,
-  }));
 }
 
 /** The revocation is not signed, but an administrator may revoke any certificate. */
