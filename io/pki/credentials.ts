@@ -93,6 +93,11 @@ export function certificatesAndCrls(file: string, bytes: Uint8Array): readonly I
   return contentsOf(file, bytes).items.filter(isCertificateOrCrl);
 }
 
+/** Everything in a file that is recognized, including keys. Throws FileError. */
+export function recognizedItems(file: string, bytes: Uint8Array): readonly Item[] {
+  return contentsOf(file, bytes).items;
+}
+
 function isCertificateOrCrl({ kind }: Item): boolean {
   return kind === 'certificate' || kind === 'CRL';
 }

@@ -81,23 +81,40 @@ function decrypt(file: string, pem: string, access: KeyAccess): string {
   const passwordFile = passwordFileOf(access);
   // The code tells `config check` that the service may have a credential that this user lacks.
   if (passwordFile === undefined) throw new FileError(file, 'is encrypted', SET_PASSWORD, 'ENOKEY');
-  const failures = new Set<Failure>();
-  for (const password of passwordVariants(withKeyName(file, () => readPassword(passwordFile)))) {
-    const result = decrypted(pem, password);
-    if (typeof result === 'object') return result.pem;
-    failures.add(result);
-  }
-  const convert =
-    'convert it with: openssl pkey -provider legacy -provider default -aes256 ' +
-    `-in ${shellWord(file)} -out ${shellWord(`${file}.converted`)}`;
-  if (failures.has('cipher'))
-    throw new FileError(file, 'is encrypted with an unsupported cipher', convert);
-  if (failures.has('content')) {
+  const result = decryptKey(
+    pem,
+    withKeyName(file, () => readPassword(passwordFile)),
+  );
+  if (typeof result === 'object') return result.pem;
+  if (result === 'cipher') throw unsupportedCipher(file);
+  if (result === 'content') {
     const complaint = 'has an unsupported key type or encryption, or a different password';
-    throw new FileError(file, complaint, `if OpenSSL opens it, ${convert}`);
+    throw new FileError(file, complaint, `if OpenSSL opens it, ${conversionOf(file)}`);
   }
   const complaint = `${WRONG_PASSWORD} ${passwordFile}`;
   throw new FileError(file, complaint, 'put the right password on the first line of that file');
+}
+
+/** Decrypts a key from `readAnyPrivateKey`. */
+export function decryptKey(pem: string, password: string): { readonly pem: string } | Failure {
+  const failures = new Set<Failure>();
+  for (const variant of passwordVariants(password)) {
+    const result = decrypted(pem, variant);
+    if (typeof result === 'object') return result;
+    failures.add(result);
+  }
+  return failures.has('cipher') ? 'cipher' : failures.has('content') ? 'content' : 'password';
+}
+
+export function unsupportedCipher(file: string): FileError {
+  return new FileError(file, 'is encrypted with an unsupported cipher', conversionOf(file));
+}
+
+function conversionOf(file: string): string {
+  return (
+    'convert it with: openssl pkey -provider legacy -provider default -aes256 ' +
+    `-in ${shellWord(file)} -out ${shellWord(`${file}.converted`)}`
+  );
 }
 
 /**

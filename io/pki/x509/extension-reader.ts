@@ -20,7 +20,7 @@ import {
 } from '../der-reader.ts';
 import { OTHER_NAME, readDeviceName } from '../device-name.ts';
 import { GENERAL_NAME, KEY_USAGE, type KeyUsage } from './extensions.ts';
-import { dottedOid, type Oid } from './oids.ts';
+import { dottedOid, OID, type Oid } from './oids.ts';
 import { refuse } from './refusal.ts';
 
 export interface Extension {
@@ -78,6 +78,23 @@ export function crlUrlsOf(extensions: readonly Extension[]): readonly string[] {
   const first = contextTag(0, 'constructed');
   const names = members(members(members(points, first), first), contextTag(6, 'primitive'));
   return names.map(({ content }) => Buffer.from(content).toString('latin1'));
+}
+
+/** The URLs in authorityInfoAccess (RFC 5280 §4.2.2.1). Throws Refusal or DerError. */
+export function accessUrlsOf(
+  extensions: readonly Extension[],
+  method: 'accessOcsp' | 'accessCaIssuers',
+): readonly string[] {
+  const what = 'authorityInfoAccess';
+  const found = findExtension(extensions, what);
+  const descriptions = found ? readChildren(readDer(found.value, TAG.sequence, what), what) : [];
+  return descriptions.flatMap(({ bytes }) => {
+    const fields = readSequence(bytes, what);
+    const oid = readObjectIdentifier(fields.next(TAG.objectIdentifier, 'a method'), what);
+    const { tag, content } = fields.any('a location');
+    const isWanted = oid === OID[method] && tag === contextTag(6, 'primitive');
+    return isWanted ? Buffer.from(content).toString('latin1') : [];
+  });
 }
 
 export function readBasicConstraints(value: Uint8Array): { ca: boolean; pathLength?: number } {
