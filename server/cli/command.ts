@@ -19,7 +19,7 @@ type Writes = 'always' | 'if-missing';
 export interface Option {
   readonly name: string;
   readonly short?: string;
-  /** The value's placeholder in the help; absent for flags. Shells complete FILE as a path. */
+  /** The value's placeholder in the help; absent for flags. Shells complete FILE and DIR. */
   readonly value?: string;
   /** Values for shell completion. The command does its own validation. */
   readonly choices?: readonly string[];

@@ -30,7 +30,7 @@ function bash(points: readonly CompletionPoint[]): string {
     return `    ${single(called)}) next=${single(words)} options=${single(names)}${takesFile ? ' files=1' : ''} ;;`;
   });
   const values = valued(points).map((option) => {
-    const found = option.value === 'FILE' ? 'files=1' : `next=${single(choices(option))}`;
+    const found = isPath(option.value) ? 'files=1' : `next=${single(choices(option))}`;
     return `    ${spellings(option).join(' | ')}) ${found} ;;`;
   });
   return `# bash completion for akamu. To enable it, add to ~/.bashrc: source <(akamu completion bash)
@@ -75,7 +75,7 @@ function zsh(points: readonly CompletionPoint[]): string {
     return `    ${single(called)}) next=(${words.join(' ')}) options=(${names.join(' ')})${files} ;;`;
   });
   const values = valued(points).map((option) => {
-    const found = option.value === 'FILE' ? 'files=1' : `next=(${choices(option)})`;
+    const found = isPath(option.value) ? 'files=1' : `next=(${choices(option)})`;
     return `    ${spellings(option).join(' | ')}) ${found} ;;`;
   });
   return `#compdef akamu
@@ -120,7 +120,7 @@ function fish(points: readonly CompletionPoint[]): string {
       ...options.map((option) => {
         const { name, short, value, doc } = option;
         const letter = short === undefined ? '' : ` -s ${short}`;
-        const kind = value === 'FILE' ? ' -r -F' : ` -x -a ${single(choices(option))}`;
+        const kind = isPath(value) ? ' -r -F' : ` -x -a ${single(choices(option))}`;
         return `${start} -l ${name}${letter}${value === undefined ? '' : kind}${about(doc)}`;
       }),
     ];
@@ -179,4 +179,8 @@ function brief(doc: string): string {
 /** Single-quotes text. All three shells agree on this if it has no quote or backslash. */
 function single(text: string): string {
   return `'${text.replace(/['\\]/g, '')}'`;
+}
+
+function isPath(placeholder: string | undefined): boolean {
+  return placeholder === 'FILE' || placeholder === 'DIR';
 }

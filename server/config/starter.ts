@@ -26,12 +26,20 @@ export interface Answers {
   readonly everywhere: string;
   /** For the first node of a cluster: the IP address at which other nodes reach it. */
   readonly nodeAddress?: string;
+  /** For a CA that was taken over from another program. */
+  readonly takenOver?: {
+    /** Settings of `[[ca]]`, which take the place of `caName` and `organization`. */
+    readonly settings: { readonly [setting: string]: string };
+    /** Whether its chain allows client certificates. */
+    readonly allowsClients: boolean;
+  };
 }
 
 export const SUGGESTED_RETENTION_DAYS = 90;
 
 export const HTTPS_PORT = 443;
 const HTTP_PORT = 80;
+const FIRST_UNPRIVILEGED_PORT = 1024;
 /** Unprivileged ports. */
 const ACME_PORT = 8443;
 const PLAIN_PORT = 8080;
@@ -40,6 +48,18 @@ const ADMIN_PORT = 8081;
 export const GOSSIP_PORT = 8082;
 /** Unprivileged validation ports, for trying Akamu on a single machine. */
 export const TRIAL_PORTS = 'http_validation_port = 5002\ntls_alpn_validation_port = 5001\n';
+
+const MANUAL_PROFILE = `
+# Operators can still issue client certificates, with: akamu cert sign
+[policy.accounts.manual]
+profile = "manual"
+
+[profiles.providers.local.profiles.manual]
+description = "TLS servers and clients, issued by an operator"
+key_usage = ["digital_signature", "key_encipherment"]
+eku = ["server_auth", "client_auth"]
+allowed_accounts = ["manual"]
+`;
 
 /** The ports of the other listeners. */
 export const RESERVED_PORTS: readonly number[] = [HTTP_PORT, PLAIN_PORT, ADMIN_PORT, GOSSIP_PORT];
@@ -50,8 +70,13 @@ export function defaultPort(host: string, isCluster: boolean): number {
   return isLoopbackHost(host) ? TRIAL_BALANCER_PORT : HTTPS_PORT;
 }
 
+/** In a cluster, the load balancer listens on the clients' port. */
+export function needsRoot({ nodeAddress, port }: Answers): boolean {
+  return !nodeAddress && port < FIRST_UNPRIVILEGED_PORT;
+}
+
 export function starterConfig(answers: Answers): string {
-  const { host, port, caName, organization, networks, nodeAddress, retentionDays } = answers;
+  const { host, port, networks, nodeAddress, retentionDays } = answers;
   const isTrial = isLoopbackHost(host);
   const name = host.includes(':') ? `[${host}]` : host;
   const address = isTrial ? (nodeAddress ?? '127.0.0.1') : answers.everywhere;
@@ -67,10 +92,7 @@ listen_addr = ${toml(`${listener}:${ownPort}`)}
 base_url = ${toml(`https://${name}${acmeSuffix}`)}
 ${isTrial ? '' : plainListener(`${listener}:${ownPlainPort}`)}
 [[ca]]
-# The CA is created on the first start. Its name cannot be changed afterwards.
-common_name = ${toml(caName)}
-organization = ${toml(organization)}
-${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : `crl_url = ${toml(`http://${name}${plainSuffix}/ca/default/crl`)}\n`}
+${nameLines(answers)}${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : `crl_url = ${toml(`http://${name}${plainSuffix}/ca/default/crl`)}\n`}
 # Certificate lifetime. ACME clients renew automatically.
 #validity_days = 90
 
@@ -87,11 +109,19 @@ ${retentionDays ? '' : '#'}certificate_retention_days = ${retentionDays ?? SUGGE
 
 # Never send a new CA key to other nodes. You then copy it to each one yourself.
 ${answers.forbidKeyReplication ? '' : '#'}forbid_key_replication = true
-${nodeAddress === undefined ? '' : clusterSections(nodeAddress)}
+${nodeAddress === undefined ? '' : clusterSections(nodeAddress)}${profileSections(answers)}
 # Use PostgreSQL or MariaDB instead of SQLite. Each node needs its own database.
 #[database]
 #url = "postgres://akamu:PASSWORD@db.example.com/akamu?sslmode=verify-full"
 `;
+}
+
+function nameLines({ caName, organization, takenOver }: Answers): string {
+  const comment = takenOver
+    ? 'This CA was taken over. Its name and key type come from its certificate.'
+    : 'The CA is created on the first start. Its name cannot be changed afterwards.';
+  const settings = Object.entries(takenOver?.settings ?? { common_name: caName, organization });
+  return `# ${comment}\n${settings.map(([name, value]) => `${name} = ${toml(value)}\n`).join('')}`;
 }
 
 function constraintLines({ nameConstraints = [] }: Answers): string {
@@ -107,6 +137,24 @@ function passwordLines({ keyPasswordFile }: Answers): string {
 key_password_file = ${toml(keyPasswordFile)}
 require_encrypted_key = true
 `;
+}
+
+function profileSections({ takenOver }: Answers): string {
+  if (takenOver === undefined) return '';
+  return `
+# A VPN or Wi-Fi that trusts this CA may admit anyone with a client certificate.
+# So ACME clients, which can register freely, get server certificates only.
+[policy]
+profile = "tlsserver"
+
+[profiles.providers.local]
+type = "builtin"
+
+[profiles.providers.local.profiles.tlsserver]
+description = "TLS servers"
+key_usage = ["digital_signature", "key_encipherment"]
+eku = ["server_auth"]
+${takenOver.allowsClients ? MANUAL_PROFILE : ''}`;
 }
 
 function plainListener(listener: string): string {

@@ -22,9 +22,26 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
       'keys, and how long to keep expired certificates. Then writes a config file.',
       'Options answer these questions in advance. Without a terminal or any such option, it behaves',
       'like --full. An existing file is only overwritten with --force.',
+      'With --from, it also copies the signing key and chain of another CA, such as step-ca,',
+      'easy-rsa or `openssl ca`, and lists what is left to do.',
     ],
     options: [
       NEW_CONFIG,
+      {
+        name: 'from',
+        value: 'DIR',
+        doc: 'Take over the CA in this directory, which is only read.',
+      },
+      {
+        name: 'from-key',
+        value: 'FILE',
+        doc: "The old CA's signing key, if several fit or it is not in DIR.",
+      },
+      {
+        name: 'from-password-file',
+        value: 'FILE',
+        doc: 'File with the password of that key. Default: ask for it.',
+      },
       { name: 'cluster', doc: 'Make this the first node of a cluster behind a load balancer.' },
       {
         name: 'host',

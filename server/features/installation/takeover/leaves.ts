@@ -1,0 +1,57 @@
+// What the leaves in another CA's folder tell about it: which CAs issue, and which URLs they use.
+// Invariant: issuers are matched by name only, so this is for advice and never for trust.
+
+import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
+import { accessUrlsOf, crlUrlsOf } from '../../../../io/pki/x509/extension-reader.ts';
+import { isSameName } from '../../../../io/pki/x509/name.ts';
+
+export interface OldUrl {
+  readonly kind: 'CRL' | 'OCSP' | 'issuer';
+  readonly url: string;
+  /** When the last certificate with this URL expires. */
+  readonly untilMs: number;
+}
+
+interface Issued {
+  readonly issuer: Uint8Array;
+  readonly urls: Map<string, OldUrl>;
+}
+
+export class Leaves {
+  readonly #byIssuer = new Map<string, Issued>();
+
+  /** Throws Refusal or DerError. */
+  add({ issuer, extensions, notAfterMs: untilMs }: Certificate): void {
+    const name = Buffer.from(issuer).toString('latin1');
+    const issued = this.#byIssuer.get(name) ?? { issuer, urls: new Map<string, OldUrl>() };
+    this.#byIssuer.set(name, issued);
+    const found = [
+      ['CRL', crlUrlsOf(extensions)],
+      ['OCSP', accessUrlsOf(extensions, 'accessOcsp')],
+      ['issuer', accessUrlsOf(extensions, 'accessCaIssuers')],
+    ] as const;
+    for (const [kind, urls] of found) {
+      for (const url of urls) {
+        const id = `${kind} ${url}`;
+        if (untilMs > (issued.urls.get(id)?.untilMs ?? 0))
+          issued.urls.set(id, { kind, url, untilMs });
+      }
+    }
+  }
+
+  hasAnyOf(ca: Certificate): boolean {
+    return this.#issuedBy(ca).length > 0;
+  }
+
+  /** The URLs in this CA's unexpired leaves, those that are needed longest first. */
+  urlsOf(ca: Certificate, nowMs: number): readonly OldUrl[] {
+    return this.#issuedBy(ca)
+      .flatMap(({ urls }) => [...urls.values()])
+      .filter(({ untilMs }) => untilMs > nowMs)
+      .sort((a, b) => b.untilMs - a.untilMs);
+  }
+
+  #issuedBy({ subject }: Certificate): readonly Issued[] {
+    return [...this.#byIssuer.values()].filter(({ issuer }) => isSameName(issuer, subject));
+  }
+}

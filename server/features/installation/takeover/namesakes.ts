@@ -1,0 +1,52 @@
+// Guesses whose key a file holds from its namesake: the nearest certificate, CSR or public key with
+// a like name, such as certs/root_ca.crt for secrets/root_ca_key. An encrypted key reveals nothing
+// else, and the operator must not be asked for the password of every leaf.
+// Invariant: a guess only decides which key is opened. Its content decides whether it is used.
+
+import { basename, dirname, relative, sep } from 'node:path';
+
+/** What a name says about the kind of file, also at the end of a word, as in "cakey". */
+const FILE_KIND = /(?:key|cert|certificate|crt)$|^(?:pem|der|cer|csr|req|pub|priv|private|enc)$/;
+/** Bounds the search if each leaf has a directory of its own, with the same file names. */
+const MAX_COMPARED = 100;
+
+export class Namesakes {
+  /** By stem, and then by directory. */
+  readonly #publicParts = new Map<string, Map<string, string>>();
+
+  /** `publicPart` is or contains a public key. */
+  add(file: string, publicPart: Uint8Array): void {
+    const stem = stemOf(file);
+    const byDirectory = this.#publicParts.get(stem) ?? new Map<string, string>();
+    this.#publicParts.set(stem, byDirectory);
+    // A copy, so that the rest of the file can be freed.
+    const text = Buffer.from(publicPart).toString('latin1');
+    byDirectory.set(dirname(file), (byDirectory.get(dirname(file)) ?? '') + text);
+  }
+
+  /** Bytes that should contain this key's public half; undefined if it has no namesake. */
+  of(keyFile: string): Buffer | undefined {
+    const byDirectory = this.#publicParts.get(stemOf(keyFile));
+    if (byDirectory === undefined) return undefined;
+    const own = dirname(keyFile);
+    const directory = byDirectory.has(own) ? own : nearest(own, byDirectory.keys());
+    return Buffer.from(byDirectory.get(directory)!, 'latin1');
+  }
+}
+
+function stemOf(file: string): string {
+  return basename(file)
+    .toLowerCase()
+    .split(/[-_. ]/)
+    .flatMap((word) => word.replace(FILE_KIND, '') || [])
+    .join(' ');
+}
+
+function nearest(own: string, directories: Iterable<string>): string {
+  const compared: { directory: string; steps: number }[] = [];
+  for (const directory of directories) {
+    compared.push({ directory, steps: relative(own, directory).split(sep).length });
+    if (compared.length === MAX_COMPARED) break;
+  }
+  return compared.sort((a, b) => a.steps - b.steps)[0]!.directory;
+}
