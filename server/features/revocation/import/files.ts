@@ -93,8 +93,12 @@ function readerFor(head: Buffer): typeof readPem {
   const [firstLine = ''] = text.trimStart().split('\n', 1);
   if (firstLine.startsWith('{') && firstLine.includes('"pem":')) return readArchive;
   if (isIndexLine(text.replace(/^\s*(?:#.*\s*)*/, ''))) return readIndex;
-  return head[0] === 0x30 && !text.includes('BEGIN ') ? readDer : readPem;
+  if (head[0] === 0x30 && !text.includes('BEGIN ')) return readDer;
+  return text.split('BEGIN ', 1)[0]!.includes('\0') ? readNothing : readPem;
 }
+
+/** For any other binary file, such as step-ca's database, which can have gigabytes. */
+async function* readNothing(): AsyncGenerator<Entry> {}
 
 async function* readPem(file: string, chunks: Chunks): AsyncGenerator<Entry> {
   let pending = '';
