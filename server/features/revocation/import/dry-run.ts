@@ -1,5 +1,5 @@
-// What a dry run would have stored by now. The server stores nothing, so it cannot count a duplicate
-// once, match index.txt with the new certificates, or tell which of them a CRL covers.
+// What a dry run would have stored by now. The server stores nothing, so it cannot match index.txt
+// with the new certificates, or tell which of them a CRL covers.
 
 import { timestampBound } from '../../../../core/crdt/hlc.ts';
 import type { CertificateFacts } from '../../../../core/features/revocation/coverage.ts';
@@ -12,20 +12,12 @@ import type { ImportResult } from './schemas.ts';
 type Planned = Indexed & CertificateFacts & { readonly ca: string };
 
 export class DryRun {
-  /** As `type issuer serial`. */
-  readonly #stored = new Set<string>();
-  readonly #revokedSerials = new Set<string>();
+  /** The issuers that would have revoked each serial number. */
+  readonly #revoked = new Map<string, readonly string[]>();
   readonly #certificates = new Map<string, Planned>();
 
-  /** The result that a real run would have had. */
-  note(type: 'certificate' | 'revocation', result: ImportResult): ImportResult {
-    const { outcome, ca, serial } = result;
-    if (outcome !== 'imported') return result;
-    const key = `${type} ${ca} ${serial}`;
-    if (this.#stored.has(key)) return { ...result, outcome: 'known' };
-    this.#stored.add(key);
-    if (type === 'revocation') this.#revokedSerials.add(serial!);
-    return result;
+  addRevocation(ca: string, serial: string): void {
+    this.#revoked.set(serial, [...(this.#revoked.get(serial) ?? []), ca]);
   }
 
   addCertificate(ca: string, pem: string): void {
@@ -44,7 +36,7 @@ export class DryRun {
     const { serial, revocation } = line;
     const certificate = this.#certificates.get(serial);
     if (certificate === undefined) {
-      const isKnown = result.outcome === 'unmatched' && this.#revokedSerials.has(serial);
+      const isKnown = result.outcome === 'unmatched' && this.#revoked.has(serial);
       return isKnown ? { serial, outcome: 'known' } : result;
     }
     const detail = mismatch(line, certificate);
@@ -55,7 +47,7 @@ export class DryRun {
   /** The new certificates that would count as valid. */
   valid(): readonly Planned[] {
     return [...this.#certificates.values()].filter(({ ca, serial }) => {
-      return !this.#stored.has(`revocation ${ca} ${serial}`);
+      return !this.#revoked.get(serial)?.includes(ca);
     });
   }
 }

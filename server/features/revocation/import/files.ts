@@ -22,8 +22,8 @@ export interface Entry {
 
 type Chunks = AsyncIterable<Buffer>;
 
-/** A file with such a name is never skipped as unrelated. */
-const CRL_NAME = /(^|[-_.])crl\d*(\.pem|\.der)?(\.gz)?$/i;
+/** A file with such a name is never skipped as unrelated. macOS keeps metadata in `._NAME`. */
+const CRL_NAME = /^(?!\._)(.*[-_.])?crl\d*(\.pem|\.der)?(\.gz)?$/i;
 const PKCS7_NAME = /\.p7[bc]$/i;
 
 /** The regular files below a directory, and errors for what cannot be listed. Follows links. */

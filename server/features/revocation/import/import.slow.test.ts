@@ -9,6 +9,7 @@ import {
   readFileSync,
   rmSync,
   symlinkSync,
+  truncateSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -130,10 +131,9 @@ test.after(async () => {
 });
 
 test('a dry run and bad input change nothing', async () => {
-  assert.match(
-    await akamu('cert import issued web.pem crl.pem --dry-run'),
-    'would import 4 certificates and 2 revocations',
-  );
+  const plan = await akamu('cert import issued web.pem crl.pem --dry-run');
+  assert.match(plan, 'would import 4 certificates and 2 revocations');
+  assert.not.match(plan, 'already had');
   const forged = readFileSync('old,1.crl');
   writeFileSync('forged.crl', forged.with(forged.indexOf('240102'), 0x31));
   writeFileSync('cut.pem', read('web.pem').slice(0, -100));
@@ -163,6 +163,10 @@ test('revocations are never left behind without a warning or an error', async ()
   const noCrl = /warning: CA "default" has . imported certificates that may have been revoked/;
   const dryRun = (paths: string, code = 0) => akamu(`cert import issued ${paths} --dry-run`, code);
   mkdirSync('export');
+  // macOS's metadata, and a database like step-ca's.
+  writeFileSync('export/._crl.pem', Buffer.from('00051607', 'hex'));
+  writeFileSync('export/000001.vlog', '');
+  truncateSync('export/000001.vlog', 64 << 20);
   assert.match(await dryRun('export'), noCrl);
   for (const content of ['', '<html>Forbidden</html>', readFileSync('old,1.crl').subarray(0, 99)]) {
     writeFileSync('export/crl.pem', content);

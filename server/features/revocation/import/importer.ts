@@ -30,6 +30,8 @@ export class Importer {
   /** The lines of each index file. */
   readonly #indexes = new Map<string, string[]>();
   readonly #issuers = new Set<string>();
+  /** What is new in this import, as `type issuer serial`. A CA's directory has several copies. */
+  readonly #imported = new Set<string>();
 
   constructor(server: AdminServer, summary: Summary, draw: (line: string) => void) {
     this.#server = server;
@@ -168,16 +170,14 @@ export class Importer {
   }
 
   #countLine(file: string, line: string, result: ImportResult): void {
-    const { outcome, ca, ...example } = this.#noted('revocation', result);
+    const { outcome, ca, ...example } = result;
+    if (outcome === 'imported') this.#count('revocation', file, result);
     // Most lines repeat what the certificates and CRLs have said.
-    if (outcome === 'known' || outcome === 'expired') return;
+    if (outcome === 'imported' || outcome === 'known' || outcome === 'expired') return;
     const isRevoked = isRevokedLine(line);
-    const detail = example.detail ?? line.split('\t').at(-1)!;
-    this.#summary.add(isRevoked ? 'revocation' : 'index line', outcome, {
-      file,
-      ...example,
-      detail,
-    });
+    const subject = line.split('\t').at(-1)!;
+    const type = isRevoked ? 'revocation' : 'index line';
+    this.#summary.add(type, outcome, { file, detail: subject, ...example });
     if (isRevoked && outcome === 'mismatch') {
       this.#summary.warn(
         `${file} revokes serial numbers whose certificates do not match it; if it is right, run: akamu revoke SERIAL`,
@@ -192,12 +192,14 @@ export class Importer {
   }
 
   #count(type: 'certificate' | 'revocation', file: string, result: ImportResult): void {
-    const { outcome, ca, ...example } = this.#noted(type, result);
+    const { outcome, ca, ...example } = result;
+    const key = `${type} ${ca} ${result.serial}`;
+    if (ca !== undefined) this.#issuers.add(ca);
+    if (this.#imported.has(key) && (outcome === 'imported' || outcome === 'known')) return;
+    if (outcome === 'imported') {
+      this.#imported.add(key);
+      if (type === 'revocation') this.#dryRun?.addRevocation(ca!, result.serial!);
+    }
     this.#summary.add(type, outcome, { file, ...example });
-  }
-
-  #noted(type: 'certificate' | 'revocation', result: ImportResult): ImportResult {
-    if (result.ca !== undefined) this.#issuers.add(result.ca);
-    return this.#dryRun?.note(type, result) ?? result;
   }
 }
