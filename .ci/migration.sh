@@ -10,7 +10,7 @@ migrate() {
   create_migration_hosts
   step 'openssl ca issues, revokes and exports'
   create_openssl_ca
-  follow pki migration/openssl-and-easy-rsa.1
+  follow pki migration/export.1
   take_over_ca
   forward_old_urls
   connect_clients
@@ -36,13 +36,14 @@ create_openssl_ca() {
 [ca]
 default_ca = old
 [old]
-private_key = old-key.pem
-certificate = old-chain.pem
-new_certs_dir = newcerts
-database = index.txt
+private_key = old-ca/key.pem
+certificate = old-ca/chain.pem
+new_certs_dir = old-ca/newcerts
+database = old-ca/index.txt
 serial = serial
 default_md = sha256
 default_days = 30
+default_crl_days = 30
 policy = policy
 copy_extensions = copy
 x509_extensions = leaf
@@ -53,13 +54,13 @@ crlDistributionPoints = URI:$old_url/crl
 authorityInfoAccess = OCSP;URI:$old_url/ocsp, caIssuers;URI:$old_url/ca
 END
   on pki bash -e <<'END'
+mkdir -p old-ca/newcerts
 request() { openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "$@"; }
 ca=(-x509 -days 3650 -addext keyUsage=critical,keyCertSign,cRLSign)
 request "${ca[@]}" -subj /CN=Root -keyout root.key -out root.pem
-request "${ca[@]}" -subj /CN=Issuing -keyout old-key.pem -out old-chain.pem -CA root.pem -CAkey root.key
-cat root.pem >>old-chain.pem
-mkdir newcerts
-touch index.txt
+request "${ca[@]}" -subj /CN=Issuing -keyout old-ca/key.pem -out old-ca/chain.pem -CA root.pem -CAkey root.key
+cat root.pem >>old-ca/chain.pem
+touch old-ca/index.txt
 echo FFFFFF01 >serial
 for name in good revoked; do
   request -subj /CN=$name.example.com -addext subjectAltName=DNS:$name.example.com -keyout $name.key -out $name.csr
@@ -71,10 +72,10 @@ END
 
 take_over_ca() {
   step 'two nodes take over its key, and both know what it issued and revoked'
-  on pki akamu init --cluster --host ca.example.com --port 8443 --ca-name Issuing --networks 10.0.0.0/24 --yes
-  follow pki migration/start-akamu-with-the-old-key.1 cluster/start-the-first-node.2 | tee "$scratch/invitation"
+  fill_in migration/take-over.1 init 'init --cluster --port 8443'
+  follow pki migration/take-over.{1,2}
+  on pki akamu cluster invite | tee "$scratch/invitation"
   join peer pki
-  follow pki migration/import.1
   local host
   for host in pki peer; do
     eventually has_status "http://${address[$host]}:8080/ca" revoked.pem revoked
@@ -92,10 +93,10 @@ http { include $scratch/blocks/migration/keep-the-old-urls-working.1.nginx; }"
   has_status "$old_url" revoked.pem revoked
   has_status "$old_url" good.pem good
   on pki bash -eo pipefail <<END
-curl -fsS $old_url/ca | cmp - <(openssl x509 -in old-chain.pem -outform DER)
-openssl ocsp -issuer old-chain.pem -cert revoked.pem -no_nonce -reqout request.der
+curl -fsS $old_url/ca | cmp - <(openssl x509 -in old-ca/chain.pem -outform DER)
+openssl ocsp -issuer old-ca/chain.pem -cert revoked.pem -no_nonce -reqout request.der
 curl -fsS -o response.der $old_url/ocsp/\$(base64 -w0 request.der | sed 's|/|%2F|g; s|+|%2B|g; s|=|%3D|g')
-openssl ocsp -respin response.der -CAfile old-chain.pem -resp_text | grep 'Cert Status: revoked'
+openssl ocsp -respin response.der -CAfile old-ca/chain.pem -resp_text | grep 'Cert Status: revoked'
 END
   follow pki migration/move-the-clients.1 | grep good.example.com
 }
@@ -140,9 +141,9 @@ address add 10.0.0.12/24 dev eth0"
 # has_status URL CERTIFICATE good|revoked: whether both URL/ocsp and URL/crl say so.
 has_status() {
   local -A verdict=([good]=': OK' [revoked]='certificate revoked')
-  on pki openssl ocsp -url "$1/ocsp" -CAfile old-chain.pem -issuer old-chain.pem -cert "$2" | grep "^$2: $3" &&
+  on pki openssl ocsp -url "$1/ocsp" -CAfile old-ca/chain.pem -issuer old-ca/chain.pem -cert "$2" | grep "^$2: $3" &&
     on pki curl -fsS -o current.crl "$1/crl" &&
-    grep "${verdict[$3]}" <(on pki openssl verify -crl_check -CRLfile current.crl -CAfile old-chain.pem "$2" 2>&1)
+    grep "${verdict[$3]}" <(on pki openssl verify -crl_check -CRLfile current.crl -CAfile old-ca/chain.pem "$2" 2>&1)
 }
 
 # run_lego DIRECTORY COMMAND…
