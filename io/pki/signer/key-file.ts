@@ -13,7 +13,6 @@ import { knownDer, splitDerValues } from '../der-kind.ts';
 import { decryptWithPassword, encryptWithPassword } from '../pbes2.ts';
 import { fromPem, toPem } from '../pem.ts';
 import { type CaKey, readCaKey } from '../x509/keys.ts';
-import { withKeyName } from './key-name.ts';
 import { type KeyAccess, passwordFileOf, readPassword, SET_PASSWORD } from './password.ts';
 
 const ENCRYPTED = 'ENCRYPTED PRIVATE KEY';
@@ -23,6 +22,9 @@ const PLAIN = ['PRIVATE KEY', 'EC PRIVATE KEY', 'RSA PRIVATE KEY'];
 type Failure = 'password' | 'cipher' | 'content';
 
 export const WRONG_PASSWORD = 'cannot be decrypted with the password in';
+
+/** The password of a key file is missing or wrong. */
+export class PasswordError extends FileError {}
 
 /** Throws an OperatorError; a FileError if the problem is the key file itself. */
 export function loadKeyFile(file: string, access: KeyAccess, bytes?: Uint8Array): CaKey {
@@ -38,15 +40,14 @@ export function loadKeyFile(file: string, access: KeyAccess, bytes?: Uint8Array)
 
 /** The content of a key file: PKCS#8, encrypted if there is a password. */
 export function keyFileText(key: CaKey, access: KeyAccess): string {
-  const passwordFile = passwordFileOf(access);
-  if (passwordFile === undefined) {
+  const password = access.password ?? passwordInFile(access, 'the new key');
+  if (password === undefined) {
     if (!access.requireEncryptedKey) return key.toPem();
     throw new OperatorError(
       `require_encrypted_key is set, but there is no password; ${SET_PASSWORD}`,
     );
   }
-  const password = readPassword(passwordFile);
-  requireLength(password);
+  withSource(access, 'the new key', () => requireLength(password));
   return toPem(ENCRYPTED, encryptWithPassword(fromPem(key.toPem())[0]!.der, password));
 }
 
@@ -78,11 +79,12 @@ function pemOfKey(bytes: Uint8Array): string | undefined {
 }
 
 function decrypt(file: string, pem: string, access: KeyAccess): string {
-  const passwordFile = passwordFileOf(access);
+  const given = access.password ?? passwordInFile(access, file);
+  const fix = passwordFix(access);
   // The code tells `config check` that the service may have a credential that this user lacks.
-  if (passwordFile === undefined) throw new FileError(file, 'is encrypted', SET_PASSWORD, 'ENOKEY');
+  if (given === undefined) throw new PasswordError(file, 'is encrypted', fix, 'ENOKEY');
   const failures = new Set<Failure>();
-  for (const password of passwordVariants(withKeyName(file, () => readPassword(passwordFile)))) {
+  for (const password of passwordVariants(given)) {
     const result = decrypted(pem, password);
     if (typeof result === 'object') return result.pem;
     failures.add(result);
@@ -94,10 +96,44 @@ function decrypt(file: string, pem: string, access: KeyAccess): string {
     throw new FileError(file, 'is encrypted with an unsupported cipher', convert);
   if (failures.has('content')) {
     const complaint = 'has an unsupported key type or encryption, or a different password';
-    throw new FileError(file, complaint, `if OpenSSL opens it, ${convert}`);
+    throw new PasswordError(file, complaint, `${fix}. If OpenSSL opens it, ${convert}`);
   }
-  const complaint = `${WRONG_PASSWORD} ${passwordFile}`;
-  throw new FileError(file, complaint, 'put the right password on the first line of that file');
+  const complaint =
+    access.password === undefined
+      ? `${WRONG_PASSWORD} ${passwordFileOf(access)}`
+      : 'cannot be decrypted with the password that you typed';
+  throw new PasswordError(file, complaint, fix);
+}
+
+/** The node's password file opens its other keys too, so overwriting it could stop the next start. */
+function passwordFix(access: KeyAccess): string {
+  const { id = 'default', passwordOption } = access;
+  if (passwordOption !== undefined) {
+    return `put this key's password in a file of its own, and pass that with ${passwordOption} FILE`;
+  }
+  if (passwordFileOf(access) === undefined) return SET_PASSWORD;
+  const command = `akamu ca encrypt${id === 'default' ? '' : ` --ca ${id}`} --old-password-file FILE`;
+  return (
+    `if this key has a password of its own, put that in another file and run: ${command}. ` +
+    "Otherwise restore the node's password in key_password_file"
+  );
+}
+
+/** Undefined if no password is configured. `key` names the key in errors. */
+function passwordInFile(access: KeyAccess, key: string): string | undefined {
+  const file = passwordFileOf(access);
+  return file && withSource(access, key, () => readPassword(file));
+}
+
+/** Adds the key, and the option or setting for its password, to the error of an action. */
+function withSource<T>({ passwordOption }: KeyAccess, key: string, action: () => T): T {
+  try {
+    return action();
+  } catch (error) {
+    if (!(error instanceof OperatorError)) throw error;
+    const source = passwordOption ?? 'key_password_file';
+    throw new OperatorError(`${key}: ${error.message} (see ${source})`, { cause: error.cause });
+  }
 }
 
 /**

@@ -9,8 +9,14 @@ import { OperatorError } from '../../operator-error.ts';
 
 /** The settings of a `[[ca]]` that protect its key files. */
 export interface KeyAccess {
+  /** Of the `[[ca]]`, for the commands that errors suggest. */
+  readonly id?: string | undefined;
   readonly keyPasswordFile?: string | undefined;
   readonly requireEncryptedKey?: boolean | undefined;
+  /** A password that was typed. It takes the place of the file. */
+  readonly password?: string | undefined;
+  /** For a key that may have a password of its own: the option that errors tell the operator to use. */
+  readonly passwordOption?: string | undefined;
 }
 
 /** The name of the systemd credential that is used if `key_password_file` is not set. */

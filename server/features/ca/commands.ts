@@ -17,7 +17,12 @@ const ROOT_KEY: Option = {
 const ROOT_PASSWORD: Option = {
   name: 'root-password-file',
   value: 'FILE',
-  doc: 'File with the password of the root key. Default: the key_password_file setting.',
+  doc: 'File with the password of the root key. Default: key_password_file, or a prompt.',
+};
+const PASSWORD: Option = {
+  name: 'password-file',
+  value: 'FILE',
+  doc: 'File with the password of that key. Default: key_password_file, or a prompt.',
 };
 const DELAY: Option = {
   name: 'delay',
@@ -105,6 +110,7 @@ export const CA_COMMANDS: readonly Command[] = [
       CA_OPTION,
       { name: 'chain', value: 'FILE', doc: 'Parent certificates that the CA does not have yet.' },
       { name: 'key', value: 'FILE', doc: 'The private key, if it is not from `akamu ca csr`.' },
+      PASSWORD,
       { name: 'new-root', doc: 'Accept a chain to another root, which all clients must trust.' },
       DELAY,
       OUTPUT,
@@ -132,6 +138,11 @@ export const CA_COMMANDS: readonly Command[] = [
         value: 'FILE',
         writes: 'if-missing',
         doc: 'Required. File or pkcs11: URI of the new root key, which is generated if missing.',
+      },
+      {
+        name: 'new-root-password-file',
+        value: 'FILE',
+        doc: 'File with the password of the new root key. Default: that of the old one.',
       },
       DELAY,
       JSON_OPTION,
@@ -227,6 +238,7 @@ export const CA_COMMANDS: readonly Command[] = [
       SERVER_CONFIG,
       CA_OPTION,
       { name: 'import', value: 'FILE', doc: 'Copy the key in FILE into the token.' },
+      PASSWORD,
       {
         name: 'adopt',
         doc: 'Use a key that is already in the token, and that Akamu has never used as a file.',

@@ -53,9 +53,9 @@ export function weakerProtection(
 }
 
 /** Until its first rotation, the secret can be derived from one CA's key file. */
-function isSource({ keyFile, keyPasswordFile }: Ca, secret: ClusterSecret): boolean {
+function isSource({ id, keyFile, keyPasswordFile }: Ca, secret: ClusterSecret): boolean {
   if (secret.generation > 0 || isTokenUri(keyFile)) return false;
-  const key = openKey('key_file', keyFile, { keyPasswordFile });
+  const key = openKey('key_file', keyFile, { id, keyPasswordFile });
   return key !== undefined && firstSecret(key).fingerprint === secret.fingerprint;
 }
 

@@ -63,6 +63,7 @@ export function caPaths(
     KeyAccess,
 ): CaPaths {
   return {
+    id: config.id,
     key: config.keyFile,
     cert: config.certFile,
     rootKey: config.rootKeyFile ?? join(keyFolder(config), 'root-key.pem'),

@@ -20,6 +20,7 @@ import { type CertFile, openKey, readCertFile } from '../authority/files/read.ts
 import { generationsOf, latestGeneration } from '../authority/history/key-history.ts';
 import { requireUnrevoked } from '../authority/history/revoked-key.ts';
 import { sealKey } from '../authority/history/sealed-key.ts';
+import { withKeyPassword } from './key-password.ts';
 import { approve } from './plan.ts';
 import {
   announceReplication,
@@ -64,7 +65,7 @@ export async function importCa(values: OptionValues, context: Context): Promise<
   if (!existsSync(command.ca.certFile)) return importFirst(command, file);
   const session = await openSession(command);
   const { issuer, parents, alternate = [] } = latestGeneration(session.history);
-  const keys = [...givenKey(command), ...importableKeys(session, file)];
+  const keys = [...(await givenKey(command)), ...importableKeys(session, file)];
   const known = [issuer.certificate, ...parents];
   const proposal = importChain(file, keys, known, alternate, command.caContext.nowMs);
   warnOfName(session, proposal);
@@ -113,10 +114,12 @@ function givenFiles(values: OptionValues): CertFile {
   };
 }
 
-function givenKey({ ca, values }: CaCommand): readonly Signer[] {
-  const path = textOption(values, 'key');
+async function givenKey(command: CaCommand): Promise<readonly Signer[]> {
+  const path = textOption(command.values, 'key');
   if (path === undefined) return [];
-  const key = openKey('--key', path, ca) ?? notFound(path);
+  const key = await withKeyPassword(command, 'password-file', (access) => {
+    return openKey('--key', path, access) ?? notFound(path);
+  });
   if (isInMemory(key)) return [key];
   throw new CaError('--key must be a file; add a key in a token to next_key_files instead');
 }

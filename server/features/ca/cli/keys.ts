@@ -8,7 +8,7 @@ import { replaceFile } from '../../../../io/files/durable-files.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { readCertificates } from '../../../../io/pki/credentials.ts';
-import { keyFileText, loadKeyFile, WRONG_PASSWORD } from '../../../../io/pki/signer/key-file.ts';
+import { keyFileText, loadKeyFile, PasswordError } from '../../../../io/pki/signer/key-file.ts';
 import { keyName, withKeyName } from '../../../../io/pki/signer/key-name.ts';
 import {
   type KeyAccess,
@@ -44,6 +44,7 @@ import { identify } from '../former-ids.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 import { filesUnder, peekCaDatabase } from '../stored.ts';
 import { fetchDatabase } from './inputs.ts';
+import { withKeyPassword } from './key-password.ts';
 import { approve } from './plan.ts';
 import { type CaCommand, selectCa } from './session.ts';
 
@@ -64,9 +65,10 @@ export async function encryptKeys(values: OptionValues, context: Context): Promi
       `CA ${ca.id} has no key file here; a new one is encrypted when it is created`,
     );
   }
-  const texts = files.map(
-    (file) => keyFileText(loadToEncrypt(file, ca, oldFile), ca) + certificatesIn(file),
-  );
+  const texts: string[] = [];
+  for (const file of files) {
+    texts.push(keyFileText(await loadToEncrypt(command, file), ca) + certificatesIn(file));
+  }
   const secretFile = clusterSecretFile(config);
   const secret = readSecretFile(secretFile, [...old, ...config.ca]);
   const steps = [...files, ...(secret ? [secretFile] : [])].map((file) => `encrypt ${file}`);
@@ -118,7 +120,7 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
     context.print(`prepared ${keyName(uri)}\n`);
     return;
   }
-  const key = loadWithAny(file, [ca]);
+  const key = await withKeyPassword(command, 'password-file', (access) => load(file, access));
   const certificates = certFile
     ? readCertFile('certificate file', certFile)?.certificates
     : undefined;
@@ -264,25 +266,19 @@ function copyInto(uri: string, key: CaKey): void {
   );
 }
 
-/** The password file may already hold the new password, so a mismatch points to the old one. */
-function loadToEncrypt(file: string, ca: KeyAccess, oldFile: string | undefined): CaKey {
+/** The key may be plain, or have the new password already, or an old one. */
+async function loadToEncrypt(command: CaCommand, file: string): Promise<CaKey> {
   try {
-    return loadWithAny(file, oldFile === undefined ? [ca] : [{ keyPasswordFile: oldFile }, ca]);
+    return load(file, command.ca);
   } catch (error) {
-    if (!(error instanceof FileError && error.complaint.startsWith(WRONG_PASSWORD))) throw error;
-    const complaint = oldFile === undefined ? error.complaint : `${error.complaint} or ${oldFile}`;
-    throw new FileError(file, complaint, 'pass its current password with --old-password-file FILE');
+    if (!(error instanceof PasswordError)) throw error;
+    return withKeyPassword(command, 'old-password-file', (access) => load(file, access));
   }
 }
 
-/** Reads a key file, plain or encrypted, with the first password that fits. */
-function loadWithAny(file: string, [first, ...others]: readonly KeyAccess[]): CaKey {
-  try {
-    return loadKeyFile(file, { ...first, requireEncryptedKey: false });
-  } catch (error) {
-    if (others.length === 0 || !(error instanceof FileError)) throw error;
-    return loadWithAny(file, others);
-  }
+/** Reads a key file, plain or encrypted. */
+function load(file: string, access: KeyAccess): CaKey {
+  return loadKeyFile(file, { ...access, requireEncryptedKey: false });
 }
 
 /** A key may share its file with certificates. */

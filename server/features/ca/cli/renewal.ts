@@ -17,12 +17,12 @@ import { show, warn } from '../../../cli/server-command.ts';
 import { fingerprint } from '../authorities.ts';
 import { CRL_LABEL } from '../authority/chain/root-crl.ts';
 import { newRoot, requireSwitched, switchRoot } from '../authority/changes/new-root.ts';
-import { beginCeremony, type Ceremony, renew } from '../authority/changes/renewal.ts';
-import { CaError, caPaths } from '../authority/config.ts';
-import type { CaFiles } from '../authority/files/create.ts';
+import { beginCeremony, renew } from '../authority/changes/renewal.ts';
+import { type AuthorityConfig, CaError, caPaths } from '../authority/config.ts';
 import { readCertFile } from '../authority/files/read.ts';
 import { saveCertificates } from '../authority/files/save.ts';
 import { generationsOf, latestGeneration } from '../authority/history/key-history.ts';
+import { withKeyPassword } from './key-password.ts';
 import { approve } from './plan.ts';
 import {
   type CaSession,
@@ -45,7 +45,9 @@ interface Renewed extends Installed {
 /** Signs the next intermediate certificate, and renews the root too if that is due. */
 export async function renewCa(values: OptionValues, context: Context): Promise<void> {
   const session = await openSession(await selectCa(values, context));
-  const ceremony = ceremonyOf(session);
+  const ceremony = await withRootKey(session, (ca, file) =>
+    beginCeremony(ca, session.history, file),
+  );
   const newKey = values.has('new-key') ? newIntermediateKey(session) : undefined;
   const renewsRoot = values.has('renew-root');
   const proposal = renew(ceremony, session.ca, session.caContext, { newKey, renewsRoot });
@@ -83,9 +85,11 @@ export async function createRoot(values: OptionValues, context: Context): Promis
   }
   const session = await openSession(await selectCa(values, context));
   requireSwitched(latestGeneration(session.history));
-  const ceremony = ceremonyOf(session);
+  const { ceremony, ca } = await withRootKey(session, (ca, file) => {
+    return { ceremony: beginCeremony(ca, session.history, file), ca };
+  });
   const key = newIntermediateKey(session);
-  const rootKey = newRootKey(session, location);
+  const rootKey = await newRootKey({ ...session, ca }, location);
   const proposal = newRoot(
     ceremony,
     session.ca,
@@ -126,26 +130,20 @@ export async function changeRoot(values: OptionValues, context: Context): Promis
   });
 }
 
-export function ceremonyOf(
-  { ca, history, values }: CaSession,
-  candidates?: readonly CaFiles[],
-): Ceremony {
-  return beginCeremony(
-    forRootKey({ ca, values }),
-    history,
-    textOption(values, 'root-key') ?? caPaths(ca).rootKey,
-    candidates,
-  );
-}
-
-/** The CA's settings, with the password that applies to root keys. */
-export function forRootKey({ ca, values }: Pick<CaSession, 'ca' | 'values'>): CaSession['ca'] {
-  return { ...ca, keyPasswordFile: textOption(values, 'root-password-file') ?? ca.keyPasswordFile };
+/** Runs `open` with the location of the root key, and the CA's settings with that key's password. */
+export function withRootKey<T>(
+  session: CaSession,
+  open: (ca: AuthorityConfig, location: string) => T,
+): Promise<T> {
+  const location = textOption(session.values, 'root-key') ?? caPaths(session.ca).rootKey;
+  return withKeyPassword(session, 'root-password-file', (ca) => open(ca, location));
 }
 
 /** Uses the key at `location` if there is one, so that a failed run can be repeated. */
-function newRootKey(session: CaSession, location: string): Signer {
-  const key = keyAt({ ...session, ca: forRootKey(session) }, '--new-root-key', location);
+async function newRootKey(session: CaSession, location: string): Promise<Signer> {
+  const key = await withKeyPassword(session, 'new-root-password-file', (ca) => {
+    return keyAt({ ...session, ca }, '--new-root-key', location);
+  });
   const used = generationsOf(session.history).flatMap(({ issuer, parents, alternate = [] }) => {
     return [issuer.certificate, ...parents, ...alternate];
   });

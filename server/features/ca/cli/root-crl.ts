@@ -20,8 +20,8 @@ import { fingerprint } from '../authorities.ts';
 import { isSignedBy } from '../authority/chain/chain.ts';
 import { CRL_LABEL } from '../authority/chain/root-crl.ts';
 import { requireSwitched } from '../authority/changes/new-root.ts';
-import { openRootKey, signCrl } from '../authority/changes/renewal.ts';
-import { CaError, caPaths } from '../authority/config.ts';
+import { beginCeremony, openRootKey, signCrl } from '../authority/changes/renewal.ts';
+import { CaError } from '../authority/config.ts';
 import { readableCertificates } from '../authority/history/chain-record.ts';
 import { keyHash } from '../authority/history/derive.ts';
 import {
@@ -34,7 +34,7 @@ import { serialsToRevoke } from '../authority/history/revoked-key.ts';
 import { exposedKeysText, fetchCas, refuseExposedSuccessor } from './exposed-keys.ts';
 import { approve, fetchImpact, type Impact, unknownImpact } from './plan.ts';
 import { parseReason } from './reason.ts';
-import { ceremonyOf, forRootKey } from './renewal.ts';
+import { withRootKey } from './renewal.ts';
 import { serialToRevoke } from './revoked-serial.ts';
 import { confirmCrl, fetchState } from './server-state.ts';
 import { type CaSession, openSession, publish, selectCa } from './session.ts';
@@ -44,7 +44,9 @@ const { cACompromise, superseded } = REVOCATION_REASONS;
 export async function renewRootCrl(values: OptionValues, context: Context): Promise<void> {
   const session = await openRunning(values, context);
   const { ca, history, caContext } = session;
-  const { root, files } = ceremonyOf(session, generationsOf(history));
+  const { root, files } = await withRootKey(session, (access, file) => {
+    return beginCeremony(access, history, file, generationsOf(history));
+  });
   if (isSelfIssued(files.issuer.certificate)) {
     throw new CaError('this CA is its own root, so it has no root CRL; use akamu revoke');
   }
@@ -76,7 +78,7 @@ export async function renewRootCrl(values: OptionValues, context: Context): Prom
 export async function retireRoot(values: OptionValues, context: Context): Promise<void> {
   const session = await openRunning(values, context);
   const { ca, caContext } = session;
-  const root = earlierRoot(session);
+  const root = await earlierRoot(session);
   const known = await knownCertificates(session);
   const signed = known.filter((each) => isSignedBy(each, root.certificate));
   // Any other reason would also revoke a key that lives on under the new root.
@@ -110,12 +112,9 @@ async function openRunning(values: OptionValues, context: Context): Promise<CaSe
   throw new CaError('publishing the CRL needs a running server; start it first');
 }
 
-function earlierRoot(session: CaSession): Issuer {
-  const { ca, history, values } = session;
-  const key = openRootKey(
-    forRootKey(session),
-    textOption(values, 'root-key') ?? caPaths(ca).rootKey,
-  );
+async function earlierRoot(session: CaSession): Promise<Issuer> {
+  const { ca, history } = session;
+  const key = await withRootKey(session, openRootKey);
   const hasKey = (each: Certificate) => keyHash(each) === key.publicKey.spkiHash;
   const root = history.certificates.findLast((each) => isSelfIssued(each) && hasKey(each));
   if (root === undefined) {
