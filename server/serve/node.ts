@@ -53,10 +53,10 @@ import {
   type Renewal,
   rememberInstalled,
   shareInstalled,
-  shareRetirements,
 } from '../features/ca/installed-certificates.ts';
 import { issuingFrom, serialFingerprints } from '../features/ca/issuers.ts';
 import { localCopies, saveCopies, shareCopies } from '../features/ca/key-copies.ts';
+import { shareCrls } from '../features/ca/parent-crls.ts';
 import { warnOfProfiles } from '../features/ca/profiles.ts';
 import { CaWatch } from '../features/ca/watch.ts';
 import type { ClusterOptions } from '../features/cluster/join.ts';
@@ -258,7 +258,7 @@ export class ServerNode {
     const { files } = this.caWatch.source;
     await this.#sharer.pass(view, async (share) => {
       await shareInstalled(this.#renewals, files, share);
-      await shareRetirements(authorities, files, share);
+      await shareCrls(authorities, files, share);
       await shareIds(authorities, files, share);
       await shareCopies(authorities, share, log, !this.live.current.server.forbidKeyReplication);
     });

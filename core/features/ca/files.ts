@@ -20,10 +20,7 @@ import { applyChanges } from './changes.ts';
 import { audit } from './events.ts';
 import { ACTION, type CaRecords } from './records.ts';
 
-/**
- * Characters in a CA file. Versions that do not know this record kind reject larger fields. The
- * root CRL grows with each revocation, by about 70.
- */
+/** Characters in a CA file. Versions that do not know this record kind reject larger fields. */
 export const MAX_CA_FILE_LENGTH = 15_000;
 
 /** CA files on one page of the list. */

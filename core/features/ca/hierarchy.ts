@@ -166,7 +166,13 @@ function isSuperseded({ reason }: CaRevocation): boolean {
   return reason === REVOCATION_REASONS.superseded;
 }
 
+function isHold({ reason }: CaRevocation): boolean {
+  return reason === REVOCATION_REASONS.certificateHold;
+}
+
+/** A hold comes before the revocation that ends it, but must not hide that one's reason. */
 function byPrecedence(a: CaRevocation, b: CaRevocation): number {
-  const byReason = Number(isSuperseded(a)) - Number(isSuperseded(b));
+  const byReason =
+    Number(isSuperseded(a)) - Number(isSuperseded(b)) || Number(isHold(a)) - Number(isHold(b));
   return byReason || a.atMs - b.atMs || a.reason - b.reason || (a.serial < b.serial ? -1 : 1);
 }

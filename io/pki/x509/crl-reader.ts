@@ -19,7 +19,6 @@ import type { RevokedEntry } from './crl.ts';
 import { type Extension, findExtension, readExtensions } from './extension-reader.ts';
 import { isSameName } from './name.ts';
 import { readPublicKey } from './public-key.ts';
-import { refuse } from './refusal.ts';
 import { readSignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
 
 export interface RevocationList {
@@ -27,9 +26,13 @@ export interface RevocationList {
   /** DER of the issuer's name. */
   readonly issuer: Uint8Array;
   readonly thisUpdateMs: number;
+  /** Infinite if it names none. */
   readonly nextUpdateMs: number;
+  /** 0 if it has none, as in version 1. */
   readonly number: bigint;
   readonly revoked: readonly RevokedEntry[];
+  readonly entries: readonly DerValue[];
+  readonly extensions: readonly Extension[];
   readonly tbs: Uint8Array;
   readonly algorithm: Uint8Array;
   readonly signature: Uint8Array;
@@ -44,11 +47,8 @@ export interface AnyCrl extends Omit<RevocationList, 'nextUpdateMs' | 'revoked'>
 
 /** Parses a DER CRL. Throws Refusal or DerError; the signature is not verified. */
 export function parseCrl(der: Uint8Array): RevocationList {
-  const { nextUpdateMs, entries, extensions, ...crl } = parseAnyCrl(der);
-  if (nextUpdateMs === undefined || extensions.length === 0) {
-    refuse('the CRL must be of version 2, with extensions and a nextUpdate');
-  }
-  return { ...crl, nextUpdateMs, revoked: entries.map(readCrlEntry) };
+  const { nextUpdateMs = Number.POSITIVE_INFINITY, ...crl } = parseAnyCrl(der);
+  return { ...crl, nextUpdateMs, revoked: crl.entries.map(readCrlEntry) };
 }
 
 /** Also accepts version 1, which `openssl ca` writes unless it has a `crlnumber` file. */

@@ -39,7 +39,7 @@ function fixture() {
 test('the metrics show how close the root CRL is to its limit', () => {
   const metrics = createMetrics();
   measureCas({ ...fixture(), metrics });
-  assert.match(metrics.render(), /akamu_limit_usage_ratio\{limit="root_crl"\} 0\.0[23]/);
+  assert.match(metrics.render(), /akamu_limit_usage_ratio\{limit="root_crl"\} 0\.00[01]/);
 });
 
 test('the expiry of each certificate in the chain is found months ahead', async () => {

@@ -24,6 +24,7 @@ type ChangeCode = 'root-crl-incomplete' | 'ca-key-missing' | 'ca-key-waiting';
 const MAX_WARNING_DAYS = 180;
 /** The notification is repeated this many days before the expiry. */
 const REMINDER_DAYS = [0, 1, 7, 30, 90];
+const MAX_SERIALS_SHOWN = 5;
 const INSTALL_KEY = 'list it in next_key_files, and run akamu reload';
 
 const validity = check({
@@ -103,11 +104,13 @@ export function unfinishedChanges(
 ): readonly Finding<ChangeCode>[] {
   const findings: Finding<ChangeCode>[] = [];
   const keys = [ca, ...ca.successors];
-  const unlisted = new Set(keys.flatMap((key) => unlistedSerials(key.rootRevoked, key.rootList)));
+  const unlisted = new Set(keys.flatMap((key) => missingFromRootCrl(ca, key)));
   if (unlisted.size > 0) {
+    const serials = [...unlisted].slice(0, MAX_SERIALS_SHOWN).join(', ');
+    const more = unlisted.size - MAX_SERIALS_SHOWN;
     findings.push({
       code: 'root-crl-incomplete',
-      message: `The root CRL of CA "${ca.id}" does not list the revoked ${[...unlisted].join(', ')}`,
+      message: `The root CRL of CA "${ca.id}" does not list the revoked ${serials}${more > 0 ? ` and ${more} more` : ''}`,
       fix: 'sign a new one',
       command: `akamu ca root-list --ca ${ca.id}`,
     });
@@ -131,6 +134,18 @@ export function unfinishedChanges(
 
 export function waitingText(nodes: readonly string[]): string {
   return `the new key is waiting for ${nodes.join(', ')}; copy it there, ${INSTALL_KEY}`;
+}
+
+/** As long as only the parent signs its CRLs, it may drop an entry, such as an expired one. */
+function missingFromRootCrl(
+  { history }: OpenedCa,
+  { rootCrlKey = '', rootRevoked, rootList }: CertificateAuthority,
+): readonly string[] {
+  if (history?.crls.get(rootCrlKey)?.some(({ isOwn }) => isOwn)) {
+    return unlistedSerials(rootRevoked, rootList);
+  }
+  const later = rootRevoked.filter(({ atMs }) => rootList && atMs >= rootList.thisUpdateMs);
+  return unlistedSerials(later, rootList);
 }
 
 function validityFindings(

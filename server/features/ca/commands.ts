@@ -99,16 +99,20 @@ export const CA_COMMANDS: readonly Command[] = [
   },
   {
     words: ['ca', 'import'],
-    summary: 'Install an intermediate signed by a parent CA.',
+    summary: 'Install an intermediate or a CRL signed by a parent CA.',
     details: [
       'Verifies the chain against the root that clients already trust, then installs it on all',
       'nodes while they run. If the server is not running, cert_file is updated instead.',
     ],
-    argument: { name: 'FILE', doc: 'The signed certificate, with or without its chain.' },
+    argument: { name: 'FILE', doc: 'The signed certificate, with or without its chain, or a CRL.' },
     options: [
       SERVER_CONFIG,
       CA_OPTION,
-      { name: 'chain', value: 'FILE', doc: 'Parent certificates that the CA does not have yet.' },
+      {
+        name: 'chain',
+        value: 'FILE',
+        doc: 'Parent certificates and CRLs that the CA does not have yet.',
+      },
       { name: 'key', value: 'FILE', doc: 'The private key, if it is not from `akamu ca csr`.' },
       PASSWORD,
       { name: 'new-root', doc: 'Accept a chain to another root, which all clients must trust.' },

@@ -81,5 +81,5 @@ function isKnown(files: CaFiles, { certificates, crls, loaded }: KeyHistory): bo
 }
 
 function contentsOf(files: CaFiles): readonly { readonly der: Uint8Array }[] {
-  return [...certificatesOf(files), ...(files.rootList ? [files.rootList] : [])];
+  return [...certificatesOf(files), ...(files.crls ?? []).map((der) => ({ der }))];
 }

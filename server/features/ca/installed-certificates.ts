@@ -3,9 +3,8 @@
 // Invariant: these certificates only become known. No node serves one because of this.
 
 import { hash } from 'node:crypto';
-import { type CaFile, MAX_CA_FILE_LENGTH } from '../../../core/features/ca/files.ts';
+import type { CaFile } from '../../../core/features/ca/files.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
-import { CRL_LABEL } from '../../../core/lib/pem.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { Store } from '../../../io/store/store.ts';
@@ -87,24 +86,6 @@ export async function shareInstalled(
   for (const { id, pem } of certificates) {
     const name = installedName(id);
     if (!stored.some((file) => file.ca === name && file.pem === pem)) await share(name, { pem });
-  }
-}
-
-/** Replicates a CRL for each retired root. One that is only in `cert_file` would go with that file. */
-export async function shareRetirements(
-  authorities: Authorities,
-  stored: readonly CaFile[],
-  share: ShareFile,
-): Promise<void> {
-  for (const { id, history } of authorities.values()) {
-    for (const root of history?.retiredRoots ?? []) {
-      const pems = (history!.crls.get(keyHash(root)) ?? [])
-        .filter(({ revoked }) => revoked.some(({ serial }) => serial === root.serial))
-        .map(({ der }) => toPem(CRL_LABEL, der));
-      const isStored = stored.some((file) => pems.some((pem) => file.pem.includes(pem)));
-      const pem = pems.find(({ length }) => length <= MAX_CA_FILE_LENGTH);
-      if (!isStored && pem !== undefined) await share(installedName(id), { pem });
-    }
   }
 }
 

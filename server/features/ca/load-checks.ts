@@ -68,7 +68,7 @@ const flaws = check<FlawCode>({
     'ca-misconfigured': {
       severity: 'warning',
       scope: 'node',
-      doc: 'Two CAs have the same name, or a key that has a password is not encrypted. Run the command shown.',
+      doc: 'Two CAs have the same name, a key that has a password is not encrypted, or a CRL in `cert_file` is unusable. Follow the next step shown.',
     },
     'ca-imperfect': {
       severity: 'advice',

@@ -1,10 +1,8 @@
 // The metrics of a node's CAs.
 
-import { MAX_CA_FILE_LENGTH } from '../../../core/features/ca/files.ts';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
-import { CRL_LABEL } from '../../../core/lib/pem.ts';
 import type { Metrics } from '../../../io/metrics.ts';
-import { toPem } from '../../../io/pki/pem.ts';
+import { MAX_PARENT_CRL_BYTES } from './authority/history/crl-files.ts';
 import type { Authorities } from './issuers.ts';
 
 export function measureCas({
@@ -16,9 +14,9 @@ export function measureCas({
 }): void {
   const crlLengths = [...authorities.values()].map((ca) => {
     const { rootList } = ca.successors.at(-1) ?? ca;
-    return rootList === undefined ? 0 : toPem(CRL_LABEL, rootList.der).length;
+    return rootList?.der.length ?? 0;
   });
-  const usage = Math.max(...crlLengths) / MAX_CA_FILE_LENGTH;
+  const usage = Math.max(...crlLengths) / MAX_PARENT_CRL_BYTES;
   metrics.set('akamu_limit_usage_ratio', usage, { limit: 'root_crl' });
   for (const [ca, authority] of authorities) {
     const { expiresMs, rootExpiresMs } = activeIssuer(authority, Date.now());

@@ -15,11 +15,13 @@ import { readAnyPrivateKey } from '../../../io/pki/credentials.ts';
 import { passwordFileOf } from '../../../io/pki/signer/password.ts';
 import { subjectParts } from '../../../io/pki/subject.ts';
 import { isInMemory } from '../../../io/pki/x509/keys.ts';
+import { attempt } from '../../../io/pki/x509/refusal.ts';
 import { quote } from '../../../io/printable.ts';
 import type { Config } from '../../config/config.ts';
 import { certifiedUrl, hostOf } from './addresses.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 import { alternateChain } from './authority/chain/chain.ts';
+import { readParentCrl, receivedAt } from './authority/chain/parent-crl.ts';
 import { type ChainWarning, chainErrors } from './authority/chain/warnings.ts';
 import { DATE_SUFFIX } from './authority/changes/renewal.ts';
 import { generationsOf } from './authority/history/key-history.ts';
@@ -58,6 +60,7 @@ export function startWarnings(
     return [
       ...issuerWarnings(config, ca, opened, nowMs),
       ...keyFileWarnings(ca, opened),
+      ...crlWarnings(ca, opened),
       ...renamingWarnings(ca, opened),
       ...sameNameWarnings(opened, authorities),
     ].map((warning) => ({ ...warning, id: ca.id }));
@@ -157,6 +160,18 @@ function keyFileWarnings(ca: CaConfig, { history }: OpenedCa): readonly StartWar
   const message = 'a password is configured, but the key file is not encrypted';
   const fix = `akamu ca encrypt --ca ${ca.id}`;
   return [{ finding: 'ca-misconfigured', setting: 'key_file', message, fields: { file }, fix }];
+}
+
+function crlWarnings({ certFile }: CaConfig, { history }: OpenedCa): readonly StartWarning[] {
+  const { loaded, certificates } = history!;
+  return receivedAt(0, loaded.crls).flatMap((crl) => {
+    const reading = attempt('the CRL', () => readParentCrl(crl, certificates));
+    if (reading.ok) return [];
+    const message = 'a CRL in its files cannot be used, so its revocations are not kept';
+    const fields = { file: certFile, reason: reading.reason };
+    const fix = 'replace that CRL, or remove it';
+    return { finding: 'ca-misconfigured', setting: 'cert_file', message, fields, fix };
+  });
 }
 
 /** The settings may have the name of any of the CA's keys, without what Akamu appended to it. */

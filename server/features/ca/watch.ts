@@ -51,7 +51,7 @@ const CHECK_MS = 1_000;
 const TOKENS_EVERY = 10;
 /** In checks: how often a file that could not be replicated is tried again. */
 const SHARING_EVERY = 5;
-/** Revocations stored in one check. The CRL in `cert_file` can have any length. */
+/** Revocations stored in one command. A parent's CRL can have thousands. */
 const MAX_BATCH = 200;
 
 export class CaWatch implements Fallible {
@@ -66,6 +66,7 @@ export class CaWatch implements Fallible {
   #reloadFailures: readonly Failure[] = [];
   #readError: string | undefined;
   #checkError: string | undefined;
+  #checkedMs = 0;
   #lastCheck: Promise<void> = Promise.resolve();
 
   constructor(watched: Watched, source: CaSource) {
@@ -134,14 +135,15 @@ export class CaWatch implements Fallible {
     return this.#lastCheck;
   }
 
-  /** The records that this file would add. */
+  /** The records that this file would add. The next checks store any further revocations. */
   changesBy(file: CaFile): CaRecords {
     const { config, authorities } = this.#watched;
     const before = authorities.get(file.ca)?.history;
     if (before === undefined) return NO_CA_RECORDS;
     const source = { ...this.#source, files: [...this.#source.files, file] };
     const after = rebuildAuthority(config(), authorities, file.ca, source);
-    return newRecords(after.history!.records, before.records);
+    const added = newRecords(after.history!.records, before.records);
+    return { ...added, revocations: added.revocations.slice(0, MAX_BATCH) };
   }
 
   async #check(retriesTokens: boolean): Promise<boolean> {
@@ -149,7 +151,8 @@ export class CaWatch implements Fallible {
     const node = this.#watched.node();
     const stored = await this.#read(node);
     const source = { ...this.#source, ...stored, secret: secret() };
-    const isNew = source.nextKeys.scan(config().ca, retriesTokens) || !isSame(source, this.#source);
+    const hasNewKey = source.nextKeys.scan(config().ca, retriesTokens);
+    const isNew = this.#hasPassedCrlDate() || hasNewKey || !isSame(source, this.#source);
     this.#source = source;
     if (isNew) this.#reloadFailures = rebuildAuthorities(config(), authorities, source, log);
     const issuing = this.#issuingIds();
@@ -161,6 +164,18 @@ export class CaWatch implements Fallible {
     this.#issuing = issuing;
     if (node !== 'stopped') await this.#report(node);
     return isNew;
+  }
+
+  /** Whether a parent's CRL has become valid or expired since the last call. */
+  #hasPassedCrlDate(): boolean {
+    const sinceMs = this.#checkedMs;
+    this.#checkedMs = Date.now();
+    return this.#cas()
+      .flatMap(({ history }) => [...(history?.crls.values() ?? [])].flat())
+      .flatMap(({ isOwn, thisUpdateMs, nextUpdateMs }) =>
+        isOwn ? [] : [thisUpdateMs, nextUpdateMs],
+      )
+      .some((atMs) => sinceMs < atMs && atMs <= this.#checkedMs);
   }
 
   /** Undefined while the database is unavailable, when a scheduled key must still take over. */

@@ -133,12 +133,12 @@ test('stored junk is not mistaken for the copy of the first key', () => {
   });
 });
 
-test('a root CRL holds 150 entries, and a full one does not block a renewal', () => {
+test('a root CRL holds 4,000 entries, and a full one does not block a renewal', () => {
   return withNode(async ({ config, akamuCa }) => {
-    growRootCrl(config, 150);
+    growRootCrl(config, 4000);
     const revoked = await akamuCa('root-list', '--revoke', '1234');
     assert.is(revoked.code, 0, revoked.err);
-    growRootCrl(config, 300);
+    growRootCrl(config, 6000);
     assert.match((await akamuCa('root-list')).err, /too large to replicate.*ca new-root/s);
     const renewed = await akamuCa('renew', '--new-key');
     assert.is(renewed.code, 0, renewed.err);

@@ -3,16 +3,19 @@
 
 import { notReady } from '../../../../core/admin/errors.ts';
 import { done, type Refusal, refusal } from '../../../../core/runtime/result.ts';
-import { toPem } from '../../../../io/pki/pem.ts';
+import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { route, type ServerSide } from '../../../api/route.ts';
 import type { Infer } from '../../../api/schema.ts';
 import type { OpenedCa } from '../authority/ca.ts';
+import { readParentCrl } from '../authority/chain/parent-crl.ts';
 import { CRL_LABEL, newestCrl } from '../authority/chain/root-crl.ts';
 import { certificateId } from '../authority/history/chain-record.ts';
+import { MAX_PARENT_CRL_BYTES } from '../authority/history/crl-files.ts';
 import { keyHash } from '../authority/history/derive.ts';
 import { type KeyHistory, latestGeneration } from '../authority/history/key-history.ts';
-import { uploadError } from '../authority/history/upload.ts';
+import { knownCertificates, uploadError } from '../authority/history/upload.ts';
 import { idFiles } from '../former-ids.ts';
+import { storeCrl } from '../parent-crls.ts';
 import { filesUnder } from '../stored.ts';
 import type { CaWatch } from '../watch.ts';
 import { ADDED_CA_FILE, CA_FILES, CA_STATE, CA_WITHDRAWAL } from './schemas.ts';
@@ -22,6 +25,9 @@ declare module '../../../api/route.ts' {
     ca: typeof CA_ROUTES;
   }
 }
+
+/** Enough for the largest CRL. */
+const MAX_PEM_LENGTH = 1.5 * MAX_PARENT_CRL_BYTES;
 
 export const CA_ROUTES = [
   route({
@@ -55,10 +61,11 @@ export const CA_ROUTES = [
     tokenless: 'never',
     description: 'Distribute a certificate or CRL signed by the root CA to every node.',
     returns: ADDED_CA_FILE,
+    maxBytes: MAX_PEM_LENGTH,
     body: {
       pem: {
         type: 'text',
-        maxLength: 65_536,
+        maxLength: MAX_PEM_LENGTH,
         example: '-----BEGIN CERTIFICATE-----…',
         doc: 'The certificate or CRL in PEM format, from `akamu ca renew` or `akamu ca root-list`.',
       },
@@ -88,6 +95,16 @@ export const CA_ROUTES = [
       if (error !== undefined) {
         const fix = 'use akamu ca renew, akamu ca import or akamu ca root-list';
         return refusal('invalid_request', `cannot add the file to CA ${ca}: ${error}`, fix);
+      }
+      const [block, ...others] = fromPem(body.pem);
+      if (
+        block?.label === CRL_LABEL &&
+        others.length === 0 &&
+        block.der.length <= MAX_PARENT_CRL_BYTES
+      ) {
+        const received = { der: block.der, receivedMs: Date.now() };
+        const crl = readParentCrl(received, knownCertificates(opened, stored))!;
+        return storeCrl({ node, server }, ca, crl);
       }
       const records = caWatch.changesBy({ ...body, ca, atMs: Date.now() });
       return node.command({ kind: 'add-ca-file', ca, ...body, records });
@@ -148,7 +165,10 @@ function describeState(
   const { issuer, parents, revocation } = latestGeneration(history);
   const prefixes = [ca.id, ...ca.formerIds].map((id) => `${id}/`);
   const shared = source.files.filter((file) => prefixes.some((each) => file.ca.startsWith(each)));
-  const newestCrls = [...history.crls.values()].flatMap((crls) => newestCrl(crls) ?? []);
+  const newestCrls = [...history.crls.values()].flatMap((crls) => {
+    const newest = [newestCrl(crls), newestCrl(crls.filter(({ isFull }) => isFull))];
+    return [...new Set(newest)].filter((crl) => crl !== undefined);
+  });
   return {
     records: history.records,
     crls: newestCrls.map(({ der }) => toPem(CRL_LABEL, der)),

@@ -126,7 +126,7 @@ export const CA_STATE = s.object('CaState', 'What the `akamu ca` commands build 
     chains: s.list(CHAIN, 'Later chains.'),
     revocations: s.list(REVOCATION, "What the CA's parents have revoked, for any CA."),
   }),
-  crls: s.texts("Each parent's CRL with the highest number, in PEM format."),
+  crls: s.texts("Each parent's newest CRL and its newest full one, in PEM format."),
   certificates: s.addedLater(s.texts('Every certificate that its chains have had, in PEM format.')),
   sharedFiles: s.addedLater(
     s.list(

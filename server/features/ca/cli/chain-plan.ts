@@ -1,5 +1,6 @@
 // The plan of a command that gives a CA another chain: a renewal, an import or a change of root.
 
+import { MAX_CA_FILE_LENGTH } from '../../../../core/features/ca/files.ts';
 import { revocationId } from '../../../../core/features/ca/records.ts';
 import {
   type Certificate,
@@ -7,14 +8,13 @@ import {
   formatSubject,
   isSelfIssued,
 } from '../../../../io/pki/x509/certificate.ts';
-import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
 import type { Config } from '../../../config/config.ts';
 import { buildCa, type OpenedCa } from '../authority/ca.ts';
-import { leadsToOldRoot } from '../authority/chain/chain.ts';
-import { newestCrl } from '../authority/chain/root-crl.ts';
+import { leadsToOldRoot, rootCrlSigner } from '../authority/chain/chain.ts';
+import { readParentCrls, receivedAt, servedCrl } from '../authority/chain/parent-crl.ts';
 import {
   type CaState,
   isKnown,
@@ -25,8 +25,9 @@ import {
 } from '../authority/changes/proposal.ts';
 import type { AuthorityConfig } from '../authority/config.ts';
 import type { CaFiles } from '../authority/files/create.ts';
-import { isListedIn, type KeyHistory } from '../authority/history/key-history.ts';
+import { type KeyHistory, newRevocations } from '../authority/history/key-history.ts';
 import { fetchImpact, type Plan, unknownImpact } from './plan.ts';
+import { knownCertificates } from './server-state.ts';
 
 declare module '../../../cli/command.ts' {
   interface Context {
@@ -41,21 +42,24 @@ export type PreviewCa = (
   after: OpenedCa,
 ) => Promise<readonly string[]>;
 
-interface Target extends Pick<CaState, 'history' | 'secret'> {
+interface Target extends Pick<CaState, 'history' | 'later' | 'secret'> {
   readonly config: AdminServer;
   readonly ca: AuthorityConfig;
   readonly context: Context;
+  readonly caContext: { readonly nowMs: number };
 }
 
 /** For publishing `files`, which come from the proposal. `next` is its verified chain. */
 export async function publishPlan(
-  { config, ca, history }: Target,
+  target: Target,
   proposal: Proposal,
   next: CaFiles,
   files: readonly NewFile[],
 ): Promise<Plan> {
+  const { config, ca, history } = target;
+  const all = { ...history, certificates: await knownCertificates(target) };
   const { steps, risks } = chainPlan(history, proposal, next);
-  const revoke = newRevocations(proposal, history).map(revocationId);
+  const revoke = newRevocations(revocationsIn(proposal), all).map(revocationId);
   const impact = await fetchImpact(config, { revoke }).catch(unknownImpact);
   // That plan does not know about the certificate that replaces a revoked one.
   const isReplaced = proposal.certificates.some((each) => !isKnown(each, history));
@@ -70,13 +74,15 @@ export async function publishPlan(
 
 /** For saving the proposal to a file, from which a server will start. */
 export async function savePlan(
-  { config, ca, history, secret, context }: Target,
+  { config, ca, history, secret, context, caContext: { nowMs } }: Target,
   proposal: Proposal,
   next: CaFiles,
   file: string,
 ): Promise<Plan> {
   const { steps, risks } = chainPlan(history, proposal, next);
-  const rootList = newestCrl(proposal.lists.map(parseCrl));
+  const root = rootCrlSigner(next);
+  const crls = readParentCrls(receivedAt(nowMs, proposal.lists), proposal.certificates);
+  const rootList = root && servedCrl(crls, root, nowMs);
   // Certificates may name CRLs by a former ID.
   const { formerIds = [] } = history.issuers.find(({ id }) => id === ca.id) ?? {};
   const open = (files: CaFiles) =>
@@ -94,7 +100,7 @@ function chainPlan(history: KeyHistory, proposal: Proposal, next: CaFiles) {
   const steps = [
     ...(isNewKey(proposal, history) ? ['replace the intermediate key'] : []),
     ...added.map(addStep),
-    ...newRevocations(proposal, history).map(
+    ...newRevocations(revocationsIn(proposal), history).map(
       ({ serial }) => `apply the parent's revocation of ${serial}`,
     ),
   ];
@@ -110,7 +116,7 @@ async function fetchWarnings(
   files: readonly NewFile[],
 ): Promise<readonly string[]> {
   try {
-    const add = files.map(({ pem }) => pem);
+    const add = files.map(({ pem }) => pem).filter(({ length }) => length <= MAX_CA_FILE_LENGTH);
     return (
       (await callRoute(server, 'POST /admin/ca-plans', { ca, add }, 'warnings')).warnings ?? []
     );
@@ -128,14 +134,4 @@ function rootName({ issuer, parents }: CaFiles): string {
 function addStep(certificate: Certificate): string {
   const kind = isSelfIssued(certificate) ? 'root certificate' : 'certificate';
   return `add a ${kind} for ${formatSubject(certificate)}, valid until ${formatDate(certificate.notAfterMs)}`;
-}
-
-/** The entries of the proposal's CRLs that revoke a certificate of this CA for the first time. */
-function newRevocations(proposal: Proposal, { certificates, records }: KeyHistory) {
-  const unrevoked = certificates.filter(
-    (each) => !isListedIn(records.revocations, each, certificates),
-  );
-  return revocationsIn(proposal).filter((entry) => {
-    return unrevoked.some((each) => isListedIn([entry], each, certificates));
-  });
 }

@@ -16,10 +16,11 @@ import {
 } from '../authority/changes/external-parent.ts';
 import { type NewFile, type Proposal, verify } from '../authority/changes/proposal.ts';
 import { CaError, caPaths } from '../authority/config.ts';
-import { type CertFile, openKey, readCertFile } from '../authority/files/read.ts';
+import { type CertFile, openKey, readCertFile, readGivenFile } from '../authority/files/read.ts';
 import { generationsOf, latestGeneration } from '../authority/history/key-history.ts';
 import { requireUnrevoked } from '../authority/history/revoked-key.ts';
 import { sealKey } from '../authority/history/sealed-key.ts';
+import { importCrls, withGivenCrls } from './import-crls.ts';
 import { withKeyPassword } from './key-password.ts';
 import { approve } from './plan.ts';
 import {
@@ -58,16 +59,18 @@ export async function writeRequest(values: OptionValues, context: Context): Prom
   context.stderr('next: have the parent CA sign this request, then run: akamu ca import FILE\n');
 }
 
-/** Installs a certificate that the parent CA has signed. */
+/** Installs a certificate or CRL that the parent CA has signed. */
 export async function importCa(values: OptionValues, context: Context): Promise<void> {
   const command = await selectCa(values, context);
   const file = givenFiles(values);
   if (!existsSync(command.ca.certFile)) return importFirst(command, file);
   const session = await openSession(command);
+  if (file.certificates.length === 0) return importCrls(session, file.pem);
   const { issuer, parents, alternate = [] } = latestGeneration(session.history);
   const keys = [...(await givenKey(command)), ...importableKeys(session, file)];
   const known = [issuer.certificate, ...parents];
-  const proposal = importChain(file, keys, known, alternate, command.caContext.nowMs);
+  const chain = importChain(file, keys, known, alternate, command.caContext.nowMs);
+  const proposal = withGivenCrls(command, chain, file.pem, session.history);
   warnOfName(session, proposal);
   const installed = await install(session, { ...proposal, changesRoot: values.has('new-root') });
   if (installed !== undefined) show(values, context, installed, installedText);
@@ -95,7 +98,8 @@ async function importFirst(command: CaCommand, file: CertFile): Promise<void> {
     );
   }
   const roots = readCertFile('root certificate file', caPaths(ca).rootCert)?.certificates;
-  const proposal = importChain(file, [key], [], roots ?? [], caContext.nowMs);
+  const chain = importChain(file, [key], [], roots ?? [], caContext.nowMs);
+  const proposal = withGivenCrls(command, chain, file.pem);
   const files = verify(proposal, undefined, caContext.nowMs);
   warnOfChain(command, files);
   const { notAfterMs } = files.issuer.certificate;
@@ -107,7 +111,7 @@ async function importFirst(command: CaCommand, file: CertFile): Promise<void> {
 
 function givenFiles(values: OptionValues): CertFile {
   const paths = ['FILE', 'chain'].flatMap((name) => textOption(values, name) ?? []);
-  const files = paths.map((path) => readCertFile('the file', path) ?? notFound(path));
+  const files = paths.map((path) => readGivenFile(path) ?? notFound(path));
   return {
     certificates: files.flatMap(({ certificates }) => certificates),
     pem: files.map(({ pem }) => pem).join(''),

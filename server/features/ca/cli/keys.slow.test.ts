@@ -58,7 +58,7 @@ test('encrypt protects both keys and the cluster secret, and changes the passwor
   const before = filesIn('data');
   assert.match((await runCommand(['ca', 'encrypt'])).err, /decrypted .* --old-password-file FILE/);
   const wrong = await runCommand(['ca', 'encrypt', '--old-password-file', 'akamu.toml']);
-  assert.match(wrong.err, /password in \S*password or akamu.toml; /);
+  assert.match(wrong.err, /password in akamu.toml; /);
   assert.equal(filesIn('data'), before);
   assert.is((await runCommand(['ca', 'encrypt', '--old-password-file', 'old'])).code, 0);
   assert.is(firstSecret(issuingKey()).fingerprint, secret.fingerprint);

@@ -44,10 +44,10 @@ export async function serialToRevoke(
     return named.serial;
   }
   if (session.values.has('force')) return serial;
-  const mistake = mismatch(own, matches) ?? (await leafMistake(session, digits));
+  const mistake = mismatch(own, matches) ?? (await issuedMistake(session, digits, serial));
   if (mistake === undefined) return serial;
   throw new CaError(
-    `nothing was revoked: ${digits} ${mistake}. If it is the whole serial number of another CA, add --force`,
+    `nothing was revoked: ${digits} ${mistake}. If it is the whole serial number of a CA that the parent has signed, add --force`,
   );
 }
 
@@ -76,14 +76,27 @@ function mismatch(
     : `was signed by ${formatIssuer(other)}; pass that key with --root-key FILE`;
 }
 
-async function leafMistake({ config }: CaSession, serial: string): Promise<string | undefined> {
-  if (serial.length < SERIAL_DIGITS) return undefined;
+/** A short number counts only if it is the whole serial number of a stored certificate. */
+async function issuedMistake(
+  { config }: CaSession,
+  digits: string,
+  serial: string,
+): Promise<string | undefined> {
+  const mistake = 'was signed by the issuing CA, not by its parent; use akamu revoke';
   try {
-    const { items } = await callRoute(config, 'GET /admin/certs', { serial }, 'items');
-    return items.length === 0 ? undefined : 'is not a CA certificate; use akamu revoke';
+    if (digits.length < SERIAL_DIGITS) {
+      await callRoute(config, 'GET /admin/certs/{serial}', { serial }, 'serial');
+      return mistake;
+    }
+    for (const prefix of new Set([digits, serial])) {
+      const { items } = await callRoute(config, 'GET /admin/certs', { serial: prefix }, 'items');
+      if (items.length > 0) return mistake;
+    }
+    return undefined;
   } catch (error) {
     // A database in memory cannot be searched. The command still warns of an unknown number.
-    if (error instanceof AdminFailure && error.status === 503) return undefined;
+    if (error instanceof AdminFailure && (error.status === 404 || error.status === 503))
+      return undefined;
     throw error;
   }
 }

@@ -20,23 +20,22 @@ import { fingerprint } from '../authorities.ts';
 import { isSignedBy } from '../authority/chain/chain.ts';
 import { CRL_LABEL } from '../authority/chain/root-crl.ts';
 import { requireSwitched } from '../authority/changes/new-root.ts';
-import { beginCeremony, openRootKey, signCrl } from '../authority/changes/renewal.ts';
-import { CaError } from '../authority/config.ts';
-import { readableCertificates } from '../authority/history/chain-record.ts';
-import { keyHash } from '../authority/history/derive.ts';
 import {
-  generationsOf,
-  isListedIn,
-  latestGeneration,
-  uniqueCertificates,
-} from '../authority/history/key-history.ts';
+  beginCeremony,
+  knowsRevocations,
+  openRootKey,
+  signCrl,
+} from '../authority/changes/renewal.ts';
+import { CaError } from '../authority/config.ts';
+import { keyHash } from '../authority/history/derive.ts';
+import { generationsOf, isListedIn, latestGeneration } from '../authority/history/key-history.ts';
 import { serialsToRevoke } from '../authority/history/revoked-key.ts';
 import { exposedKeysText, fetchCas, refuseExposedSuccessor } from './exposed-keys.ts';
 import { approve, fetchImpact, type Impact, unknownImpact } from './plan.ts';
 import { parseReason } from './reason.ts';
 import { withRootKey } from './renewal.ts';
 import { serialToRevoke } from './revoked-serial.ts';
-import { confirmCrl, fetchState } from './server-state.ts';
+import { confirmCrl, knownCertificates } from './server-state.ts';
 import { type CaSession, openSession, publish, selectCa } from './session.ts';
 
 const { cACompromise, superseded } = REVOCATION_REASONS;
@@ -62,7 +61,10 @@ export async function renewRootCrl(values: OptionValues, context: Context): Prom
   const plan = {
     steps: stepsOf(root, entries, signed, known),
     impact: await impactOf(session, root, entries).catch(unknownImpact),
-    risks: entries.slice(0, 1).flatMap((entry) => risksOf(session, entry, signed, known)),
+    risks: [
+      ...firstCrlRisks(session, root),
+      ...entries.slice(0, 1).flatMap((entry) => risksOf(session, entry, signed, known)),
+    ],
   };
   if (!(await approve(session, plan))) return;
   const revoked = await publishCrl(session, root, entries);
@@ -96,7 +98,10 @@ export async function retireRoot(values: OptionValues, context: Context): Promis
     );
   }
   const name = formatSubject(root.certificate);
-  const risks = [`this permanently cuts off clients that trust only ${name}`];
+  const risks = [
+    ...firstCrlRisks(session, root),
+    `this permanently cuts off clients that trust only ${name}`,
+  ];
   const steps = stepsOf(root, entries, signed, known);
   if (!(await approve(session, { steps, impact, risks }))) return;
   const revoked = await publishCrl(session, root, entries);
@@ -135,19 +140,6 @@ async function earlierRoot(session: CaSession): Promise<Issuer> {
   );
 }
 
-/** The certificates of all CAs, because several may share a root. */
-async function knownCertificates(session: CaSession): Promise<readonly Certificate[]> {
-  const files: { pem: string }[] = [...(session.later ?? [])];
-  for (const ca of session.config.ca) {
-    const state = await fetchState({ ...session, ca });
-    files.push(...(state?.certificates ?? []).map((pem) => ({ pem })));
-  }
-  return uniqueCertificates([
-    ...session.history.certificates,
-    ...files.flatMap(readableCertificates),
-  ]);
-}
-
 function stepsOf(
   root: Issuer,
   entries: readonly RevokedEntry[],
@@ -178,6 +170,14 @@ function impactOf(
   const parent = keyHash(root.certificate);
   const revoke = entries.map((entry) => revocationId({ ...entry, parent }));
   return fetchImpact(config, { revoke });
+}
+
+function firstCrlRisks({ ca, history }: CaSession, root: Issuer): readonly string[] {
+  if (knowsRevocations({ history, root })) return [];
+  return [
+    `Akamu has seen no full CRL of ${formatSubject(root.certificate)}, so the new one omits what ` +
+      `that CA has revoked so far; to keep those entries, import its latest CRL with akamu ca import FILE --ca ${ca.id}, and then run this command`,
+  ];
 }
 
 /** Ways in which the revocation may do less than the operator expects. */

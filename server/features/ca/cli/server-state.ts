@@ -2,6 +2,7 @@
 // Invariant: a command reports success only once the server has applied its change.
 
 import { unlistedSerials } from '../../../../core/features/ca/hierarchy.ts';
+import type { CaRevocation } from '../../../../core/features/ca/records.ts';
 import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
@@ -11,10 +12,12 @@ import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
 import { warn } from '../../../cli/server-command.ts';
 import type { CA_STATE } from '../api/schemas.ts';
+import type { CaState } from '../authority/changes/proposal.ts';
 import { CaError } from '../authority/config.ts';
 import type { CaFiles } from '../authority/files/create.ts';
-import { certificateId } from '../authority/history/chain-record.ts';
+import { certificateId, readableCertificates } from '../authority/history/chain-record.ts';
 import { keyHash } from '../authority/history/derive.ts';
+import { uniqueCertificates } from '../authority/history/key-history.ts';
 
 type ServerState = Infer<typeof CA_STATE>;
 
@@ -24,6 +27,8 @@ export interface Target {
   readonly context: Context;
 }
 
+const NOT_APPLIED = 'the CRL was stored, but the server has not applied it; check its log';
+
 /** Undefined if the server still runs an earlier release. */
 export async function fetchState({ config, ca }: Target): Promise<ServerState | undefined> {
   try {
@@ -32,6 +37,20 @@ export async function fetchState({ config, ca }: Target): Promise<ServerState | 
     if (error instanceof AdminFailure && error.status === 404) return undefined;
     throw error;
   }
+}
+
+/** The certificates of all CAs, because several may share a root. A stopped server adds none. */
+export async function knownCertificates(
+  target: Target & Pick<CaState, 'history' | 'later'>,
+): Promise<readonly Certificate[]> {
+  const { config, history, later } = target;
+  if (later === undefined) return history.certificates;
+  const files: { pem: string }[] = [...later];
+  for (const ca of config.ca) {
+    const state = await fetchState({ ...target, ca });
+    files.push(...(state?.certificates ?? []).map((pem) => ({ pem })));
+  }
+  return uniqueCertificates([...history.certificates, ...files.flatMap(readableCertificates)]);
 }
 
 /** Throws unless the server has this key from its `next_key_files`. */
@@ -62,6 +81,17 @@ export async function confirmChain(
   throw new CaError('the change was stored, but its chain is revoked; check akamu ca show');
 }
 
+/** Throws unless the server has these entries of a parent's CRL. */
+export async function confirmEntries(
+  target: Target,
+  entries: readonly CaRevocation[],
+): Promise<void> {
+  const state = await stateAfter(target);
+  if (state && unlistedSerials(entries, { revoked: state.records.revocations }).length > 0) {
+    throw new CaError(NOT_APPLIED);
+  }
+}
+
 /** Throws unless the server has all entries of this CRL, and knows of no others. */
 export async function confirmCrl(
   target: Target,
@@ -73,7 +103,7 @@ export async function confirmCrl(
   const crl = parseCrl(der);
   const revoked = state.records.revocations.filter(({ parent }) => parent === keyHash(root));
   if (unlistedSerials(crl.revoked, { revoked }).length > 0) {
-    throw new CaError('the CRL was stored, but the server has not applied it; check its log');
+    throw new CaError(NOT_APPLIED);
   }
   const unlisted = unlistedSerials(revoked, crl);
   if (unlisted.length === 0) return;

@@ -13,7 +13,6 @@ import { keyName } from '../../../../io/pki/signer/key-name.ts';
 import { createSigner } from '../../../../io/pki/signer/open.ts';
 import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
-import { isCrlSignedBy } from '../../../../io/pki/x509/crl-reader.ts';
 import { generateCaKey, isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../io/printable.ts';
@@ -24,7 +23,7 @@ import { paragraphs } from '../../../cli/layout.ts';
 import { findServer, warn } from '../../../cli/server-command.ts';
 import { implausibleClockError } from '../../../host/build-date.ts';
 import { certifiedUrl, hostOf } from '../addresses.ts';
-import { rootCrlSigner } from '../authority/chain/chain.ts';
+import { readParentCrls, receivedAt, withoutSuperseded } from '../authority/chain/parent-crl.ts';
 import { CRL_LABEL } from '../authority/chain/root-crl.ts';
 import { newChainWarnings } from '../authority/chain/warnings.ts';
 import {
@@ -43,6 +42,7 @@ import type { CaContext, CaFiles } from '../authority/files/create.ts';
 import { loadIfPresent } from '../authority/files/open.ts';
 import { openKey } from '../authority/files/read.ts';
 import { saveCertificates, saveKey } from '../authority/files/save.ts';
+import { crlsInPem, MAX_PARENT_CRL_BYTES, TOO_LARGE } from '../authority/history/crl-files.ts';
 import { generationOnDisk, latestGeneration } from '../authority/history/key-history.ts';
 import { waitingText } from '../checks.ts';
 import { readHeldRoots } from '../held-roots.ts';
@@ -69,6 +69,11 @@ export interface CaCommand {
 }
 
 export type CaSession = CaCommand & CaState;
+
+/** What `cert_file` holds. */
+interface SavedChain extends Pick<Proposal, 'lists'> {
+  readonly certificates: readonly Certificate[];
+}
 
 /** The result of `install`, as the commands print it. */
 export interface Installed {
@@ -245,12 +250,8 @@ export async function install(
   ) {
     throw new CaError('--output only works for the key in key_file; omit it');
   }
-  const { rootList } = latestGeneration(history);
-  const signer = rootCrlSigner(next);
-  const isKept =
-    proposal.lists.length === 0 && rootList && signer && isCrlSignedBy(rootList, signer);
   const file = output ?? ca.certFile;
-  const saved = isKept ? { ...proposal, lists: [rootList.der] } : proposal;
+  const saved = withKeptCrls(session, proposal);
   if (!(await approveWithKeys(session, await savePlan(session, saved, next, file))))
     return undefined;
   saveChain(file, saved);
@@ -289,8 +290,20 @@ async function confirmSaved(session: CaSession, { issuer }: CaFiles): Promise<vo
   );
 }
 
+/** Adds the CRLs that `cert_file` has or should have, so that overwriting it loses no entry. */
+export function withKeptCrls<Chain extends SavedChain>(
+  { history, caContext }: CaSession,
+  chain: Chain,
+): Chain {
+  const { rootList } = latestGeneration(history);
+  const all = [...chain.lists, ...(history.loaded.crls ?? []), ...(rootList ? [rootList.der] : [])];
+  const signers = [...chain.certificates, ...history.certificates];
+  const crls = withoutSuperseded(readParentCrls(receivedAt(caContext.nowMs, all), signers));
+  return { ...chain, lists: crls.map(({ der }) => der) };
+}
+
 /** Writes a chain in the form of `cert_file`. */
-export function saveChain(file: string, { certificates, lists }: Proposal): void {
+export function saveChain(file: string, { certificates, lists }: SavedChain): void {
   const blocks = [
     ...certificates.map(({ der }) => toPem('CERTIFICATE', der)),
     ...lists.map((der) => toPem(CRL_LABEL, der)),
@@ -310,16 +323,19 @@ export async function publish({ config, ca }: CaCommand, files: readonly NewFile
 }
 
 function requireSmall(files: readonly NewFile[]): void {
-  if (!files.every(canReplicate)) {
-    throw new CaError(
-      `a certificate or CRL is too large to replicate (over ${MAX_CA_FILE_LENGTH} characters); ` +
-        "leave the root's CRL out of an import, or start a new one with akamu ca new-root",
-    );
-  }
+  const large = files.find((file) => !canReplicate(file));
+  if (large === undefined) return;
+  throw new CaError(
+    large.pem.includes(CRL_LABEL)
+      ? `the root's CRL ${TOO_LARGE}; start a new one with akamu ca new-root`
+      : `a certificate is too large to replicate (over ${MAX_CA_FILE_LENGTH} characters); have it reissued with fewer extensions`,
+  );
 }
 
+/** The server splits a CRL into as many files as it needs. */
 export function canReplicate({ pem, key = '' }: NewFile): boolean {
-  return pem.length + key.length <= MAX_CA_FILE_LENGTH;
+  const [crl] = crlsInPem(pem);
+  return crl ? crl.length <= MAX_PARENT_CRL_BYTES : pem.length + key.length <= MAX_CA_FILE_LENGTH;
 }
 
 export function installedText({

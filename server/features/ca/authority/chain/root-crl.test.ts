@@ -6,15 +6,17 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fromPem, toPem } from '../../../../../io/pki/pem.ts';
-import { parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
+import { type Certificate, parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
 import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { readCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { unwrapOrRefuse } from '../../../../../io/pki/x509/refusal.ts';
+import { crlsInFiles } from '../history/crl-files.ts';
 import { keyHash } from '../history/derive.ts';
 import { rootListFile } from '../testing/ceremony.ts';
 import { openCa } from '../testing/open-ca.ts';
-import { CRL_LABEL, findRootCrl } from './root-crl.ts';
+import { readParentCrls } from './parent-crl.ts';
+import { CRL_LABEL, newestCrl } from './root-crl.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const directory = mkdtempSync(join(tmpdir(), 'akamu-root-list-'));
@@ -26,6 +28,10 @@ const config = {
   ...({ keyType: 'ec:P-256', validityDays: 90, caValidityYears: 10, commonName: 'A' } as const),
   ...{ rootCrlUrl: 'http://ca.test/ca/root.crl', rootUrl: 'http://ca.test/ca/root.cer' },
 };
+
+function findRootCrl(pem: string, root: Certificate) {
+  return newestCrl(readParentCrls(crlsInFiles([{ pem, atMs: NOW_MS }]), [root]));
+}
 
 test.after(() => rmSync(directory, { recursive: true }));
 

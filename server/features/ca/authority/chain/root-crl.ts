@@ -2,20 +2,13 @@
 // available, and lasts as long, because verifiers that check the whole chain reject everything once
 // it expires. It is stored in the certificate file so that it travels with the CA.
 // Invariant: each CRL has a higher number than the previous one.
-// Never here: CRLs of leaf certificates (server/features/revocation/crl-source.ts).
+// Never here: reading it (parent-crl.ts), or CRLs of leaves (revocation/crl-source.ts).
 
 import { CRL_LABEL } from '../../../../../core/lib/pem.ts';
 import { CLOCK_GRACE_MS } from '../../../../../core/lib/time.ts';
-import { fromPem } from '../../../../../io/pki/pem.ts';
-import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
 import { buildCrl, type RevokedEntry } from '../../../../../io/pki/x509/crl.ts';
-import {
-  isCrlSignedBy,
-  parseCrl,
-  type RevocationList,
-} from '../../../../../io/pki/x509/crl-reader.ts';
+import type { RevocationList } from '../../../../../io/pki/x509/crl-reader.ts';
 import type { Issuer } from '../../../../../io/pki/x509/issuer.ts';
-import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import { floorToSecond } from '../profile.ts';
 
 export { CRL_LABEL };
@@ -38,19 +31,8 @@ export function signRootCrl(
   });
 }
 
-/** This root's newest CRL in a PEM text. Anything else in the text is ignored. */
-export function findRootCrl(pem: string, root: Certificate): RevocationList | undefined {
-  const lists = fromPem(pem).flatMap(({ label, der }) => {
-    if (label !== CRL_LABEL) return [];
-    const reading = attempt('the CRL', () => {
-      const list = parseCrl(der);
-      return isCrlSignedBy(list, root) ? [list] : [];
-    });
-    return reading.ok ? reading.value : [];
-  });
-  return newestCrl(lists);
-}
-
-export function newestCrl(lists: readonly RevocationList[]): RevocationList | undefined {
-  return lists.toSorted((a, b) => (a.number < b.number ? 1 : -1))[0];
+export function newestCrl<Crl extends RevocationList>(lists: readonly Crl[]): Crl | undefined {
+  return lists.toSorted(
+    (a, b) => Number(b.number - a.number) || b.thisUpdateMs - a.thisUpdateMs,
+  )[0];
 }

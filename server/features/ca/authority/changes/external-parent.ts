@@ -21,7 +21,6 @@ import { commonNamesOf, encodeName } from '../../../../../io/pki/x509/name.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { findParentChains, isSignedBy } from '../chain/chain.ts';
 import { nameConstraints } from '../chain/name-constraints.ts';
-import { findRootCrl } from '../chain/root-crl.ts';
 import { validFirst } from '../chain/valid-first.ts';
 import { type AuthorityConfig, CaError } from '../config.ts';
 import type { CaContext } from '../files/create.ts';
@@ -93,7 +92,7 @@ export function importableKeys(
  * decides the default among two chains. `others`: more certificates to build from. Throws CaError.
  */
 export function importChain(
-  { certificates, pem }: CertFile,
+  { certificates }: CertFile,
   keys: readonly Signer[],
   known: readonly Certificate[],
   others: readonly Certificate[],
@@ -130,8 +129,7 @@ export function importChain(
     trusted !== undefined &&
     alternate.some((each) => isSelfIssued(each) && isSignedBy(each, trusted));
   const parents = isAlternateTrusted ? [...alternate, ...ancestors] : [...ancestors, ...alternate];
-  const lists = parents.filter(isSelfIssued).flatMap((root) => findRootCrl(pem, root)?.der ?? []);
-  return { key, certificates: [issuing, ...parents], lists };
+  return { key, certificates: [issuing, ...parents], lists: [] };
 }
 
 function request(key: Signer, subject: Uint8Array, extensions: readonly Uint8Array[]): string {

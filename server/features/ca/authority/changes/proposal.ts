@@ -15,20 +15,20 @@ import {
   formatSubject,
   isSelfIssued,
 } from '../../../../../io/pki/x509/certificate.ts';
-import { isCrlSignedBy, parseCrl } from '../../../../../io/pki/x509/crl-reader.ts';
 import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { isInMemory } from '../../../../../io/pki/x509/keys.ts';
 import { isSameName } from '../../../../../io/pki/x509/name.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../../io/printable.ts';
 import { findParentChains, isSignedBy, refuseBroken } from '../chain/chain.ts';
+import { readParentCrls, receivedAt } from '../chain/parent-crl.ts';
 import { CRL_LABEL } from '../chain/root-crl.ts';
 import { chainErrors } from '../chain/warnings.ts';
 import { CaError } from '../config.ts';
 import type { CaFiles, LaterFile } from '../files/create.ts';
 import { checkIssuing } from '../files/read.ts';
 import { readChainRecords, signChainRecord } from '../history/chain-record.ts';
-import { keyHash } from '../history/derive.ts';
+import { revocationsOf } from '../history/derive.ts';
 import { generationsOf, type KeyHistory, latestGeneration } from '../history/key-history.ts';
 import { mustSwitchRoot, requireUnlisted, requireUnrevoked } from '../history/revoked-key.ts';
 import { sealKey } from '../history/sealed-key.ts';
@@ -38,7 +38,7 @@ export interface Proposal {
   readonly key: Signer;
   /** Where a certificate has several parents, the first one continues the default chain. */
   readonly certificates: readonly [issuing: Certificate, ...parents: Certificate[]];
-  /** CRLs of the root, DER. */
+  /** CRLs of the parents, DER. */
   readonly lists: readonly Uint8Array[];
   /** The operator has asked for a default chain that clients may not trust yet. */
   readonly changesRoot?: boolean;
@@ -114,13 +114,7 @@ export function filesToPublish(
 
 /** The entries of the CRLs that come with a chain. */
 export function revocationsIn({ lists, certificates }: Proposal): readonly CaRevocation[] {
-  return lists.flatMap((der) => {
-    const crl = parseCrl(der);
-    const signer = certificates.find((each) => isCrlSignedBy(crl, each));
-    if (signer === undefined) return [];
-    const parent = keyHash(signer);
-    return crl.revoked.map((entry) => ({ ...entry, parent }));
-  });
+  return readParentCrls(receivedAt(0, lists), certificates).flatMap(revocationsOf);
 }
 
 export function isLocalKey({ publicKey }: Signer, { nextKeys = [] }: CaState): boolean {

@@ -1,7 +1,7 @@
 // What an operator signs with the root key: the next intermediate certificate, for the same key or
 // a new one, and the root's next CRL. A running server never needs the root key.
 // Invariant: a root that Akamu did not create is re-signed only on request, and gets no CRL here
-// unless it has one.
+// unless Akamu has seen one.
 // Never here: checking the result (proposal.ts).
 
 import { resolve } from 'node:path';
@@ -144,7 +144,7 @@ export function renew(
   const parents = isSelfIssued(old) ? [old] : [...files.parents, ...alternate];
   const replaced = (each: Certificate): Certificate =>
     equalBytes(each.der, ceremony.root.certificate.der) ? root.certificate : each;
-  const hasList = !isSelfIssued(old) && (isOwnRoot(root) || files.rootList !== undefined);
+  const hasList = !isSelfIssued(old) && knowsRevocations({ ...ceremony, root });
   return {
     key: newKey ?? files.issuer.key,
     certificates: [signed(plan, root), ...parents.map(replaced)],
@@ -153,6 +153,12 @@ export function renew(
         ? [signCrl({ ...ceremony, root }, caContext.nowMs)]
         : [],
   };
+}
+
+/** False if another tool may have revoked certificates with this key, and no full CRL says which. */
+export function knowsRevocations({ history, root }: Pick<Ceremony, 'history' | 'root'>): boolean {
+  const crls = history.crls.get(keyHash(root.certificate)) ?? [];
+  return isOwnRoot(root) || crls.some(({ isFull }) => isFull);
 }
 
 /** The root's next CRL as DER: all that it has revoked for any CA, and these entries. */

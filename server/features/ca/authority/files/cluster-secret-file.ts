@@ -42,7 +42,7 @@ const FAILURES: { readonly [protection in Protection]: string } = {
   none: 'is damaged or is not a cluster secret; copy it from another node, or restore it from a backup',
   password:
     'cannot be decrypted; set key_password_file to the password that it was encrypted with, or, ' +
-    'if the keys have a newer one, pass it to: akamu ca encrypt --old-password-file FILE',
+    'if the keys have a newer one, put the old one in a file and run: akamu ca encrypt --old-password-file FILE',
   token:
     'was sealed by a PKCS#11 token that no key_file names; restore it from a backup, or join with an invitation',
 };

@@ -17,7 +17,7 @@ import { createSigner } from '../../../../../io/pki/signer/open.ts';
 import { isTokenUri } from '../../../../../io/pki/signer/token-uri.ts';
 import { type Certificate, signCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import type { RevokedEntry } from '../../../../../io/pki/x509/crl.ts';
-import { parseCrl, type RevocationList } from '../../../../../io/pki/x509/crl-reader.ts';
+import type { RevocationList } from '../../../../../io/pki/x509/crl-reader.ts';
 import { type Issuer, makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import type { RandomBytes } from '../../../../../io/pki/x509/keys.ts';
 import { encodeName, MAX_NAME_PART } from '../../../../../io/pki/x509/name.ts';
@@ -25,7 +25,9 @@ import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import type { Chain } from '../chain/chain.ts';
 import { CRL_LABEL, signRootCrl } from '../chain/root-crl.ts';
 import { validFirst } from '../chain/valid-first.ts';
+import { isOwnRoot } from '../changes/reissue.ts';
 import { type AuthorityConfig, CaError, type CaPaths } from '../config.ts';
+import { crlsInPem } from '../history/crl-files.ts';
 import type { Addresses } from '../leaves/leaf-policy.ts';
 import {
   type CaPlanParts,
@@ -77,6 +79,8 @@ export interface CaFiles {
   readonly issuer: Issuer;
   readonly parents: readonly Certificate[];
   readonly alternate?: Chain['alternate'];
+  /** The CRLs in `cert_file` and the root certificate file, as DER. They are not verified. */
+  readonly crls?: readonly Uint8Array[];
   /** The root's CRL (see `rootCrlSigner`). */
   readonly rootList?: RevocationList | undefined;
   /** All that this root has revoked, which may be more than `rootList` has. */
@@ -92,6 +96,9 @@ export interface CaFiles {
 
 const CREATED = {
   intermediate: 'a new intermediate CA under the existing root CA',
+  foreignRoot:
+    'a new intermediate CA under the existing root CA, but no CRL for that root; add its latest ' +
+    'with akamu ca import FILE, or sign its first with akamu ca root-list',
   rootCertificate: 'a new root certificate for the existing root key, and an intermediate CA',
   root: 'a new root CA and intermediate CA',
 } as const;
@@ -162,13 +169,16 @@ function writeCa(
   caContext: CaContext,
   newKey: () => Signer,
 ): CaFiles {
-  const { root, files: rootFiles, created } = openRoot(config, paths, caContext);
+  const { root, files: rootFiles, created, crls = [] } = openRoot(config, paths, caContext);
   const key = newKey();
   const parts = caParts(config, caContext, config.commonName, key);
   const der = signCertificate(planIntermediate(parts, root, rootAddresses(config)), root.key);
-  const list = signRootCrl(root, caContext.nowMs);
+  // An empty CRL would undo what another tool's root has revoked.
+  const lists = isOwnRoot(root) ? [signRootCrl(root, caContext.nowMs)] : [];
   const content =
-    toPem('CERTIFICATE', der) + toPem('CERTIFICATE', root.certificate.der) + toPem(CRL_LABEL, list);
+    toPem('CERTIFICATE', der) +
+    toPem('CERTIFICATE', root.certificate.der) +
+    lists.map((list) => toPem(CRL_LABEL, list)).join('');
   for (const file of [...rootFiles, { path: paths.cert, content, mode: 0o644 }]) {
     dropPending(file.path);
     writePending(file);
@@ -180,7 +190,7 @@ function writeCa(
   return {
     issuer: makeIssuer(key, der),
     parents: [root.certificate],
-    rootList: parseCrl(list),
+    crls: [...lists, ...crls],
     created,
   };
 }
@@ -198,14 +208,15 @@ function openRoot(
   config: AuthorityConfig,
   paths: CaPaths,
   caContext: CaContext,
-): { root: Issuer; files: readonly NewFile[]; created: string } {
+): { root: Issuer; files: readonly NewFile[]; created: string; crls?: readonly Uint8Array[] } {
   const rootKey = openKey('root key file', paths.rootKey, paths);
   const file = readCertFile('root certificate file', paths.rootCert);
   if (rootKey !== undefined && file !== undefined) {
     const roots = validFirst(file.certificates, caContext.nowMs);
     const root = matchIssuer(rootKey, roots, paths.rootKey, paths.rootCert);
     checkIssuing(root.certificate, paths.rootCert, caContext.nowMs);
-    return { root, files: [], created: CREATED.intermediate };
+    const created = isOwnRoot(root) ? CREATED.intermediate : CREATED.foreignRoot;
+    return { root, files: [], created, crls: crlsInPem(file.pem) };
   }
   if (file !== undefined) {
     throw new CaError(

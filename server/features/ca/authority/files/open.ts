@@ -8,10 +8,10 @@ import { isTokenUri } from '../../../../../io/pki/signer/token-uri.ts';
 import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
-import { findChain, rootCrlSigner } from '../chain/chain.ts';
-import { findRootCrl } from '../chain/root-crl.ts';
+import { findChain } from '../chain/chain.ts';
 import { validFirst } from '../chain/valid-first.ts';
 import { type AuthorityConfig, CaError, type CaPaths, caPaths } from '../config.ts';
+import { crlsInPem } from '../history/crl-files.ts';
 import { type CaContext, type CaFiles, createCa, creationInProgress } from './create.ts';
 import { requireSame } from './database-match.ts';
 import {
@@ -94,10 +94,10 @@ function pendingCert(paths: CaPaths, key: Signer): CertFile | undefined {
 export function matchFiles(paths: CaPaths, key: Signer, file: CertFile, nowMs: number): CaFiles {
   // The root file may have a reissue of the key's certificate, but not its only one.
   matchIssuer(key, file.certificates, paths.key, paths.cert);
-  const besides = readCertFile('root certificate file', paths.rootCert)?.certificates ?? [];
-  const all = validFirst([...file.certificates, ...besides], nowMs);
+  const besides = readCertFile('root certificate file', paths.rootCert);
+  const all = validFirst([...file.certificates, ...(besides?.certificates ?? [])], nowMs);
   const issuer = matchIssuer(key, all, paths.key, paths.cert);
   const issuing = all.find(({ der }) => der === issuer.certificate.der)!;
   const chain = findChain(issuing, all, file.certificates, paths);
-  return { issuer, ...chain, rootList: findRootCrl(file.pem, rootCrlSigner(chain) ?? issuing) };
+  return { issuer, ...chain, crls: crlsInPem(file.pem + (besides?.pem ?? '')) };
 }

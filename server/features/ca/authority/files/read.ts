@@ -3,10 +3,14 @@
 // Never here: locating or creating the files, or building the chain (chain/chain.ts).
 
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
-import { FileError } from '../../../../../io/files/operator-file.ts';
+import { FileError, readFileBytes } from '../../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../../io/operator-error.ts';
-import { readCertificates, readPrivateKey } from '../../../../../io/pki/credentials.ts';
-import { fromPem } from '../../../../../io/pki/pem.ts';
+import {
+  certificatesAndCrls,
+  readCertificates,
+  readPrivateKey,
+} from '../../../../../io/pki/credentials.ts';
+import { fromPem, toPem } from '../../../../../io/pki/pem.ts';
 import { openSigner } from '../../../../../io/pki/signer/open.ts';
 import type { KeyAccess } from '../../../../../io/pki/signer/password.ts';
 import { type Certificate, parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
@@ -48,7 +52,22 @@ export function readKeyFile(label: string, path: string): CaKey | undefined {
 
 /** Reads one or more certificates; undefined if the file does not exist. */
 export function readCertFile(label: string, path: string): CertFile | undefined {
-  const pem = plainPem(label, () => readCertificates(path));
+  return parseCertFile(label, path, () => readCertificates(path));
+}
+
+/** Like `readCertFile`, but the file may also have only CRLs. */
+export function readGivenFile(path: string): CertFile | undefined {
+  return parseCertFile('the file', path, () => {
+    const bytes = readFileBytes(path);
+    const items = certificatesAndCrls(path, bytes);
+    const hasOnlyCrls = items.length > 0 && items.every(({ kind }) => kind === 'CRL');
+    if (!hasOnlyCrls) return readCertificates(path, bytes);
+    return items.map(({ label, der }) => toPem(label, der)).join('');
+  });
+}
+
+function parseCertFile(label: string, path: string, read: () => string): CertFile | undefined {
+  const pem = plainPem(label, read);
   if (pem === undefined) return undefined;
   const reading = attempt('the certificate', () => parseCertificates(pem));
   if (reading.ok) return { certificates: reading.value, pem };

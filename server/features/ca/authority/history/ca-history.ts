@@ -17,7 +17,9 @@ export interface CaHistory {
   /** The certificates that have been in some node's `cert_file` (ca/installed-certificates.ts). */
   readonly installed: readonly LaterFile[];
   /** The files of all CAs, which may have CRLs of the same root. */
-  readonly crls: readonly Pick<LaterFile, 'pem'>[];
+  readonly crls: readonly LaterFile[];
+  /** Decides which of those CRLs are current. */
+  readonly nowMs: number;
   /** The keys in `next_key_files`. */
   readonly nextKeys: readonly Signer[];
   /** The intermediate that the CA started with (replaced-key.ts); undefined at its first start. */

@@ -15,12 +15,12 @@ import type {
 import { PROPAGATION_MS } from '../../../../../core/features/ca/rollover.ts';
 import { toPem } from '../../../../../io/pki/pem.ts';
 import { type Certificate, isSelfIssued } from '../../../../../io/pki/x509/certificate.ts';
-import type { RevocationList } from '../../../../../io/pki/x509/crl-reader.ts';
 import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { findParentChains, isSignedBy } from '../chain/chain.ts';
-import { CRL_LABEL, findRootCrl } from '../chain/root-crl.ts';
+import { type ParentCrl, readParentCrls } from '../chain/parent-crl.ts';
+import { CRL_LABEL } from '../chain/root-crl.ts';
 import { firstSecret } from '../files/cluster-secret-file.ts';
 import type { CaFiles, LaterFile } from '../files/create.ts';
 import type { CaHistory } from './ca-history.ts';
@@ -30,6 +30,7 @@ import {
   readableCertificates,
   readChainRecords,
 } from './chain-record.ts';
+import { crlsInFiles } from './crl-files.ts';
 import { unsealKey } from './sealed-key.ts';
 
 export interface Derived {
@@ -43,7 +44,7 @@ export interface Derived {
   /** The chains that have been in some node's `cert_file`. They are neither served nor stored. */
   readonly installed: readonly CaChain[];
   /** The CRLs of each parent, by the hash of its key. */
-  readonly crls: ReadonlyMap<string, readonly RevocationList[]>;
+  readonly crls: ReadonlyMap<string, readonly ParentCrl[]>;
 }
 
 /** A verified chain, and the file that defines it. */
@@ -121,7 +122,10 @@ export function deriveRecords(
     const { pem, certificate, parents, alternate = [] } = each;
     certificates.set(fileId(each.ca ?? ca, pem), [certificate, ...parents, ...alternate]);
   }
-  const crls = findCrls([...certificates.values()], [...crlsIn(files), ...later, ...history.crls]);
+  const crls = findCrls(
+    [certificatesOf(files), ...certificates.values()],
+    [...crlsIn(files, history.nowMs), ...later, ...history.crls],
+  );
   return {
     first: { ...first, formerIds: history.formerIds },
     chains,
@@ -133,7 +137,11 @@ export function deriveRecords(
       atMs: each.atMs,
     })),
     crls,
-    records: { issuers, chains: described, revocations: entriesOf(crls) },
+    records: {
+      issuers,
+      chains: described,
+      revocations: [...crls.values()].flat().flatMap(revocationsOf),
+    },
   };
 }
 
@@ -142,9 +150,17 @@ export function keyHash({ spki }: Pick<Certificate, 'spki'>): string {
   return hash('sha256', spki, 'base64url');
 }
 
-/** The root CRL in `cert_file`, as a file of its own. */
-export function crlsIn({ rootList }: CaFiles): readonly Pick<LaterFile, 'pem'>[] {
-  return rootList === undefined ? [] : [{ pem: toPem(CRL_LABEL, rootList.der) }];
+/** The CRLs in `cert_file`, each as a file of its own. */
+export function crlsIn({ crls = [] }: CaFiles, nowMs: number): readonly LaterFile[] {
+  return crls.map((der) => ({ pem: toPem(CRL_LABEL, der), atMs: nowMs }));
+}
+
+/** The entries of a CRL as records. */
+export function revocationsOf({ signer, revoked }: ParentCrl): readonly CaRevocation[] {
+  const parent = keyHash(signer);
+  return revoked
+    .filter(({ serial }) => serial.length <= MAX_SERIAL_LENGTH)
+    .map(({ serial, atMs, reason }) => ({ parent, serial, atMs: Math.max(0, atMs), reason }));
 }
 
 /** A root certificate for the same key that expires later takes the place of the configured one. */
@@ -216,25 +232,11 @@ function unseal(
 
 function findCrls(
   chains: readonly (readonly Certificate[])[],
-  files: readonly Pick<LaterFile, 'pem'>[],
+  files: readonly LaterFile[],
 ): Derived['crls'] {
-  const all = chains.flatMap((chain) => chain.slice(1));
-  const parents = new Map(all.map((parent) => [keyHash(parent), parent]));
-  const pems = [...new Set(files.map(({ pem }) => pem))].filter((pem) => pem.includes(CRL_LABEL));
-  return new Map(
-    [...parents].map(([key, parent]) => [
-      key,
-      pems.flatMap((pem) => findRootCrl(pem, parent) ?? []),
-    ]),
-  );
-}
-
-function entriesOf(crls: Derived['crls']): readonly CaRevocation[] {
-  return [...crls].flatMap(([parent, lists]) => {
-    return lists
-      .flatMap(({ revoked }) => revoked.filter(({ serial }) => serial.length <= MAX_SERIAL_LENGTH))
-      .map(({ serial, atMs, reason }) => ({ parent, serial, atMs: Math.max(0, atMs), reason }));
-  });
+  const crls = readParentCrls(crlsInFiles(files), chains.flat());
+  const parents = chains.flatMap((chain) => chain.slice(1)).map(keyHash);
+  return new Map(parents.map((key) => [key, crls.filter(({ signer }) => keyHash(signer) === key)]));
 }
 
 export function certificatesOf({

@@ -14,8 +14,10 @@ import type { IssuerPolicy } from '../../../../../core/features/ca/policy.ts';
 import {
   type CaChain,
   type CaRecords,
+  type CaRevocation,
   type CertificateRef,
   mergeRecords,
+  newRecords,
 } from '../../../../../core/features/ca/records.ts';
 import { type KeyStanding, keyStandings } from '../../../../../core/features/ca/standing.ts';
 import { toBase64Url, toHex } from '../../../../../core/lib/bytes.ts';
@@ -25,6 +27,7 @@ import { readPublicKey } from '../../../../../io/pki/x509/public-key.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { isSignedBy, rootCrlSigner } from '../chain/chain.ts';
+import { servedCrl } from '../chain/parent-crl.ts';
 import { chainWarnings } from '../chain/warnings.ts';
 import type { CaFiles, Replacement } from '../files/create.ts';
 import { checkCa, checkIssuing } from '../files/read.ts';
@@ -106,7 +109,7 @@ export function buildKeyHistory(
       ...(found !== files && { warnings: (nowMs) => chainWarnings(path, nowMs) }),
       ...(revocation && { revocation: { ...revocation, certificate } }),
       ...(signer && {
-        rootList: hierarchy.preferredCrl(crls.get(keyHash(signer))!),
+        rootList: servedCrl(crls.get(keyHash(signer))!, signer, history.nowMs),
         rootRevoked: hierarchy.revokedBy(keyHash(signer)),
       }),
     };
@@ -143,6 +146,17 @@ export function isListedIn(
   return entries.some(({ parent, serial }) => {
     if (serial !== certificate.serial) return false;
     return parents.some((each) => keyHash(each) === parent && isSignedBy(certificate, each));
+  });
+}
+
+/** The entries that are not among `records`, and that name one of the certificates. */
+export function newRevocations(
+  revocations: CaRecords['revocations'],
+  { certificates, records }: Pick<KeyHistory, 'certificates' | 'records'>,
+): readonly (CaRevocation & { readonly certificate: Certificate })[] {
+  return newRecords({ ...records, revocations }, records).revocations.flatMap((entry) => {
+    const certificate = certificates.find((each) => isListedIn([entry], each, certificates));
+    return certificate ? { ...entry, certificate } : [];
   });
 }
 

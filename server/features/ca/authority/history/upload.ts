@@ -12,12 +12,12 @@ import {
   formatSubject,
   parseCertificate,
 } from '../../../../../io/pki/x509/certificate.ts';
-import { isCrlSignedBy, parseCrl } from '../../../../../io/pki/x509/crl-reader.ts';
 import { splitCsr } from '../../../../../io/pki/x509/csr-parts.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import type { OpenedCa } from '../ca.ts';
 import { isSignedBy } from '../chain/chain.ts';
+import { readParentCrl } from '../chain/parent-crl.ts';
 import { CRL_LABEL } from '../chain/root-crl.ts';
 import { CSR_LABEL } from '../changes/external-parent.ts';
 import type { NewFile } from '../changes/proposal.ts';
@@ -51,8 +51,7 @@ export function uploadError(
   const { pem, key } = file;
   const localKeys = nextKeys.map(({ publicKey }) => publicKey);
   const known: Known = {
-    // A chain's certificates are stored one by one.
-    certificates: [...chainsOf(ca), ...stored].flatMap(readableCertificates),
+    certificates: knownCertificates(ca, stored),
     announced: new Set(stored.flatMap((each) => parseChainRecord(each.pem)?.certificates ?? [])),
     hasKeyFor: (spki) =>
       localKeys.some((each) => equalBytes(each.spki, spki)) ||
@@ -69,15 +68,23 @@ export function uploadError(
   return errors.find((error) => error !== undefined);
 }
 
+/** Includes those of a chain that is still being stored, one by one. */
+export function knownCertificates(
+  ca: OpenedCa,
+  stored: readonly LaterFile[],
+): readonly Certificate[] {
+  const others = [...chainsOf(ca), ...stored].flatMap(readableCertificates);
+  return [...(ca.history?.certificates ?? []), ...others];
+}
+
 /** Throws Refusal or DerError if the block is malformed. */
 function blockError({ label, der }: PemBlock, known: Known): string | undefined {
   switch (label) {
     case 'CERTIFICATE':
       return certificateError(parseCertificate(der), known);
     case CRL_LABEL: {
-      const crl = parseCrl(der);
-      const isSigned = known.certificates.some((issuer) => isCrlSignedBy(crl, issuer));
-      return isSigned ? undefined : "the CRL was not signed by a certificate in this CA's chain";
+      const crl = readParentCrl({ der, receivedMs: 0 }, known.certificates);
+      return crl ? undefined : "the CRL was not signed by a certificate in this CA's chain";
     }
     case CSR_LABEL:
       return known.hasKeyFor(splitCsr(der).spki) ? undefined : 'the CSR comes without its key';

@@ -19,6 +19,7 @@ export const NO_HISTORY: CaHistory = {
   planned: [],
   installed: [],
   crls: [],
+  nowMs: 0,
   nextKeys: [],
   first: undefined,
   secret: undefined,

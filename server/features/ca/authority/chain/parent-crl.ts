@@ -1,0 +1,180 @@
+// The CRLs of a CA's parents, whoever signed them, and which one to serve for a root.
+// Invariant: the entries of a CRL count even if it is expired or partial, but such a CRL never
+// takes the place of one that clients can use.
+// Never here: signing (root-crl.ts), or storage (history/crl-files.ts).
+
+import { Hierarchy, unlistedSerials } from '../../../../../core/features/ca/hierarchy.ts';
+import { NO_CA_RECORDS } from '../../../../../core/features/ca/records.ts';
+import { isRevocationReason } from '../../../../../core/lib/revocation-reason.ts';
+import { pluralize } from '../../../../../core/lib/time.ts';
+import { REVOCATION_REASONS } from '../../../../../core/lib/x509.ts';
+import { contextTag, TAG } from '../../../../../io/pki/der.ts';
+import { readChildren, readDer } from '../../../../../io/pki/der-reader.ts';
+import {
+  type Certificate,
+  formatSubject,
+  isSelfIssued,
+} from '../../../../../io/pki/x509/certificate.ts';
+import {
+  isCrlSignedBy,
+  isIndirect,
+  parseCrl,
+  type RevocationList,
+} from '../../../../../io/pki/x509/crl-reader.ts';
+import { crlUrlsOf, findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
+import { OID } from '../../../../../io/pki/x509/oids.ts';
+import { attempt, refuse } from '../../../../../io/pki/x509/refusal.ts';
+import { formatDate } from '../../../../../io/printable.ts';
+import { isSameIssuer, isSignedBy } from './chain.ts';
+
+export interface ReceivedCrl {
+  readonly der: Uint8Array;
+  readonly receivedMs: number;
+}
+
+export interface ParentCrl extends RevocationList, ReceivedCrl {
+  readonly signer: Certificate;
+  /** False for a delta CRL, or one whose scope leaves out the CA's chain or some reasons. */
+  readonly isFull: boolean;
+  /** Whether it lasts exactly as long as its signer, as those that Akamu signs do. */
+  readonly isOwn: boolean;
+}
+
+/** In a delta CRL, this reason ends a hold (RFC 5280 §5.3.1). */
+const REMOVE_FROM_CRL = 8;
+const KNOWN_CRITICAL: readonly string[] = [OID.issuingDistributionPoint, OID.crlNumber];
+/** Members of an issuingDistributionPoint (RFC 5280 §5.2.5). */
+const DISTRIBUTION_POINT = contextTag(0, 'constructed');
+const ONLY_CA_CERTIFICATES = contextTag(2, 'primitive');
+const ONLY_SOME_REASONS = contextTag(3, 'primitive');
+
+/** Undefined if none of the certificates has signed it. Throws Refusal or DerError. */
+export function readParentCrl(
+  received: ReceivedCrl,
+  certificates: readonly Certificate[],
+): ParentCrl | undefined {
+  const crl = parseCrl(received.der);
+  const signer = certificates.find((each) => isCrlSignedBy(crl, each));
+  if (signer === undefined) return undefined;
+  if (isIndirect(crl)) refuse("an indirect CRL may list other issuers' certificates");
+  const revoked = crl.revoked
+    .filter(({ reason }) => reason !== REMOVE_FROM_CRL)
+    .map((entry) => (isRevocationReason(entry.reason) ? entry : { ...entry, reason: 0 }));
+  const isOwn = certificates.some((each) => {
+    return isSameIssuer(each, signer) && each.notAfterMs === crl.nextUpdateMs;
+  });
+  const isFull = coversChain(crl, signer, certificates);
+  return { ...crl, ...received, revoked, signer, isFull, isOwn };
+}
+
+/** Leaves out those that are unusable, or that none of the certificates has signed. */
+export function readParentCrls(
+  received: readonly ReceivedCrl[],
+  certificates: readonly Certificate[],
+): readonly ParentCrl[] {
+  return received.flatMap((each) => {
+    const reading = attempt('the CRL', () => readParentCrl(each, certificates));
+    return (reading.ok && reading.value) || [];
+  });
+}
+
+export function receivedAt(nowMs: number, ders: readonly Uint8Array[] = []): ReceivedCrl[] {
+  return ders.map((der) => ({ der, receivedMs: nowMs }));
+}
+
+/**
+ * Which of these CRLs to serve as that of `root`. One that has expired since it arrived stays until
+ * there is another, so that the checks keep reporting it.
+ */
+export function servedCrl(
+  crls: readonly ParentCrl[],
+  root: Certificate,
+  nowMs: number,
+): ParentCrl | undefined {
+  const hierarchy = new Hierarchy(NO_CA_RECORDS);
+  // Version 1 has no numbers, so the dates break ties.
+  const usable = crls
+    .filter((crl) => isSameIssuer(crl.signer, root) && isServable(crl, nowMs))
+    .sort((a, b) => a.thisUpdateMs - b.thisUpdateMs);
+  const current = usable.filter(({ nextUpdateMs }) => nowMs < nextUpdateMs);
+  if (current.length === 0) return usable.at(-1);
+  // Another tool does not know what Akamu has revoked.
+  const { revoked = [] } = hierarchy.preferredCrl(current.filter(({ isOwn }) => isOwn)) ?? {};
+  return hierarchy.preferredCrl(
+    current.filter((crl) => crl.isOwn || unlistedSerials(revoked, crl).length === 0),
+  );
+}
+
+export function isServable(crl: ParentCrl, nowMs: number): boolean {
+  const { isFull, isOwn, thisUpdateMs, nextUpdateMs, receivedMs } = crl;
+  return isFull && (isOwn || (thisUpdateMs <= nowMs && receivedMs < nextUpdateMs));
+}
+
+/** Leaves out each CRL that a later one makes redundant. */
+export function withoutSuperseded(crls: readonly ParentCrl[]): readonly ParentCrl[] {
+  const entriesOf = ({ revoked }: ParentCrl) => revoked.map((e) => `${e.serial}/${e.reason}`);
+  const supersedes = (later: ParentCrl, crl: ParentCrl): boolean => {
+    if (!later.isFull || !isSameIssuer(later.signer, crl.signer)) return false;
+    if (later.nextUpdateMs < crl.nextUpdateMs || later.number < crl.number) return false;
+    if (later.number === crl.number && later.thisUpdateMs <= crl.thisUpdateMs) return false;
+    const listed = new Set(entriesOf(later));
+    return entriesOf(crl).every((entry) => listed.has(entry));
+  };
+  return crls.filter((crl) => !crls.some((later) => supersedes(later, crl)));
+}
+
+/** What an operator who imports this CRL must know. `known`: the CRLs that the CA has so far. */
+export function importWarnings(
+  crl: ParentCrl,
+  known: readonly ParentCrl[],
+  nowMs: number,
+): readonly string[] {
+  const name = `the CRL of ${formatSubject(crl.signer)}`;
+  const flaw = flawOf(crl, nowMs);
+  const holds = crl.revoked.filter(({ reason }) => reason === REVOCATION_REASONS.certificateHold);
+  const all = [...known, crl];
+  // Once Akamu has signed a CRL, another tool's takes its place only until it expires.
+  const lasting = all.some(({ isOwn }) => isOwn) ? all.filter(({ isOwn }) => isOwn) : all;
+  const unserved = unlistedSerials(crl.revoked, servedCrl(lasting, crl.signer, nowMs));
+  return [
+    flaw && `${name} ${flaw}; Akamu keeps its entries, but does not serve it`,
+    holds.length > 0 &&
+      `${name} has ${pluralize(holds.length, 'certificate')} on hold, which Akamu keeps for good`,
+    unserved.length > 0 &&
+      isSelfIssued(crl.signer) &&
+      `to publish ${pluralize(unserved.length, 'revocation')} from ${name}, run: akamu ca root-list`,
+  ].filter((warning) => typeof warning === 'string');
+}
+
+function flawOf(crl: ParentCrl, nowMs: number): string | undefined {
+  const { isFull, thisUpdateMs, nextUpdateMs } = crl;
+  if (isServable(crl, nowMs)) return undefined;
+  if (!isFull) return 'is a delta or partial CRL, so it may omit revocations';
+  return nowMs < thisUpdateMs
+    ? `is not valid until ${formatDate(thisUpdateMs)}`
+    : `expired on ${formatDate(nextUpdateMs)}, so it may omit revocations`;
+}
+
+/** Whether clients can use it alone for what the signer has issued in the chain (RFC 5280 §6.3.3). */
+function coversChain(
+  { extensions }: RevocationList,
+  signer: Certificate,
+  certificates: readonly Certificate[],
+): boolean {
+  if (findExtension(extensions, 'deltaCrlIndicator')) return false;
+  if (extensions.some(({ oid, critical }) => critical && !KNOWN_CRITICAL.includes(oid)))
+    return false;
+  const what = 'issuingDistributionPoint';
+  const scope = findExtension(extensions, what);
+  const members = scope ? readChildren(readDer(scope.value, TAG.sequence, what), what) : [];
+  return members.every((member) => {
+    const { tag, content } = member;
+    if (tag === ONLY_SOME_REASONS) return false;
+    if (tag !== DISTRIBUTION_POINT) return tag === ONLY_CA_CERTIFICATES || content[0] === 0;
+    const names = readChildren(member, what).flatMap((name) => readChildren(name, what));
+    const urls = names.map((name) => Buffer.from(name.content).toString('latin1'));
+    return certificates
+      .filter((each) => isSignedBy(each, signer))
+      .some((each) => crlUrlsOf(each.extensions).some((url) => urls.includes(url)));
+  });
+}
