@@ -22,7 +22,6 @@ import { type Extension, findExtension, readExtensions } from './extension-reade
 import { isSameName } from './name.ts';
 import { OID, type OidName } from './oids.ts';
 import { readPublicKey } from './public-key.ts';
-import { refuse } from './refusal.ts';
 import { readSignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
 
 export interface RevocationList {
@@ -30,9 +29,13 @@ export interface RevocationList {
   /** DER of the issuer's name. */
   readonly issuer: Uint8Array;
   readonly thisUpdateMs: number;
+  /** Infinite if it names none. */
   readonly nextUpdateMs: number;
+  /** 0 if it has none, as in version 1. */
   readonly number: bigint;
   readonly revoked: readonly RevokedEntry[];
+  readonly entries: readonly DerValue[];
+  readonly extensions: readonly Extension[];
   readonly tbs: Uint8Array;
   readonly algorithm: Uint8Array;
   readonly signature: Uint8Array;
@@ -41,9 +44,10 @@ export interface RevocationList {
 /** A CRL of any version. Its entries are left to `readCrlEntry`, because there can be many. */
 export interface AnyCrl extends Omit<RevocationList, 'nextUpdateMs' | 'revoked'> {
   readonly nextUpdateMs: number | undefined;
-  readonly entries: readonly DerValue[];
-  readonly extensions: readonly Extension[];
 }
+
+/** In a delta CRL, this reason ends a hold (RFC 5280 §5.3.1). */
+export const REMOVE_FROM_CRL = 8;
 
 /** The extensions of CRLs and of their entries that we act on, or that change no status. */
 const KNOWN_OIDS: readonly string[] = [
@@ -61,14 +65,11 @@ const BOOLEAN_HEADER = Buffer.of(TAG.boolean, 1);
 
 /** Parses a DER CRL. Throws Refusal or DerError; the signature is not verified. */
 export function parseCrl(der: Uint8Array): RevocationList {
-  const { nextUpdateMs, entries, extensions, ...crl } = parseAnyCrl(der);
-  if (nextUpdateMs === undefined || extensions.length === 0) {
-    refuse('the CRL must be of version 2, with extensions and a nextUpdate');
-  }
-  return { ...crl, nextUpdateMs, revoked: entries.map(readCrlEntry) };
+  const { nextUpdateMs = Number.POSITIVE_INFINITY, ...crl } = parseAnyCrl(der);
+  return { ...crl, nextUpdateMs, revoked: crl.entries.map(readCrlEntry) };
 }
 
-/** Also accepts version 1, which `openssl ca` writes unless it has a `crlnumber` file. */
+/** `openssl ca` writes version 1 unless it has a `crlnumber` file. */
 export function parseAnyCrl(der: Uint8Array): AnyCrl {
   const what = 'the CRL';
   const outer = readSequence(der, what);
@@ -112,17 +113,16 @@ export function baseNumberOf({ extensions }: AnyCrl): bigint | undefined {
   return numberIn(extensions, 'deltaCrlIndicator');
 }
 
-/** Whether its entries can be for other issuers' certificates (RFC 5280 §5.2.5). */
-export function isIndirect({ extensions }: AnyCrl): boolean {
-  return issuingPointOf(extensions)?.isIndirect ?? false;
-}
-
-/** The OID of a critical extension that we do not know. It makes the whole CRL unusable (§5.2, §5.3). */
-export function unknownCriticalOid(crl: AnyCrl): string | undefined {
+/** Refuses a CRL whose entries may not mean what they seem to (RFC 5280 §5.2, §5.2.5, §5.3). */
+export function requireUsable(crl: AnyCrl): void {
+  if (issuingPointOf(crl.extensions)?.isIndirect) {
+    refuse("an indirect CRL may list other issuers' certificates");
+  }
   const ofEntries = entriesWith(crl, BOOLEAN_HEADER).flatMap((each) => readEntry(each).extensions);
-  return [...crl.extensions, ...ofEntries].find(({ oid, critical }) => {
+  const unknown = [...crl.extensions, ...ofEntries].find(({ oid, critical }) => {
     return critical && !KNOWN_OIDS.includes(oid);
-  })?.oid;
+  });
+  if (unknown) refuse(`the CRL has the unknown critical extension ${unknown.oid}`);
 }
 
 export function heldSerials(crl: AnyCrl): readonly string[] {
@@ -133,10 +133,7 @@ export function heldSerials(crl: AnyCrl): readonly string[] {
 }
 
 /** Whether this certificate's subject signed the CRL. */
-export function isCrlSignedBy(
-  list: RevocationList | AnyCrl,
-  { subject, spki }: Certificate,
-): boolean {
+export function isCrlSignedBy(list: AnyCrl, { subject, spki }: Certificate): boolean {
   const key = readPublicKey(spki);
   if (!key.ok || !isSameName(list.issuer, subject)) return false;
   const algorithm = readSignatureAlgorithm(list.algorithm, 'the CRL');

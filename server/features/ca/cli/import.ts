@@ -16,10 +16,12 @@ import {
 } from '../authority/changes/external-parent.ts';
 import { type NewFile, type Proposal, verify } from '../authority/changes/proposal.ts';
 import { CaError, caPaths } from '../authority/config.ts';
-import { type CertFile, openKey, readCertFile } from '../authority/files/read.ts';
+import { type CertFile, openKey, readCertFile, readGivenFile } from '../authority/files/read.ts';
 import { generationsOf, latestGeneration } from '../authority/history/key-history.ts';
 import { requireUnrevoked } from '../authority/history/revoked-key.ts';
 import { sealKey } from '../authority/history/sealed-key.ts';
+import { importCrls, withGivenCrls } from './import-crls.ts';
+import { withKeyPassword } from './key-password.ts';
 import { approve } from './plan.ts';
 import {
   announceReplication,
@@ -57,16 +59,18 @@ export async function writeRequest(values: OptionValues, context: Context): Prom
   context.stderr('next: have the parent CA sign this request, then run: akamu ca import FILE\n');
 }
 
-/** Installs a certificate that the parent CA has signed. */
+/** Installs a certificate or CRL that the parent CA has signed. */
 export async function importCa(values: OptionValues, context: Context): Promise<void> {
   const command = await selectCa(values, context);
   const file = givenFiles(values);
   if (!existsSync(command.ca.certFile)) return importFirst(command, file);
   const session = await openSession(command);
+  if (file.certificates.length === 0) return importCrls(session, file.pem);
   const { issuer, parents, alternate = [] } = latestGeneration(session.history);
-  const keys = [...givenKey(command), ...importableKeys(session, file)];
+  const keys = [...(await givenKey(command)), ...importableKeys(session, file)];
   const known = [issuer.certificate, ...parents];
-  const proposal = importChain(file, keys, known, alternate, command.caContext.nowMs);
+  const chain = importChain(file, keys, known, alternate, command.caContext.nowMs);
+  const proposal = withGivenCrls(command, chain, file.pem, session.history);
   warnOfName(session, proposal);
   const installed = await install(session, { ...proposal, changesRoot: values.has('new-root') });
   if (installed !== undefined) show(values, context, installed, installedText);
@@ -94,7 +98,8 @@ async function importFirst(command: CaCommand, file: CertFile): Promise<void> {
     );
   }
   const roots = readCertFile('root certificate file', caPaths(ca).rootCert)?.certificates;
-  const proposal = importChain(file, [key], [], roots ?? [], caContext.nowMs);
+  const chain = importChain(file, [key], [], roots ?? [], caContext.nowMs);
+  const proposal = withGivenCrls(command, chain, file.pem);
   const files = verify(proposal, undefined, caContext.nowMs);
   warnOfChain(command, files);
   const { notAfterMs } = files.issuer.certificate;
@@ -106,17 +111,19 @@ async function importFirst(command: CaCommand, file: CertFile): Promise<void> {
 
 function givenFiles(values: OptionValues): CertFile {
   const paths = ['FILE', 'chain'].flatMap((name) => textOption(values, name) ?? []);
-  const files = paths.map((path) => readCertFile('the file', path) ?? notFound(path));
+  const files = paths.map((path) => readGivenFile(path) ?? notFound(path));
   return {
     certificates: files.flatMap(({ certificates }) => certificates),
     pem: files.map(({ pem }) => pem).join(''),
   };
 }
 
-function givenKey({ ca, values }: CaCommand): readonly Signer[] {
-  const path = textOption(values, 'key');
+async function givenKey(command: CaCommand): Promise<readonly Signer[]> {
+  const path = textOption(command.values, 'key');
   if (path === undefined) return [];
-  const key = openKey('--key', path, ca) ?? notFound(path);
+  const key = await withKeyPassword(command, 'password-file', (access) => {
+    return openKey('--key', path, access) ?? notFound(path);
+  });
   if (isInMemory(key)) return [key];
   throw new CaError('--key must be a file; add a key in a token to next_key_files instead');
 }

@@ -19,6 +19,7 @@ export const SKIP_REASONS = {
   'ca-certificate': "this CA's own certificate, or one that a parent has signed",
   'serial-taken': 'another certificate has this serial number',
   hold: 'a hold, which Akamu cannot release',
+  refused: "a parent's CRL that an import cannot apply",
   unmatched: 'no certificate has this serial number',
   mismatch: 'the certificate with this serial number does not match',
   invalid: 'malformed or unsupported',

@@ -172,7 +172,7 @@ test('revocations are never left behind without a warning or an error', async ()
     writeFileSync('export/crl.pem', content);
     assert.match(await dryRun('export crl.pem', 1), 'export/crl.pem: contains no CRL');
   }
-  oldCa('-gencrl -cert root.pem -keyfile root.key -out export/crl.pem');
+  oldCa('-gencrl -cert foreign.pem -keyfile foreign.key -out export/crl.pem');
   assert.match(await dryRun('export'), 'warning: export/crl.pem: a CRL was skipped');
   assert.match(await dryRun('export/crl.pem', 1), 'error: export/crl.pem: a CRL was skipped');
   for (const flags of ['-crl_nextupdate 20200101000000Z', '-crlexts delta']) {

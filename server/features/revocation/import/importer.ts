@@ -136,6 +136,10 @@ export class Importer {
         this.#summary.add('CRL', outcome, { file, ...example });
         return false;
       }
+      if (page.parent) {
+        this.#summary.addParentCrl(file, page.parent);
+        return true;
+      }
       for (const result of page.results) this.#count('revocation', file, result);
       if (page.hasHigherNumber) {
         this.#summary.warn(

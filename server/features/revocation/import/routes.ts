@@ -2,23 +2,15 @@
 // Invariant: a request does a bounded amount of work, and lets clients be served in between.
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { nextCrlCounter } from '../../../../core/features/acme/certificates/crl.ts';
-import { CRL } from '../../../../core/features/acme/records/kinds.ts';
-import {
-  IMPORT_PAGE,
-  type ImportCommand,
-  type ImportItem,
-} from '../../../../core/features/revocation/import.ts';
-import { done, type Result, refusal } from '../../../../core/runtime/result.ts';
-import { isDelta } from '../../../../io/pki/x509/crl-reader.ts';
+import { IMPORT_PAGE, type ImportItem } from '../../../../core/features/revocation/import.ts';
+import { done, refusal } from '../../../../core/runtime/result.ts';
 import { quote } from '../../../../io/printable.ts';
 import { route } from '../../../api/route.ts';
 import * as s from '../../../api/schema.ts';
 import { found, PAGING, parsePaging } from '../../../api/search.ts';
 import { optionalFlag, optionalText } from '../../../api/shape.ts';
-import type { OperatorSide } from '../../../node/engine.ts';
+import { importParentCrl, type ParentCrlImport } from '../../ca/parent-crls.ts';
 import { MAX_ITEM_LENGTH, MAX_LINE_LENGTH, MAX_TEXT_LENGTH } from './contract.ts';
-import { whyNoEvidence } from './facts.ts';
 import { knownIssuers } from './issuers.ts';
 import { matchIndex } from './match-index.ts';
 import { findCoverage, findRevokedSerials } from './queries.ts';
@@ -27,11 +19,11 @@ import {
   IMPORTED_CERTIFICATES,
   IMPORTED_CRL,
   IMPORTED_INDEX,
-  type ImportResult,
   REVOKED_SERIAL,
   VOUCHED,
 } from './schemas.ts';
-import { entryItem, type Unchanged, verifyCertificate, verifyCrl } from './verify.ts';
+import { importCrlEntries, importPage } from './store.ts';
+import { type Unchanged, verifyCertificate, verifyCrl } from './verify.ts';
 
 declare module '../../../api/route.ts' {
   interface RouteLists {
@@ -39,10 +31,7 @@ declare module '../../../api/route.ts' {
   }
 }
 
-/** A request for a long CRL stops after this time or this many entries. */
-const CRL_REQUEST_MS = 3_000;
-const CRL_REQUEST_ENTRIES = 20_000;
-
+const NO_ENTRIES = { results: [], next: null };
 const DRY_RUN = optionalFlag(true, 'Report what would happen, and change nothing.');
 
 export const IMPORT_ROUTES = [
@@ -78,7 +67,7 @@ export const IMPORT_ROUTES = [
     path: '/admin/import/crl',
     minRole: 'administrator',
     tokenless: 'never',
-    description: "Import the revocations in a CRL that one of this CA's keys has signed.",
+    description: 'Import the revocations in a CRL that this CA or one of its parents has signed.',
     returns: IMPORTED_CRL,
     maxBytes: MAX_TEXT_LENGTH,
     body: {
@@ -93,40 +82,12 @@ export const IMPORT_ROUTES = [
       dryRun: DRY_RUN,
     },
     run: async ({ node, server, body: { crl: base64, offset = 0, dryRun = false } }) => {
-      const crl = verifyCrl(server.authorities, Buffer.from(base64, 'base64'));
-      if ('outcome' in crl) return done({ results: [], next: null, skipped: crl });
-      const entries = crl.entries.slice(offset, offset + CRL_REQUEST_ENTRIES);
-      const endMs = performance.now() + CRL_REQUEST_MS;
-      const results: ImportResult[] = [];
-      do {
-        const page = entries.slice(results.length, results.length + IMPORT_PAGE);
-        const response = await importPage(
-          node,
-          page.map((entry) => entryItem(crl, entry)),
-          { dryRun },
-        );
-        if (!response?.ok) return response;
-        results.push(...response.value.results);
-      } while (results.length < entries.length && performance.now() < endMs);
-      const next = offset + results.length;
-      const isLast = next >= crl.entries.length;
-      if (isLast && !dryRun && whyNoEvidence(crl, Date.now()) === undefined) {
-        const response = await node.command({
-          kind: 'add-crl-evidence',
-          ca: crl.ca,
-          crl: crl.facts,
-        });
-        if (!response?.ok) return response;
-      }
-      const [record] = await node.records.load([{ kind: CRL.name, id: crl.ca }]);
-      const counter = nextCrlCounter(CRL.stored(record, 'number'), Date.now());
-      return done({
-        results,
-        next: isLast ? null : next,
-        ca: crl.ca,
-        isCurrent: !isDelta(crl) && Date.now() <= (crl.nextUpdateMs ?? Infinity),
-        hasHigherNumber: crl.number >> 32n > BigInt(counter),
-      });
+      const der = Buffer.from(base64, 'base64');
+      const crl = verifyCrl(server.authorities, der);
+      if (!('outcome' in crl)) return importCrlEntries(node, crl, offset, dryRun);
+      if (crl.outcome !== 'other-issuer') return done({ ...NO_ENTRIES, skipped: crl });
+      const result = await importParentCrl({ node, server }, der, dryRun);
+      return result?.ok ? done({ ...NO_ENTRIES, ...parentOutcome(result.value, crl) }) : result;
     },
   }),
   route({
@@ -206,22 +167,9 @@ export const IMPORT_ROUTES = [
   }),
 ];
 
-async function importPage(
-  node: OperatorSide,
-  page: readonly (ImportItem | Unchanged)[],
-  options: Omit<ImportCommand, 'items'>,
-): Promise<Result<{ readonly results: readonly ImportResult[] }> | undefined> {
-  const items = page.filter((each) => 'ca' in each);
-  const response = await node.command({ kind: 'import', items, ...options });
-  if (!response?.ok) return response;
-  let index = 0;
-  const results = page.map((item): ImportResult => {
-    if ('outcome' in item) return item;
-    const { ca, serial } = item;
-    const { certificate, ...rest } = response.value.results[index++]!;
-    return certificate
-      ? { ca, serial, outcome: certificate, ...rest }
-      : { ca, serial, outcome: rest.revocation! };
-  });
-  return done({ results });
+function parentOutcome(result: ParentCrlImport, otherIssuer: Unchanged) {
+  if (result.outcome === 'other-issuer') return { skipped: otherIssuer };
+  if (result.outcome === 'refused') return { skipped: result };
+  const { outcome: _, ...parent } = result;
+  return { parent };
 }

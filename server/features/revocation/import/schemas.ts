@@ -24,10 +24,18 @@ export const IMPORTED_CERTIFICATES = s.object(
   { results: s.list(RESULT, 'One for each certificate, in order.') },
 );
 
+const PARENT_CRL = s.object('ImportedParentCrl', 'The outcome for the CRL of a parent CA.', {
+  issuer: s.text("The parent's name."),
+  imported: s.integer('Number of new entries.'),
+  known: s.integer('Number of entries that were known.'),
+  warnings: s.texts('What the operator must know about this CRL.'),
+});
+
 export const IMPORTED_CRL = s.object('ImportedCrl', 'The outcome of importing a CRL.', {
   results: s.list(RESULT, 'One for each entry from `offset` on, in order.'),
   next: s.nullable(s.integer('Send the CRL again with this `offset`. Null at the end.')),
   skipped: s.optional(RESULT),
+  parent: s.optional(PARENT_CRL),
   ca: s.optional(ISSUER),
   isCurrent: s.optional(s.flag('False for an expired or delta CRL, which may omit revocations.')),
   hasHigherNumber: s.optional(s.flag("True if its CRL number exceeds that of Akamu's next CRL.")),
@@ -60,5 +68,6 @@ export const REVOKED_SERIAL = s.object('RevokedSerial', 'A revocation without it
 });
 
 export type ImportResult = s.Infer<typeof RESULT>;
+export type ParentCrlResult = s.Infer<typeof PARENT_CRL>;
 export type CoverageItem = s.Infer<typeof COVERAGE_ITEM>;
 export type RevokedSerial = s.Infer<typeof REVOKED_SERIAL>;

@@ -4,12 +4,13 @@ import { pluralize } from '../../../../core/lib/time.ts';
 import { formatSecond, truncateList } from '../../../../io/printable.ts';
 import { SKIP_REASONS } from './contract.ts';
 import { type IssuerCoverage, uncoveredText } from './coverage.ts';
-import type { ImportResult } from './schemas.ts';
+import type { ImportResult, ParentCrlResult } from './schemas.ts';
 
 const REASONS = { ...SKIP_REASONS, 'other-file': 'no certificate or CRL in PEM or DER' };
 /** For each reason: how many examples are kept, and how many of those are printed as text. */
 const MAX_EXAMPLES = 1000;
 const SHOWN_EXAMPLES = 5;
+const FAILURES: readonly Reason[] = ['invalid', 'serial-taken', 'refused'];
 const HOLD_WARNING =
   'certificates on hold count as valid; to revoke one permanently, run: akamu revoke FILE';
 
@@ -31,6 +32,7 @@ export class Summary {
   crls = 0;
   /** `caveat` says why a CRL is no evidence. */
   readonly crlFiles: { file: string; signedMs: number; caveat?: string }[] = [];
+  readonly parentCrls: { file: string; issuer: string }[] = [];
   readonly indexFiles: { file: string; lines: number; imported: number }[] = [];
   readonly coverage: IssuerCoverage[] = [];
   readonly skipped: SkippedGroup[] = [];
@@ -59,6 +61,14 @@ export class Summary {
     if (group.count++ < MAX_EXAMPLES) group.examples.push(example);
   }
 
+  addParentCrl(file: string, { issuer, imported, known, warnings }: ParentCrlResult): void {
+    this.crls++;
+    this.parentCrls.push({ file, issuer });
+    this.revocations.imported += imported;
+    this.revocations.known += known;
+    for (const warning of warnings) this.warn(`${file}: ${warning}`);
+  }
+
   warn(message: string): void {
     if (!this.warnings.includes(message)) this.warnings.push(message);
   }
@@ -66,7 +76,7 @@ export class Summary {
   /** Why the command has failed, if it has. An old CA's directory always has something to skip. */
   get failure(): string | undefined {
     const has = (wanted: Reason) => this.skipped.some(({ reason }) => reason === wanted);
-    if (this.errors.length > 0 || has('invalid') || has('serial-taken')) {
+    if (this.errors.length > 0 || FAILURES.some(has)) {
       return 'some of the input could not be imported';
     }
     const counts = [this.certificates, this.revocations].flatMap(Object.values);
@@ -92,7 +102,7 @@ export function summaryText(summary: Summary): string {
   ].join('\n');
 }
 
-function sourceLines({ crlFiles, indexFiles }: Summary): readonly string[] {
+function sourceLines({ crlFiles, parentCrls, indexFiles }: Summary): readonly string[] {
   return [
     ...indexFiles.map(({ file, lines, imported }) => {
       return `read ${file}: ${pluralize(lines, 'line')}, ${pluralize(imported, 'further revocation')}`;
@@ -101,6 +111,7 @@ function sourceLines({ crlFiles, indexFiles }: Summary): readonly string[] {
       const note = caveat === undefined ? '' : `; only its revocations count, because ${caveat}`;
       return `read ${file}: signed ${formatSecond(signedMs)}${note}`;
     }),
+    ...parentCrls.map(({ file, issuer }) => `read ${file}: the CRL of the parent ${issuer}`),
   ];
 }
 

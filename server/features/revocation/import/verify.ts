@@ -22,10 +22,10 @@ import {
 import {
   type AnyCrl,
   isCrlSignedBy,
-  isIndirect,
   parseAnyCrl,
+  REMOVE_FROM_CRL,
   readCrlEntry,
-  unknownCriticalOid,
+  requireUsable,
 } from '../../../../io/pki/x509/crl-reader.ts';
 import { leafNames } from '../../../../io/pki/x509/leaf-names.ts';
 import { commonNamesOf } from '../../../../io/pki/x509/name.ts';
@@ -45,9 +45,6 @@ export interface Unchanged {
 }
 
 export type VerifiedCrl = AnyCrl & { readonly ca: string; readonly facts: CrlFacts };
-
-/** In a delta CRL, this reason ends a hold (RFC 5280 §5.3.1). */
-const REMOVE_FROM_CRL = 8;
 
 /** `text` is one PEM certificate, or a line of an archive. */
 export function verifyCertificate(authorities: Authorities, text: string): ImportItem | Unchanged {
@@ -119,9 +116,7 @@ export function verifyCrl(authorities: Authorities, der: Uint8Array): VerifiedCr
     const crl = parseAnyCrl(der);
     const issuer = findIssuer(authorities, crl.issuer, (each) => isCrlSignedBy(crl, each));
     if ('outcome' in issuer) return issuer;
-    if (isIndirect(crl)) refuse("an indirect CRL may list other issuers' certificates");
-    const oid = unknownCriticalOid(crl);
-    if (oid !== undefined) refuse(`it has the unknown critical extension ${oid}`);
+    requireUsable(crl);
     return { ...crl, ...issuer, facts: crlFacts(crl) };
   });
 }
