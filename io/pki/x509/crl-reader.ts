@@ -22,6 +22,7 @@ import { type Extension, findExtension, readExtensions } from './extension-reade
 import { isSameName } from './name.ts';
 import { OID, type OidName } from './oids.ts';
 import { readPublicKey } from './public-key.ts';
+import { refuse } from './refusal.ts';
 import { readSignatureAlgorithm, verifySignature } from './signature-algorithm.ts';
 
 export interface RevocationList {

@@ -60,12 +60,14 @@ test('a CRL of version 1 in the cert_file of one node reaches the others', () =>
 test('expired and partial CRLs are kept, but neither this release nor an earlier one serves them', () =>
   withOldRoot(async (old) => {
     const node = await old.start();
-    const partial = ['delta', 'users', 'reasons', 'elsewhere', 'unknown'];
+    const partial = ['delta', 'users', 'reasons', 'elsewhere'];
     for (const [at, name] of partial.entries()) {
       const entries = { [`1${at}`]: 'keyCompromise', ...(at === 0 && { 99: 'removeFromCRL' }) };
       old.crl('root.crl', entries, { number: '01', flags: `-crlexts ${name}` });
       assert.match(await old.run('ca import @root.crl'), /warning: .* delta or partial/);
     }
+    old.crl('root.crl', { 14: '' }, { number: '01', flags: '-crlexts unknown' });
+    assert.match(await old.run('ca import @root.crl', 1), 'unknown critical extension');
     assert.match(await old.run(`${ROOT_LIST} --dry-run`), FIRST_CRL);
     old.crl('root.crl', { '0a': '' }, { flags: EXPIRED });
     assert.match(await old.run('ca import @root.crl'), /warning: .* expired on 2024-03-01/);
@@ -76,7 +78,7 @@ test('expired and partial CRLs are kept, but neither this release nor an earlier
     );
     assert.not.ok((await findings(node)).includes('root-crl-incomplete'));
     assert.not.match(await old.run(ROOT_LIST), 'warning');
-    assert.equal(await old.served(), ['0a/0', '10/1', '11/1', '12/1', '13/1', '14/1']);
+    assert.equal(await old.served(), ['0a/0', '10/1', '11/1', '12/1', '13/1']);
   }));
 
 test('a CRL whose scope has the intermediate is served, also when it comes with --chain', () =>
