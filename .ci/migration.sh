@@ -88,6 +88,7 @@ forward_old_urls() {
   on pki tee nginx.conf >/dev/null <<<"events {}
 http { include $scratch/blocks/migration/keep-the-old-urls-working.1.nginx; }"
   on pki nginx -c /home/admin/nginx.conf
+  on pki cp old-ca/chain.pem chain.pem
   # Without pipefail, as in a terminal.
   on pki bash -c "$(take_blocks migration/keep-the-old-urls-working.1)"
   has_status "$old_url" revoked.pem revoked

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { timestampBound } from '../../crdt/hlc.ts';
+import { HLC_ZERO, nextTimestamp, timestampBound } from '../../crdt/hlc.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import { type CertificateFacts, IssuerEvidence } from './coverage.ts';
 import type { CrlFacts, Evidence } from './evidence.ts';
@@ -24,6 +24,7 @@ function crl(signedDay: number, facts: Partial<CrlFacts> = {}, addedDay = IMPORT
     scope: {},
     namesDelta: false,
     holds: [],
+    releases: [],
   };
   return { ca: 'default', addedMs: day(addedDay), crl: { ...plain, ...facts } };
 }
@@ -88,12 +89,20 @@ test('a certificate on hold is uncovered until a later CRL omits it', () => {
   assert.is(verdict([crl(98), held]), 'on-hold');
   assert.is(verdict([held], { serial: '02' }), 99);
   assert.is(verdict([held, crl(100)]), 100);
+  assert.is(verdict([crl(98), crl(99, { holds: ['01'], namesDelta: true })]), 'on-hold');
+  const delta = { baseNumber: '5', number: '6' };
+  assert.is(verdict([held, crl(100, delta)]), 'on-hold');
+  assert.is(verdict([held, crl(100, { ...delta, releases: ['01'] })]), 100);
 });
 
-test('vouching covers what was imported until then, and nothing later', () => {
+test('vouching covers what one node had imported until then, and no later hold', () => {
   assert.is(verdict([vouched(100)]), 'vouched');
   assert.is(verdict([vouched(99)]), 'no-crl');
   assert.is(verdict([vouched(100), crl(100)]), 100);
+  const [importedAt] = nextTimestamp(HLC_ZERO, day(99), 'elsewhere');
+  assert.is(verdict([vouched(100)], { importedAt }), 'no-crl');
+  assert.is(verdict([vouched(100), crl(100, { holds: ['01'] })]), 'vouched');
+  assert.is(verdict([vouched(100), crl(101, { holds: ['01'] }, 101)]), 'on-hold');
 });
 
 const anyEvidence = fc.oneof(

@@ -4,7 +4,7 @@
 // certificate only if it is a CRL that has the certificate on hold.
 
 import { sameJson } from '../../crdt/canonical.ts';
-import { type Timestamp, timestampMs } from '../../crdt/hlc.ts';
+import { type Timestamp, timestampMs, timestampNode } from '../../crdt/hlc.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import type { CrlFacts, CrlScope, Evidence } from './evidence.ts';
 
@@ -42,47 +42,73 @@ export interface Coverage {
 
 type Crl = CrlFacts & { readonly addedMs: number };
 
-/** The evidence of one issuer. */
+/** The evidence of one issuer. Its lists of CRLs have the newest first. */
 export class IssuerEvidence {
   readonly #bases: readonly Crl[];
   /** The delta CRLs, each combined with its base. */
-  readonly #completed: readonly Crl[];
-  readonly #vouchedUpTo: Timestamp | undefined;
+  readonly #combined: readonly Crl[];
+  /** Those, and the CRLs that need no delta. */
+  readonly #complete: readonly Crl[];
+  /** The CRLs that have each serial number on hold. */
+  readonly #holds = new Map<string, Crl[]>();
+  readonly #vouches: readonly Evidence[];
 
   constructor(evidence: readonly Evidence[]) {
-    const crls = evidence.flatMap(({ crl, addedMs }) => (crl ? { ...crl, addedMs } : []));
+    const crls = newestFirst(
+      evidence.flatMap(({ crl, addedMs }) => (crl ? { ...crl, addedMs } : [])),
+    );
     this.#bases = crls.filter(({ baseNumber }) => baseNumber === undefined);
-    this.#completed = crls.flatMap((delta) => withBases(delta, this.#bases));
-    this.#vouchedUpTo = evidence
-      .flatMap(({ vouchedUpTo }) => vouchedUpTo ?? [])
-      .sort()
-      .at(-1);
+    this.#combined = crls.flatMap((delta) => withBases(delta, this.#bases));
+    const standalone = this.#bases.filter(({ namesDelta }) => !namesDelta);
+    this.#complete = newestFirst([...standalone, ...this.#combined]);
+    for (const crl of [...crls, ...this.#combined]) {
+      for (const serial of crl.holds) {
+        if (!this.#holds.has(serial)) this.#holds.set(serial, []);
+        this.#holds.get(serial)!.push(crl);
+      }
+    }
+    this.#vouches = evidence.filter(({ vouchedUpTo }) => vouchedUpTo !== undefined);
   }
 
   coverageOf(certificate: CertificateFacts): Coverage {
-    const coverage = this.#byCrls(certificate);
-    const isVouched = certificate.importedAt <= (this.#vouchedUpTo ?? '');
-    return coverage.gap !== undefined && isVouched ? {} : coverage;
+    const { serial, importedAt } = certificate;
+    const { asOfMs, gap } = this.#byCrls(certificate);
+    const date = asOfMs === undefined ? {} : { asOfMs };
+    // A CRL that covers the certificate later has released an earlier hold.
+    const holds = (this.#holds.get(serial) ?? []).filter(({ thisUpdateMs }) => {
+      return gap !== undefined || thisUpdateMs >= asOfMs!;
+    });
+    if (gap === undefined && holds.length === 0) return date;
+    const isVouched = this.#vouches.some(({ vouchedUpTo, addedMs }) => {
+      return includes(vouchedUpTo!, importedAt) && holds.every((hold) => hold.addedMs <= addedMs);
+    });
+    return isVouched ? {} : { ...date, gap: holds.length > 0 ? 'on-hold' : gap! };
   }
 
   #byCrls(certificate: CertificateFacts): Coverage {
-    const { serial, notBeforeMs, namesDelta, importedAt } = certificate;
+    const { notBeforeMs, namesDelta, importedAt } = certificate;
     const baseMs = knownAsOf(certificate, this.#bases);
     if (baseMs === undefined) return { gap: 'no-crl' };
-    const standalone = this.#bases.filter((base) => !base.namesDelta && !namesDelta);
-    const complete = [...standalone, ...this.#completed];
+    const complete = namesDelta ? this.#combined : this.#complete;
     const asOfMs = knownAsOf(certificate, complete);
     if (asOfMs === undefined) return { asOfMs: baseMs, gap: 'no-delta' };
-    const isHeld = (crl: Crl) => crl.thisUpdateMs >= asOfMs && crl.holds.includes(serial);
-    if (complete.some(isHeld)) return { asOfMs, gap: 'on-hold' };
     if (asOfMs < notBeforeMs) return { asOfMs, gap: 'issued-later' };
     // The old CA is taken to have stopped at the first of the two imports.
     const importedMs = timestampMs(importedAt);
-    const current = complete.filter(
-      (crl) => crl.thisUpdateMs >= notBeforeMs && isCurrent(crl, Math.min(crl.addedMs, importedMs)),
-    );
-    return knownAsOf(certificate, current) === undefined ? { asOfMs, gap: 'outdated' } : { asOfMs };
+    const currentMs = knownAsOf(certificate, complete, (crl) => {
+      return crl.thisUpdateMs >= notBeforeMs && isCurrent(crl, Math.min(crl.addedMs, importedMs));
+    });
+    return currentMs === undefined ? { asOfMs, gap: 'outdated' } : { asOfMs };
   }
+}
+
+/** The administrator may not have seen what another node had imported by then. */
+function includes(vouchedUpTo: Timestamp, importedAt: Timestamp): boolean {
+  return importedAt <= vouchedUpTo && timestampNode(importedAt) === timestampNode(vouchedUpTo);
+}
+
+function newestFirst(crls: readonly Crl[]): readonly Crl[] {
+  return crls.toSorted((a, b) => b.thisUpdateMs - a.thisUpdateMs);
 }
 
 /** A delta CRL combined with each base that it completes (RFC 5280 §5.2.4). */
@@ -92,15 +118,23 @@ function withBases(delta: Crl, bases: readonly Crl[]): readonly Crl[] {
   return bases
     .filter(({ number }) => oldest <= BigInt(number) && BigInt(number) <= newest)
     .filter(({ scope }) => sameJson(scope, delta.scope))
-    .map(({ holds }) => ({ ...delta, holds: [...holds, ...delta.holds] }));
+    .map(({ holds }) => {
+      const remaining = holds.filter((serial) => !delta.releases.includes(serial));
+      return { ...delta, holds: [...remaining, ...delta.holds] };
+    });
 }
 
 /** The latest time as of which these CRLs together cover every reason for a revocation. */
-function knownAsOf(certificate: CertificateFacts, crls: readonly Crl[]): number | undefined {
+function knownAsOf(
+  certificate: CertificateFacts,
+  crls: readonly Crl[],
+  isUsable: (crl: Crl) => boolean = () => true,
+): number | undefined {
   const missing = new Set(ALL_REASONS);
-  for (const { scope, thisUpdateMs } of crls.toSorted((a, b) => b.thisUpdateMs - a.thisUpdateMs)) {
-    for (const reason of reasonsFor(certificate, scope)) missing.delete(reason);
-    if (missing.size === 0) return thisUpdateMs;
+  for (const crl of crls) {
+    if (!isUsable(crl)) continue;
+    for (const reason of reasonsFor(certificate, crl.scope)) missing.delete(reason);
+    if (missing.size === 0) return crl.thisUpdateMs;
   }
   return undefined;
 }

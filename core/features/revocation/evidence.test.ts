@@ -6,7 +6,14 @@ import { POLICY, Rig } from '../../testing/rig.ts';
 import { type CrlFacts, IMPORT_EVIDENCE, MAX_HOLDS, MAX_POINT_NAMES } from './evidence.ts';
 
 const [CA] = POLICY.cas;
-const CRL: CrlFacts = { thisUpdateMs: 1, number: '1', scope: {}, namesDelta: false, holds: [] };
+const CRL: CrlFacts = {
+  thisUpdateMs: 1,
+  number: '1',
+  scope: {},
+  namesDelta: false,
+  holds: [],
+  releases: [],
+};
 
 function add(rig: Rig, crl: CrlFacts) {
   return rig.administer({ kind: 'add-crl-evidence', ca: CA.id, crl })!.status;

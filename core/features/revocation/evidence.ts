@@ -36,6 +36,7 @@ export const MAX_POINT_NAMES = 50;
 
 /** A CRL number, in decimal. It has up to 20 bytes. */
 const CRL_NUMBER = matching(/^\d{1,49}$/);
+const SERIAL = matching(/^[0-9a-f]{2,40}$/);
 
 /** What a CRL is limited to (RFC 5280 §5.2.5). An absent member sets no limit. */
 const SCOPE = object({
@@ -56,7 +57,9 @@ const CRL_FACTS = object({
   /** Whether it points to a delta CRL (§5.2.6). */
   namesDelta: flag,
   /** The serial numbers on hold. They are neither revoked here nor known to be good. */
-  holds: list(matching(/^[0-9a-f]{2,40}$/)),
+  holds: list(SERIAL),
+  /** The holds that a delta CRL ends. */
+  releases: list(SERIAL),
 });
 
 /** Losing one to a restore only brings a finding back, so it is not journaled. */
@@ -67,7 +70,7 @@ export const IMPORT_EVIDENCE = kind('import-evidence', {
         ca: text,
         addedMs: time,
         crl: optional(CRL_FACTS),
-        /** An administrator has vouched for the certificates that were imported up to this time. */
+        /** An administrator has vouched for what this timestamp's node had imported up to it. */
         vouchedUpTo: optional(isTimestamp),
       }),
     ),
@@ -90,16 +93,16 @@ export function addCrlEvidence(
   if (issuer === undefined || issuer.isRevoked) {
     return refusal('conflict', "the CRL's issuer is not trusted", 'check it with: akamu ca show');
   }
-  if (!CRL_FACTS(crl) || crl.holds.length > MAX_HOLDS || nameCount(crl) > MAX_POINT_NAMES) {
-    const fix = `a CRL can have ${MAX_HOLDS} holds and ${MAX_POINT_NAMES} distribution point names`;
-    return refusal('invalid_request', 'this CRL cannot be kept as evidence', fix);
+  if (!fitsRecord(crl)) {
+    const fix = 'review the certificates instead, with: akamu cert vouch';
+    return refusal('invalid_request', 'this CRL is too large to keep as evidence', fix);
   }
   const changed = store(tx, { ca, crl });
   if (changed) audit(tx, { kind: 'crl-imported', ca, signed: formatTime(crl.thisUpdateMs), by });
   return done({ changed });
 }
 
-/** Vouches for an imported certificate, and for those of its issuer that were imported before it. */
+/** Vouches for an imported certificate, and for those of its issuer that the same node imported before it. */
 export function vouch(
   tx: Transaction,
   { serial }: { readonly serial: string },
@@ -120,8 +123,10 @@ export function vouch(
   return done({ ca, changed });
 }
 
-function nameCount({ scope }: CrlFacts): number {
-  return scope.names?.length ?? 0;
+export function fitsRecord(crl: CrlFacts): boolean {
+  const { holds, releases, scope } = crl;
+  const { length: names } = scope.names ?? [];
+  return CRL_FACTS(crl) && holds.length + releases.length <= MAX_HOLDS && names <= MAX_POINT_NAMES;
 }
 
 /** Returns false if it was stored already. */

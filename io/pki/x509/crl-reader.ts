@@ -2,7 +2,6 @@
 // built from it. Invariant: it can read everything that crl.ts writes.
 
 import { toHex } from '../../../core/lib/bytes.ts';
-import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { contextTag, TAG } from '../der.ts';
 import {
   DerReader,
@@ -126,11 +125,10 @@ export function requireUsable(crl: AnyCrl): void {
   if (unknown) refuse(`the CRL has the unknown critical extension ${unknown.oid}`);
 }
 
-export function heldSerials(crl: AnyCrl): readonly string[] {
-  const { certificateHold } = REVOCATION_REASONS;
-  return entriesWith(crl, Buffer.of(TAG.enumerated, 1, certificateHold))
+export function serialsWithReason(crl: AnyCrl, code: number): readonly string[] {
+  return entriesWith(crl, Buffer.of(TAG.enumerated, 1, code))
     .map(readCrlEntry)
-    .flatMap(({ serial, reason }) => (reason === certificateHold ? serial : []));
+    .flatMap(({ serial, reason }) => (reason === code ? serial : []));
 }
 
 /** Whether this certificate's subject signed the CRL. */

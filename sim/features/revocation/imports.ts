@@ -64,7 +64,7 @@ export const runEvidence: Operation = (operator, { node, with: what }) => {
 
 function oldCrl(daysAgo: number): CrlFacts {
   const thisUpdateMs = EPOCH_MS - daysAgo * DAY_MS;
-  return { thisUpdateMs, number: '1', scope: {}, namesDelta: daysAgo > 0, holds: [] };
+  return { thisUpdateMs, number: '1', scope: {}, namesDelta: daysAgo > 0, holds: [], releases: [] };
 }
 
 /** By `pick % 4`: old certificates, an old CRL, an old archive, or an export from node `of`. */

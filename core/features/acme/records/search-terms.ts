@@ -17,7 +17,7 @@ import { holderOf } from './certificate-holder.ts';
 export const TERMS = {
   /** Certificates, sorted by notAfter. */
   name: 'name:',
-  /** Apart from the names, because renewals go by those. */
+  /** Separate from `name`, which decides what counts as renewed. */
   commonName: 'cn:',
   /** Imported and manual certificates that are for TLS clients only, by CA key. */
   client: 'client:',
@@ -71,7 +71,7 @@ export function certificateTerms(fields: Fields): readonly SearchTerm[] {
   ];
 }
 
-/** The terms of an imported or manual certificate that only its DER tells. */
+/** The terms of an imported or manual certificate that are read from its DER. */
 export function holderTerms(fields: Fields): readonly SearchTerm[] {
   const { notAfterMs, identifiers, account, operator, ca, der } = membersOf(
     registerValue(fields['made']),

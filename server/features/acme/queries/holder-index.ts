@@ -22,7 +22,7 @@ import type { OperatorSide } from '../../../node/engine.ts';
 
 type Indexer = Pick<OperatorSide, 'records' | 'addTerms'>;
 
-/** By database connection: while it is closed, an earlier release may write to the database. */
+/** One run for each connection, because an earlier release may write between connections. */
 const RUNS = new WeakMap<Indexer['records'], Promise<void>>();
 
 /** Resolves once the index is complete. Callers share one run, and the next retries a failed one. */

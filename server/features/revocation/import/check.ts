@@ -7,7 +7,7 @@ import type { Reader } from '../../../../io/store/reader.ts';
 import { type Position, parseCursor } from '../../../api/find.ts';
 import { check } from '../../../health/check.ts';
 import type { Authorities } from '../../ca/issuers.ts';
-import { addCoverage, type IssuerCoverage, uncoveredText } from './coverage.ts';
+import { addCoverage, type IssuerCoverage, uncoveredText } from './coverage-counts.ts';
 import { knownIssuers } from './issuers.ts';
 import { findCoverage } from './queries.ts';
 

@@ -6,8 +6,8 @@ import type { Evidence } from '../../../../core/features/revocation/evidence.ts'
 import { parseAnyCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
 import { fetchPages } from '../../../cli/search-results.ts';
-import { addCoverage, GAP_TEXTS, uncoveredText } from './coverage.ts';
-import type { DryRun } from './dry-run.ts';
+import { addCoverage, GAP_TEXTS, uncoveredText } from './coverage-counts.ts';
+import type { Planned } from './dry-run.ts';
 import { crlFacts, whyNoEvidence } from './facts.ts';
 import type { Summary } from './summary.ts';
 
@@ -24,18 +24,18 @@ export class CoverageReport {
   }
 
   /** Takes a CRL that the server has accepted. */
-  addCrl(file: string, ca: string, der: Uint8Array): void {
+  addCrl(file: string, ca: string, der: Uint8Array, hasInvalidEntry: boolean): void {
     const crl = parseAnyCrl(der);
     const addedMs = Date.now();
-    const caveat = whyNoEvidence(crl, addedMs);
+    const caveat = hasInvalidEntry ? 'an entry is invalid' : whyNoEvidence(crl, addedMs);
     if (caveat === undefined) this.#evidence.push({ ca, addedMs, crl: crlFacts(crl) });
     this.#summary.crlFiles.push({ file, signedMs: crl.thisUpdateMs, ...(caveat && { caveat }) });
   }
 
   /** Judges the new certificates by the CRLs of this import alone. */
-  estimate(dryRun: DryRun): void {
+  estimate(certificates: readonly Planned[]): void {
     const byIssuer = new Map<string, IssuerEvidence>();
-    for (const { ca, ...certificate } of dryRun.valid()) {
+    for (const { ca, ...certificate } of certificates) {
       if (!byIssuer.has(ca)) byIssuer.set(ca, this.#evidenceOf(ca));
       addCoverage(this.#summary.coverage, { ca, ...byIssuer.get(ca)!.coverageOf(certificate) });
     }

@@ -163,6 +163,15 @@ test('an incomplete CRL gets a warning even without certificates', async () => {
   assert.match(await akamu('cert import crl.pem', 1), 'unknown critical extension 1.3.6.1.4.1');
 });
 
+test('a CRL with an entry that cannot be stored is no evidence', async () => {
+  const index = read('pki/index.txt');
+  writeFileSync('pki/index.txt', index.replace(/^V(\t\w+\t)/, 'R$1600101000000Z'));
+  oldCa('-gencrl -out crl.pem');
+  writeFileSync('pki/index.txt', index);
+  const output = await akamu('cert import alice.pem crl.pem', 1);
+  assert.match(output, /because an entry is invalid.*1 certificate: a delta CRL is missing/s);
+});
+
 test('uncovered certificates are a finding until a better CRL arrives', async () => {
   const output = await akamu('cert import pki/issued');
   assert.match(output, `warning: CA "default" has 2 imported certificates that ${UNCOVERED}`);

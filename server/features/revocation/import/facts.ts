@@ -2,16 +2,24 @@
 
 import { hash } from 'node:crypto';
 import type { Timestamp } from '../../../../core/crdt/hlc.ts';
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import type { CertificateFacts } from '../../../../core/features/revocation/coverage.ts';
 import {
   type CrlFacts,
   type CrlScope,
+  fitsRecord,
   MAX_HOLDS,
-  MAX_POINT_NAMES,
 } from '../../../../core/features/revocation/evidence.ts';
+import type { JsonObject } from '../../../../core/lib/json.ts';
 import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { type Certificate, isCaCertificate } from '../../../../io/pki/x509/certificate.ts';
-import { type AnyCrl, baseNumberOf, heldSerials } from '../../../../io/pki/x509/crl-reader.ts';
+import {
+  type AnyCrl,
+  baseNumberOf,
+  REMOVE_FROM_CRL,
+  serialsWithReason,
+} from '../../../../io/pki/x509/crl-reader.ts';
 import {
   type DistributionPoint,
   distributionPointsOf,
@@ -22,12 +30,15 @@ import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 
 /** Why a CRL cannot show that a certificate is good, if it cannot. Throws Refusal or DerError. */
 export function whyNoEvidence(crl: AnyCrl, nowMs: number): string | undefined {
-  const { holds, scope, thisUpdateMs } = crlFacts(crl);
   if (isFromAkamu(crl)) return 'Akamu signed it';
-  if (thisUpdateMs > nowMs + CLOCK_GRACE_MS) return 'its date is in the future';
-  if (holds.length > MAX_HOLDS) return `it has over ${MAX_HOLDS} holds`;
-  if ((scope.names?.length ?? 0) > MAX_POINT_NAMES) return `it has over ${MAX_POINT_NAMES} URLs`;
+  if (crl.thisUpdateMs > nowMs + CLOCK_GRACE_MS) return 'its date is in the future';
+  if (!fitsRecord(crlFacts(crl))) return `it has over ${MAX_HOLDS} holds, or an oversized field`;
   return undefined;
+}
+
+/** Whether a line of an archive has the whole status. It proves nothing about an earlier import. */
+export function wasIssuedByAkamu({ order }: JsonObject): boolean {
+  return typeof order === 'string' && order !== IMPORTED;
 }
 
 /** Akamu's CRL numbers start with the time of signing, in seconds. */
@@ -47,7 +58,8 @@ export function crlFacts(crl: AnyCrl): CrlFacts {
     scope: scopeOf(crl),
     ...(baseNumber !== undefined && { baseNumber: String(baseNumber) }),
     namesDelta: findExtension(extensions, 'freshestCrl') !== undefined,
-    holds: heldSerials(crl),
+    holds: serialsWithReason(crl, REVOCATION_REASONS.certificateHold),
+    releases: serialsWithReason(crl, REMOVE_FROM_CRL),
   };
 }
 

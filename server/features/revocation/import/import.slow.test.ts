@@ -255,7 +255,7 @@ test('revoking a file imports it, and never revokes another with its serial numb
   issue('late', '06');
   assert.match(
     await akamu('revoke late.pem --reason certificateHold'),
-    '06 (late.example.com) is revoked',
+    '06 (CN=late, late.example.com) is revoked',
   );
 });
 

@@ -5,7 +5,7 @@
 import { IMPORT_PAGE } from '../../../../core/features/revocation/import.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { shellWord } from '../../../../io/printable.ts';
-import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { MAX_ITEM_LENGTH } from './contract.ts';
 import { CoverageReport } from './coverage-report.ts';
 import { DryRun } from './dry-run.ts';
@@ -32,6 +32,8 @@ export class Importer {
   readonly #issuers = new Set<string>();
   /** What is new in this import, as `type issuer serial`. A CA's directory has several copies. */
   readonly #imported = new Set<string>();
+  /** Every revocation in this import, new or not, as `issuer serial`. */
+  readonly #revoked = new Set<string>();
 
   constructor(server: AdminServer, summary: Summary, draw: (line: string) => void) {
     this.#server = server;
@@ -67,8 +69,8 @@ export class Importer {
     }
   }
 
-  /** Sends the rest. `named`: the paths on the command line. `indexIssuer`: from --trust-index. */
-  async finish(named: readonly string[], indexIssuer: string | undefined): Promise<void> {
+  /** Sends the rest. `paths` are from the command line, and `indexIssuer` from --trust-index. */
+  async finish(paths: readonly string[], indexIssuer: string | undefined): Promise<void> {
     if (this.#batch.length > 0) await this.#sendBatch();
     const accepted = new Set<string>();
     const skipped = new Set<string>();
@@ -79,16 +81,24 @@ export class Importer {
     const { errors, warnings } = this.#summary;
     for (const file of skipped) {
       // A directory or a bundle often includes the CRLs of other CAs.
-      const isError = named.includes(file) && !accepted.has(file);
+      const isError = paths.includes(file) && !accepted.has(file);
       (isError ? errors : warnings).push(`${file}: a CRL was skipped, with all its revocations`);
     }
-    for (const [file, lines] of this.#indexes) await this.#sendIndex(file, lines, indexIssuer);
+    for (const [file, lines] of this.#indexes) {
+      await this.#sendIndex(file, lines, indexIssuer).catch((error: unknown) => {
+        if (!(error instanceof AdminFailure && error.status === 404)) throw error;
+        warnings.push(`${file} was not read, because this server is too old; upgrade it first`);
+      });
+    }
     if (indexIssuer !== undefined && this.#indexes.size === 0)
-      errors.push(`${named[0]} is not an index.txt, so --trust-index had no effect`);
+      errors.push(`${paths[0]} is not an index.txt, so --trust-index had no effect`);
     if (this.#issuers.size === 0) return;
     this.#draw('checking which certificates the CRLs cover');
-    if (this.#dryRun) this.#coverage.estimate(this.#dryRun);
-    else await this.#coverage.fetch(this.#server, this.#issuers);
+    if (this.#dryRun === undefined) return this.#coverage.fetch(this.#server, this.#issuers);
+    const valid = [...this.#dryRun.certificates.values()].filter(({ ca, serial }) => {
+      return !this.#revoked.has(`${ca} ${serial}`);
+    });
+    this.#coverage.estimate(valid.filter(({ needsEvidence }) => needsEvidence));
   }
 
   async #addToBatch(file: string, { type, text }: Entry): Promise<void> {
@@ -113,9 +123,8 @@ export class Importer {
       const { file, type, text } = this.#batch[index]!;
       if (type !== 'certificate' && result.ca === undefined)
         this.#summary.warn(`${file}: lines were skipped, with any revocations`);
-      if (type === 'certificate' && result.outcome === 'imported')
-        this.#dryRun?.addCertificate(result.ca!, text);
-      this.#count(type === 'archived revocation' ? 'revocation' : 'certificate', file, result);
+      if (type === 'archived revocation') this.#count('revocation', file, result);
+      else this.#count('certificate', file, this.#dryRun?.addCertificate(text, result) ?? result);
       if (revocation) this.#count('revocation', file, { ...result, outcome: revocation });
     }
     this.#batch = [];
@@ -127,6 +136,7 @@ export class Importer {
   /** Returns whether the server accepted it. */
   async #sendCrl(file: string, crl: string): Promise<boolean> {
     const { dryRun } = this.#summary;
+    let hasInvalidEntry = false;
     for (let offset = 0; ; ) {
       this.#draw(`CRL entries processed: ${offset}`);
       const input = { crl, offset, dryRun };
@@ -141,6 +151,7 @@ export class Importer {
         return true;
       }
       for (const result of page.results) this.#count('revocation', file, result);
+      hasInvalidEntry ||= page.results.some(({ outcome }) => outcome === 'invalid');
       if (page.hasHigherNumber) {
         this.#summary.warn(
           `${file} has a higher CRL number than Akamu's CRLs, so clients that have cached it may ignore them; clear those caches`,
@@ -148,7 +159,7 @@ export class Importer {
       }
       if (page.next === null) {
         this.#issuers.add(page.ca!);
-        this.#coverage.addCrl(file, page.ca!, Buffer.from(crl, 'base64'));
+        this.#coverage.addCrl(file, page.ca!, Buffer.from(crl, 'base64'), hasInvalidEntry);
         this.#summary.crls++;
         return true;
       }
@@ -156,12 +167,16 @@ export class Importer {
     }
   }
 
-  async #sendIndex(file: string, all: readonly string[], ca: string | undefined): Promise<void> {
+  async #sendIndex(
+    file: string,
+    allLines: readonly string[],
+    ca: string | undefined,
+  ): Promise<void> {
     const { dryRun, revocations } = this.#summary;
     const importedBefore = revocations.imported;
-    for (let at = 0; at < all.length; at += IMPORT_PAGE) {
+    for (let at = 0; at < allLines.length; at += IMPORT_PAGE) {
       this.#draw(`index lines processed: ${at}`);
-      const lines = all.slice(at, at + IMPORT_PAGE);
+      const lines = allLines.slice(at, at + IMPORT_PAGE);
       const input = { lines, source: file, ca, dryRun };
       const page = await callRoute(this.#server, 'POST /admin/import/index', input, 'results');
       for (const [index, result] of page.results.entries()) {
@@ -170,7 +185,7 @@ export class Importer {
       }
     }
     const imported = revocations.imported - importedBefore;
-    this.#summary.indexFiles.push({ file, lines: all.length, imported });
+    this.#summary.indexFiles.push({ file, lines: allLines.length, imported });
   }
 
   #countLine(file: string, line: string, result: ImportResult): void {
@@ -178,19 +193,20 @@ export class Importer {
     if (outcome === 'imported') this.#count('revocation', file, result);
     // Most lines repeat what the certificates and CRLs have said.
     if (outcome === 'imported' || outcome === 'known' || outcome === 'expired') return;
+    const [issuer] = this.#issuers.size === 1 ? this.#issuers : [];
+    if (outcome === 'unmatched' && this.#revoked.has(`${issuer} ${result.serial}`)) return;
     const isRevoked = isRevokedLine(line);
     const subject = line.split('\t').at(-1)!;
     const type = isRevoked ? 'revocation' : 'index line';
     this.#summary.add(type, outcome, { file, detail: subject, ...example });
     if (isRevoked && outcome === 'mismatch') {
       this.#summary.warn(
-        `${file} revokes serial numbers whose certificates do not match it; if it is right, run: akamu revoke SERIAL`,
+        `${file} revokes serial numbers that belong to other certificates here; to compare them, run: akamu cert show SERIAL`,
       );
     }
     if (isRevoked && outcome === 'unmatched') {
-      const [issuer = 'CA'] = this.#issuers.size === 1 ? this.#issuers : [];
       this.#summary.warn(
-        `${file} has revocations without a certificate; if it belongs to this CA, run: akamu cert import ${shellWord(file)} --trust-index ${issuer}`,
+        `${file} has revocations without a certificate; if it belongs to this CA, run: akamu cert import ${shellWord(file)} --trust-index ${issuer ?? 'CA'}`,
       );
     }
   }
@@ -199,11 +215,11 @@ export class Importer {
     const { outcome, ca, ...example } = result;
     const key = `${type} ${ca} ${result.serial}`;
     if (ca !== undefined) this.#issuers.add(ca);
-    if (this.#imported.has(key) && (outcome === 'imported' || outcome === 'known')) return;
-    if (outcome === 'imported') {
-      this.#imported.add(key);
-      if (type === 'revocation') this.#dryRun?.addRevocation(ca!, result.serial!);
+    if (outcome === 'imported' || outcome === 'known') {
+      if (type === 'revocation') this.#revoked.add(`${ca} ${result.serial}`);
+      if (this.#imported.has(key)) return;
     }
+    if (outcome === 'imported') this.#imported.add(key);
     this.#summary.add(type, outcome, { file, ...example });
   }
 }

@@ -16,6 +16,8 @@ export interface IndexLine {
   /** As in the file, such as `/O=Example/CN=alice`. */
   readonly subject: string;
   readonly revocation?: Revocation;
+  /** It is on hold or suspended, which is no revocation. */
+  readonly isHeld?: true;
 }
 
 /** What a line must agree with. */
@@ -48,10 +50,12 @@ export function parseIndexLine(line: string): IndexLine {
     refuse('the line is not in the format of index.txt');
   }
   const certificate = { serial, notAfterMs: parseDate(expiry), subject };
+  if (line.startsWith('S')) return { ...certificate, isHeld: true };
   if (!isRevokedLine(line)) return certificate;
   const [date = '', name] = revoked.split(',');
   const reason = name === undefined ? unspecified : REASONS.get(name.toLowerCase());
   if (reason === undefined) refuse('the line has an unknown revocation reason');
+  if (reason === certificateHold) return { ...certificate, isHeld: true };
   return { ...certificate, revocation: { atMs: parseDate(date), reason } };
 }
 

@@ -5,17 +5,16 @@
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import {
-  revokingIssuers,
   serialKeys,
+  showsRevocation,
 } from '../../../../core/features/acme/records/revoked-serial.ts';
 import type { ImportItem } from '../../../../core/features/revocation/import.ts';
-import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { groupBy } from '../../../api/find.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import { type IndexLine, mismatch, parseIndexLine } from './index-file.ts';
-import { type ImportIssuer, ownCertificates } from './issuers.ts';
+import { type ImportIssuer, knownIssuers, ownCertificates } from './issuers.ts';
 import { orInvalid, requireStorable, type Unchanged } from './verify.ts';
 
 export async function matchIndex(
@@ -26,16 +25,23 @@ export async function matchIndex(
 ): Promise<(ImportItem | Unchanged)[]> {
   const lines = texts.map((text) => orInvalid<IndexLine>('the line', () => parseIndexLine(text)));
   const keys = lines.flatMap(({ serial }) => (serial === undefined ? [] : serialKeys(serial)));
-  const found = (await records.load(keys)).filter((record) => record !== undefined);
-  const stored = groupBy(found, ({ id }) => id);
+  const loaded = (await records.load(keys)).filter((record) => record !== undefined);
+  const stored = groupBy(loaded, ({ id }) => id);
   const own = ownCertificates(authorities);
+  // With several issuers, an earlier revocation of a serial number may be another's.
+  const hasOneIssuer = knownIssuers(authorities).length === 1;
   return lines.map((line) => {
     if ('outcome' in line) return line;
     const { serial, revocation } = line;
     if (own.some((each) => each.serial === serial && mismatch(line, each) === undefined)) {
       return { serial, outcome: revocation ? 'ca-certificate' : 'known' };
     }
-    return orInvalid('the line', () => itemOf(line, stored.get(serial) ?? [], issuer));
+    const found = stored.get(serial) ?? [];
+    const item = orInvalid<ImportItem>('the line', () => itemOf(line, found, issuer));
+    const isUnmatched = 'outcome' in item && item.outcome === 'unmatched';
+    return isUnmatched && hasOneIssuer && found.some(showsRevocation)
+      ? { serial, outcome: 'known' }
+      : item;
   });
 }
 
@@ -45,21 +51,17 @@ function itemOf(
   records: readonly StoredRecord[],
   issuer: ImportIssuer | undefined,
 ): ImportItem | Unchanged {
-  const { serial, revocation, notAfterMs } = line;
-  if (notAfterMs <= Date.now()) return { serial, outcome: 'expired' };
-  if (revocation?.reason === REVOCATION_REASONS.certificateHold) return { serial, outcome: 'hold' };
-  if (revocation) requireStorable(serial, revocation.atMs);
+  const { serial, revocation, isHeld, notAfterMs } = line;
   const certificate = records.find(({ kind }) => kind === CERTIFICATE.name);
   const spec = certificate && CERTIFICATE.read(certificate, 'made');
-  if (spec !== undefined) {
-    const detail = mismatch(line, parseCertificate(Buffer.from(spec.der, 'base64')));
-    if (detail === undefined) {
-      return revocation ? { ca: spec.ca, serial, revocation } : { serial, outcome: 'known' };
-    }
-    // Two issuers can share a serial number.
-    if (issuer?.ids.includes(spec.ca) !== false) return { serial, outcome: 'mismatch', detail };
-  }
-  if (revocation && issuer) return { ca: issuer.id, serial, revocation };
-  const isRevoked = records.some((record) => revokingIssuers(record).length > 0);
-  return { serial, outcome: isRevoked ? 'known' : 'unmatched' };
+  const detail = spec && mismatch(line, parseCertificate(Buffer.from(spec.der, 'base64')));
+  // Two issuers can share a serial number.
+  const isOtherIssuer = spec && issuer && !issuer.ids.includes(spec.ca);
+  if (detail && !isOtherIssuer) return { serial, outcome: 'mismatch', detail };
+  if (notAfterMs <= Date.now()) return { serial, outcome: 'expired' };
+  if (isHeld) return { serial, outcome: 'hold' };
+  const ca = spec && !detail ? spec.ca : issuer?.id;
+  if (revocation === undefined) return { serial, outcome: spec && !detail ? 'known' : 'unmatched' };
+  requireStorable(serial, revocation.atMs);
+  return ca === undefined ? { serial, outcome: 'unmatched' } : { ca, serial, revocation };
 }

@@ -76,11 +76,14 @@ export async function findRevokedSerials(
   );
   const serials = records.map(({ id }) => id);
   const certificates = await loadRecords(reader, CERTIFICATE.name, serials);
-  const issuers = knownIssuers(authorities);
+  const known = knownIssuers(authorities);
+  // A CA may have been removed from the config.
+  const issuerOf = (id: string) =>
+    known.find(({ ids }) => ids.includes(id)) ?? { id, ids: [id], key: null };
   const items = records.flatMap((record) => {
-    const certificate = certificates.get(record.id);
-    const shownBy = revokingIssuers(certificate);
-    return issuers.flatMap(({ id, ids, key }) => {
+    const shownBy = revokingIssuers(certificates.get(record.id));
+    const issuers = new Set(revokingIssuers(record).map((id) => issuerOf(id).id));
+    return [...issuers].map(issuerOf).flatMap(({ id, ids, key }) => {
       const revocation = revocationBy(ids, record);
       if (revocation === undefined || shownBy.some((each) => ids.includes(each))) return [];
       const { atMs: revokedMs, reason } = revocation;

@@ -1,4 +1,5 @@
-// The admin routes that import certificates and revocations, and show what they have left open.
+// The admin routes that import certificates and revocations, and list their coverage and the
+// revocations without a certificate.
 // Invariant: a request does a bounded amount of work, and lets clients be served in between.
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -19,7 +20,7 @@ import {
   IMPORTED_CERTIFICATES,
   IMPORTED_CRL,
   IMPORTED_INDEX,
-  REVOKED_SERIAL,
+  REVOKED_SERIAL_ITEM,
   VOUCHED,
 } from './schemas.ts';
 import { importCrlEntries, importPage } from './store.ts';
@@ -149,7 +150,7 @@ export const IMPORT_ROUTES = [
       serial: {
         type: 'text',
         example: '0a1b',
-        doc: "The last one. It stands for all of its issuer's that were imported before it.",
+        doc: "Serial number of the last certificate to vouch for. That includes the node's earlier imports from its issuer.",
       },
     },
     run: async ({ node, body: { serial } }) => node.command({ kind: 'vouch', serial }),
@@ -159,7 +160,7 @@ export const IMPORT_ROUTES = [
     path: '/admin/revoked-serials',
     minRole: 'auditor',
     description: 'List the revocations whose certificates are not stored.',
-    returns: s.page(REVOKED_SERIAL),
+    returns: s.page(REVOKED_SERIAL_ITEM),
     query: PAGING,
     run: async ({ server: { reader, authorities }, query }) => {
       return found(findRevokedSerials(reader, authorities, parsePaging(query)));

@@ -49,9 +49,11 @@ export const COVERAGE_ITEM = s.object('ImportCoverage', 'The evidence for a cert
   serial: SERIAL,
   ca: ISSUER,
   names: s.texts('Its common name and SANs, as lists show them.'),
-  importedAt: s.text('A timestamp that sorts in the order of the imports.'),
+  importedAt: s.text(
+    'A timestamp that sorts in the order of the imports, and ends in the ID of the node.',
+  ),
   asOfMs: s.optional(s.time('When its best CRL was signed')),
-  gap: s.optional(s.choice(GAPS, 'Why no CRL covers it. Absent once it is vouched for.')),
+  gap: s.optional(s.choice(GAPS, 'Why no CRL covers it. Absent if it is covered or vouched for.')),
 });
 
 export const VOUCHED = s.object('Vouched', 'The outcome of vouching for certificates.', {
@@ -59,15 +61,21 @@ export const VOUCHED = s.object('Vouched', 'The outcome of vouching for certific
   changed: s.flag('False if they were already vouched for.'),
 });
 
-export const REVOKED_SERIAL = s.object('RevokedSerial', 'A revocation without its certificate.', {
-  serial: SERIAL,
-  ca: ISSUER,
-  issuerKey: s.text("SHA-256 hash of the issuer's public key, in base64url."),
-  revokedMs: s.time('When it was revoked'),
-  reason: s.text('The revocation reason, by name.'),
-});
+export const REVOKED_SERIAL_ITEM = s.object(
+  'RevokedSerial',
+  'A revocation without its certificate.',
+  {
+    serial: SERIAL,
+    ca: ISSUER,
+    issuerKey: s.nullable(
+      s.text("SHA-256 hash of the issuer's public key, in base64url. Null if its CA was removed."),
+    ),
+    revokedMs: s.time('When it was revoked'),
+    reason: s.text('The revocation reason, by name.'),
+  },
+);
 
 export type ImportResult = s.Infer<typeof RESULT>;
 export type ParentCrlResult = s.Infer<typeof PARENT_CRL>;
 export type CoverageItem = s.Infer<typeof COVERAGE_ITEM>;
-export type RevokedSerial = s.Infer<typeof REVOKED_SERIAL>;
+export type RevokedSerial = s.Infer<typeof REVOKED_SERIAL_ITEM>;

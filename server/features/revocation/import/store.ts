@@ -1,6 +1,7 @@
 // Hands verified items to the core, a page at a time.
 // Invariant: a CRL is kept as evidence only after its last entry is stored.
 
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { nextCrlCounter } from '../../../../core/features/acme/certificates/crl.ts';
 import { CRL } from '../../../../core/features/acme/records/kinds.ts';
 import {
@@ -58,7 +59,7 @@ export async function importCrlEntries(
   } while (results.length < entries.length && performance.now() < endMs);
   const next = offset + results.length;
   const isLast = next >= crl.entries.length;
-  if (isLast && !dryRun && whyNoEvidence(crl, Date.now()) === undefined) {
+  if (isLast && !dryRun && (await isEvidence(crl))) {
     const response = await node.command({ kind: 'add-crl-evidence', ca: crl.ca, crl: crl.facts });
     if (!response?.ok) return response;
   }
@@ -71,4 +72,14 @@ export async function importCrlEntries(
     isCurrent: !isDelta(crl) && Date.now() <= (crl.nextUpdateMs ?? Infinity),
     hasHigherNumber: crl.number >> 32n > BigInt(counter),
   });
+}
+
+/** An entry that cannot be read may revoke any certificate. An earlier request may have skipped one. */
+async function isEvidence(crl: VerifiedCrl): Promise<boolean> {
+  for (let at = 0; at < crl.entries.length; at += IMPORT_PAGE) {
+    const items = crl.entries.slice(at, at + IMPORT_PAGE).map((entry) => entryItem(crl, entry));
+    if (items.some((item) => 'outcome' in item && item.outcome === 'invalid')) return false;
+    await nextTurn();
+  }
+  return whyNoEvidence(crl, Date.now()) === undefined;
 }

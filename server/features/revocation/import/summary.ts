@@ -3,7 +3,7 @@
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatSecond, truncateList } from '../../../../io/printable.ts';
 import { SKIP_REASONS } from './contract.ts';
-import { type IssuerCoverage, uncoveredText } from './coverage.ts';
+import { type IssuerCoverage, uncoveredText } from './coverage-counts.ts';
 import type { ImportResult, ParentCrlResult } from './schemas.ts';
 
 const REASONS = { ...SKIP_REASONS, 'other-file': 'no certificate or CRL in PEM or DER' };
@@ -95,7 +95,7 @@ export function summaryText(summary: Summary): string {
     `${dryRun ? 'would import' : 'imported'} ${counts('imported')}`,
     ...(certificates.known + revocations.known > 0 ? [`already had ${counts('known')}`] : []),
     ...truncateList(sourceLines(summary), SHOWN_EXAMPLES),
-    ...summary.coverage.flatMap(coverageLines),
+    ...summary.coverage.flatMap((issuer) => coverageLines(issuer, dryRun)),
     ...skipped.flatMap(skippedLines),
     ...warnings.map((warning) => `warning: ${warning}`),
     ...errors.map((error) => `error: ${error}`),
@@ -115,7 +115,7 @@ function sourceLines({ crlFiles, parentCrls, indexFiles }: Summary): readonly st
   ];
 }
 
-function coverageLines(issuer: IssuerCoverage): readonly string[] {
+function coverageLines(issuer: IssuerCoverage, dryRun: boolean): readonly string[] {
   const { ca, covered, asOfMs, vouched } = issuer;
   const details = [
     ...(asOfMs === null
@@ -125,7 +125,7 @@ function coverageLines(issuer: IssuerCoverage): readonly string[] {
     ...(uncoveredText(issuer)?.details ?? []),
   ];
   return [
-    `evidence for the imported certificates of CA "${ca}":`,
+    `evidence ${dryRun ? 'in these files for the new' : 'for the imported'} certificates of CA "${ca}":`,
     ...details.map((each) => `  ${each}`),
   ];
 }

@@ -5,7 +5,6 @@ import { hash } from 'node:crypto';
 import { string, time } from '../../../../core/crdt/shape.ts';
 import { isSerial } from '../../../../core/features/acme/records/kinds.ts';
 import type { Revocation } from '../../../../core/features/acme/records/serial-entry.ts';
-import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import type { CrlFacts } from '../../../../core/features/revocation/evidence.ts';
 import type { ImportItem } from '../../../../core/features/revocation/import.ts';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
@@ -34,7 +33,7 @@ import { quote } from '../../../../io/printable.ts';
 import { isSignedBy } from '../../ca/authority/chain/chain.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import { MAX_CERTIFICATE_BYTES, MAX_NAMES, type SkipReason } from './contract.ts';
-import { crlFacts, isFromAkamu } from './facts.ts';
+import { crlFacts, isFromAkamu, wasIssuedByAkamu } from './facts.ts';
 import { type ImportIssuer, knownIssuers, ownCertificates } from './issuers.ts';
 
 /** Something that needs no item, usually because it is skipped. */
@@ -83,17 +82,17 @@ function certificateItem(authorities: Authorities, pem: string): ImportItem | Un
 
 /** The revocation is not signed, but an administrator may revoke any certificate. */
 function archiveItem(authorities: Authorities, line: JsonObject): ImportItem | Unchanged {
-  const { pem, order, serial, issuerKey } = line;
+  const { pem, serial, issuerKey } = line;
   const revocation = archivedRevocation(line);
   if (string(pem)) {
     const item = certificateItem(authorities, pem);
     if ('outcome' in item) return item;
-    // An archive proves no more about a certificate that was itself imported.
-    const isArchived = string(order) && order !== IMPORTED;
+    const isArchived = wasIssuedByAkamu(line);
     return { ...item, ...(revocation && { revocation }), ...(isArchived && { isArchived }) };
   }
-  if (pem !== null || revocation === undefined || !string(serial) || !string(issuerKey)) {
-    refuse('the line is not JSON with a "pem" member');
+  if (pem !== null) refuse('the line is not JSON with a "pem" member');
+  if (revocation === undefined || !string(serial)) {
+    refuse('the line has neither a certificate nor a complete revocation');
   }
   requireStorable(serial);
   const issuer = trusted(knownIssuers(authorities).find(({ key }) => key === issuerKey));

@@ -1,6 +1,7 @@
 // `akamu cert vouch`: lists the imported certificates that no CRL covers, and accepts them as valid.
-// Invariant: it never vouches for a certificate that is imported after the list was made.
+// Invariant: it never vouches for a certificate that was missing from the list because it came later.
 
+import { timestampNode } from '../../../../core/crdt/hlc.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printableData } from '../../../../io/printable.ts';
 import { groupBy } from '../../../api/find.ts';
@@ -33,7 +34,11 @@ export async function vouchForImports(values: OptionValues, context: Context): P
   if (dryRun) return finish(`would vouch for ${count}`);
   const question = `Vouch that the old CA has not revoked ${count}? Type yes to confirm: `;
   if (!(await confirm(values, context, question, 'nothing was vouched for'))) return EXIT.failure;
-  for (const group of groupBy(certificates, ({ ca }) => ca).values()) {
+  const groups = groupBy(
+    certificates,
+    ({ ca, importedAt }) => `${ca} ${timestampNode(importedAt)}`,
+  );
+  for (const group of groups.values()) {
     const { serial } = group.reduce((a, b) => (a.importedAt < b.importedAt ? b : a));
     await callRoute(server, 'POST /admin/import/vouch', { serial }, 'changed');
   }
