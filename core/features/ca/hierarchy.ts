@@ -170,7 +170,7 @@ function isHold({ reason }: CaRevocation): boolean {
   return reason === REVOCATION_REASONS.certificateHold;
 }
 
-/** A hold comes before the revocation that ends it, but must not hide that one's reason. */
+/** A hold ranks below the revocation that follows it, although it is older. */
 function byPrecedence(a: CaRevocation, b: CaRevocation): number {
   const byReason =
     Number(isSuperseded(a)) - Number(isSuperseded(b)) || Number(isHold(a)) - Number(isHold(b));

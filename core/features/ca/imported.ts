@@ -5,7 +5,7 @@ import type { Draft } from '../../crdt/record.ts';
 
 /** Takes the place of the account and the order in an imported certificate. */
 export const IMPORTED = 'imported';
-/** Takes the place of the order if Akamu issued the certificate, and it came back from an archive. */
+/** Takes the place of the order in a certificate that Akamu issued and imported from an archive. */
 export const ARCHIVED = 'archived';
 
 export function isImported({ fields }: Pick<Draft, 'fields'>): boolean {

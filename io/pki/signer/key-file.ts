@@ -21,8 +21,6 @@ const PLAIN = ['PRIVATE KEY', 'EC PRIVATE KEY', 'RSA PRIVATE KEY'];
 /** What kept a key from being decrypted. One wrong password in 256 shows as bad `content`. */
 type Failure = 'password' | 'cipher' | 'content';
 
-export const WRONG_PASSWORD = 'cannot be decrypted with the password in';
-
 /** The password of a key file is missing or wrong. */
 export class PasswordError extends FileError {}
 
@@ -33,7 +31,7 @@ export function loadKeyFile(file: string, access: KeyAccess, bytes?: Uint8Array)
     const complaint = 'is not encrypted, but require_encrypted_key is set';
     throw new FileError(file, complaint, 'run: akamu ca encrypt');
   }
-  const reading = readCaKey(isEncrypted ? decrypt(file, pem, access) : pem);
+  const reading = readCaKey(isEncrypted ? decryptKey(file, pem, access) : pem);
   if (reading.ok) return reading.value;
   throw new OperatorError(`${file}: ${reading.reason}`);
 }
@@ -78,21 +76,23 @@ function pemOfKey(bytes: Uint8Array): string | undefined {
   return known?.kind === 'private key' ? toPem(known.label, bytes) : undefined;
 }
 
-function decrypt(file: string, pem: string, access: KeyAccess): string {
+/** Decrypts a key from `readAnyPrivateKey`, whatever its type. Throws an OperatorError. */
+export function decryptKey(file: string, pem: string, access: KeyAccess): string {
   const given = access.password ?? passwordInFile(access, file);
   const fix = passwordFix(access);
   // The code tells `config check` that the service may have a credential that this user lacks.
   if (given === undefined) throw new PasswordError(file, 'is encrypted', fix, 'ENOKEY');
-  const result = decryptKey(pem, given);
+  const result = tryPassword(pem, given);
   if (typeof result === 'object') return result.pem;
-  if (result === 'cipher') throw unsupportedCipher(file);
+  if (result === 'cipher')
+    throw new FileError(file, 'is encrypted with an unsupported cipher', conversionOf(file));
   if (result === 'content') {
     const complaint = 'has an unsupported key type or encryption, or a different password';
     throw new PasswordError(file, complaint, `${fix}. If OpenSSL opens it, ${conversionOf(file)}`);
   }
   const complaint =
     access.password === undefined
-      ? `${WRONG_PASSWORD} ${passwordFileOf(access)}`
+      ? `cannot be decrypted with the password in ${passwordFileOf(access)}`
       : 'cannot be decrypted with the password that you typed';
   throw new PasswordError(file, complaint, fix);
 }
@@ -128,8 +128,7 @@ function withSource<T>({ passwordOption }: KeyAccess, key: string, action: () =>
   }
 }
 
-/** Decrypts a key from `readAnyPrivateKey`. */
-export function decryptKey(pem: string, password: string): { readonly pem: string } | Failure {
+function tryPassword(pem: string, password: string): { readonly pem: string } | Failure {
   const failures = new Set<Failure>();
   for (const variant of passwordVariants(password)) {
     const result = decrypted(pem, variant);
@@ -137,10 +136,6 @@ export function decryptKey(pem: string, password: string): { readonly pem: strin
     failures.add(result);
   }
   return failures.has('cipher') ? 'cipher' : failures.has('content') ? 'content' : 'password';
-}
-
-export function unsupportedCipher(file: string): FileError {
-  return new FileError(file, 'is encrypted with an unsupported cipher', conversionOf(file));
 }
 
 function conversionOf(file: string): string {

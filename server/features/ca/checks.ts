@@ -136,7 +136,7 @@ export function waitingText(nodes: readonly string[]): string {
   return `the new key is waiting for ${nodes.join(', ')}; copy it there, ${INSTALL_KEY}`;
 }
 
-/** As long as only the parent signs its CRLs, it may drop an entry, such as an expired one. */
+/** Until Akamu signs a CRL for this root, the parent is free to drop entries, such as expired ones. */
 function missingFromRootCrl(
   { history }: OpenedCa,
   { rootCrlKey = '', rootRevoked, rootList }: CertificateAuthority,

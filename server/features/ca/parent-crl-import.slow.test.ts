@@ -45,4 +45,11 @@ test("an import fails on a parent's CRL that is too large, and skips a stranger'
     assert.match(await old.run('cert import @other.crl', 1), 'signed by another issuer');
   }));
 
+test('an import accepts a large CRL once it is in cert_file, as its error advises', () =>
+  withOldRoot(async (old) => {
+    old.appendToCertFile(old.crl('huge.crl', manyEntries(6000)));
+    await old.start();
+    await old.run('cert import @huge.crl');
+  }));
+
 test.run();

@@ -134,6 +134,55 @@ test('a hold is kept, and does not hide a later compromise', () =>
     assert.equal(await old.served(), ['0a/6', '0b/2']);
   }));
 
+test('a hold in cert_file that a later CRL has released does not stop issuance', () =>
+  withOldRoot(async (old) => {
+    const held = { [OWN_SERIAL]: 'certificateHold', '0a': '', '0b': '' };
+    old.appendToCertFile(old.crl('old.crl', held, { number: '01' }));
+    old.appendToCertFile(old.crl('new.crl', { '0a': '' }, { number: '02' }));
+    const node = await old.start();
+    assert.is(node.authority.revocation, undefined);
+    assert.equal(await old.served(), ['0a/0']);
+    await old.run(ROOT_LIST);
+    assert.equal(await old.served(), ['0a/0', '0b/0']);
+  }));
+
+test('a CRL with a distribution point is served if the intermediate names none', () =>
+  withOldRoot(async (old) => {
+    const issuing = old.pki.certify('plain', { by: 'root', csr: 'issuing.csr' });
+    const crl = old.crl('root.crl', { '0a': '' }, { number: '01', flags: '-crlexts elsewhere' });
+    writeFileSync(old.pki.path('ca/cert.pem'), issuing + old.read('root.pem') + crl);
+    await old.start();
+    assert.equal(await old.served(), ['0a/0']);
+  }));
+
+test('a root CRL in cert_file that is not served is reported', () =>
+  withOldRoot(async (old) => {
+    old.appendToCertFile(old.crl('root.crl', { '0a': '' }, { number: '01', flags: EXPIRED }));
+    assert.match((await old.start()).lines.join(), /root CRL .* not served.*expired on 2024-03-01/);
+  }));
+
+test('a CRL that is not valid yet does not remove the current one from cert_file', () =>
+  withOldRoot(async (old) => {
+    old.appendToCertFile(old.crl('now.crl', { '0a': '' }, { number: '01' }));
+    const flags = '-crl_lastupdate 20900101000000Z -crl_nextupdate 20900201000000Z';
+    old.crl('next.crl', { '0a': '' }, { number: '02', flags });
+    await old.run('ca import @next.crl');
+    await old.start();
+    assert.equal(await old.served(), ['0a/0']);
+  }));
+
+test('no command or advice makes cert_file too large to load', () =>
+  withOldRoot(async (old) => {
+    old.crl('huge.crl', manyEntries(18_000));
+    old.pki.run('crl', '-in', 'huge.crl', '-outform', 'DER', '-out', 'huge.der');
+    assert.not.match(await old.run('ca import @huge.der', 1), 'append it');
+    old.appendToCertFile(old.crl('old.crl', manyEntries(14_000), { flags: EXPIRED }));
+    old.crl('new.crl', manyEntries(4000));
+    const before = old.read('ca/cert.pem');
+    assert.match(await old.run('ca import @new.crl', 1), 'would be larger than 1 MiB');
+    assert.ok(old.read('ca/cert.pem') === before);
+  }));
+
 test('a large CRL replicates in parts, and one beyond the limit is refused', () =>
   withOldRoot(async (old) => {
     const node = await old.start();

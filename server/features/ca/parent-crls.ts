@@ -12,12 +12,18 @@ import { formatSubject } from '../../../io/pki/x509/certificate.ts';
 import { attempt } from '../../../io/pki/x509/refusal.ts';
 import type { ServerSide } from '../../api/route.ts';
 import type { OperatorSide } from '../../node/engine.ts';
-import { importWarnings, type ParentCrl, readParentCrl } from './authority/chain/parent-crl.ts';
+import {
+  importWarnings,
+  type ParentCrl,
+  readParentCrl,
+  withoutReleasedHolds,
+} from './authority/chain/parent-crl.ts';
+import { newestFirst } from './authority/chain/root-crl.ts';
 import {
   crlFiles,
   crlsInFiles,
   MAX_PARENT_CRL_BYTES,
-  TOO_LARGE,
+  sizeError,
 } from './authority/history/crl-files.ts';
 import { keyHash, revocationsOf } from './authority/history/derive.ts';
 import { type KeyHistory, newRevocations } from './authority/history/key-history.ts';
@@ -58,8 +64,11 @@ export async function importParentCrl(
     if (history === undefined) continue;
     const reading = attempt('the CRL', () => readParentCrl(received, history.certificates));
     if (!reading.ok) return done({ outcome: 'refused', detail: reading.reason });
-    const crl = reading.value;
-    if (crl === undefined || !history.crls.has(keyHash(crl.signer))) continue;
+    const known = reading.value && history.crls.get(keyHash(reading.value.signer));
+    if (known === undefined) continue;
+    const crl = withoutReleasedHolds(reading.value!, known);
+    // It may be in `cert_file`, which can hold a CRL that is too large to replicate.
+    if (known.some((each) => equalBytes(each.der, der))) return done(describeImport(crl, history));
     const detail = importError(crl, authorities);
     if (detail !== undefined) return done({ outcome: 'refused', detail });
     if (!dryRun) {
@@ -85,8 +94,8 @@ export async function storeCrl({ node, server }: Host, ca: string, crl: ParentCr
 }
 
 /**
- * Replicates the CRLs that are only in `cert_file`, and would go with that file. Of one that Akamu
- * has signed, the records are enough, unless it retires its root.
+ * Replicates the CRLs that are only in `cert_file`, so that overwriting it loses none. For a CRL
+ * that Akamu signed, the records are enough, unless it retires its root.
  */
 export async function shareCrls(
   authorities: Authorities,
@@ -97,7 +106,8 @@ export async function shareCrls(
   for (const { id, history } of authorities.values()) {
     if (history === undefined) continue;
     const retired = history.retiredRoots.map(({ serial }) => serial);
-    for (const crl of [...history.crls.values()].flat()) {
+    // Newest first, so that no node applies a hold that has been released.
+    for (const crl of newestFirst([...history.crls.values()].flat())) {
       const isNeeded = !crl.isOwn || crl.revoked.some(({ serial }) => retired.includes(serial));
       if (!isNeeded || crl.der.length > MAX_PARENT_CRL_BYTES) continue;
       if (stored.some(({ der }) => equalBytes(der, crl.der))) continue;
@@ -109,9 +119,8 @@ export async function shareCrls(
 
 function importError(crl: ParentCrl, authorities: Authorities): string | undefined {
   const name = `the CRL of ${formatSubject(crl.signer)}`;
-  if (crl.der.length > MAX_PARENT_CRL_BYTES) {
-    return `${name} ${TOO_LARGE}; append it to cert_file on every node instead`;
-  }
+  const tooLarge = sizeError(crl);
+  if (tooLarge !== undefined) return `${name} ${tooLarge}`;
   for (const { id, history } of authorities.values()) {
     const [revoked] = history ? newRevocations(revocationsOf(crl), history) : [];
     if (revoked === undefined) continue;

@@ -21,7 +21,8 @@ import type { Config } from '../../config/config.ts';
 import { certifiedUrl, hostOf } from './addresses.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 import { alternateChain } from './authority/chain/chain.ts';
-import { readParentCrl, receivedAt } from './authority/chain/parent-crl.ts';
+import { readParentCrl, receivedAt, whyNotServed } from './authority/chain/parent-crl.ts';
+import { newestFirst } from './authority/chain/root-crl.ts';
 import { type ChainWarning, chainErrors } from './authority/chain/warnings.ts';
 import { DATE_SUFFIX } from './authority/changes/renewal.ts';
 import { generationsOf } from './authority/history/key-history.ts';
@@ -60,7 +61,8 @@ export function startWarnings(
     return [
       ...issuerWarnings(config, ca, opened, nowMs),
       ...keyFileWarnings(ca, opened),
-      ...crlWarnings(ca, opened),
+      ...unusableCrlWarnings(ca, opened),
+      ...unservedCrlWarnings(opened, nowMs),
       ...renamingWarnings(ca, opened),
       ...sameNameWarnings(opened, authorities),
     ].map((warning) => ({ ...warning, id: ca.id }));
@@ -162,7 +164,10 @@ function keyFileWarnings(ca: CaConfig, { history }: OpenedCa): readonly StartWar
   return [{ finding: 'ca-misconfigured', setting: 'key_file', message, fields: { file }, fix }];
 }
 
-function crlWarnings({ certFile }: CaConfig, { history }: OpenedCa): readonly StartWarning[] {
+function unusableCrlWarnings(
+  { certFile }: CaConfig,
+  { history }: OpenedCa,
+): readonly StartWarning[] {
   const { loaded, certificates } = history!;
   return receivedAt(0, loaded.crls).flatMap((crl) => {
     const reading = attempt('the CRL', () => readParentCrl(crl, certificates));
@@ -172,6 +177,24 @@ function crlWarnings({ certFile }: CaConfig, { history }: OpenedCa): readonly St
     const fix = 'replace that CRL, or remove it';
     return { finding: 'ca-misconfigured', setting: 'cert_file', message, fields, fix };
   });
+}
+
+function unservedCrlWarnings(
+  { id, history, rootCrlKey = '', rootList }: OpenedCa,
+  nowMs: number,
+): readonly StartWarning[] {
+  const [newest] = rootList ? [] : newestFirst(history!.crls.get(rootCrlKey) ?? []);
+  const flaw = newest && whyNotServed(newest, nowMs);
+  if (flaw === undefined) return [];
+  return [
+    {
+      finding: 'ca-imperfect',
+      setting: 'cert_file',
+      message: 'the root CRL is not served',
+      fields: { reason: `it ${flaw}` },
+      fix: `import the root's current CRL with: akamu ca import FILE --ca ${id}`,
+    },
+  ];
 }
 
 /** The settings may have the name of any of the CA's keys, without what Akamu appended to it. */

@@ -8,12 +8,12 @@ import { route, type ServerSide } from '../../../api/route.ts';
 import type { Infer } from '../../../api/schema.ts';
 import type { OpenedCa } from '../authority/ca.ts';
 import { readParentCrl } from '../authority/chain/parent-crl.ts';
-import { CRL_LABEL, newestCrl } from '../authority/chain/root-crl.ts';
+import { CRL_LABEL, newestFirst } from '../authority/chain/root-crl.ts';
 import { certificateId } from '../authority/history/chain-record.ts';
 import { MAX_PARENT_CRL_BYTES } from '../authority/history/crl-files.ts';
 import { keyHash } from '../authority/history/derive.ts';
 import { type KeyHistory, latestGeneration } from '../authority/history/key-history.ts';
-import { knownCertificates, uploadError } from '../authority/history/upload.ts';
+import { possibleSigners, uploadError } from '../authority/history/upload.ts';
 import { idFiles } from '../former-ids.ts';
 import { storeCrl } from '../parent-crls.ts';
 import { filesUnder } from '../stored.ts';
@@ -103,7 +103,7 @@ export const CA_ROUTES = [
         block.der.length <= MAX_PARENT_CRL_BYTES
       ) {
         const received = { der: block.der, receivedMs: Date.now() };
-        const crl = readParentCrl(received, knownCertificates(opened, stored))!;
+        const crl = readParentCrl(received, possibleSigners(opened, stored))!;
         return storeCrl({ node, server }, ca, crl);
       }
       const records = caWatch.changesBy({ ...body, ca, atMs: Date.now() });
@@ -166,7 +166,8 @@ function describeState(
   const prefixes = [ca.id, ...ca.formerIds].map((id) => `${id}/`);
   const shared = source.files.filter((file) => prefixes.some((each) => file.ca.startsWith(each)));
   const newestCrls = [...history.crls.values()].flatMap((crls) => {
-    const newest = [newestCrl(crls), newestCrl(crls.filter(({ isFull }) => isFull))];
+    const sorted = newestFirst(crls);
+    const newest = [sorted[0], sorted.find(({ isFull }) => isFull)];
     return [...new Set(newest)].filter((crl) => crl !== undefined);
   });
   return {

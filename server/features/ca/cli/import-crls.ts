@@ -10,10 +10,16 @@ import { attempt } from '../../../../io/pki/x509/refusal.ts';
 import { textOption } from '../../../cli/command.ts';
 import { paragraphs } from '../../../cli/layout.ts';
 import { show, warn } from '../../../cli/server-command.ts';
-import { importWarnings, type ParentCrl, readParentCrl } from '../authority/chain/parent-crl.ts';
+import {
+  importWarnings,
+  isHold,
+  type ParentCrl,
+  readParentCrl,
+  withoutReleasedHolds,
+} from '../authority/chain/parent-crl.ts';
 import type { Proposal } from '../authority/changes/proposal.ts';
 import { CaError } from '../authority/config.ts';
-import { crlsInPem, MAX_PARENT_CRL_BYTES, TOO_LARGE } from '../authority/history/crl-files.ts';
+import { crlsInPem, sizeError } from '../authority/history/crl-files.ts';
 import { certificatesOf, keyHash, revocationsOf } from '../authority/history/derive.ts';
 import { type KeyHistory, newRevocations } from '../authority/history/key-history.ts';
 import { approve, fetchImpact, unknownImpact } from './plan.ts';
@@ -31,9 +37,12 @@ export function withGivenCrls(
   const parents = certificates.slice(1).map(keyHash);
   const lists = crlsInPem(pem).flatMap((der) => {
     const crl = checkCrl(command, der, certificates, parents);
-    if (typeof crl === 'string') warn(command.context, `a CRL was left out: ${crl}`);
-    else warnOfCrl(command, crl, history);
-    return typeof crl === 'string' ? [] : [der];
+    if (typeof crl === 'string') {
+      warn(command.context, `a CRL was left out: ${crl}`);
+      return [];
+    }
+    warnOfCrl(command, crl, history);
+    return [der];
   });
   return { ...proposal, lists };
 }
@@ -44,7 +53,7 @@ export async function importCrls(session: CaSession, pem: string): Promise<void>
   const crls = crlsInPem(pem).map((der) => {
     const crl = checkCrl(session, der, history.certificates, [...history.crls.keys()]);
     if (typeof crl === 'string') throw new CaError(`cannot import the CRL: ${crl}`);
-    return crl;
+    return withoutReleasedHolds(crl, history.crls.get(keyHash(crl.signer))!);
   });
   for (const crl of crls) warnOfCrl(session, crl, history);
   const file = textOption(values, 'output') ?? (later === undefined ? ca.certFile : undefined);
@@ -68,7 +77,11 @@ export async function importCrls(session: CaSession, pem: string): Promise<void>
       session,
       lists.map((der) => ({ pem: toPem(CRL_LABEL, der) })),
     );
-    await confirmEntries(session, entries);
+    // One of these CRLs may release another's hold.
+    await confirmEntries(
+      session,
+      entries.filter((entry) => !isHold(entry)),
+    );
   } else {
     saveChain(file, withKeptCrls(session, { certificates: certificatesOf(history.loaded), lists }));
   }
@@ -79,7 +92,7 @@ export async function importCrls(session: CaSession, pem: string): Promise<void>
   });
 }
 
-/** The CRL, or why it is of no use. `parents`: the hashes of their keys. Throws CaError. */
+/** The CRL, or why it cannot be used. `parents`: the hashes of their keys. Throws CaError. */
 function checkCrl(
   { caContext }: CaCommand,
   der: Uint8Array,
@@ -92,10 +105,9 @@ function checkCrl(
   const crl = reading.value;
   if (crl === undefined) return 'no parent of this CA has signed it; compare with akamu ca show';
   if (!parents.includes(keyHash(crl.signer))) return "it is this CA's own; use akamu cert import";
-  if (der.length <= MAX_PARENT_CRL_BYTES) return crl;
-  throw new CaError(
-    `${describeCrl(crl)}, ${TOO_LARGE}; append it to cert_file on every node instead`,
-  );
+  const error = sizeError(crl);
+  if (error !== undefined) throw new CaError(`${describeCrl(crl)}, ${error}`);
+  return crl;
 }
 
 function warnOfCrl({ context }: CaCommand, crl: ParentCrl, history: KeyHistory | undefined): void {

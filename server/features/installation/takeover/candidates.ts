@@ -4,7 +4,7 @@
 
 import { createPublicKey } from 'node:crypto';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
-import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
+import { type Certificate, isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
 import { readCaKey } from '../../../../io/pki/x509/keys.ts';
 import { isSignedBy } from '../../ca/authority/chain/chain.ts';
 import type { Folder, KeyFile } from './folder.ts';
@@ -22,7 +22,7 @@ export interface Shortlist {
   readonly isSure: boolean;
 }
 
-/** Reading a key takes a millisecond, so only this many are read if their names say "leaf". */
+/** Parsing a key takes a millisecond, so of those named like a leaf, only this many are parsed. */
 const MAX_LEAF_KEYS = 500;
 
 /** The keys that belong to a CA certificate, and the encrypted ones that might. */
@@ -45,7 +45,7 @@ export function findCandidates(folder: Folder, nowMs: number): readonly Candidat
 
 /** The CA whose certificate matches an unencrypted key, even if Akamu cannot sign with its type. */
 export function ownerOf(folder: Folder, pem: string, nowMs: number): OldCa | undefined {
-  const spki = publicHalfOf(pem);
+  const spki = spkiOf(pem);
   return spki && findOldCa(folder, spki, nowMs);
 }
 
@@ -62,6 +62,9 @@ export function shortlist(folder: Folder, candidates: readonly Candidate[]): Sho
   if (best.length === 0) return { keys: unknown, isSure: unknown.length === 1 };
   const isDoubtful = best.some(({ ca }) => {
     const upper = ca!.certificate;
+    // A skipped file may hold the certificate of its intermediate.
+    const isIdleRoot = isSelfIssued(upper) && !folder.leaves.hasAnyOf(upper);
+    if (isIdleRoot && folder.skipped.length > 0) return true;
     return folder.cas
       .filter((lower) => !equalBytes(lower.spki, upper.spki) && isSignedBy(lower, upper))
       .some((lower) => unknown.length > 0 || mayIssue(folder, lower, upper));
@@ -75,12 +78,12 @@ export function isAbove({ ca }: Candidate, { parents }: OldCa): boolean {
   return ca !== undefined && parents.some(({ spki }) => equalBytes(spki, ca.certificate.spki));
 }
 
-/** A subordinate is taken to issue in place of its parent, unless only the parent has leaves. */
+/** A subordinate counts as the issuing CA, unless only its parent has leaves. */
 function mayIssue({ leaves }: Folder, lower: Certificate, upper: Certificate): boolean {
   return leaves.hasAnyOf(lower) || !leaves.hasAnyOf(upper);
 }
 
-/** One open key settles a CA. Encrypted ones cannot be told from copies. */
+/** An unencrypted key replaces the other candidates for its CA. Encrypted ones cannot be compared. */
 function withoutCopies(owned: readonly Candidate[]): readonly Candidate[] {
   return owned.filter((key) => {
     const open = owned.find(({ pem, ca }) => {
@@ -96,7 +99,7 @@ function preferring<T>(all: readonly T[], isPreferred: (each: T) => boolean): re
   return preferred.length > 0 ? preferred : all;
 }
 
-function publicHalfOf(pem: string): Uint8Array | undefined {
+function spkiOf(pem: string): Uint8Array | undefined {
   const key = readCaKey(pem);
   if (key.ok) return key.value.publicKey.spki;
   try {

@@ -1,9 +1,9 @@
-// Takes stock of another CA's folder: its CA certificates, keys and CRLs, recognized by content.
-// Invariant: it only reads, decrypts nothing, and keeps little of each leaf, because there can be
-// very many.
+// Scans another CA's folder for CA certificates, keys and CRLs, which it recognizes by content.
+// Invariant: it only reads, decrypts nothing, and keeps little data per leaf, because there can be
+// many thousands.
 
 import { readFileSync, statSync } from 'node:fs';
-import { FileError, MAX_FILE_BYTES, systemError } from '../../../../io/files/operator-file.ts';
+import { FileError, systemError } from '../../../../io/files/operator-file.ts';
 import { readCertificates, recognizedItems } from '../../../../io/pki/credentials.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import {
@@ -15,6 +15,7 @@ import {
 import { type AnyCrl, parseAnyCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { attempt } from '../../../../io/pki/x509/refusal.ts';
 import { truncateList } from '../../../../io/printable.ts';
+import { MAX_TEXT_LENGTH } from '../../revocation/import/contract.ts';
 import { filesBelow } from '../../revocation/import/files.ts';
 import { Leaves } from './leaves.ts';
 import { Namesakes } from './namesakes.ts';
@@ -25,11 +26,15 @@ export interface KeyFile {
   readonly pem: string | undefined;
 }
 
+export interface CrlFile extends AnyCrl {
+  readonly file: string;
+}
+
 export interface Folder {
   readonly path: string;
   readonly cas: Certificate[];
   readonly keys: KeyFile[];
-  readonly crls: AnyCrl[];
+  readonly crls: CrlFile[];
   readonly leaves: Leaves;
   readonly namesakes: Namesakes;
   /** Why files could not be read. They matter only if something is missing. */
@@ -64,11 +69,10 @@ export function readFolder(path: string, report: (files: number) => void): Folde
       folder.skipped.push(error);
     }
   }
-  const cas = new Map(folder.cas.map((each) => [Buffer.from(each.der).toString('base64'), each]));
-  return { ...folder, cas: [...cas.values()] };
+  return folder;
 }
 
-/** Lines for a message that says that something was not found. */
+/** Lists the skipped files, for an error about something that was not found. */
 export function skippedLines({ skipped }: Folder): readonly string[] {
   if (skipped.length === 0) return [];
   const lines = truncateList(
@@ -79,13 +83,13 @@ export function skippedLines({ skipped }: Folder): readonly string[] {
 }
 
 function addFile(folder: Folder, file: string): void {
-  const bytes = readSmallFile(file);
+  const bytes = readBounded(file);
   const items = recognizedItems(file, bytes);
   const certificates: Certificate[] = [];
   for (const { kind, label, der } of items) {
     const reading = attempt(`its ${kind}`, () => {
       if (kind === 'certificate') certificates.push(addCertificate(folder, der));
-      else if (kind === 'CRL') folder.crls.push(parseAnyCrl(der));
+      else if (kind === 'CRL') addCrl(folder, file, der);
       else if (kind === 'private key') folder.keys.push({ file, pem: toPem(label, der) });
       else if (kind === 'encrypted key') folder.keys.push({ file, pem: undefined });
       // This throws an error that says how to convert the file.
@@ -94,13 +98,16 @@ function addFile(folder: Folder, file: string): void {
     if (!reading.ok) folder.skipped.push(new FileError(file, reading.reason, 'copy it again'));
   }
   const publicPart =
-    lowestOf(certificates)?.spki ??
+    endOfChain(certificates)?.spki ??
     items.find(({ kind }) => kind === 'request' || kind === 'public key')?.der ??
     (SSH_PUBLIC_KEY.test(bytes.toString('latin1', 0, 16)) ? bytes : undefined);
   if (publicPart !== undefined) folder.namesakes.add(file, publicPart);
 }
 
 function addCertificate({ cas, leaves }: Folder, der: Uint8Array): Certificate {
+  // Each client's bundle has a copy of the CA certificate.
+  const known = cas.find((each) => Buffer.compare(each.der, der) === 0);
+  if (known !== undefined) return known;
   const certificate = parseCertificate(der);
   // A root of version 1 has no extensions.
   const isOldRoot = certificate.version === 1 && isSelfIssued(certificate);
@@ -109,20 +116,25 @@ function addCertificate({ cas, leaves }: Folder, der: Uint8Array): Certificate {
   return certificate;
 }
 
-/** The certificate that a chain is for, whatever its order. */
-function lowestOf(chain: readonly Certificate[]): Certificate | undefined {
+function addCrl({ crls }: Folder, file: string, der: Uint8Array): void {
+  const isKnown = crls.some((each) => Buffer.compare(each.der, der) === 0);
+  if (!isKnown) crls.push({ ...parseAnyCrl(der), file });
+}
+
+/** The certificate that has issued none of the others, wherever it is in the file. */
+function endOfChain(chain: readonly Certificate[]): Certificate | undefined {
   const text = (name: Uint8Array): string => Buffer.from(name).toString('latin1');
   const issuers = new Set(chain.map(({ issuer }) => text(issuer)));
   return chain.find(({ subject }) => !issuers.has(text(subject))) ?? chain[0];
 }
 
-/** `readFileBytes` would allocate its whole limit for each file. */
-function readSmallFile(file: string): Buffer {
+/** Reads any file that `akamu cert import` could take for a CRL. */
+function readBounded(file: string): Buffer {
   try {
-    if (statSync(file).size <= MAX_FILE_BYTES) return readFileSync(file);
+    if (statSync(file).size <= MAX_TEXT_LENGTH) return readFileSync(file);
   } catch (error) {
     throw systemError(file, error as NodeJS.ErrnoException);
   }
   const fix = "copy the CA's key or certificates out of it, if it has any";
-  throw new FileError(file, `is larger than ${MAX_FILE_BYTES >> 20} MiB`, fix);
+  throw new FileError(file, `is larger than ${MAX_TEXT_LENGTH >> 20} MiB`, fix);
 }

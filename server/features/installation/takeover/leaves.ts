@@ -1,10 +1,12 @@
-// What the leaves in another CA's folder tell about it: which CAs issue, and which URLs they use.
+// Summarizes the leaves in another CA's folder: which CAs issued them, and which URLs they contain.
 // Invariant: issuers are matched by name only, so this is for advice and never for trust.
 
 import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { crlUrlsOf } from '../../../../io/pki/x509/distribution-point.ts';
-import { accessUrlsOf } from '../../../../io/pki/x509/extension-reader.ts';
+import { accessUrlsOf, findExtension } from '../../../../io/pki/x509/extension-reader.ts';
 import { isSameName } from '../../../../io/pki/x509/name.ts';
+import { OID } from '../../../../io/pki/x509/oids.ts';
+import { readPurposes } from '../../ca/authority/chain/limits.ts';
 
 export interface OldUrl {
   readonly kind: 'CRL' | 'OCSP' | 'issuer';
@@ -23,6 +25,9 @@ export class Leaves {
 
   /** Throws Refusal or DerError. */
   add({ issuer, extensions, notAfterMs: untilMs }: Certificate): void {
+    const usage = findExtension(extensions, 'extKeyUsage');
+    // Even an offline root signs the certificate of its OCSP responder.
+    if (usage && readPurposes(usage.value).has(OID.ocspSigning)) return;
     const name = Buffer.from(issuer).toString('latin1');
     const issued = this.#byIssuer.get(name) ?? { issuer, urls: new Map<string, OldUrl>() };
     this.#byIssuer.set(name, issued);

@@ -1,11 +1,11 @@
 // Guesses whose key a file holds from its namesake: the nearest certificate, CSR or public key with
-// a like name, such as certs/root_ca.crt for secrets/root_ca_key. An encrypted key reveals nothing
+// a similar name, such as certs/root_ca.crt for secrets/root_ca_key. An encrypted key reveals nothing
 // else, and the operator must not be asked for the password of every leaf.
 // Invariant: a guess only decides which key is opened. Its content decides whether it is used.
 
 import { basename, dirname, relative, sep } from 'node:path';
 
-/** What a name says about the kind of file, also at the end of a word, as in "cakey". */
+/** Words and suffixes that only name the file type, as in "ca.pem" and "cakey". */
 const FILE_KIND = /(?:key|cert|certificate|crt)$|^(?:pem|der|cer|csr|req|pub|priv|private|enc)$/;
 /** Bounds the search if each leaf has a directory of its own, with the same file names. */
 const MAX_COMPARED = 100;
@@ -24,7 +24,7 @@ export class Namesakes {
     byDirectory.set(dirname(file), (byDirectory.get(dirname(file)) ?? '') + text);
   }
 
-  /** Bytes that should contain this key's public half; undefined if it has no namesake. */
+  /** Bytes that should contain this key's public key; undefined if it has no namesake. */
   of(keyFile: string): Buffer | undefined {
     const byDirectory = this.#publicParts.get(stemOf(keyFile));
     if (byDirectory === undefined) return undefined;

@@ -3,19 +3,29 @@
 
 import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { type Certificate, isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
-import {
-  type AnyCrl,
-  isCrlSignedBy,
-  isDelta,
-  listsSerial,
-} from '../../../../io/pki/x509/crl-reader.ts';
+import { isCrlSignedBy } from '../../../../io/pki/x509/crl-reader.ts';
+import { isSameName } from '../../../../io/pki/x509/name.ts';
 import { attempt } from '../../../../io/pki/x509/refusal.ts';
-import { findParentChains, isSignedBy, refuseBroken } from '../../ca/authority/chain/chain.ts';
+import {
+  findParentChains,
+  isSameIssuer,
+  isSignedBy,
+  refuseBroken,
+} from '../../ca/authority/chain/chain.ts';
 import { chainLimits } from '../../ca/authority/chain/limits.ts';
+import {
+  type ParentCrl,
+  readParentCrls,
+  receivedAt,
+  withoutSuperseded,
+} from '../../ca/authority/chain/parent-crl.ts';
 import { validFirst } from '../../ca/authority/chain/valid-first.ts';
 import { chainErrors } from '../../ca/authority/chain/warnings.ts';
 import { CaError } from '../../ca/authority/config.ts';
 import { checkCa } from '../../ca/authority/files/read.ts';
+import { fitsCertFile } from '../../ca/authority/history/crl-files.ts';
+import { revocationsOf } from '../../ca/authority/history/derive.ts';
+import { isListedIn } from '../../ca/authority/history/key-history.ts';
 import type { Folder } from './folder.ts';
 
 export interface OldCa {
@@ -24,7 +34,8 @@ export interface OldCa {
   readonly parents: readonly Certificate[];
   /** A second path, through a cross-certificate. Empty if there is none. */
   readonly alternate: readonly Certificate[];
-  readonly parentCrls: readonly AnyCrl[];
+  /** All that are usable, except those that a later one makes redundant. */
+  readonly parentCrls: readonly ParentCrl[];
   /** Why Akamu cannot issue with it, and the fix. */
   readonly flaw: string | undefined;
 }
@@ -47,12 +58,17 @@ export function topOf({ certificate, parents }: OldCa): Certificate {
   return parents.at(-1) ?? certificate;
 }
 
+/** The CRLs that go into `cert_file`. All or none, because a subset would pass for complete. */
+export function keptCrls({ parentCrls }: OldCa): readonly ParentCrl[] {
+  return fitsCertFile(parentCrls.map(({ der }) => der)) ? parentCrls : [];
+}
+
 export function hasRoot(ca: OldCa): boolean {
   return isSelfIssued(topOf(ca));
 }
 
-export function crlsOf({ crls }: Folder, issuer: Certificate): readonly AnyCrl[] {
-  return crls.filter((crl) => {
+export function hasCrlOf({ crls }: Folder, issuer: Certificate): boolean {
+  return crls.some((crl) => {
     const reading = attempt('the CRL', () => isCrlSignedBy(crl, issuer));
     return reading.ok && reading.value;
   });
@@ -67,27 +83,37 @@ function withChain(
   const others = known.filter((each) => each !== certificate);
   const { parents, alternate = [] } = findParentChains(certificate, others);
   const chain = [certificate, ...parents];
-  const reading = attempt('a certificate', () => flawOf(folder, chain, nowMs));
+  const parentCrls = parentCrlsOf(folder, [...chain, ...alternate], nowMs);
+  const reading = attempt('a certificate', () => flawOf(chain, parentCrls, nowMs));
   return {
     certificate,
     parents,
     alternate: alternate.every(({ notAfterMs }) => notAfterMs > nowMs) ? alternate : [],
-    parentCrls: parents.flatMap((parent) => newest(crlsOf(folder, parent))),
+    parentCrls,
     flaw: reading.ok ? reading.value : reading.reason,
   };
 }
 
-/** The newest complete CRL, and a delta CRL that came after it. */
-function newest(crls: readonly AnyCrl[]): readonly AnyCrl[] {
-  const sorted = crls.toSorted((a, b) => {
-    return b.thisUpdateMs - a.thisUpdateMs || Number(b.number - a.number);
-  });
-  const complete = sorted.find((crl) => !isDelta(crl));
-  return complete === undefined ? [] : [...new Set([complete, sorted[0]!])];
+function parentCrlsOf(
+  { crls }: Folder,
+  chain: readonly Certificate[],
+  nowMs: number,
+): readonly ParentCrl[] {
+  const [own, ...parents] = chain;
+  // The CA's own CRLs can be long, and are left to the import.
+  const ders = crls
+    .filter(({ issuer }) => parents.some(({ subject }) => isSameName(issuer, subject)))
+    .map(({ der }) => der);
+  const read = readParentCrls(receivedAt(nowMs, ders), chain);
+  return withoutSuperseded(read.filter(({ signer }) => !isSameIssuer(signer, own!)));
 }
 
 /** Throws Refusal or DerError. */
-function flawOf(folder: Folder, chain: readonly Certificate[], nowMs: number): string | undefined {
+function flawOf(
+  chain: readonly Certificate[],
+  crls: readonly ParentCrl[],
+  nowMs: number,
+): string | undefined {
   try {
     checkCa(chain[0]!, 'its certificate');
     for (const each of chain) refuseBroken(each, 'its chain');
@@ -97,9 +123,10 @@ function flawOf(folder: Folder, chain: readonly Certificate[], nowMs: number): s
   }
   const [error] = chainErrors(chain, nowMs);
   if (error !== undefined) return `${error.message}; ${error.fix}`;
-  const isRevoked = chain.slice(1).some((parent, below) => {
-    return crlsOf(folder, parent).some((crl) => listsSerial(crl, chain[below]!.serial));
-  });
+  const revocations = crls.flatMap(revocationsOf);
+  const isRevoked = chain.some(
+    (each) => !isSelfIssued(each) && isListedIn(revocations, each, chain),
+  );
   if (isRevoked) return 'a parent CA has revoked it; take over the CA that replaced it';
   if (chainLimits(chain).allowsPurpose('serverAuth')) return undefined;
   return 'its chain does not allow TLS server certificates; reissue it with serverAuth';

@@ -1,20 +1,23 @@
-// What `akamu init --from` tells the operator: which CA it found, and what is left to do.
+// The output of `akamu init --from`: which CA it found, and what is left to do.
 // Invariant: each command is on a line of its own, so that it can be pasted, and text from the old
 // CA's folder cannot control the terminal.
 
 import { resolve } from 'node:path';
 import { formatIssuer, formatSubject } from '../../../../io/pki/x509/certificate.ts';
 import { crlUrlsOf } from '../../../../io/pki/x509/distribution-point.ts';
+import { isSameName } from '../../../../io/pki/x509/name.ts';
+import { attempt } from '../../../../io/pki/x509/refusal.ts';
 import { formatDate, printable, shellWord, wrap } from '../../../../io/printable.ts';
 import type { ConfigFile } from '../../../cli/config-file.ts';
 import { WIDTH } from '../../../cli/layout.ts';
 import type { Config } from '../../../config/config.ts';
 import { type Answers, needsRoot } from '../../../config/starter.ts';
 import { thisMachine } from '../../../host/machine.ts';
+import { readParentCrl } from '../../ca/authority/chain/parent-crl.ts';
 import { chainWarnings } from '../../ca/authority/chain/warnings.ts';
 import { type Folder, skippedLines } from './folder.ts';
 import type { OldUrl } from './leaves.ts';
-import { crlsOf, hasRoot, topOf } from './old-ca.ts';
+import { hasCrlOf, hasRoot, keptCrls, topOf } from './old-ca.ts';
 import type { SigningKey } from './signing-key.ts';
 
 interface Outcome {
@@ -61,6 +64,7 @@ export function describeNextSteps(outcome: Outcome): string {
     '',
     ...keyProtection(outcome),
     ...rootKey(outcome),
+    ...crlWarnings(outcome),
     '',
     'Next:',
   ];
@@ -81,15 +85,35 @@ function keyProtection({ found, answers: { keyPasswordFile } }: Outcome): Lines 
   ];
 }
 
-function rootKey({ folder, found: { ca, parentKeyFiles } }: Outcome): Lines {
+function rootKey({ found: { ca, parentKeyFiles } }: Outcome): Lines {
   if (ca.parents.length === 0)
     return hasRoot(ca) ? ['This CA is a root, so its root key is now on this host.'] : [];
-  const root = topOf(ca);
   return [
     'The root key was not copied. Keep it offline. It is needed only to renew the CA or to sign ' +
       "the root's CRL, with --root-key and --root-password-file.",
     ...parentKeyFiles.map((file) => `  it stays in ${file}`),
-    ...(crlsOf(folder, root).length > 0 ? [] : [`No CRL of ${formatSubject(root)} was found.`]),
+  ];
+}
+
+/** Names every CRL of a parent that was not kept, and every skipped file that may be one. */
+function crlWarnings({ folder, found: { ca } }: Outcome): Lines {
+  const { parents, parentCrls } = ca;
+  if (parents.length === 0) return [];
+  const unusable = folder.crls.flatMap(({ file, der, issuer }) => {
+    if (!parents.some(({ subject }) => isSameName(issuer, subject))) return [];
+    const reading = attempt('the CRL', () => readParentCrl({ der, receivedMs: 0 }, parents));
+    return reading.ok ? [] : `${file}: this CRL was not kept: ${reading.reason}`;
+  });
+  const unread = folder.skipped.map(({ message }) => message).filter((text) => /crl/i.test(text));
+  const names = new Set(parentCrls.map(({ signer }) => formatSubject(signer)));
+  const tooLarge =
+    keptCrls(ca).length < parentCrls.length &&
+    `the CRLs of ${[...names].join(' and ')} are too large for cert_file, and were not kept. ` +
+      'Keep publishing them with the old tool: a CRL from Akamu would omit their entries.';
+  const root = topOf(ca);
+  return [
+    ...[...unusable, ...unread, tooLarge || []].flat().map((text) => `warning: ${text}`),
+    ...(hasCrlOf(folder, root) ? [] : [`No usable CRL of ${formatSubject(root)} was found.`]),
   ];
 }
 
@@ -103,7 +127,7 @@ function missingRoot({ folder, found: { ca }, config }: Outcome): Lines {
 }
 
 function stopOldCa({ folder, found: { ca } }: Outcome): Lines {
-  const hasCrl = crlsOf(folder, ca.certificate).length > 0;
+  const hasCrl = hasCrlOf(folder, ca.certificate);
   const lacking = [
     ...(hasCrl ? [] : ['no CRL']),
     ...(folder.leaves.hasAnyOf(ca.certificate) ? [] : ['no issued certificates']),

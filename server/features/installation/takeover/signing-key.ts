@@ -1,14 +1,15 @@
 // Chooses and opens the signing key in another CA's folder, and asks the operator where it must.
 // Invariant: it asks for a password only after it has settled on that key, and names the file.
 
-import { readPassphrase } from '../../../../io/files/passphrase.ts';
+import { FileError } from '../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { readAnyPrivateKey } from '../../../../io/pki/credentials.ts';
-import { decryptKey, unsupportedCipher } from '../../../../io/pki/signer/key-file.ts';
+import { decryptKey } from '../../../../io/pki/signer/key-file.ts';
 import { formatSubject } from '../../../../io/pki/x509/certificate.ts';
 import { type CaKey, readCaKey } from '../../../../io/pki/x509/keys.ts';
 import { printable } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
+import { withKeyPassword } from '../../ca/cli/key-password.ts';
 import { type Candidate, findCandidates, isAbove, ownerOf, shortlist } from './candidates.ts';
 import { type Folder, skippedLines } from './folder.ts';
 import type { OldCa } from './old-ca.ts';
@@ -22,30 +23,27 @@ export interface SigningKey {
   readonly parentKeyFiles: readonly string[];
 }
 
-interface Search extends Pick<Context, 'prompt' | 'stderr'> {
+interface Search {
   readonly folder: Folder;
-  /** From `--from-password-file`. */
-  readonly password: string | undefined;
+  readonly values: OptionValues;
+  readonly context: Context;
   readonly nowMs: number;
 }
 
 const MAX_LISTED = 20;
-const PASSWORD_TRIES = 3;
-const CANCELLED = 'cancelled; no file was written';
+const PASSWORD_OPTION = 'from-password-file';
 
 /** Throws an OperatorError. */
 export async function findSigningKey(
   folder: Folder,
   values: OptionValues,
-  { prompt, stderr }: Context,
+  context: Context,
   nowMs: number,
 ): Promise<SigningKey> {
   if (folder.cas.length === 0) {
     throw notFound(folder, 'no CA certificate', "specify the directory with the old CA's files");
   }
-  const passwordFile = textOption(values, 'from-password-file');
-  const password = passwordFile === undefined ? undefined : readPassphrase(passwordFile);
-  const search = { folder, password, nowMs, prompt, stderr };
+  const search = { folder, values, context, nowMs };
   const candidates = findCandidates(folder, nowMs);
   const named = textOption(values, 'from-key');
   const { file, pem, wasEncrypted, ca } =
@@ -84,20 +82,27 @@ async function pick(search: Search, found: readonly Candidate[]): Promise<Candid
   }
 }
 
-/** The encrypted keys that the given password opens, which tells whose they are. */
+/** Tries the password file on encrypted keys, which identifies those that it opens. */
 function openWithoutAsking(search: Search, keys: readonly Candidate[]): readonly Candidate[] {
-  const { password } = search;
-  if (password === undefined || keys.length > MAX_LISTED) return [];
+  const keyPasswordFile = textOption(search.values, PASSWORD_OPTION);
+  if (keyPasswordFile === undefined || keys.length > MAX_LISTED) return [];
+  const access = { keyPasswordFile, passwordOption: `--${PASSWORD_OPTION}` };
   return keys.flatMap(({ file, pem }) => {
     if (pem !== undefined) return [];
-    const result = decryptKey(readAnyPrivateKey(file).pem, password);
-    return typeof result === 'object' ? [identified(search, file, result.pem, true)] : [];
+    try {
+      return identified(search, file, decryptKey(file, readAnyPrivateKey(file).pem, access), true);
+    } catch (error) {
+      if (error instanceof FileError) return [];
+      throw error;
+    }
   });
 }
 
 async function open(search: Search, file: string): Promise<Candidate> {
   const { pem, isEncrypted } = readAnyPrivateKey(file);
-  const plain = isEncrypted ? await decrypt(search, file, pem) : pem;
+  const plain = await withKeyPassword({ ...search, ca: {} }, PASSWORD_OPTION, (access) => {
+    return isEncrypted ? decryptKey(file, pem, access) : pem;
+  });
   return identified(search, file, plain, isEncrypted);
 }
 
@@ -105,38 +110,12 @@ function identified(search: Search, file: string, pem: string, wasEncrypted: boo
   return { file, pem, wasEncrypted, ca: ownerOf(search.folder, pem, search.nowMs) };
 }
 
-async function decrypt(search: Search, file: string, pem: string): Promise<string> {
-  const attempt = (password: string): string | undefined => {
-    const result = decryptKey(pem, password);
-    if (result === 'cipher') throw unsupportedCipher(file);
-    return typeof result === 'object' ? result.pem : undefined;
-  };
-  const { password, prompt, stderr } = search;
-  if (password !== undefined) {
-    const plain = attempt(password);
-    if (plain !== undefined) return plain;
-    throw failure(
-      `${file}: the password in --from-password-file does not decrypt it; ` +
-        "put this key's password on the first line of that file",
-    );
-  }
-  if (prompt === undefined)
-    throw failure(`${file}: is encrypted; give its password with --from-password-file FILE`);
-  for (let tries = 1; ; tries++) {
-    const answer = await prompt(`Password of ${printable(file)}: `, { isSecret: true });
-    if (answer === undefined) throw failure(CANCELLED);
-    const plain = attempt(answer);
-    if (plain !== undefined) return plain;
-    if (tries === PASSWORD_TRIES) throw failure(`${file}: wrong password; no file was written`);
-    stderr('That password does not decrypt the key.\n');
-  }
-}
-
 async function choose(search: Search, keys: readonly Candidate[]): Promise<Candidate> {
-  const { folder, prompt, stderr } = search;
+  const { folder } = search;
+  const { prompt, stderr } = search.context;
   const doubt =
     keys.length === 1
-      ? 'this CA has a subordinate CA, whose key was not found'
+      ? 'this CA may have a subordinate CA, whose key was not found'
       : "several keys could be the CA's signing key";
   const list = keys
     .slice(0, MAX_LISTED)
@@ -151,7 +130,7 @@ async function choose(search: Search, keys: readonly Candidate[]): Promise<Candi
   stderr(`${lines.map((line) => printable(line)).join('\n')}\n`);
   for (;;) {
     const answer = await prompt('Enter the number of the key that signs certificates: ');
-    if (answer === undefined) throw failure(CANCELLED);
+    if (answer === undefined) throw failure('cancelled; no file was written');
     const chosen = keys[Number(answer) - 1];
     if (chosen !== undefined) return chosen;
   }

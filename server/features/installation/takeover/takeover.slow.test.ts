@@ -70,11 +70,11 @@ function passwordOption(name: string): readonly string[] {
 }
 
 /** Writes a CRL of the root, with a higher number than the last. */
-function rootCrl(file: string, index = ''): void {
+function rootCrl(file: string, index = '', digest = 'sha256'): void {
   writeFileSync(pki.path('index'), index);
   if (!existsSync(pki.path('number'))) writeFileSync(pki.path('number'), '01');
   writeFileSync(pki.path('ca.cnf'), '[ca]\ndefault_ca=a\n[a]\ndatabase=index\ncrlnumber=number\n');
-  const signer = ['-cert', 'root.pem', '-keyfile', 'root.key', '-md', 'sha256'];
+  const signer = ['-cert', 'root.pem', '-keyfile', 'root.key', '-md', digest];
   pki.run('ca', '-config', 'ca.cnf', ...signer, '-gencrl', '-crldays', '30', '-out', file);
 }
 
@@ -131,7 +131,7 @@ test("it asks only for the intermediate's password, and the key stays encrypted"
   const run = await initWith(['root-password', 'issuing-password']);
   const { ca } = await assertTakenOver(run, 'issuing');
   const question = 'Password of ../old/secrets/intermediate_ca_key: ';
-  assert.equal(run.asked, [question, question]);
+  assert.equal(run.asked, [question, `Wrong password. ${question}`]);
   assert.equal([ca[0]!.organization, ca[0]!.country], ['Example', 'CH']);
   assert.is(blocksIn('data/ca/key.pem')[0]!.label, 'ENCRYPTED PRIVATE KEY');
   assert.equal(readdirSync('data/ca').sort(), ['cert.pem', 'key.pem', 'root.pem']);
@@ -144,11 +144,11 @@ test('a missing or wrong password is reported with the file and the flag', async
   const message = /intermediate_ca_key: .*--from-password-file/;
   assertRefused(await init(), message);
   assertRefused(await init(...passwordOption('root')), message);
-  assertRefused(await initWith(['a', 'b', 'c']), 'wrong password');
-  assertRefused(await initWith([]), 'cancelled');
+  assertRefused(await initWith(['a', 'b', 'c']), 'the password that you typed');
+  assertRefused(await initWith([]), message);
 });
 
-test('a key is decrypted for good only on request, and with a warning', async () => {
+test('a key is stored unencrypted only on request, and with a warning', async () => {
   placeStepCa();
   const run = await init(...passwordOption('issuing'), '--key-password-file', 'none');
   await assertTakenOver(run, 'issuing');
@@ -179,7 +179,7 @@ test("leaves' keys are passed over, and their URLs are listed", async () => {
   assert.match(run.err, /old\.test\/ca\n +to \S+\/issuer\.cer /);
 });
 
-test('of like-named certificates, the nearest tells whose key is encrypted', async () => {
+test('the nearest certificate with a similar name identifies an encrypted key', async () => {
   encrypt('root', 'issuing');
   place({
     'cacert.pem': 'root.pem',
@@ -218,6 +218,62 @@ test("DER, renewals and stray files leave the newest chain and the root's newest
   assert.equal(blocksIn('data/ca/cert.pem'), blocksIn(...expected));
 });
 
+const entry = (serial: string, reason = 'keyCompromise'): string =>
+  `R\t491231000000Z\t200101000000Z,${reason}\t${serial}\tunknown\t/CN=${serial}\n`;
+const entries = (length: number): string =>
+  Array.from({ length }, (_, n) => entry(`1${String(n).padStart(31, '0')}`)).join('');
+
+test('an older CRL is kept if the newest one has dropped an entry', async () => {
+  rootCrl('first.crl', entry('0A'));
+  rootCrl('second.crl');
+  place({ all: 'issuing.pem root.pem issuing.key', a: 'first.crl', b: 'second.crl' });
+  await assertTakenOver(await init(), 'issuing');
+  assert.equal(blocksIn('data/ca/cert.pem').slice(2), blocksIn(`${OLD}/a`, `${OLD}/b`));
+});
+
+test('a hold that the parent has released is no revocation', async () => {
+  rootCrl('first.crl', entry('4D', 'certificateHold'));
+  rootCrl('second.crl');
+  place({ all: 'issuing.pem root.pem issuing.key', a: 'first.crl', b: 'second.crl' });
+  await assertTakenOver(await init(), 'issuing');
+  assert.equal(blocksIn('data/ca/cert.pem').slice(2), blocksIn(`${OLD}/b`));
+});
+
+test('a CRL of over 1 MiB is checked, and no older one passes for it', async () => {
+  rootCrl('first.crl');
+  rootCrl('revoking.crl', entries(18_000) + entry('4D'));
+  place({ all: 'issuing.pem root.pem issuing.key', a: 'first.crl', b: 'revoking.crl' });
+  assertRefused(await init(), 'has revoked it');
+  rootCrl('second.crl', entries(18_000));
+  place({ b: 'second.crl' });
+  const run = await init();
+  await assertTakenOver(run, 'issuing');
+  assert.match(run.err, /warning: the CRLs of .*CN=root.* too\slarge/s);
+  assert.is(blocksIn('data/ca/cert.pem').length, 2);
+});
+
+test("a parent's CRL that is damaged or signed with SHA-1 is reported", async () => {
+  rootCrl('weak.crl', entry('0A'), 'sha1');
+  place({ all: 'issuing.pem root.pem issuing.key', a: 'weak.crl' });
+  writeFileSync(join(OLD, 'b'), '-----BEGIN X509 CRL-----\nMIIB');
+  const run = await init();
+  await assertTakenOver(run, 'issuing');
+  assert.match(run.err, /warning: \.\.\/old\/a: .*SHA-1/s);
+  assert.match(run.err, /warning: \.\.\/old\/b: .*truncated/s);
+});
+
+test("an OCSP responder's certificate does not make a root the issuing CA", async () => {
+  pki.certify('ocsp', { by: 'root', extensions: [...LEAF, 'extendedKeyUsage=OCSPSigning'] });
+  place({ chain: 'root.pem issuing.pem', key: 'root.key', ocsp: 'ocsp.pem' });
+  assertRefused(await init(), '--from-key');
+});
+
+test('a root without leaves is not taken if a file may hide its intermediate', async () => {
+  pki.run('crl2pkcs7', '-nocrl', '-certfile', 'issuing.pem', '-out', 'issuing.p7b');
+  place({ a: 'root.pem root.key', b: 'issuing.p7b', c: 'issuing.key' });
+  assertRefused(await init(), /is PKCS#7.*--from-key/s);
+});
+
 test('if several keys fit, the operator chooses', async () => {
   pki.certify('other', { by: 'root' });
   place({ chain: 'root.pem issuing.pem other.pem', a: 'issuing.key', b: 'other.key' });
@@ -227,7 +283,7 @@ test('if several keys fit, the operator chooses', async () => {
 
 test("a root's key is not taken for its intermediate's unless the operator names it", async () => {
   place({ chain: 'root.pem issuing.pem', key: 'root.key' });
-  assertRefused(await init(), 'has a subordinate CA');
+  assertRefused(await init(), 'subordinate CA');
   await assertTakenOver(await init('--from-key', `${OLD}/key`), 'root');
 });
 

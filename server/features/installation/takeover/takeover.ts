@@ -14,7 +14,6 @@ import {
   settle,
   writePending,
 } from '../../../../io/files/durable-files.ts';
-import { MAX_FILE_BYTES } from '../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { keyFileText } from '../../../../io/pki/signer/key-file.ts';
@@ -33,11 +32,11 @@ import { clusterSecretFile } from '../../ca/settings/cas.ts';
 import { interview, providePassword } from '../interview.ts';
 import { isWithin } from '../systemd/system.ts';
 import { readFolder } from './folder.ts';
-import { hasRoot, type OldCa, topOf } from './old-ca.ts';
+import { hasRoot, keptCrls, type OldCa, topOf } from './old-ca.ts';
 import { describeCa, describeNextSteps } from './report.ts';
 import { findSigningKey, type SigningKey } from './signing-key.ts';
 
-/** Proposed for a key that was encrypted, so that it stays so. */
+/** The default password file if the old key was encrypted, so that its copy is too. */
 const PASSWORD_FILE = 'key-password';
 
 /** The settings for the parts of a CA's name, with their attributes and formats. */
@@ -79,15 +78,13 @@ export async function takeOver(
   const text = starterConfig({ ...answers, takenOver: settingsOf(found, file, defaults) });
   const config = configOf(schema, text);
   requireOwnName(found.ca, config);
-  const created = [keyPasswordFile || [], caPathsOf(config)]
-    .flat()
-    .filter((each) => !isTaken(each));
+  const created = [keyPasswordFile || [], caPathsOf(config)].flat().filter((each) => !exists(each));
   requireOutside(path, created);
   // The questions may have taken a while.
   requireNoCa(config);
   removingOnFailure(created, () => {
     if (keyPasswordFile) providePassword(keyPasswordFile, context);
-    const files = filesOf(found, config, context);
+    const files = filesOf(found, config);
     for (const each of files) writePending(each);
     for (const each of files) settle(each.path);
     file.write(text);
@@ -101,7 +98,7 @@ function settingsOf(
   defaults: Config,
 ): NonNullable<Answers['takenOver']> {
   const subject = subjectParts(new X509Certificate(ca.certificate.der));
-  // A part that no setting can hold is left out. The certificate keeps it all the same.
+  // A value that its setting would reject is omitted. That does not change the certificate.
   const names = NAME_SETTINGS.flatMap(([setting, type, format]) => {
     const value = subject[type];
     return typeof value === 'string' && !checkFormat(format, value) ? [[setting, value]] : [];
@@ -119,13 +116,11 @@ function pathFor(file: ConfigFile, path: string): string {
   return dirname(resolve(file.path)) === process.cwd() ? path : resolve(path);
 }
 
-function filesOf({ ca, key }: SigningKey, config: Config, context: Context): readonly NewFile[] {
+function filesOf({ ca, key }: SigningKey, config: Config): readonly NewFile[] {
   const own = config.ca[0]!;
   const certificates = new Set([ca.certificate, ...ca.parents, ...ca.alternate]);
   const chain = [...certificates].map(({ der }) => toPem('CERTIFICATE', der)).join('');
-  const withCrls = chain + ca.parentCrls.map(({ der }) => toPem(CRL_LABEL, der)).join('');
-  const fits = withCrls.length <= MAX_FILE_BYTES;
-  if (!fits) context.stderr("warning: the parent CAs' CRLs are too large, and are left out\n");
+  const crls = keptCrls(ca).map(({ der }) => toPem(CRL_LABEL, der));
   const root = {
     path: own.rootCertFile,
     content: toPem('CERTIFICATE', topOf(ca).der),
@@ -134,7 +129,7 @@ function filesOf({ ca, key }: SigningKey, config: Config, context: Context): rea
   return [
     { path: own.keyFile, content: keyFileText(key, own), mode: 0o600 },
     ...(hasRoot(ca) ? [root] : []),
-    { path: own.certFile, content: fits ? withCrls : chain, mode: 0o644 },
+    { path: own.certFile, content: chain + crls.join(''), mode: 0o644 },
   ];
 }
 
@@ -160,7 +155,7 @@ function requireNoCa(config: Config): void {
     config.ca[0]!.rootKeyFile,
     clusterSecretFile(config),
     ...(database && 'path' in database ? [database.path] : []),
-  ].find(isTaken);
+  ].find(exists);
   if (taken === undefined) return;
   throw new OperatorError(
     `this directory already has a CA (${taken}), which is never overwritten; use another directory`,
@@ -191,13 +186,13 @@ function removingOnFailure(paths: readonly string[], write: () => void): void {
   try {
     write();
   } catch (error) {
-    for (const path of new Set(created.filter(isTaken))) rmSync(path, { recursive: true });
+    for (const path of new Set(created.filter(exists))) rmSync(path, { recursive: true });
     throw new OperatorError(`${errorMessage(error)}; no new file was kept`, { cause: error });
   }
 }
 
 function firstMissing(path: string): string {
-  return isTaken(dirname(path)) ? path : firstMissing(dirname(path));
+  return exists(dirname(path)) ? path : firstMissing(dirname(path));
 }
 
 /** Resolves links in a path whose end may not exist yet. */
@@ -206,7 +201,7 @@ function realPathOf(path: string): string {
 }
 
 /** A dangling link counts too. */
-function isTaken(path: string): boolean {
+function exists(path: string): boolean {
   try {
     lstatSync(path);
     return true;

@@ -1,6 +1,6 @@
 // The CRLs of a CA's parents, whoever signed them, and which one to serve for a root.
 // Invariant: the entries of a CRL count even if it is expired or partial, but such a CRL never
-// takes the place of one that clients can use.
+// replaces one that clients can use.
 // Never here: signing (root-crl.ts), or storage (history/crl-files.ts).
 
 import { Hierarchy, unlistedSerials } from '../../../../../core/features/ca/hierarchy.ts';
@@ -37,9 +37,12 @@ export interface ReceivedCrl {
 
 export interface ParentCrl extends RevocationList, ReceivedCrl {
   readonly signer: Certificate;
-  /** False for a delta CRL, or one whose scope leaves out the CA's chain or some reasons. */
+  /**
+   * Whether clients can rely on it alone. False for a delta CRL, one whose scope excludes the CA's
+   * chain or some reasons, and one with a hold that has been released.
+   */
   readonly isFull: boolean;
-  /** Whether it lasts exactly as long as its signer, as those that Akamu signs do. */
+  /** Whether Akamu signed it. Its CRLs are recognized by expiring together with their signer. */
   readonly isOwn: boolean;
 }
 
@@ -62,7 +65,7 @@ export function readParentCrl(
   return { ...crl, ...received, revoked, signer, isFull, isOwn };
 }
 
-/** Leaves out those that are unusable, or that none of the certificates has signed. */
+/** Skips CRLs that are unusable, or that none of the certificates has signed. */
 export function readParentCrls(
   received: readonly ReceivedCrl[],
   certificates: readonly Certificate[],
@@ -105,28 +108,43 @@ export function isServable(crl: ParentCrl, nowMs: number): boolean {
   return isFull && (isOwn || (thisUpdateMs <= nowMs && receivedMs < nextUpdateMs));
 }
 
-/** Leaves out each CRL that a later one makes redundant. */
-export function withoutSuperseded(crls: readonly ParentCrl[]): readonly ParentCrl[] {
+/** Drops the holds that a later CRL of the parent no longer lists (RFC 5280 §5.3.1). */
+export function withoutReleasedHolds(crl: ParentCrl, others: readonly ParentCrl[]): ParentCrl {
+  const holds = crl.revoked.filter(isHold);
+  if (holds.length === 0) return crl;
+  const later = others.filter((other) => !other.isOwn && follows(other, crl));
+  const released = new Set(later.flatMap((other) => unlistedSerials(holds, other)));
+  if (released.size === 0) return crl;
+  const revoked = crl.revoked.filter(({ serial }) => !released.has(serial));
+  return { ...crl, revoked, isFull: false };
+}
+
+export function isHold({ reason }: { readonly reason: number }): boolean {
+  return reason === REVOCATION_REASONS.certificateHold;
+}
+
+/** Drops each CRL that a later one makes redundant. */
+export function withoutSuperseded(all: readonly ParentCrl[]): readonly ParentCrl[] {
+  const crls = all.map((crl) => withoutReleasedHolds(crl, all));
   const entriesOf = ({ revoked }: ParentCrl) => revoked.map((e) => `${e.serial}/${e.reason}`);
   const supersedes = (later: ParentCrl, crl: ParentCrl): boolean => {
-    if (!later.isFull || !isSameIssuer(later.signer, crl.signer)) return false;
-    if (later.nextUpdateMs < crl.nextUpdateMs || later.number < crl.number) return false;
-    if (later.number === crl.number && later.thisUpdateMs <= crl.thisUpdateMs) return false;
+    if (!follows(later, crl) || later.nextUpdateMs < crl.nextUpdateMs) return false;
+    if (isServable(crl, crl.receivedMs) && !isServable(later, later.receivedMs)) return false;
     const listed = new Set(entriesOf(later));
     return entriesOf(crl).every((entry) => listed.has(entry));
   };
   return crls.filter((crl) => !crls.some((later) => supersedes(later, crl)));
 }
 
-/** What an operator who imports this CRL must know. `known`: the CRLs that the CA has so far. */
+/** Warnings for the operator who imports a CRL. `known`: the parent's CRLs so far. */
 export function importWarnings(
   crl: ParentCrl,
   known: readonly ParentCrl[],
   nowMs: number,
 ): readonly string[] {
   const name = `the CRL of ${formatSubject(crl.signer)}`;
-  const flaw = flawOf(crl, nowMs);
-  const holds = crl.revoked.filter(({ reason }) => reason === REVOCATION_REASONS.certificateHold);
+  const flaw = whyNotServed(crl, nowMs);
+  const holds = crl.revoked.filter(isHold);
   const all = [...known, crl];
   // Once Akamu has signed a CRL, another tool's takes its place only until it expires.
   const lasting = all.some(({ isOwn }) => isOwn) ? all.filter(({ isOwn }) => isOwn) : all;
@@ -141,7 +159,8 @@ export function importWarnings(
   ].filter((warning) => typeof warning === 'string');
 }
 
-function flawOf(crl: ParentCrl, nowMs: number): string | undefined {
+/** The end of a sentence about the CRL; undefined if it can be served. */
+export function whyNotServed(crl: ParentCrl, nowMs: number): string | undefined {
   const { isFull, thisUpdateMs, nextUpdateMs } = crl;
   if (isServable(crl, nowMs)) return undefined;
   if (!isFull) return 'is a delta or partial CRL, so it may omit revocations';
@@ -150,7 +169,15 @@ function flawOf(crl: ParentCrl, nowMs: number): string | undefined {
     : `expired on ${formatDate(nextUpdateMs)}, so it may omit revocations`;
 }
 
-/** Whether clients can use it alone for what the signer has issued in the chain (RFC 5280 §6.3.3). */
+/** Whether `later` is a more recent, full CRL from the same parent. */
+function follows(later: ParentCrl, crl: ParentCrl): boolean {
+  if (!later.isFull || !isSameIssuer(later.signer, crl.signer)) return false;
+  return later.number === crl.number
+    ? later.thisUpdateMs > crl.thisUpdateMs
+    : later.number > crl.number;
+}
+
+/** Whether its scope includes the certificates that `signer` issued in the chain (RFC 5280 §6.3.3). */
 function coversChain(
   crl: RevocationList,
   signer: Certificate,
@@ -160,10 +187,11 @@ function coversChain(
   const point = issuingPointOf(crl.extensions);
   if (point === undefined) return true;
   if (point.reasons !== undefined || point.onlyLeaves || point.onlyAttributes) return false;
-  if (point.names.length === 0) return true;
-  return certificates
-    .filter((each) => isSignedBy(each, signer))
+  const named = certificates
+    .filter((each) => !isSameIssuer(each, signer) && isSignedBy(each, signer))
     .flatMap(({ extensions }) => distributionPointsOf(extensions))
-    .flatMap(({ names }) => names)
-    .some((name) => point.names.some(({ bytes }) => equalBytes(bytes, name.bytes)));
+    .flatMap(({ names }) => names);
+  // Some CAs name a distribution point in their only CRL, but not in their certificates.
+  if (point.names.length === 0 || named.length === 0) return true;
+  return named.some((name) => point.names.some(({ bytes }) => equalBytes(bytes, name.bytes)));
 }

@@ -16,7 +16,7 @@ import { keyHash } from '../history/derive.ts';
 import { rootListFile } from '../testing/ceremony.ts';
 import { openCa } from '../testing/open-ca.ts';
 import { readParentCrls } from './parent-crl.ts';
-import { CRL_LABEL, newestCrl } from './root-crl.ts';
+import { CRL_LABEL, newestFirst } from './root-crl.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const directory = mkdtempSync(join(tmpdir(), 'akamu-root-list-'));
@@ -30,7 +30,7 @@ const config = {
 };
 
 function findRootCrl(pem: string, root: Certificate) {
-  return newestCrl(readParentCrls(crlsInFiles([{ pem, atMs: NOW_MS }]), [root]));
+  return newestFirst(readParentCrls(crlsInFiles([{ pem, atMs: NOW_MS }]), [root]))[0];
 }
 
 test.after(() => rmSync(directory, { recursive: true }));

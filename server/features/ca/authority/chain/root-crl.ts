@@ -31,8 +31,6 @@ export function signRootCrl(
   });
 }
 
-export function newestCrl<Crl extends RevocationList>(lists: readonly Crl[]): Crl | undefined {
-  return lists.toSorted(
-    (a, b) => Number(b.number - a.number) || b.thisUpdateMs - a.thisUpdateMs,
-  )[0];
+export function newestFirst<Crl extends RevocationList>(crls: readonly Crl[]): readonly Crl[] {
+  return crls.toSorted((a, b) => Number(b.number - a.number) || b.thisUpdateMs - a.thisUpdateMs);
 }

@@ -24,7 +24,7 @@ import { commonNamesOf, MAX_NAME_PART, withCommonName } from '../../../../../io/
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../../io/printable.ts';
 import { crossSignedIntermediate, leadsToOldRoot, parentsOf } from '../chain/chain.ts';
-import { newestCrl, signRootCrl } from '../chain/root-crl.ts';
+import { newestFirst, signRootCrl } from '../chain/root-crl.ts';
 import { type AuthorityConfig, CaError, caPaths } from '../config.ts';
 import { type CaContext, type CaFiles, lifetimeMs, rootAddresses } from '../files/create.ts';
 import { openKey } from '../files/read.ts';
@@ -170,7 +170,7 @@ export function signCrl(
   const parent = keyHash(root.certificate);
   const added = revoked.map((entry) => ({ ...entry, parent }));
   const entries = new Hierarchy(records).revokedBy(parent, added);
-  return signRootCrl(root, nowMs, newestCrl(crls.get(parent) ?? [])?.number, entries);
+  return signRootCrl(root, nowMs, newestFirst(crls.get(parent) ?? [])[0]?.number, entries);
 }
 
 /** The name, serial number and validity of an intermediate for a new key. */

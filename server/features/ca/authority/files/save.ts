@@ -10,7 +10,11 @@ import {
   settle,
   writePending,
 } from '../../../../../io/files/durable-files.ts';
-import { decodeText, readFileBytes } from '../../../../../io/files/operator-file.ts';
+import {
+  decodeText,
+  MAX_FILE_BYTES,
+  readFileBytes,
+} from '../../../../../io/files/operator-file.ts';
 import { createNodeFile } from '../../../../../io/files/ownership.ts';
 import { knownDer, splitDerValues } from '../../../../../io/pki/der-kind.ts';
 import { CaError } from '../config.ts';
@@ -18,6 +22,9 @@ import { CaError } from '../config.ts';
 /** Replaces the certificates and CRLs in a file, or creates it. Throws CaError with `remedy`. */
 export function saveCertificates(path: string, pem: string, remedy: string): void {
   saveFile(path, remedy, () => {
+    // No node could start with it.
+    if (pem.length > MAX_FILE_BYTES)
+      throw new Error(`it would be larger than ${MAX_FILE_BYTES >> 20} MiB`);
     if (!existsSync(path)) return createNodeFile({ path, content: pem, mode: 0o644 });
     const bytes = readFileBytes(path);
     const text = decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');

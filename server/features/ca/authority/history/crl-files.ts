@@ -7,6 +7,7 @@ import { hash } from 'node:crypto';
 import { type CaFile, MAX_CA_FILE_LENGTH } from '../../../../../core/features/ca/files.ts';
 import { toHex } from '../../../../../core/lib/bytes.ts';
 import { CRL_LABEL } from '../../../../../core/lib/pem.ts';
+import { MAX_FILE_BYTES } from '../../../../../io/files/operator-file.ts';
 import { fromPem, toPem } from '../../../../../io/pki/pem.ts';
 import { isServable, type ParentCrl, type ReceivedCrl } from '../chain/parent-crl.ts';
 
@@ -14,13 +15,30 @@ import { isServable, type ParentCrl, type ReceivedCrl } from '../chain/parent-cr
 export const MAX_PARENT_CRL_BYTES: number = 256 * 1024;
 export const TOO_LARGE: string = `is too large to replicate (over ${MAX_PARENT_CRL_BYTES / 1024} KiB)`;
 
-/** It contains the label of a CRL, by which the journal recognizes the files that it must keep. */
+/** Includes the CRL label, because that is how the journal recognizes the files to keep. */
 const PART_LABEL = `AKAMU ${CRL_LABEL} PART`;
 /** A part is the SHA-256 hash of the CRL, its index in one byte, and up to this many bytes. */
 const PART_BYTES = 10_000;
 const HASH_BYTES = 32;
+/** The part of `cert_file` that is reserved for certificates. */
+const CHAIN_BYTES = 64 * 1024;
 
-/** The PEM texts of its files. It must have at most `MAX_PARENT_CRL_BYTES`. */
+/** Why a CRL cannot be replicated, and the fix, as the end of a sentence. Undefined if it can. */
+export function sizeError({ der }: ParentCrl): string | undefined {
+  if (der.length <= MAX_PARENT_CRL_BYTES) return undefined;
+  const fix = fitsCertFile([der])
+    ? 'append it to cert_file on every node instead'
+    : 'leave it out, and have the parent CA keep publishing it';
+  return `${TOO_LARGE}; ${fix}`;
+}
+
+/** Whether `cert_file` has room for these CRLs. */
+export function fitsCertFile(ders: readonly Uint8Array[]): boolean {
+  const { length } = ders.map((der) => toPem(CRL_LABEL, der)).join('');
+  return length <= MAX_FILE_BYTES - CHAIN_BYTES;
+}
+
+/** The PEM texts of a CRL's files. It must not exceed `MAX_PARENT_CRL_BYTES`. */
 export function crlFiles(crl: ParentCrl): readonly string[] {
   const { der, receivedMs } = crl;
   const whole = toPem(CRL_LABEL, der);

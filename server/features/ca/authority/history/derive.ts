@@ -19,7 +19,7 @@ import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { findParentChains, isSignedBy } from '../chain/chain.ts';
-import { type ParentCrl, readParentCrls } from '../chain/parent-crl.ts';
+import { type ParentCrl, readParentCrls, withoutReleasedHolds } from '../chain/parent-crl.ts';
 import { CRL_LABEL } from '../chain/root-crl.ts';
 import { firstSecret } from '../files/cluster-secret-file.ts';
 import type { CaFiles, LaterFile } from '../files/create.ts';
@@ -234,7 +234,8 @@ function findCrls(
   chains: readonly (readonly Certificate[])[],
   files: readonly LaterFile[],
 ): Derived['crls'] {
-  const crls = readParentCrls(crlsInFiles(files), chains.flat());
+  const read = readParentCrls(crlsInFiles(files), chains.flat());
+  const crls = read.map((crl) => withoutReleasedHolds(crl, read));
   const parents = chains.flatMap((chain) => chain.slice(1)).map(keyHash);
   return new Map(parents.map((key) => [key, crls.filter(({ signer }) => keyHash(signer) === key)]));
 }

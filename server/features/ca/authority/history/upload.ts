@@ -51,7 +51,7 @@ export function uploadError(
   const { pem, key } = file;
   const localKeys = nextKeys.map(({ publicKey }) => publicKey);
   const known: Known = {
-    certificates: knownCertificates(ca, stored),
+    certificates: possibleSigners(ca, stored),
     announced: new Set(stored.flatMap((each) => parseChainRecord(each.pem)?.certificates ?? [])),
     hasKeyFor: (spki) =>
       localKeys.some((each) => equalBytes(each.spki, spki)) ||
@@ -68,8 +68,8 @@ export function uploadError(
   return errors.find((error) => error !== undefined);
 }
 
-/** Includes those of a chain that is still being stored, one by one. */
-export function knownCertificates(
+/** The CA's certificates, including those of a new chain, which are stored one by one. */
+export function possibleSigners(
   ca: OpenedCa,
   stored: readonly LaterFile[],
 ): readonly Certificate[] {
