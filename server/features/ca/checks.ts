@@ -6,7 +6,7 @@ import { basename, join, parse } from 'node:path';
 import { unlistedSerials } from '../../../core/features/ca/hierarchy.ts';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
-import { formatDate } from '../../../io/printable.ts';
+import { formatDate, truncateList } from '../../../io/printable.ts';
 import { type Check, check, type Finding } from '../../health/check.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 import { mustSwitchRoot } from './authority/history/revoked-key.ts';
@@ -106,11 +106,10 @@ export function unfinishedChanges(
   const keys = [ca, ...ca.successors];
   const unlisted = new Set(keys.flatMap((key) => missingFromRootCrl(ca, key)));
   if (unlisted.size > 0) {
-    const serials = [...unlisted].slice(0, MAX_SERIALS_SHOWN).join(', ');
-    const more = unlisted.size - MAX_SERIALS_SHOWN;
+    const serials = truncateList([...unlisted], MAX_SERIALS_SHOWN).join(', ');
     findings.push({
       code: 'root-crl-incomplete',
-      message: `The root CRL of CA "${ca.id}" does not list the revoked ${serials}${more > 0 ? ` and ${more} more` : ''}`,
+      message: `The root CRL of CA "${ca.id}" does not list the revoked ${serials}`,
       fix: 'sign a new one',
       command: `akamu ca root-list --ca ${ca.id}`,
     });

@@ -191,7 +191,7 @@ test('a large CRL replicates in parts, and one beyond the limit is refused', () 
     old.crl('root.crl', manyEntries(1000));
     await old.run('ca import @root.crl');
     assert.is((await old.served())?.length, 1000);
-    await old.run(`${ROOT_LIST} --revoke 0a`);
+    assert.match(await old.run(`${ROOT_LIST} --revoke 0a`), 'and 981 more');
     assert.is((await old.served())?.length, 1001);
     assert.ok(node.caWatch.source.files.every(({ pem }) => pem.length <= MAX_CA_FILE_LENGTH));
   }));

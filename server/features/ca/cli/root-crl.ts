@@ -13,6 +13,7 @@ import {
 import type { RevokedEntry } from '../../../../io/pki/x509/crl.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { type Issuer, makeIssuer } from '../../../../io/pki/x509/issuer.ts';
+import { truncateList } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { messageText, paragraphs } from '../../../cli/layout.ts';
 import { show } from '../../../cli/server-command.ts';
@@ -39,6 +40,8 @@ import { confirmCrl, knownCertificates } from './server-state.ts';
 import { type CaSession, openSession, publish, selectCa } from './session.ts';
 
 const { cACompromise, superseded } = REVOCATION_REASONS;
+/** An imported root may have revoked thousands. `--json` lists them all. */
+const MAX_SERIALS_SHOWN = 20;
 
 export async function renewRootCrl(values: OptionValues, context: Context): Promise<void> {
   const session = await openRunning(values, context);
@@ -69,7 +72,7 @@ export async function renewRootCrl(values: OptionValues, context: Context): Prom
   if (!(await approve(session, plan))) return;
   const revoked = await publishCrl(session, root, entries);
   show(values, context, { ca: ca.id, revoked }, (answer) => {
-    const serials = answer.revoked.join(', ') || 'none';
+    const serials = truncateList(answer.revoked, MAX_SERIALS_SHOWN).join(', ') || 'none';
     const message = `published a new root CRL for CA ${answer.ca}; revoked: ${serials}`;
     return messageText(message, context.isTerminal);
   });
