@@ -36,10 +36,10 @@ create_openssl_ca() {
 [ca]
 default_ca = old
 [old]
-private_key = old-ca/key.pem
-certificate = old-ca/chain.pem
-new_certs_dir = old-ca/newcerts
-database = old-ca/index.txt
+private_key = demoCA/key.pem
+certificate = demoCA/chain.pem
+new_certs_dir = demoCA/newcerts
+database = demoCA/index.txt
 serial = serial
 default_md = sha256
 default_days = 30
@@ -54,13 +54,13 @@ crlDistributionPoints = URI:$old_url/crl
 authorityInfoAccess = OCSP;URI:$old_url/ocsp, caIssuers;URI:$old_url/ca
 END
   on pki bash -e <<'END'
-mkdir -p old-ca/newcerts
+mkdir -p demoCA/newcerts
 request() { openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "$@"; }
 ca=(-x509 -days 3650 -addext keyUsage=critical,keyCertSign,cRLSign)
 request "${ca[@]}" -subj /CN=Root -keyout root.key -out root.pem
-request "${ca[@]}" -subj /CN=Issuing -keyout old-ca/key.pem -out old-ca/chain.pem -CA root.pem -CAkey root.key
-cat root.pem >>old-ca/chain.pem
-touch old-ca/index.txt
+request "${ca[@]}" -subj /CN=Issuing -keyout demoCA/key.pem -out demoCA/chain.pem -CA root.pem -CAkey root.key
+cat root.pem >>demoCA/chain.pem
+touch demoCA/index.txt
 echo FFFFFF01 >serial
 for name in good revoked; do
   request -subj /CN=$name.example.com -addext subjectAltName=DNS:$name.example.com -keyout $name.key -out $name.csr
@@ -88,16 +88,15 @@ forward_old_urls() {
   on pki tee nginx.conf >/dev/null <<<"events {}
 http { include $scratch/blocks/migration/keep-the-old-urls-working.1.nginx; }"
   on pki nginx -c /home/admin/nginx.conf
-  on pki cp old-ca/chain.pem chain.pem
   # Without pipefail, as in a terminal.
   on pki bash -c "$(take_blocks migration/keep-the-old-urls-working.1)"
   has_status "$old_url" revoked.pem revoked
   has_status "$old_url" good.pem good
   on pki bash -eo pipefail <<END
-curl -fsS $old_url/ca | cmp - <(openssl x509 -in old-ca/chain.pem -outform DER)
-openssl ocsp -issuer old-ca/chain.pem -cert revoked.pem -no_nonce -reqout request.der
+curl -fsS $old_url/ca | cmp - <(openssl x509 -in demoCA/chain.pem -outform DER)
+openssl ocsp -issuer demoCA/chain.pem -cert revoked.pem -no_nonce -reqout request.der
 curl -fsS -o response.der $old_url/ocsp/\$(base64 -w0 request.der | sed 's|/|%2F|g; s|+|%2B|g; s|=|%3D|g')
-openssl ocsp -respin response.der -CAfile old-ca/chain.pem -resp_text | grep 'Cert Status: revoked'
+openssl ocsp -respin response.der -CAfile demoCA/chain.pem -resp_text | grep 'Cert Status: revoked'
 END
   follow pki migration/move-the-clients.1 | grep good.example.com
 }
@@ -142,9 +141,9 @@ address add 10.0.0.12/24 dev eth0"
 # has_status URL CERTIFICATE good|revoked: whether both URL/ocsp and URL/crl say so.
 has_status() {
   local -A verdict=([good]=': OK' [revoked]='certificate revoked')
-  on pki openssl ocsp -url "$1/ocsp" -CAfile old-ca/chain.pem -issuer old-ca/chain.pem -cert "$2" | grep "^$2: $3" &&
+  on pki openssl ocsp -url "$1/ocsp" -CAfile demoCA/chain.pem -issuer demoCA/chain.pem -cert "$2" | grep "^$2: $3" &&
     on pki curl -fsS -o current.crl "$1/crl" &&
-    grep "${verdict[$3]}" <(on pki openssl verify -crl_check -CRLfile current.crl -CAfile old-ca/chain.pem "$2" 2>&1)
+    grep "${verdict[$3]}" <(on pki openssl verify -crl_check -CRLfile current.crl -CAfile demoCA/chain.pem "$2" 2>&1)
 }
 
 # run_lego DIRECTORY COMMAND…

@@ -18,7 +18,7 @@ test("an import keeps the root's CRLs, and root-list publishes all their entries
     assert.is(await old.served(), undefined);
     assert.not.match(await old.run('cert import @export'), 'warning');
     old.crl('export/old.crl', { '0b': '', '0c': '' }, { flags: EXPIRED });
-    assert.match(await old.run('cert import @export'), /2 revocations .* 1 revocation .* expired/);
+    assert.match(await old.run('cert import @export'), /2 revocations .* expired/);
     assert.equal(await old.served(), ['0a/2']);
     assert.not.match(await old.run('ca root-list --root-key @root.key'), 'warning');
     assert.equal(await old.served(), ['0a/2', '0b/0', '0c/0']);

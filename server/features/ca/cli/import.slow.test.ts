@@ -229,6 +229,17 @@ test('a self-signed issuing CA is renewed with its own key', async () => {
   assert.ok(host.accepts(await host.latest()));
 });
 
+test("a renewal marks easy-rsa's basicConstraints as critical", async () => {
+  const host = new Host('lenient');
+  host.root = host.pki.certify('own', { days: 60, extensions: ['basicConstraints=CA:TRUE'] });
+  host.use('own');
+  await host.start();
+  assert.not.ok(host.accepts(await host.latest()));
+  await host.succeeds('renew');
+  const after = await host.latest();
+  assert.ok(host.accepts(after, after.rootPem));
+});
+
 test('if cert_file cannot be written, the message names it and --output helps', async () => {
   const host = Host.under('readonly', {});
   // Unlike permissions, this also stops root.

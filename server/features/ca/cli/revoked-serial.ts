@@ -82,7 +82,8 @@ async function issuedMistake(
   digits: string,
   serial: string,
 ): Promise<string | undefined> {
-  const mistake = 'was signed by the issuing CA, not by its parent; use akamu revoke';
+  const mistake =
+    'belongs to a certificate of the issuing CA; if you mean that one, use akamu revoke';
   try {
     if (digits.length < SERIAL_DIGITS) {
       await callRoute(config, 'GET /admin/certs/{serial}', { serial }, 'serial');

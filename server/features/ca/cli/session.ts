@@ -347,7 +347,7 @@ export function installedText({
   waitsForNames = waitsFor,
   file,
 }: Installed): string {
-  const what = `${hasNewKey ? 'a new key and ' : ''}a new intermediate certificate`;
+  const what = `${hasNewKey ? 'a new key and ' : ''}a new certificate`;
   const when = delayMs ? `in ${formatDuration(delayMs)}` : 'shortly';
   const next =
     file === undefined

@@ -141,7 +141,7 @@ function start({ answers, file }: Outcome): Lines {
   return [
     `Review ${file.path}, and start the node${needsRoot(answers) ? ' as root' : ''}:`,
     `  ${program} serve${file.option}`,
-    'Or, as root:',
+    'Or install it as a service, as root:',
     `  ${program} service install${file.option} && systemctl enable --now akamu`,
   ];
 }
@@ -168,9 +168,7 @@ function oldUrls({ folder, found: { ca }, config, nowMs }: Outcome): Lines {
     ]);
   const parentUrls = ca.parents.length > 0 ? crlUrlsOf(ca.certificate.extensions) : [];
   return [
-    urls.length > 0
-      ? 'After the import, forward the URLs in the old certificates:'
-      : 'The directory has no unexpired certificates with CRL, OCSP or issuer URLs to forward.',
+    ...(urls.length > 0 ? ['After the import, forward the URLs in the old certificates:'] : []),
     ...forwards,
     ...(urls.length > MAX_URLS ? [`  and ${urls.length - MAX_URLS} more`] : []),
     ...(parentUrls.length > 0 ? ["Keep publishing the parent CA's CRL at:"] : []),

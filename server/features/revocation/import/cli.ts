@@ -38,7 +38,7 @@ export async function importPaths(values: OptionValues, context: Context): Promi
       await importer.finish(paths, indexIssuer);
     });
   } catch (error) {
-    if (!(error instanceof AdminFailure)) throw error;
+    if (!(error instanceof AdminFailure) || error.status === 400) throw error;
     throw new AdminFailure(`${error.message}\nThe import did not finish. It is safe to repeat.`);
   }
   warnOfUnreadIndex(summary, paths);

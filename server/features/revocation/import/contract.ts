@@ -20,6 +20,7 @@ export const SKIP_REASONS = {
   'serial-taken': 'another certificate has this serial number',
   hold: 'a hold, which Akamu cannot release',
   refused: "a parent's CRL that an import cannot apply",
+  'parent-index': 'it belongs to a parent CA',
   unmatched: 'no certificate has this serial number',
   mismatch: 'the certificate with this serial number does not match',
   invalid: 'malformed or unsupported',

@@ -55,7 +55,7 @@ export function uncoveredText({ ca, uncovered }: IssuerCoverage) {
       const date = asOfMs === null ? '' : ` (signed ${formatSecond(asOfMs)})`;
       return `${pluralize(count, 'certificate')}: ${GAP_TEXTS[gap]}${date}`;
     }),
-    fix: 'import a fresh CRL from the old CA. If you cannot get one, run',
+    fix: 'import a fresh CRL from the old CA, or revoke those that you doubt and vouch for the rest. To list them, run',
     command: `akamu cert vouch --ca ${ca}`,
   };
 }

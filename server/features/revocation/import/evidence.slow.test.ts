@@ -1,6 +1,7 @@
 // What an import takes as proof, with the files of `openssl ca` and a real server. Each test continues
 // where the previous one ended.
 
+import { X509Certificate } from 'node:crypto';
 import {
   appendFileSync,
   mkdirSync,
@@ -225,8 +226,8 @@ test('index.txt revokes only the certificates that it matches', async () => {
   const planned = await akamu('cert import pki --dry-run');
   assert.equal(await revokedSerials(), ['05']);
   for (const output of [planned, await akamu('cert import pki')]) {
-    assert.match(output, 'read pki/index.txt: 8 lines, 1 further revocation');
-    assert.match(output, 'pki/index.txt: 07: its subject differs');
+    assert.match(output, 'read pki/index.txt: 8 lines, 1 new revocation');
+    assert.match(output, 'pki/index.txt: 07: /CN=other (the subject differs)');
     assert.match(output, 'pki/index.txt: 08: /CN=mislaid');
     assert.match(output, 'run: akamu cert import pki/index.txt --trust-index default');
   }
@@ -243,6 +244,21 @@ test('--trust-index takes a line without a certificate, but none that contradict
   assert.not.match(await akamu('cert import pki/index.txt'), 'trust-index');
   appendFileSync('pki/index.txt', 'R\t490101000000Z\tsoon\t09\tunknown\t/CN=cut\n');
   assert.match(await akamu('cert import pki/index.txt', 1), 'malformed');
+});
+
+test("a parent's index revokes nothing here, and what its CRL lacks is reported", async () => {
+  const { serialNumber, validTo } = new X509Certificate(read('issuing.pem'));
+  const expiry = new Date(validTo).toISOString().replace(/^\d\d|[-:T]|\.\d+/g, '');
+  const own = `V\t${expiry}\t\t${serialNumber}\tunknown\t/C=CH/O=Example/CN=issuing\n`;
+  const sibling = 'R\t490101000000Z\t240102030405Z\t0A\tunknown\t/CN=sibling\n';
+  writeFileSync('root.txt', sibling + own);
+  const output = await akamu('cert import root.txt alice.pem');
+  assert.match(output, /root.txt: 0a: \/CN=sibling.*sign a fresh CRL with that parent CA/s);
+  assert.not.match(output, 'trust-index');
+  assert.match(await akamu('cert import root.txt --trust-index default', 1), 'to a parent CA');
+  writeFileSync('root.txt', own.replace(/^V(\t\w+\t)/, 'R$1240102030405Z'));
+  assert.match(await akamu('cert import root.txt alice.pem', 1), "in this CA's own chain");
+  assert.equal(await revokedSerials(), ['05', '06', '08']);
 });
 
 test("a subordinate CA is listed, and revoked on its issuer's CRL", async () => {

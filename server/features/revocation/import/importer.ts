@@ -4,21 +4,21 @@
 
 import { IMPORT_PAGE } from '../../../../core/features/revocation/import.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
-import { shellWord } from '../../../../io/printable.ts';
-import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { MAX_ITEM_LENGTH } from './contract.ts';
 import { CoverageReport } from './coverage-report.ts';
 import { DryRun } from './dry-run.ts';
 import { type Entry, filesBelow, isStaleIndex, readEntries } from './files.ts';
-import { isRevokedLine } from './index-file.ts';
-import type { ImportResult } from './schemas.ts';
+import { IndexImporter } from './index-importer.ts';
 import type { Summary } from './summary.ts';
+import { Tally } from './tally.ts';
 
 const MAX_BATCH_LENGTH = 2 * 1024 * 1024;
 
 export class Importer {
   readonly #server: AdminServer;
   readonly #summary: Summary;
+  readonly #tally: Tally;
   readonly #draw: (line: string) => void;
   readonly #dryRun: DryRun | undefined;
   readonly #coverage: CoverageReport;
@@ -29,15 +29,11 @@ export class Importer {
   readonly #crls = new Map<string, string>();
   /** The lines of each index file. */
   readonly #indexes = new Map<string, string[]>();
-  readonly #issuers = new Set<string>();
-  /** What is new in this import, as `type issuer serial`. A CA's directory has several copies. */
-  readonly #imported = new Set<string>();
-  /** Every revocation in this import, new or not, as `issuer serial`. */
-  readonly #revoked = new Set<string>();
 
   constructor(server: AdminServer, summary: Summary, draw: (line: string) => void) {
     this.#server = server;
     this.#summary = summary;
+    this.#tally = new Tally(summary);
     this.#draw = draw;
     this.#dryRun = summary.dryRun ? new DryRun() : undefined;
     this.#coverage = new CoverageReport(summary);
@@ -84,19 +80,15 @@ export class Importer {
       const isError = paths.includes(file) && !accepted.has(file);
       (isError ? errors : warnings).push(`${file}: a CRL was skipped, with all its revocations`);
     }
-    for (const [file, lines] of this.#indexes) {
-      await this.#sendIndex(file, lines, indexIssuer).catch((error: unknown) => {
-        if (!(error instanceof AdminFailure && error.status === 404)) throw error;
-        warnings.push(`${file} was not read, because this server is too old; upgrade it first`);
-      });
-    }
+    const indexes = new IndexImporter(this.#server, this.#tally, this.#draw, this.#dryRun);
+    for (const [file, lines] of this.#indexes) await indexes.send(file, lines, indexIssuer);
     if (indexIssuer !== undefined && this.#indexes.size === 0)
       errors.push(`${paths[0]} is not an index.txt, so --trust-index had no effect`);
-    if (this.#issuers.size === 0) return;
+    if (this.#tally.issuers.size === 0) return;
     this.#draw('checking which certificates the CRLs cover');
-    if (this.#dryRun === undefined) return this.#coverage.fetch(this.#server, this.#issuers);
+    if (this.#dryRun === undefined) return this.#coverage.fetch(this.#server, this.#tally.issuers);
     const valid = [...this.#dryRun.certificates.values()].filter(({ ca, serial }) => {
-      return !this.#revoked.has(`${ca} ${serial}`);
+      return !this.#tally.isRevoked(ca, serial);
     });
     this.#coverage.estimate(valid.filter(({ needsEvidence }) => needsEvidence));
   }
@@ -123,9 +115,14 @@ export class Importer {
       const { file, type, text } = this.#batch[index]!;
       if (type !== 'certificate' && result.ca === undefined)
         this.#summary.warn(`${file}: lines were skipped, with any revocations`);
-      if (type === 'archived revocation') this.#count('revocation', file, result);
-      else this.#count('certificate', file, this.#dryRun?.addCertificate(text, result) ?? result);
-      if (revocation) this.#count('revocation', file, { ...result, outcome: revocation });
+      if (type === 'archived revocation') this.#tally.count('revocation', file, result);
+      else
+        this.#tally.count(
+          'certificate',
+          file,
+          this.#dryRun?.addCertificate(text, result) ?? result,
+        );
+      if (revocation) this.#tally.count('revocation', file, { ...result, outcome: revocation });
     }
     this.#batch = [];
     this.#batchLength = 0;
@@ -148,9 +145,10 @@ export class Importer {
       }
       if (page.parent) {
         this.#summary.addParentCrl(file, page.parent);
+        this.#tally.addParentCrl(Buffer.from(crl, 'base64'));
         return true;
       }
-      for (const result of page.results) this.#count('revocation', file, result);
+      for (const result of page.results) this.#tally.count('revocation', file, result);
       hasInvalidEntry ||= page.results.some(({ outcome }) => outcome === 'invalid');
       if (page.hasHigherNumber) {
         this.#summary.warn(
@@ -158,68 +156,12 @@ export class Importer {
         );
       }
       if (page.next === null) {
-        this.#issuers.add(page.ca!);
+        this.#tally.issuers.add(page.ca!);
         this.#coverage.addCrl(file, page.ca!, Buffer.from(crl, 'base64'), hasInvalidEntry);
         this.#summary.crls++;
         return true;
       }
       offset = page.next;
     }
-  }
-
-  async #sendIndex(
-    file: string,
-    allLines: readonly string[],
-    ca: string | undefined,
-  ): Promise<void> {
-    const { dryRun, revocations } = this.#summary;
-    const importedBefore = revocations.imported;
-    for (let at = 0; at < allLines.length; at += IMPORT_PAGE) {
-      this.#draw(`index lines processed: ${at}`);
-      const lines = allLines.slice(at, at + IMPORT_PAGE);
-      const input = { lines, source: file, ca, dryRun };
-      const page = await callRoute(this.#server, 'POST /admin/import/index', input, 'results');
-      for (const [index, result] of page.results.entries()) {
-        const line = lines[index]!;
-        this.#countLine(file, line, this.#dryRun?.match(line, result) ?? result);
-      }
-    }
-    const imported = revocations.imported - importedBefore;
-    this.#summary.indexFiles.push({ file, lines: allLines.length, imported });
-  }
-
-  #countLine(file: string, line: string, result: ImportResult): void {
-    const { outcome, ca, ...example } = result;
-    if (outcome === 'imported') this.#count('revocation', file, result);
-    // Most lines repeat what the certificates and CRLs have said.
-    if (outcome === 'imported' || outcome === 'known' || outcome === 'expired') return;
-    const [issuer] = this.#issuers.size === 1 ? this.#issuers : [];
-    if (outcome === 'unmatched' && this.#revoked.has(`${issuer} ${result.serial}`)) return;
-    const isRevoked = isRevokedLine(line);
-    const subject = line.split('\t').at(-1)!;
-    const type = isRevoked ? 'revocation' : 'index line';
-    this.#summary.add(type, outcome, { file, detail: subject, ...example });
-    if (isRevoked && outcome === 'mismatch') {
-      this.#summary.warn(
-        `${file} revokes serial numbers that belong to other certificates here; to compare them, run: akamu cert show SERIAL`,
-      );
-    }
-    if (isRevoked && outcome === 'unmatched') {
-      this.#summary.warn(
-        `${file} has revocations without a certificate; if it belongs to this CA, run: akamu cert import ${shellWord(file)} --trust-index ${issuer ?? 'CA'}`,
-      );
-    }
-  }
-
-  #count(type: 'certificate' | 'revocation', file: string, result: ImportResult): void {
-    const { outcome, ca, ...example } = result;
-    const key = `${type} ${ca} ${result.serial}`;
-    if (ca !== undefined) this.#issuers.add(ca);
-    if (outcome === 'imported' || outcome === 'known') {
-      if (type === 'revocation') this.#revoked.add(`${ca} ${result.serial}`);
-      if (this.#imported.has(key)) return;
-    }
-    if (outcome === 'imported') this.#imported.add(key);
-    this.#summary.add(type, outcome, { file, ...example });
   }
 }

@@ -57,10 +57,10 @@ test('a subject matches as each version of OpenSSL writes it', () => {
 test('any other subject or expiry is a mismatch', () => {
   const alice = attribute('commonName', 'alice');
   for (const subject of ['/CN=alice2', '/CN=alic', '/CN=Alice', '/O=alice', '/CN=alice/O=x', '']) {
-    assert.is(differs(subject, alice), 'its subject differs', subject);
+    assert.is(differs(subject, alice), 'the subject differs', subject);
   }
   const later = { serial: '0a', notAfterMs: notAfterMs + 1000, subject: sequence(setOf(alice)) };
-  assert.is(mismatch(line('/CN=alice'), later), 'its expiry differs');
+  assert.is(mismatch(line('/CN=alice'), later), 'the expiry differs');
 });
 
 test.run();

@@ -61,8 +61,8 @@ export function parseIndexLine(line: string): IndexLine {
 
 /** What differs between a line and the certificate with its serial number, if anything. */
 export function mismatch(line: IndexLine, certificate: Indexed): string | undefined {
-  if (!hasSubject(line, certificate)) return 'its subject differs';
-  return line.notAfterMs === certificate.notAfterMs ? undefined : 'its expiry differs';
+  if (!hasSubject(line, certificate)) return 'the subject differs';
+  return line.notAfterMs === certificate.notAfterMs ? undefined : 'the expiry differs';
 }
 
 function parseDate(text: string): number {

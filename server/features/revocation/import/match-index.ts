@@ -9,9 +9,10 @@ import {
   showsRevocation,
 } from '../../../../core/features/acme/records/revoked-serial.ts';
 import type { ImportItem } from '../../../../core/features/revocation/import.ts';
-import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { type Certificate, parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { groupBy } from '../../../api/find.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
+import { isSignedBy } from '../../ca/authority/chain/chain.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import { type IndexLine, mismatch, parseIndexLine } from './index-file.ts';
 import { type ImportIssuer, knownIssuers, ownCertificates } from './issuers.ts';
@@ -28,21 +29,32 @@ export async function matchIndex(
   const loaded = (await records.load(keys)).filter((record) => record !== undefined);
   const stored = groupBy(loaded, ({ id }) => id);
   const own = ownCertificates(authorities);
-  // With several issuers, an earlier revocation of a serial number may be another's.
-  const hasOneIssuer = knownIssuers(authorities).length === 1;
+  const issuers = knownIssuers(authorities);
   return lines.map((line) => {
     if ('outcome' in line) return line;
-    const { serial, revocation } = line;
-    if (own.some((each) => each.serial === serial && mismatch(line, each) === undefined)) {
-      return { serial, outcome: revocation ? 'ca-certificate' : 'known' };
-    }
+    const { serial } = line;
+    const certificate = own.find((each) => each.serial === serial && !mismatch(line, each));
+    if (certificate !== undefined)
+      return { serial, outcome: ownOutcome(line, certificate, issuers) };
     const found = stored.get(serial) ?? [];
     const item = orInvalid<ImportItem>('the line', () => itemOf(line, found, issuer));
     const isUnmatched = 'outcome' in item && item.outcome === 'unmatched';
-    return isUnmatched && hasOneIssuer && found.some(showsRevocation)
+    // With several issuers, an earlier revocation of this serial number may be another's.
+    return isUnmatched && issuers.length === 1 && found.some(showsRevocation)
       ? { serial, outcome: 'known' }
       : item;
   });
+}
+
+/** For a line about a certificate in our own chain. Its signer tells whose index this is. */
+function ownOutcome(
+  { revocation }: IndexLine,
+  certificate: Certificate,
+  issuers: readonly ImportIssuer[],
+): Unchanged['outcome'] {
+  const signers = issuers.flatMap(({ certificates }) => certificates);
+  if (!signers.some((signer) => isSignedBy(certificate, signer))) return 'parent-index';
+  return revocation ? 'ca-certificate' : 'known';
 }
 
 /** `records` are those with its serial number. */
@@ -59,7 +71,7 @@ function itemOf(
   const isOtherIssuer = spec && issuer && !issuer.ids.includes(spec.ca);
   if (detail && !isOtherIssuer) return { serial, outcome: 'mismatch', detail };
   if (notAfterMs <= Date.now()) return { serial, outcome: 'expired' };
-  if (isHeld) return { serial, outcome: 'hold' };
+  if (isHeld) return { serial, outcome: showsRevocation(certificate) ? 'known' : 'hold' };
   const ca = spec && !detail ? spec.ca : issuer?.id;
   if (revocation === undefined) return { serial, outcome: spec && !detail ? 'known' : 'unmatched' };
   requireStorable(serial, revocation.atMs);

@@ -61,11 +61,10 @@ export class Summary {
     if (group.count++ < MAX_EXAMPLES) group.examples.push(example);
   }
 
-  addParentCrl(file: string, { issuer, imported, known, warnings }: ParentCrlResult): void {
+  addParentCrl(file: string, { issuer, imported, warnings }: ParentCrlResult): void {
     this.crls++;
     this.parentCrls.push({ file, issuer });
     this.revocations.imported += imported;
-    this.revocations.known += known;
     for (const warning of warnings) this.warn(`${file}: ${warning}`);
   }
 
@@ -105,7 +104,7 @@ export function summaryText(summary: Summary): string {
 function sourceLines({ crlFiles, parentCrls, indexFiles }: Summary): readonly string[] {
   return [
     ...indexFiles.map(({ file, lines, imported }) => {
-      return `read ${file}: ${pluralize(lines, 'line')}, ${pluralize(imported, 'further revocation')}`;
+      return `read ${file}: ${pluralize(lines, 'line')}, ${pluralize(imported, 'new revocation')}`;
     }),
     ...crlFiles.map(({ file, signedMs, caveat }) => {
       const note = caveat === undefined ? '' : `; only its revocations count, because ${caveat}`;

@@ -11,7 +11,11 @@ import {
   formatSerial,
   isSelfIssued,
 } from '../../../../../io/pki/x509/certificate.ts';
-import { type Extension, findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
+import {
+  type Extension,
+  findExtension,
+  readBasicConstraints,
+} from '../../../../../io/pki/x509/extension-reader.ts';
 import {
   authorityKeyIdentifier,
   basicConstraintsCa,
@@ -34,6 +38,10 @@ export function planRenewal(
   const { issuer, subject, spki, notBeforeMs } = old;
   const oldUrls = extensionsOf(old, URL_EXTENSIONS);
   const copied = old.extensions.map((each) => {
+    // easy-rsa does not mark it as critical, which RFC 5280 §4.2.1.9 requires.
+    if (each.oid === OID.basicConstraints && !each.critical) {
+      return basicConstraintsCa(readBasicConstraints(each.value).pathLength);
+    }
     // Clients would accept only the one parent certificate with that serial, which is replaced.
     const pinned = each.oid === OID.authorityKeyIdentifier ? pinnedSerial(each) : undefined;
     const isStale = pinned && (isSelfIssued(old) || pinned !== parent.certificate.serial);

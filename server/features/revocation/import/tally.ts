@@ -1,0 +1,41 @@
+// Remembers what an import has sent so far, and counts each result once in its summary.
+
+import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import type { ImportResult } from './schemas.ts';
+import type { Summary } from './summary.ts';
+
+export class Tally {
+  readonly summary: Summary;
+  /** The IDs of the issuers that the input belongs to. */
+  readonly issuers = new Set<string>();
+  /** The serial numbers on the CRLs of parent CAs. */
+  readonly revokedByParents = new Set<string>();
+  /** What is new, as `type issuer serial`. A CA's directory has several copies of a certificate. */
+  readonly #imported = new Set<string>();
+  /** Every revocation, new or not, as `issuer serial`. */
+  readonly #revoked = new Set<string>();
+
+  constructor(summary: Summary) {
+    this.summary = summary;
+  }
+
+  count(type: 'certificate' | 'revocation', file: string, result: ImportResult): void {
+    const { outcome, ca, ...example } = result;
+    const key = `${type} ${ca} ${result.serial}`;
+    if (ca !== undefined) this.issuers.add(ca);
+    if (outcome === 'imported' || outcome === 'known') {
+      if (type === 'revocation') this.#revoked.add(`${ca} ${result.serial}`);
+      if (this.#imported.has(key)) return;
+    }
+    if (outcome === 'imported') this.#imported.add(key);
+    this.summary.add(type, outcome, { file, ...example });
+  }
+
+  addParentCrl(der: Uint8Array): void {
+    for (const { serial } of parseCrl(der).revoked) this.revokedByParents.add(serial);
+  }
+
+  isRevoked(ca: string, serial: string): boolean {
+    return this.#revoked.has(`${ca} ${serial}`);
+  }
+}
