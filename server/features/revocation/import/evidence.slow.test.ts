@@ -164,7 +164,7 @@ test('an incomplete CRL gets a warning even without certificates', async () => {
   assert.match(await akamu('cert import crl.pem', 1), 'unknown critical extension 1.3.6.1.4.1');
 });
 
-test('a CRL with an entry that cannot be stored is no evidence', async () => {
+test('a CRL with an entry that cannot be stored covers no certificate', async () => {
   const index = read('pki/index.txt');
   writeFileSync('pki/index.txt', index.replace(/^V(\t\w+\t)/, 'R$1600101000000Z'));
   oldCa('-gencrl -out crl.pem');

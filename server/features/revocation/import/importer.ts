@@ -115,13 +115,9 @@ export class Importer {
       const { file, type, text } = this.#batch[index]!;
       if (type !== 'certificate' && result.ca === undefined)
         this.#summary.warn(`${file}: lines were skipped, with any revocations`);
-      if (type === 'archived revocation') this.#tally.count('revocation', file, result);
-      else
-        this.#tally.count(
-          'certificate',
-          file,
-          this.#dryRun?.addCertificate(text, result) ?? result,
-        );
+      const isRevocation = type === 'archived revocation';
+      const planned = isRevocation ? undefined : this.#dryRun?.addCertificate(text, result);
+      this.#tally.count(isRevocation ? 'revocation' : 'certificate', file, planned ?? result);
       if (revocation) this.#tally.count('revocation', file, { ...result, outcome: revocation });
     }
     this.#batch = [];

@@ -74,7 +74,7 @@ export async function importCrlEntries(
   });
 }
 
-/** An entry that cannot be read may revoke any certificate. An earlier request may have skipped one. */
+/** An entry that cannot be read may revoke any certificate. This request may not have reached it. */
 async function isEvidence(crl: VerifiedCrl): Promise<boolean> {
   for (let at = 0; at < crl.entries.length; at += IMPORT_PAGE) {
     const items = crl.entries.slice(at, at + IMPORT_PAGE).map((entry) => entryItem(crl, entry));

@@ -30,7 +30,7 @@ export class Summary {
   readonly revocations = { imported: 0, known: 0 };
   /** The number of CRLs that were accepted. */
   crls = 0;
-  /** `caveat` says why a CRL is no evidence. */
+  /** `caveat` says why a CRL covers no certificate. */
   readonly crlFiles: { file: string; signedMs: number; caveat?: string }[] = [];
   readonly parentCrls: { file: string; issuer: string }[] = [];
   readonly indexFiles: { file: string; lines: number; imported: number }[] = [];

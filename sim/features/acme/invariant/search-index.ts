@@ -99,6 +99,8 @@ function certificate(record: StoredRecord): Entries {
     'renewed' in record.fields && 'replaced',
     new RegExp(`^group:${group}$`),
     isRevoked && new RegExp(`^revoked-group:${group}$`),
+    // Simulated certificates have no subject and no EKU, so only this mark is derived from them.
+    (owner === 'imported' || spec.operator !== undefined) && 'holder',
   ];
   return {
     columns: { owner, name: names.join(), expiresMs: notAfterMs },
