@@ -115,6 +115,8 @@ const NEED_CREDENTIALS = [
   'POST /admin/certs/create',
   'POST /admin/import/certs',
   'POST /admin/import/crl',
+  'POST /admin/import/index',
+  'POST /admin/import/vouch',
   'POST /admin/gossip/register',
   'POST /admin/gossip/stop-waiting',
   'POST /admin/clock/confirm',

@@ -76,6 +76,7 @@ async function moveFromEasyRsa(): Promise<void> {
   pki.certify('alice', { by: 'vpn', days: 300, extensions });
   await node.start();
   await run('cert import @alice.pem');
+  await run('cert vouch --yes');
   await issue('host');
 }
 
@@ -238,6 +239,7 @@ test('a person whom an earlier release imported is found, and reported while ACM
   ];
   pki.certify('jdoe', { by: 'vpn', days: 300, extensions });
   await run('cert import @jdoe.pem');
+  await run('cert vouch --yes');
   assert.equal(await codes(), ['client-auth-open']);
   await node.stop();
   const database = connectSqlite(node.databaseFile);

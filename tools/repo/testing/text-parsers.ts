@@ -68,6 +68,7 @@ import { readTilePath } from '../../../server/features/issuance-log/resources.ts
 import { parseTrustAnchorId } from '../../../server/features/issuance-log/settings.ts';
 import { readToken } from '../../../server/features/operators/token.ts';
 import { parseDays } from '../../../server/features/retention/limits.ts';
+import { parseIndexLine } from '../../../server/features/revocation/import/index-file.ts';
 import { clientAddress } from '../../../server/http/client-address.ts';
 import { parseProxyHeader } from '../../../server/http/proxy-header.ts';
 import { parseLine } from '../../../server/node/journal/lines.ts';
@@ -155,6 +156,11 @@ export const TEXT_PARSERS: readonly Parser[] = [
   text('serial entry', readSerialEntry, '«a» 1«0» 1« 2»'),
   text('journal line', (line) => parseLine(Buffer.from(line)), '["a","«b»"«,1»]'),
   text('revocation reason', parseReason, 'super«s»eded'),
+  text(
+    'index.txt line',
+    parseIndexLine,
+    'R\t490101000000Z\t240101000000Z\t«00»0A\tunknown\t«/CN=a»«\t»',
+  ),
   text('CSV cell', (cell) => toCsv([[cell]]), '«;»« »«"»=a'),
 
   text(

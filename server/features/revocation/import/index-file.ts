@@ -77,11 +77,11 @@ function hasSubject({ serial, subject: text }: IndexLine, { subject }: Indexed):
   if (attributes.length === 0) return text === '' || serialOf(text) === serial;
   let rest = unescaped(Buffer.from(text));
   for (const { oid, value } of attributes) {
+    const [prefix, label] = /^[/+]([\w.-]+)=/.exec(rest) ?? [];
     // OpenSSL has labels for many more attributes than we do.
-    const label = ATTRIBUTE_LABELS.get(oid) ?? '[\\w.-]+';
-    const [prefix] = new RegExp(`^[/+]${label}=`).exec(rest) ?? [];
+    if (prefix === undefined || label !== (ATTRIBUTE_LABELS.get(oid) ?? label)) return false;
     const content = unescaped(value.content);
-    if (prefix === undefined || !rest.startsWith(content, prefix.length)) return false;
+    if (!rest.startsWith(content, prefix.length)) return false;
     rest = rest.slice(prefix.length + content.length);
   }
   return rest === '';
