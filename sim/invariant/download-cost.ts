@@ -34,7 +34,7 @@ interface Transfer {
 
 export function downloadCost(): Checker {
   const transfersOf = perDisk(() => new Map<string, Transfer>());
-  /** By node: when it last started, or changed which records it holds beyond its vector. */
+  /** By node: when it last started, got another disk, or changed its records beyond its vector. */
   const unsteadyUs: number[] = [];
   const withoutCheckpoints = new Set<number>();
 
@@ -81,6 +81,10 @@ export function downloadCost(): Checker {
       unsteadyUs[node] = atUs;
       if (!hasFeature(world.nodes[node]!, 'checkpoints')) withoutCheckpoints.add(node);
       for (const transfer of transfersOf(node, world).values()) transfer.pending = undefined;
+    },
+    // A delta that is still in flight came from the old disk.
+    disk: ({ node, atUs }) => {
+      unsteadyUs[node] = atUs;
     },
     durable: ({ node, atUs, changes }) => {
       if (changes.some(({ metadata }) => hasAheadKey(metadata))) unsteadyUs[node] = atUs;
