@@ -7,6 +7,7 @@ import type { Refusal } from '../../core/runtime/result.ts';
 import type { Checker } from '../check/checker.ts';
 import { difference, SOME_TEXT } from '../check/difference.ts';
 import { bodyOf } from '../check/response-body.ts';
+import { runsCommand } from '../release/description.ts';
 import type { Versioned } from '../world/release.ts';
 import { type Answered, type Changes, perTransaction, wrongChanges } from './outcome.ts';
 
@@ -62,7 +63,7 @@ export function isInvalidCommand(command: Command): boolean {
 }
 
 export function isUnknownCommand({ release }: Versioned, { kind }: Command): boolean {
-  return release !== undefined && !release.commands.includes(kind);
+  return release !== undefined && !runsCommand(release, kind);
 }
 
 /** Whether a feature gate may be the reason for the response. */

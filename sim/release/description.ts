@@ -18,6 +18,14 @@ export interface AkamuRelease extends WireRelease {
   readonly rekeys: boolean;
 }
 
+/**
+ * Whether a simulated node of this release runs a command. It waits for lost data as the current code
+ * does, so it also has the command that ends that wait.
+ */
+export function runsCommand({ commands }: AkamuRelease, name: string): boolean {
+  return name === 'stop-waiting' || commands.includes(name);
+}
+
 /** By kind, the fields that a release has added or changed. */
 export type FieldChanges = { readonly [kind: string]: Kind['fields'] };
 

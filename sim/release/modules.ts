@@ -12,7 +12,7 @@ import { Registry } from '../../core/runtime/registry.ts';
 import { refusal } from '../../core/runtime/result.ts';
 import type { Transaction as RuntimeTransaction } from '../../core/runtime/transaction.ts';
 import { hasFeature } from '../world/release.ts';
-import type { AkamuRelease } from './description.ts';
+import { type AkamuRelease, runsCommand } from './description.ts';
 
 type Module = RuntimeModule<Akamu>;
 type Transaction = RuntimeTransaction<Akamu>;
@@ -53,7 +53,7 @@ function confined(module: Module, release: AkamuRelease): Module {
   return {
     ...module,
     commands: mapped(commands, (command, name) => {
-      if (!release.commands.includes(name)) return UNKNOWN_COMMAND;
+      if (!runsCommand(release, name)) return UNKNOWN_COMMAND;
       return { ...command, run: confine(command.run) };
     }),
     jobs: mapped(jobs, (job) => ({ ...job, run: confine(job.run) })),
