@@ -2,6 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { statusLifetimeMs } from '../../features/acme/certificates/crl.ts';
 import { Cluster, urlOf } from '../../testing/cluster.ts';
+import { readMissingPeers } from './missing-peers.ts';
 
 /** Nodes `a` and `b` have waited in vain for `old`. */
 function founded(): Cluster {
@@ -56,6 +57,21 @@ test('a node that copies from the founders keeps missing a peer that it lists', 
   }
   cluster.run(2);
   assertMissing(cluster, 'late', true);
+});
+
+test('a founder that has lost its disk withdraws what it announced before', () => {
+  const cluster = founded();
+  cluster.stop('a');
+  cluster.restart('old', {});
+  cluster.run(5);
+  const announced = () => readMissingPeers(cluster.rig('b').database.get('node/a')!);
+  assert.equal(announced(), [urlOf('old')]);
+  cluster.cut('a', 'b');
+  cluster.restart('a', {});
+  cluster.run(5);
+  cluster.heal();
+  cluster.run(25);
+  assert.equal(announced(), []);
 });
 
 test('a peer is no longer missing once no founder lists it', () => {

@@ -11,8 +11,7 @@ const MAX_LENGTH = UNKNOWN_BOUNDS.size - 500;
 
 export class MissingPeers {
   readonly #self: string;
-  /** Undefined until this node's own record has been read. */
-  #own: readonly string[] | undefined;
+  #own: readonly string[] = [];
   /** By the other node that has announced them. */
   readonly #reported = new Map<string, readonly string[]>();
   #isChanged = false;
@@ -22,7 +21,7 @@ export class MissingPeers {
   }
 
   get announced(): readonly string[] {
-    return this.#own ?? [];
+    return this.#own;
   }
 
   get isEmpty(): boolean {
@@ -35,10 +34,13 @@ export class MissingPeers {
     return [...new Set([...this.announced, ...reported])];
   }
 
-  /** Applies the current version of a `node` record. */
+  /**
+   * Applies the current version of a `node` record. After a disk loss or a restore, a peer may return
+   * URLs that this node announced earlier. It takes them back, because no other node withdraws them.
+   */
   observe(record: StoredRecord): void {
     const urls = readMissingPeers(record);
-    if (record.id === this.#self) this.#own ??= urls;
+    if (record.id === this.#self) this.#own = [...new Set([...this.announced, ...urls])];
     else if (urls.length > 0) this.#reported.set(record.id, urls);
     else this.#reported.delete(record.id);
   }
