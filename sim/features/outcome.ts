@@ -6,6 +6,7 @@ import { type Fields, keyText, type StoredRecord } from '../../core/crdt/record.
 import { featureGate } from '../../core/gossip/versions/gates.ts';
 import type { Feature } from '../../core/gossip/versions/protocol.ts';
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
+import { CLOCK_DOUBT } from '../../core/runtime/clock-guard.ts';
 import type { Hooks, Observed } from '../check/checker.ts';
 import { difference } from '../check/difference.ts';
 import { nodeFinding } from '../check/explanation.ts';
@@ -117,6 +118,7 @@ export function perTransaction(judge: Judge): Hooks {
         return undefined;
       },
       write: ({ records, isMerge }, held) => {
+        if (storesOnlyClockDoubt(records, step)) return undefined;
         own = isMerge ? undefined : records;
         if (isMerge || judge.commit === undefined) return undefined;
         const after: Held = (key) =>
@@ -206,6 +208,14 @@ function forRelease(changes: Changes, { node: { release } }: Scene): Changes {
 /** The value of a register, or else the field itself. */
 export function contentOf(field: Json | undefined): Json | undefined {
   return isJsonObject(field) && 'value' in field ? field['value'] : field;
+}
+
+/** Such a commit is no transaction. It follows the one that confirms the clock. */
+function storesOnlyClockDoubt(records: readonly StoredRecord[], { effects }: Observed<'step'>) {
+  if (records.length > 0) return false;
+  return effects.some((each) => {
+    return each.kind === 'persist' && each.records === records && each.metadata?.has(CLOCK_DOUBT);
+  });
 }
 
 function effectsAfter(records: readonly StoredRecord[], { effects }: Observed<'step'>) {
