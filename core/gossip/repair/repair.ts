@@ -112,7 +112,9 @@ export class Repairs {
     if (result === 'complete') this.#advance(state, peer, delta, out);
     const stage = this.#stages.get(peer);
     if (stage === undefined) return this.#dropUnusedSketch(state, monoMs);
-    if (stage.kind === 'full-sync' || !this.#hasSketches(peer))
+    // The membership sees a `node` record only after the commit, and this one may announce sketches.
+    const mayAnnounce = receipt.put.some(({ kind, id }) => kind === 'node' && id === peer);
+    if (stage.kind === 'full-sync' || !(this.#hasSketches(peer) || mayAnnounce))
       return result === 'complete' ? this.#startFullSync(state, peer, out) : state;
     this.#neededMonoMs = monoMs;
     return prepareSketch(state);
