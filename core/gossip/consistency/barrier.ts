@@ -50,6 +50,11 @@ export class Barrier {
     return keyOf(this.#number + 1);
   }
 
+  /** The peers that the running barrier still waits for. */
+  get pending(): Iterable<string> {
+    return this.#running?.pending.keys() ?? [];
+  }
+
   /** Asks for the next barrier to start as soon as it may. */
   enter(): void {
     this.#isWanted = true;
@@ -72,6 +77,12 @@ export class Barrier {
     this.#number++;
     this.#isWanted = false;
     this.#nextMonoMs = monoMs + LIMITS.barrierPauseMs;
+  }
+
+  /** Notes that a pending peer was just sent a request, so that its response counts. */
+  noteRequest(peer: string): void {
+    assert(this.#running?.pending.has(peer) === true, 'a barrier must call only pending peers');
+    this.#running.pending.set(peer, true);
   }
 
   /**

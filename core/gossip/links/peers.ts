@@ -113,6 +113,16 @@ export class Peers {
     out.push({ kind: 'queue', input: { kind: 'sync', peer, url, seen, reason, requestMonoMs } });
   }
 
+  /** Sends the requests of the running barrier that a download has held back. */
+  continueBarrier(monoMs: number, out: Effects): void {
+    for (const peer of this.barrier.pending) {
+      const isIdle = this.#links.to(peer).requestMonoMs === undefined;
+      if (!isIdle || !this.#rounds.beginRequest(peer, monoMs)) continue;
+      this.barrier.noteRequest(peer);
+      this.sync(peer, out);
+    }
+  }
+
   /** Starts the next barrier, if one is wanted and may start. */
   startBarrier(monoMs: number, out: Effects): void {
     if (!this.barrier.mayBegin(monoMs)) return;
