@@ -261,8 +261,9 @@ function denialOf(order: StoredRecord, scene: Scene): string | undefined {
   if (isClosedNow({ get, policy }, order)) return 'the name policy denies it';
   if (spec.profile !== undefined && !policy.profiles?.has(spec.profile))
     return 'its profile was deleted';
-  const isCompromised = get('compromised-key', ORDER.read(order, 'csr')?.spkiHash ?? '');
-  return isCompromised && 'its key was reported as compromised';
+  const report = get('compromised-key', ORDER.read(order, 'csr')?.spkiHash ?? '');
+  // Release 0.1 stores such a record, but knows none of its fields.
+  return report?.fields['made'] === undefined ? undefined : 'its key was reported as compromised';
 }
 
 function hasValidAccount(id: string, { before: get }: Scene): boolean {
