@@ -8,7 +8,7 @@ import { count } from '../../crdt/shape.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../lib/json.ts';
 
 /** Raise it when a release adds to FEATURES. From version 1 on, unknown members are ignored. */
-export const PROTOCOL = 3;
+export const PROTOCOL = 4;
 
 /** Each gated feature, with the first version that supports it. */
 export const FEATURES = {
@@ -38,6 +38,10 @@ export const FEATURES = {
   'certificate-import': 3,
   /** Operators who log in through an identity provider, and cannot be deleted. */
   'single-sign-on': 3,
+  /** Operators issue certificates for URIs, UPNs and any common name. */
+  'identity-names': 4,
+  /** The root key signs CAs that others run. */
+  'subordinate-cas': 4,
 } as const;
 
 export type Feature = keyof typeof FEATURES;
