@@ -34,16 +34,22 @@ export function encodeDeviceName(name: DeviceName): Uint8Array {
   return encode(OTHER_NAME, objectIdentifier(type), explicit(0, value));
 }
 
-/** The device that an otherName names; undefined when it is of another kind. Throws DerError. */
-export function readDeviceName({ content }: DerValue): DeviceName | undefined {
+/** The type of an otherName, and the DER of its value. Throws DerError. */
+export function splitOtherName({ content }: DerValue) {
   const fields = new DerReader(content, 'an otherName');
-  const type = readObjectIdentifier(fields.next(TAG.objectIdentifier, 'its type'), 'an otherName');
-  const value = fields.next(contextTag(0, 'constructed'), 'its value');
+  const oid = readObjectIdentifier(fields.next(TAG.objectIdentifier, 'its type'), 'an otherName');
+  const value = fields.next(contextTag(0, 'constructed'), 'its value').content;
   fields.end();
+  return { oid, value };
+}
+
+/** The device that an otherName names; undefined when it is of another kind. Throws DerError. */
+export function readDeviceName(name: DerValue): DeviceName | undefined {
+  const { oid: type, value } = splitOtherName(name);
   if (type !== PERMANENT_IDENTIFIER && type !== HARDWARE_MODULE_NAME) return undefined;
   const isModule = type === HARDWARE_MODULE_NAME;
   const what = isModule ? 'a HardwareModuleName' : 'a PermanentIdentifier';
-  const parts = readSequence(value.content, what);
+  const parts = readSequence(value, what);
   const before = parts.optional(TAG.objectIdentifier, 'its object identifier');
   const serial = parts.optional(isModule ? TAG.octetString : TAG.utf8String, 'its serial number');
   const oid = before ?? parts.optional(TAG.objectIdentifier, 'its object identifier');

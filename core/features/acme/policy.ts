@@ -61,3 +61,7 @@ export interface Policy {
   readonly fingerprints?: Fingerprints;
   readonly label?: NodeLabel;
 }
+
+export function profileNamed({ profiles }: Policy, name: string | undefined): Profile | undefined {
+  return name === undefined ? undefined : profiles?.get(name);
+}

@@ -22,7 +22,7 @@ export interface IssueRequest {
   readonly proof?: LogProof;
   /** An operator chose the names, so only the key of the CSR counts. */
   readonly isManual?: true;
-  /** The CN of a manual request: one of the identifiers, as the CSR or the operator spelled it. */
+  /** For a manual request without a `cn` identifier: one of its SANs, spelled as requested. */
   readonly commonName?: string | undefined;
 }
 
@@ -40,6 +40,13 @@ export interface LogProof {
 
 /** emailProtection (RFC 5280 §4.2.1.12). */
 export const MAIL_PURPOSE: DottedOid = '1.3.6.1.5.5.7.3.4';
+
+/** serverAuth and anyExtendedKeyUsage. */
+const SERVER_PURPOSES: readonly string[] = ['1.3.6.1.5.5.7.3.1', '2.5.29.37.0'];
+
+export function isForServers(purposes: readonly string[]): boolean {
+  return purposes.some((purpose) => SERVER_PURPOSES.includes(purpose));
+}
 
 /** RFC 5280 §4.2.1.3: the key usages that a leaf can have. */
 export const LEAF_KEY_USAGES = [

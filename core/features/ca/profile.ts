@@ -8,7 +8,7 @@ export interface Profile {
   /** Shown on the start page. */
   readonly description: string;
   readonly terms: CertificateTerms;
-  /** `dns:` or `ip:` plus a regular expression. One must match the whole name, unless empty. */
+  /** One must match each name (name-patterns.ts). If empty, all but identities are allowed. */
   readonly allowedIdentifiers: readonly string[];
   /** The EAB key IDs and account ids that may use it. If both are empty, any account may. */
   readonly allowedBindings: readonly string[];

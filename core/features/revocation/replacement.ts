@@ -5,6 +5,7 @@
 
 import { storedStatus } from '../../crdt/fields.ts';
 import type { Draft, StoredRecord } from '../../crdt/record.ts';
+import type { Identifier } from '../../lib/names/identifier.ts';
 import { CERTIFICATE } from '../acme/records/kinds.ts';
 import { recallOf, recallStartMs } from '../acme/records/recall.ts';
 import { certificateSpec, issuedMsOf } from '../acme/records/records.ts';
@@ -14,6 +15,8 @@ import { IMPORTED } from '../ca/imported.ts';
 export interface Candidate {
   readonly id: string;
   readonly fleet: string;
+  /** The fleets of the imported certificates that it can replace, which have no account. */
+  readonly importedFleets: readonly string[];
   readonly issuedMs: number;
   readonly notAfterMs: number;
   readonly recalledMs: number | undefined;
@@ -26,7 +29,8 @@ export function candidateOf(record: StoredRecord, nowMs: number): Candidate {
   const recall = recallOf(record);
   return {
     id: record.id,
-    fleet: [account, ...identifiers.map(({ value }) => value).sort()].join(' '),
+    fleet: fleetOf(account, identifiers),
+    importedFleets: account === IMPORTED ? [] : importedFleetsOf(identifiers),
     issuedMs: issuedMsOf(record),
     notAfterMs,
     recalledMs: recall && recallStartMs(recall),
@@ -42,12 +46,25 @@ export function findReplaced(candidates: readonly Candidate[]): readonly string[
     if (!fleets.has(one.fleet)) fleets.set(one.fleet, []);
     fleets.get(one.fleet)!.push(one);
   }
-  // An imported certificate has no account, so its successor can be of any.
   for (const one of candidates.filter(({ recalledMs }) => recalledMs === undefined)) {
-    const imported = one.fleet.replace(/^\S+/, IMPORTED);
-    if (imported !== one.fleet) fleets.get(imported)?.push(one);
+    for (const fleet of one.importedFleets) fleets.get(fleet)?.push(one);
   }
   return [...fleets.values()].flatMap(replacedInFleet);
+}
+
+/** An import changes the case of a common name that it takes for a hostname. */
+function fleetOf(account: string, names: readonly Identifier[]): string {
+  const values = names.map(({ value }) => (account === IMPORTED ? value.toLowerCase() : value));
+  return [account, ...values.sort()].join(' ');
+}
+
+/** An import stores the common name only if there are no SANs, and older nodes skip UPNs. */
+function importedFleetsOf(names: readonly Identifier[]): readonly string[] {
+  const fleets = [names, names.filter(({ type }) => type !== 'upn')].map((known) => {
+    const altNames = known.filter(({ type }) => type !== 'cn');
+    return fleetOf(IMPORTED, altNames.length > 0 ? altNames : known);
+  });
+  return [...new Set(fleets)];
 }
 
 function replacedInFleet(fleet: readonly Candidate[]): readonly string[] {

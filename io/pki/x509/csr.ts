@@ -14,6 +14,7 @@ import {
   sortIdentifiers,
 } from '../../../core/lib/names/identifier.ts';
 import { canonicalIp } from '../../../core/lib/names/ip-address.ts';
+import { ACME_TYPES } from '../../../core/lib/names/name-types.ts';
 import type { CsrInfo } from '../../../core/lib/primitives.ts';
 import {
   type CsrParts,
@@ -155,7 +156,7 @@ function readRequested(attributes: readonly Field[]): {
       'the extensions of the CSR are not valid DER, so its names cannot be read; create a new CSR',
     );
   }
-  const names = altName === undefined ? [] : readAltNames(altName, 'the CSR');
+  const names = altName === undefined ? [] : readAltNames(altName, 'the CSR', ACME_TYPES);
   // Only S/MIME uses the requested keyUsage.
   const isForMail = names.some(({ type }) => type === 'email');
   const usage = isForMail ? singleExtension(extensions, OID.keyUsage) : undefined;

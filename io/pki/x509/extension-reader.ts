@@ -1,13 +1,7 @@
 // Parses X.509 extensions (RFC 5280 §4.2) in certificates and CSRs.
 // Invariant: duplicate extensions are rejected (RFC 5280 §4.2), and names are canonicalized.
 
-import {
-  type Identifier,
-  readDnsName,
-  readIdentifier,
-  readIpAddress,
-} from '../../../core/lib/names/identifier.ts';
-import { bytesToIp } from '../../../core/lib/names/ip-address.ts';
+import type { Identifier, IdentifierType } from '../../../core/lib/names/identifier.ts';
 import { contextTag, TAG } from '../der.ts';
 import {
   type DerValue,
@@ -18,8 +12,8 @@ import {
   readSequence,
   readSmallInteger,
 } from '../der-reader.ts';
-import { OTHER_NAME, readDeviceName } from '../device-name.ts';
-import { GENERAL_NAME, KEY_USAGE, type KeyUsage } from './extensions.ts';
+import { KEY_USAGE, type KeyUsage } from './extensions.ts';
+import { readGeneralName } from './general-name.ts';
 import { dottedOid, OID, type Oid } from './oids.ts';
 import { refuse } from './refusal.ts';
 
@@ -32,16 +26,6 @@ export interface Extension {
   /** The whole Extension. */
   readonly bytes: Uint8Array;
 }
-
-/** The GeneralName choices by tag, for error messages. */
-export const GENERAL_NAME_TYPES: ReadonlyMap<number, string> = new Map([
-  [OTHER_NAME, 'otherName'],
-  [contextTag(3, 'constructed'), 'x400Address'],
-  [contextTag(4, 'constructed'), 'directoryName'],
-  [contextTag(5, 'constructed'), 'ediPartyName'],
-  [contextTag(6, 'primitive'), 'uniformResourceIdentifier'],
-  [contextTag(8, 'primitive'), 'registeredID'],
-]);
 
 /** Extensions ::= SEQUENCE OF Extension, as DER. Throws Refusal or DerError. */
 export function readExtensions(der: Uint8Array, what: string): Extension[] {
@@ -60,11 +44,11 @@ export function findExtension(list: readonly Extension[], name: Oid): Extension 
   return list.find(({ oid }) => oid === wanted);
 }
 
-/** The names in a subjectAltName extension value, in order. */
-export function readAltNames(value: Uint8Array, what: string): Identifier[] {
+/** The names in a subjectAltName extension value, in order. They must have one of `types`. */
+export function readAltNames(value: Uint8Array, what: string, types?: readonly IdentifierType[]): Identifier[] {
   const names = readChildren(readDer(value, TAG.sequence, 'subjectAltName'), 'subjectAltName');
   if (names.length === 0) refuse(`the subjectAltName of ${what} is empty; add the names to it`);
-  return names.map((name) => readGeneralName(name, what));
+  return names.map((name) => readGeneralName(name, what, types));
 }
 
 /** The URLs in authorityInfoAccess (RFC 5280 §4.2.2.1). Throws Refusal or DerError. */
@@ -134,33 +118,4 @@ function readExtension(member: DerValue, what: string): Extension {
 /** Some CAs encode TRUE as BER allows, not as 0xff. */
 export function isTrue(flag: DerValue | undefined): boolean {
   return flag?.content.some((byte) => byte !== 0) ?? false;
-}
-
-export function readGeneralName(name: DerValue, what: string): Identifier {
-  const { tag, content } = name;
-  if (tag === GENERAL_NAME.dns) {
-    const reading = readDnsName(String.fromCharCode(...content.subarray(0, 512)));
-    if (reading.ok) return reading.value;
-    return refuse(`a dNSName in the subjectAltName of ${what} is invalid: ${reading.reason}`);
-  }
-  if (tag === GENERAL_NAME.email) {
-    const value = String.fromCharCode(...content.subarray(0, 512));
-    const reading = readIdentifier({ type: 'email', value });
-    if (reading.ok) return reading.value;
-    return refuse(`an rfc822Name in the subjectAltName of ${what} is invalid: ${reading.reason}`);
-  }
-  if (tag === GENERAL_NAME.ip) {
-    if (content.length === 4 || content.length === 16) {
-      const reading = readIpAddress(bytesToIp(content));
-      if (reading.ok) return reading.value;
-    }
-    return refuse(`an iPAddress in the subjectAltName of ${what} is not 4 or 16 bytes`);
-  }
-  const device = tag === OTHER_NAME ? readDeviceName(name) : undefined;
-  if (device !== undefined) return device;
-  const type = GENERAL_NAME_TYPES.get(tag) ?? `unknown (tag ${tag})`;
-  return refuse(
-    `the subjectAltName of ${what} has a name of type ${type}; ` +
-      'only dNSName, iPAddress and rfc822Name are supported',
-  );
 }

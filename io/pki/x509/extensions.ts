@@ -3,12 +3,11 @@
 // Never here: which certificate gets which extension (server/features/ca/authority/profile.ts), reading
 // (extension-reader.ts).
 
-import { isDevice } from '../../../core/lib/names/device.ts';
 import type { Identifier } from '../../../core/lib/names/identifier.ts';
-import { ipToBytes } from '../../../core/lib/names/ip-address.ts';
 import type { DottedOid } from '../../../core/lib/x509.ts';
 import {
   boolean,
+  characterString,
   contextTag,
   encode,
   explicit,
@@ -18,7 +17,7 @@ import {
   octetString,
   sequence,
 } from '../der.ts';
-import { encodeDeviceName } from '../device-name.ts';
+import { generalName } from './general-name.ts';
 import { encodedOid, type Oid, type OidName } from './oids.ts';
 
 /** Bit numbers of keyUsage (RFC 5280 §4.2.1.3) that this CA sets. */
@@ -112,17 +111,6 @@ export function authorityInfoAccess(urls: { ocsp?: string; caIssuers?: string })
   return extension('authorityInfoAccess', 'not critical', sequence(...descriptions));
 }
 
-export function generalName(name: Identifier): Uint8Array {
-  if (isDevice(name)) return encodeDeviceName(name);
-  return name.type === 'dns' || name.type === 'email'
-    ? encode(GENERAL_NAME[name.type], ascii(name.value))
-    : encode(GENERAL_NAME.ip, ipToBytes(name.value)!);
-}
-
 function uri(url: string): Uint8Array {
-  return encode(GENERAL_NAME.uri, ascii(url));
-}
-
-function ascii(text: string): Uint8Array {
-  return Uint8Array.from(text, (character) => character.charCodeAt(0));
+  return characterString(GENERAL_NAME.uri, url);
 }

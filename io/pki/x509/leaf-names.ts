@@ -10,19 +10,18 @@ import { sanitizeLine } from '../../printable.ts';
 import { TAG } from '../der.ts';
 import { type DerValue, readChildren, readDer } from '../der-reader.ts';
 import { type Certificate, isCaCertificate } from './certificate.ts';
-import { findExtension, readGeneralName } from './extension-reader.ts';
-import { GENERAL_NAME } from './extensions.ts';
+import { findExtension } from './extension-reader.ts';
+import { rawName } from './general-name.ts';
 import { commonNamesOf } from './name.ts';
 import { unlessMalformed } from './refusal.ts';
 
-const TEXT_TAGS: readonly number[] = [GENERAL_NAME.dns, GENERAL_NAME.email, GENERAL_NAME.uri];
 const MAX_LENGTH = 250;
 
 /** The SANs, or the common name if none of them can be read or it is a CA. Throws DerError. */
 export function leafNames(certificate: Certificate): readonly Identifier[] {
   const { extensions, subject } = certificate;
   const commonNames = unlessMalformed(() => commonNamesOf(subject, 'the subject')) ?? [];
-  // Whoever controls a host of the same name must not be able to revoke a CA.
+  // An ACME client that controls a host of the same name must not be able to revoke a CA.
   if (isCaCertificate(certificate)) return [...new Set(commonNames)].map(otherName);
   const what = 'subjectAltName';
   const extension = findExtension(extensions, what);
@@ -33,9 +32,10 @@ export function leafNames(certificate: Certificate): readonly Identifier[] {
 }
 
 function altName(value: DerValue): Identifier | undefined {
-  const name = unlessMalformed(() => readGeneralName(value, 'the certificate'));
-  if (name !== undefined || !TEXT_TAGS.includes(value.tag)) return name;
-  return otherName(Buffer.from(value.content).toString('latin1'));
+  const raw = unlessMalformed(() => rawName(value));
+  if (raw === undefined) return undefined;
+  const reading = readIdentifier({ type: raw.type, value: raw.text });
+  return reading.ok ? reading.value : otherName(raw.text);
 }
 
 function commonName(value: string): Identifier {

@@ -2,6 +2,7 @@
 // Invariant: a check is a pure function of the text, and never quotes text that may be a secret.
 // Never here: constraints between settings.
 
+import { IDENTIFIER_TYPES, isIdentifierType } from '../../../core/lib/names/name-types.ts';
 import { isIP } from 'node:net';
 import { NODE_NAME } from '../../../core/gossip/versions/announcements.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
@@ -172,7 +173,7 @@ const FORMATS: Readonly<Record<FormatName, Check>> = {
   'identifier-pattern': require_(
     isIdentifierPattern,
     'is not an identifier pattern',
-    'use "dns:" or "ip:" followed by a regular expression, such as "dns:.*\\\\.example\\\\.com"',
+    `use a type (${IDENTIFIER_TYPES.join(', ')}), a colon and a regular expression, such as "dns:.*\\\\.example\\\\.com"`,
   ),
 };
 
@@ -349,10 +350,8 @@ function isHmacKey(text: string): boolean {
 }
 
 function isIdentifierPattern(text: string): boolean {
-  const pattern = /^(?:dns|ip|email|permanent-identifier|hardware-module):(.{1,200})$/.exec(
-    text,
-  )?.[1];
-  if (pattern === undefined) return false;
+  const [, type, pattern] = /^([a-z-]+):(.{1,200})$/.exec(text) ?? [];
+  if (!isIdentifierType(type)) return false;
   try {
     return new RegExp(`^(?:${pattern})$`, 'u') instanceof RegExp;
   } catch {

@@ -7,7 +7,7 @@ import { registerMember } from '../../../crdt/fields.ts';
 import { first } from '../../../crdt/lattice.ts';
 import type { Draft } from '../../../crdt/record.ts';
 import type { JsonObject } from '../../../lib/json.ts';
-import { isDevice } from '../../../lib/names/device.ts';
+import { NAME_TYPES } from '../../../lib/names/name-types.ts';
 import { type Identifier, isWildcard } from '../../../lib/names/identifier.ts';
 import { formatTime } from '../../../lib/time.ts';
 import { throttleOf } from '../../../runtime/throttle.ts';
@@ -292,22 +292,25 @@ function shownChallenges(authorization: Draft, spec: AuthorizationSpec): readonl
   return decided.length > 0 ? decided : spec.challenges;
 }
 
-/**
- * The challenges to offer. Wildcards require DNS, IP addresses rule it out (RFC 8738 §7), devices
- * require attestation, and email addresses require an email reply.
- */
+/** The challenges to offer. Only DNS proves a wildcard, or the subdomains of a name. */
 function challengesFor(
   policy: Policy,
   identifier: Identifier,
   subdomains: boolean,
 ): readonly OfferedType[] {
-  if (isDevice(identifier)) return ['device-attest-01'];
-  if (identifier.type === 'email') return ['email-reply-00'];
-  const fits = (type: ChallengeType): boolean => {
-    if (isWildcard(identifier) || subdomains) return isForDomains(type);
-    return identifier.type === 'dns' || !isForDomains(type);
-  };
-  return policy.challengeTypes.filter(fits);
+  const { challenges } = NAME_TYPES[identifier.type];
+  switch (challenges) {
+    case 'dns-or-connection':
+      return isWildcard(identifier) || subdomains
+        ? policy.challengeTypes.filter(isForDomains)
+        : policy.challengeTypes;
+    case 'connection':
+      return policy.challengeTypes.filter((type) => !isForDomains(type));
+    case 'none':
+      return [];
+    default:
+      return [challenges];
+  }
 }
 
 function validSelection(tx: Transaction, account: string, value: string): Selection {

@@ -7,6 +7,7 @@ import { registerMember } from '../../../crdt/fields.ts';
 import type { Draft } from '../../../crdt/record.ts';
 import type { Json } from '../../../lib/json.ts';
 import { type Identifier, identifierKey, isWildcard } from '../../../lib/names/identifier.ts';
+import { hostOf, NAME_TYPES } from '../../../lib/names/name-types.ts';
 import type { IssueRequest } from '../../ca/issuance.ts';
 import { caById } from '../../ca/policy.ts';
 import { accountUrl } from '../accounts/account-url.ts';
@@ -55,9 +56,12 @@ function questionFor(
   caaIdentities: readonly string[],
   type?: AttemptedType,
 ): CaaQuestion[] {
-  if (name.type !== 'dns' && name.type !== 'email') return [];
-  const wildcard = isWildcard(name);
-  const identifier = { type: name.type, value: wildcard ? name.value.slice(2) : name.value };
+  const { caa } = NAME_TYPES[name.type];
+  const host = hostOf(name);
+  if (caa === undefined || host?.type !== 'dns') return [];
+  const wildcard = isWildcard(host);
+  const domain = { ...host, value: wildcard ? host.value.slice(2) : host.value };
+  const identifier = caa === 'issuemail' ? { type: name.type, value: name.value } : domain;
   return [{ identifier, wildcard, ...(type && { type }), accountUrl, caaIdentities }];
 }
 

@@ -12,8 +12,8 @@ import {
   unsupported,
 } from '../../../lib/names/identifier.ts';
 import { mappedIpv4 } from '../../../lib/names/ip-address.ts';
-import { domainOf } from '../../../lib/names/mail-address.ts';
 import { chainConstraintError } from '../../../lib/names/name-constraints.ts';
+import { hostOf, NAME_TYPES } from '../../../lib/names/name-types.ts';
 import type { CertificateTerms, IssueProblem } from '../../ca/issuance.ts';
 import type { CaPolicy } from '../../ca/policy.ts';
 import { caById } from '../../ca/policy.ts';
@@ -24,8 +24,9 @@ import { COMPROMISED } from '../certificates/compromise.ts';
 import { aLabelError } from '../orders/a-label.ts';
 import { caForProfile, issuerDenial, profileDenial } from '../orders/profile.ts';
 import { imposedProfile, ruleViolation } from '../orders/rules.ts';
-import type { Policy } from '../policy.ts';
+import { type Policy, profileNamed } from '../policy.ts';
 import type { AccountStatus } from '../records/records.ts';
+import { type Applicant, combinationError, identityError, isIdentity, patternError } from './identities.ts';
 
 export interface Denial {
   readonly problem: IssueProblem;
@@ -39,9 +40,9 @@ export interface SubjectKey {
   readonly isCompromised: boolean;
 }
 
-/** A certificate for an ACME order. Undefined stands for a record that is missing or unreadable. */
+/** For an ACME order or an operator. Undefined stands for a record that is missing or unreadable. */
 export interface OrderApplication {
-  readonly for: 'order';
+  readonly for: 'order' | 'manual';
   readonly policy: Policy;
   readonly ca: string;
   readonly identifiers: readonly Identifier[];
@@ -76,7 +77,7 @@ export function gate(
   application: OrderApplication | OwnApplication,
   nowMs: number,
 ): Denial | undefined {
-  if (application.for === 'order') return orderDenial(application, nowMs);
+  if ('policy' in application) return orderDenial(application, nowMs);
   return caDenial(application.ca, nowMs) ?? ownDenial(application);
 }
 
@@ -124,22 +125,42 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
     return { problem: 'unauthorized', detail };
   }
   if (identifiers.length === 0) return rejected('the order has no identifiers');
+  const chosen = profileNamed(policy, profile);
+  const identities = identifiers.filter((name) => {
+    return application.for === 'manual' && isIdentity(name, chosen);
+  });
+  const others = identifiers.filter((name) => !identities.includes(name));
   const issuer = profile === undefined ? ca : caForProfile(ca);
-  for (const name of identifiers) {
+  for (const name of others) {
     const error = identifierError(name, readCertifiable(policy, issuer, account.record, name));
     if (error !== undefined) return rejected(error);
   }
-  const imposed = imposedProfile(policy, account.record, account.eabKey);
+  const imposed = imposedProfile(policy, account.record, account.eabKey, profile);
   if (imposed !== undefined && imposed !== profile) {
     const detail = `this account must use the profile "${imposed}"; create a new order`;
     return { problem: 'invalidProfile', detail };
   }
   const unfit =
-    profile === undefined ? undefined : profileDenial(policy, profile, account.record, identifiers);
+    profile === undefined ? undefined : profileDenial(policy, profile, account.record, others);
   const detail = unfit ?? issuerDenial(policy, ca, profile);
   if (detail !== undefined) return { problem: 'invalidProfile', detail };
+  const denial = identityDenial({ policy, ca, account: account.record, profile }, identities);
+  if (denial !== undefined) return denial;
   const badKey = keyError(application);
   return badKey === undefined ? caDenial(ca, nowMs) : { problem: 'badCSR', detail: badKey };
+}
+
+function identityDenial(applicant: Applicant, names: readonly Identifier[]): Denial | undefined {
+  for (const name of names) {
+    const invalid = identifierError(name, NAME_TYPES[name.type].read(name.value));
+    if (invalid !== undefined) return rejected(invalid);
+    const detail = patternError(applicant, name);
+    if (detail !== undefined) return { problem: 'invalidProfile', detail };
+    const error = aliasError(name) ?? identityError(applicant, name);
+    if (error !== undefined) return rejected(error);
+  }
+  const error = combinationError(names);
+  return error === undefined ? undefined : rejected(error);
 }
 
 /** A server certificate names hosts, and an operator's certificate names nothing. */
@@ -166,13 +187,13 @@ function identifierError(name: Identifier, reading: IdentifierReading): string |
 }
 
 /** Rejects a second spelling of another name, which would get past the rules for that name. */
-function aliasError({ type, value }: Identifier): string | undefined {
-  if (type === 'ip') {
-    const ipv4 = mappedIpv4(value);
-    return ipv4 && `"${value}" is an IPv4-mapped address; order "${ipv4}" instead`;
+function aliasError(name: Identifier): string | undefined {
+  const host = hostOf(name);
+  if (host?.type === 'ip') {
+    const ipv4 = mappedIpv4(host.value);
+    return ipv4 && `"${name.value}" is an IPv4-mapped address; order "${ipv4}" instead`;
   }
-  if (type !== 'dns' && type !== 'email') return undefined;
-  const labels = (type === 'dns' ? value : domainOf(value)).split('.');
+  const labels = host?.value.split('.') ?? [];
   return labels.map(aLabelError).find((reason) => reason !== undefined);
 }
 
@@ -187,7 +208,7 @@ function caError(ca: CaPolicy, name: Identifier): string | undefined {
 
 function keyError({ policy, profile, terms, key }: OrderApplication): string | undefined {
   if (key === undefined) return 'the CSR cannot be parsed; create a new order';
-  const current = profile === undefined ? undefined : policy.profiles?.get(profile)?.terms;
+  const current = profileNamed(policy, profile)?.terms;
   const wanted = [terms?.keyTypes, current?.keyTypes].find((types) => {
     return types !== undefined && !types.includes(key.keyType);
   });

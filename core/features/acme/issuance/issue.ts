@@ -98,7 +98,7 @@ export function manualDenial(tx: Transaction, manual: ManualRequest): Denial | u
   const { ca, identifiers, terms } = request;
   const account = { record: MANUAL_ACCOUNT, status: 'valid' } as const;
   const key = { ...manual.key, isCompromised: !!compromiseRefusal(tx, manual.key.spkiHash) };
-  return gate({ for: 'order', policy, ca, identifiers, account, profile, terms, key }, now.wallMs);
+  return gate({ for: 'manual', policy, ca, identifiers, account, profile, terms, key }, now.wallMs);
 }
 
 /** Loads the records that the gate reads for these orders in two batches, instead of one by one. */

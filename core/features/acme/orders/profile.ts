@@ -5,8 +5,10 @@
 import { compareText } from '../../../crdt/canonical.ts';
 import { registerMember } from '../../../crdt/fields.ts';
 import type { Draft } from '../../../crdt/record.ts';
-import { type Identifier, identifierKey } from '../../../lib/names/identifier.ts';
+import type { Identifier } from '../../../lib/names/identifier.ts';
+import { ACME_TYPES } from '../../../lib/names/name-types.ts';
 import { type CertificateTerms, MAIL_PURPOSE } from '../../ca/issuance.ts';
+import { hasPatternFor, matchesPattern } from '../../ca/name-patterns.ts';
 import type { CaPolicy } from '../../ca/policy.ts';
 import { caById, issuingCa } from '../../ca/policy.ts';
 import type { Profile, Scope } from '../../ca/profile.ts';
@@ -102,7 +104,7 @@ export function chosenIssuer(
 ): { readonly ca: CaPolicy; readonly choice: Choice | undefined } {
   const { tx, policy, scope = {} } = call;
   if (!takesOrders(policy, scope)) throw problem('malformed', notIssuing(scope), { status: 403 });
-  const imposed = imposedProfile(policy, account, eabRecordOf(tx, account));
+  const imposed = imposedProfile(policy, account, eabRecordOf(tx, account), requested);
   const name = imposed ?? requested;
   const ca = name === undefined ? defaultIssuerIn(policy, scope) : undefined;
   if (ca !== undefined) return { ca, choice: undefined };
@@ -196,10 +198,7 @@ function profileMismatch(
     return problem('invalidProfile', detail);
   }
   if (allowedIdentifiers.length === 0) return undefined;
-  const patterns = allowedIdentifiers.map(patternOf);
-  const odd = identifiers.filter((identifier) => {
-    return !patterns.some((pattern) => pattern.test(identifierKey(identifier)));
-  });
+  const odd = identifiers.filter((identifier) => !matchesPattern(allowedIdentifiers, identifier));
   if (odd.length === 0) return undefined;
   const detail = `the profile "${name}" does not allow ${odd.map(({ value }) => value).join(', ')}`;
   const subproblems = odd.map((identifier) => ({
@@ -242,16 +241,17 @@ export function isRestricted({ allowedBindings, allowedAccounts }: Profile): boo
   return allowedBindings.length + allowedAccounts.length > 0;
 }
 
+/** Whether a profile allows any name that an ACME client can order. */
+export function hasAcmeNames({ allowedIdentifiers: patterns, terms }: Profile): boolean {
+  const isForMail = terms.purposes.includes(MAIL_PURPOSE);
+  const types = ACME_TYPES.filter((type) => type !== 'email' || isForMail);
+  return patterns.length === 0 || types.some((type) => hasPatternFor(patterns, type));
+}
+
 function mayChoose(profile: Profile, account: Draft): boolean {
   if (!isRestricted(profile)) return true;
   const { allowedBindings, allowedAccounts } = profile;
   const kid = registerMember(account, 'eab', 'kid');
   const isBound = typeof kid === 'string' && allowedBindings.includes(kid);
   return isBound || allowedAccounts.includes(account.id);
-}
-
-/** The type precedes the first colon. The rest must match the whole value. */
-function patternOf(text: string): RegExp {
-  const colon = text.indexOf(':');
-  return new RegExp(`^${text.slice(0, colon)}:(?:${text.slice(colon + 1)})$`, 'u');
 }

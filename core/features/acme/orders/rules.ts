@@ -7,16 +7,20 @@ import type { Draft } from '../../../crdt/record.ts';
 import { featureGate } from '../../../gossip/versions/gates.ts';
 import { LIMITS } from '../../../lib/limits.ts';
 import { type Identifier, identifierKey } from '../../../lib/names/identifier.ts';
-import { domainOf, mailboxOf } from '../../../lib/names/mail-address.ts';
-import { constraintViolation } from '../../../lib/names/name-constraints.ts';
+import { mailboxOf } from '../../../lib/names/mail-address.ts';
+import { constraintViolation, type NameConstraints } from '../../../lib/names/name-constraints.ts';
+import { hostOf } from '../../../lib/names/name-types.ts';
 import { DAY_MS } from '../../../lib/time.ts';
 import { throttleOf } from '../../../runtime/throttle.ts';
+import { identityTypesOf } from '../../ca/name-patterns.ts';
+import type { Profile } from '../../ca/profile.ts';
 import type { Transaction } from '../app.ts';
 import type { Rules } from '../contract/rules.ts';
 import { ACME_LIMITS } from '../limits.ts';
-import type { Policy } from '../policy.ts';
+import { type Policy, profileNamed } from '../policy.ts';
 import { ACCOUNT, eabPolicyOf } from '../records/kinds.ts';
 import { nameRateKey, PREAUTH_PREFIX, type RateKey } from '../records/rates.ts';
+import { MANUAL } from '../records/records.ts';
 import type { Call } from '../request.ts';
 import { ratesOf } from '../state.ts';
 import { type Problem, problem } from '../web/problem.ts';
@@ -38,10 +42,18 @@ export function imposedProfile(
   policy: Policy,
   account: Draft,
   eabKey: Draft | undefined,
+  requested: string | undefined,
 ): string | undefined {
+  if (account.id === MANUAL && isOperatorsChoice(profileNamed(policy, requested))) return undefined;
   const own = rulesFor(policy, account).find((one) => one !== policy.rules && one.profile);
   const ofKey = ACCOUNT.read(account, 'eab')?.profile ?? eabPolicyOf(eabKey).profile;
   return own?.profile ?? ofKey ?? policy.rules?.profile;
+}
+
+/** A profile for identities that lists operators would be useless if an imposed one ruled it out. */
+function isOperatorsChoice(profile: Profile | undefined): boolean {
+  if (!profile?.allowedAccounts.includes(MANUAL)) return false;
+  return identityTypesOf(profile.allowedIdentifiers).length > 0;
 }
 
 /** Logs a warning if the config file imposes a profile that some nodes cannot know about. */
@@ -63,17 +75,25 @@ export function ruleViolation(
   account: Draft,
   name: Identifier,
 ): string | undefined {
-  const all = rulesFor(policy, account);
-  const permitted = all.find((rules) => rules.permitted !== undefined)?.permitted;
-  const excluded = all.map((rules) => rules.excluded);
-  const limits = [
-    ...(permitted === undefined ? [] : [{ permitted, excluded: {} }]),
-    ...excluded.map((subtrees) => ({ permitted: {}, excluded: subtrees })),
-  ];
-  // An email address is matched by its domain.
-  const matched: Identifier =
-    name.type === 'email' ? { type: 'dns', value: domainOf(name.value) } : name;
-  const violation = constraintViolation(limits, matched);
+  const permitted = rulesFor(policy, account).find((rules) => rules.permitted)?.permitted ?? {};
+  return (
+    policyViolation([{ permitted, excluded: {} }], name) ?? exclusionViolation(policy, account, name)
+  );
+}
+
+/** Like `ruleViolation`, but only the denied names count. */
+export function exclusionViolation(
+  policy: Policy,
+  account: Draft,
+  name: Identifier,
+): string | undefined {
+  const limits = rulesFor(policy, account).map(({ excluded }) => ({ permitted: {}, excluded }));
+  return policyViolation(limits, name);
+}
+
+function policyViolation(limits: readonly NameConstraints[], name: Identifier): string | undefined {
+  const host = hostOf(name);
+  const violation = host && constraintViolation(limits, host);
   return (
     violation &&
     `the name policy does not allow this account to order "${name.value}": ${violation}`

@@ -52,7 +52,7 @@ const challenge = field.status('pending', 'processing', 'valid', 'invalid');
 /** As text, `invalid` ranks lowest, so newer challenge types record a failure in `failed`. */
 const laterChallenge = field.laterStatus(['pending', 'processing', 'valid'], 'invalid');
 
-/** A name of a known type must be canonical, because it goes into validations and certificates. */
+/** A name of an ACME type must be canonical, because it goes into validations and certificates. */
 export function identifier(value: unknown): value is Identifier {
   if (!typed(value)) return false;
   const reading = readIdentifier(value);

@@ -8,6 +8,7 @@ import { MAX_TERM_LENGTH, type SearchTerm } from '../../../crdt/columns.ts';
 import { registerValue } from '../../../crdt/lattice.ts';
 import type { Fields } from '../../../crdt/record.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../../lib/json.ts';
+import { isIdentifierType, NAME_TYPES } from '../../../lib/names/name-types.ts';
 import { DAY_MS } from '../../../lib/time.ts';
 import { IMPORTED } from '../../ca/imported.ts';
 import { certificateGroup } from './certificate-group.ts';
@@ -79,8 +80,10 @@ export function holderTerms(fields: Fields): readonly SearchTerm[] {
   if (typeof der !== 'string' || (account !== IMPORTED && operator === undefined)) return NONE;
   const { commonNames, isClientOnly } = holderOf(der);
   const names = namesIn(identifiers).map((name) => foldTerm(TERMS.name, name));
-  // Akamu takes the common name from the names. One that is there needs no second term.
-  const others = (account === IMPORTED ? commonNames : [])
+  // Akamu's own certificates have their common name among their names.
+  const texts = [...(account === IMPORTED ? commonNames : []), ...namesIn(identifiers, isText)];
+  // An ASCII name needs no second term.
+  const others = texts
     .map((name) => foldTerm(TERMS.commonName, name))
     .filter((name) => !/^[ -~]*$/.test(name) || !names.includes(name.replace(/\.$/, '')));
   return [
@@ -163,9 +166,18 @@ function foldText(text: string): string {
   return plain.replace(/[\p{Cc}\p{Cf}\p{Cs}]/gu, '\ufffd').replace(/\s+/g, ' ');
 }
 
-function namesIn(identifiers: Json | undefined): readonly string[] {
-  const values = listOf(identifiers).map((identifier) => membersOf(identifier)['value']);
-  return values.filter((value) => typeof value === 'string');
+function namesIn(
+  identifiers: Json | undefined,
+  hasType: (type: Json | undefined) => boolean = () => true,
+): readonly string[] {
+  return listOf(identifiers).flatMap((identifier) => {
+    const { type, value } = membersOf(identifier);
+    return typeof value === 'string' && hasType(type) ? value : [];
+  });
+}
+
+function isText(type: Json | undefined): boolean {
+  return isIdentifierType(type) && NAME_TYPES[type].search === 'text';
 }
 
 function listOf(value: Json | undefined): readonly Json[] {

@@ -2,7 +2,7 @@
 // client certificate to anyone who can use ACME.
 // Invariant: it judges the active policy, and reads a bounded number of records.
 
-import { defaultIssuerIn, isRestricted } from '../../../../core/features/acme/orders/profile.ts';
+import { defaultIssuerIn, hasAcmeNames, isRestricted } from '../../../../core/features/acme/orders/profile.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
@@ -84,7 +84,7 @@ function openingsOf(policy: Policy, authorities: Authorities): readonly Opening[
   });
   const profiles = [...(policy.profiles ?? [])].flatMap(([name, profile]) => {
     const ca = caById(policy, profile.terms.ca);
-    const isOpen = (imposed ?? name) === name && !isRestricted(profile);
+    const isOpen = (imposed ?? name) === name && !isRestricted(profile) && hasAcmeNames(profile);
     const isForClients = profile.terms.purposes.some((oid) => CLIENT_PURPOSES.includes(oid));
     return ca && isOpen && isForClients ? [{ ca, profile: name }] : [];
   });

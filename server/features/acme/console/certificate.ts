@@ -4,6 +4,7 @@
 import { MANUAL } from '../../../../core/features/acme/records/records.ts';
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
+import { isIdentifierType, NAME_TYPES } from '../../../../core/lib/names/name-types.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import {
   type Choice,
@@ -33,11 +34,6 @@ const REASONS: readonly Choice[] = (
   ] as const
 ).map(([name, text]) => [String(REVOCATION_REASONS[name]), text]);
 
-const SAN_TYPES: ReadonlyMap<string, string> = new Map([
-  ['dns', 'DNS'],
-  ['ip', 'IP'],
-]);
-
 export function certificatePage(certificate: CertificateDetails, viewer: Viewer): Html {
   const { serial, state, pem, revokedMs, reason } = certificate;
   const canRevoke =
@@ -57,7 +53,8 @@ ${renderDetails(issuanceOf(certificate, viewer))}
 function contentsOf(certificate: CertificateDetails, { nowMs }: Viewer): readonly Detail[] {
   const { serial, names, notBeforeMs, notAfterMs, key, x509 } = certificate;
   const sans = x509?.sans.map(({ type, value }) => {
-    return html`<li><span class="note">${SAN_TYPES.get(type) ?? type}</span> ${value}</li>`;
+    const label = isIdentifierType(type) ? NAME_TYPES[type].label : type;
+    return html`<li><span class="note">${label}</span> ${value}</li>`;
   });
   const sameKey = `${UI}/certificates?key=${encodeURIComponent(key)}`;
   return [

@@ -4,7 +4,7 @@
 // parse forbids issuance.
 
 import type { CaaQuestion } from '../../../../core/features/acme/contract/validation.ts';
-import { domainOf } from '../../../../core/lib/names/mail-address.ts';
+import { hostOf, NAME_TYPES } from '../../../../core/lib/names/name-types.ts';
 import type { Resolver } from '../../../../io/dns/resolver.ts';
 import type { CaaProperty } from '../../../../io/dns/response.ts';
 import type { Attempt } from './attempt.ts';
@@ -30,9 +30,8 @@ export async function checkCaa(
   question: CaaQuestion,
 ): Promise<void> {
   const { identifier, caaIdentities } = question;
-  const isForMail = identifier.type === 'email';
-  if (caaIdentities.length === 0 || (identifier.type !== 'dns' && !isForMail)) return;
-  const domain = isForMail ? domainOf(identifier.value) : identifier.value;
+  const domain = NAME_TYPES[identifier.type].caa && hostOf(identifier)?.value;
+  if (caaIdentities.length === 0 || domain === undefined) return;
   attempt.begin('dns', `looking up CAA for ${domain}`);
   const found = await relevantSet(resolver, domain, limits.caaLookups);
   if (found === undefined) return;
@@ -50,7 +49,7 @@ export function caaRefusal(
   if (unknown !== undefined) return `unknown critical property ${quoted(unknown.tag)}`;
   const wild = properties.filter(({ tag }) => tag === 'issuewild');
   // Properties for hosts do not apply to email addresses, and vice versa.
-  const usual = question.identifier.type === 'email' ? 'issuemail' : 'issue';
+  const usual = NAME_TYPES[question.identifier.type].caa;
   const plain = properties.filter(({ tag }) => tag === usual);
   // RFC 8659 §4.3: issuewild applies only to wildcards, for which it overrides issue.
   const relevant = question.wildcard && wild.length > 0 ? wild : plain;

@@ -14,6 +14,7 @@ import {
   readObjectIdentifier,
   readSequence,
 } from '../../../../../io/pki/der-reader.ts';
+import { OTHER_NAME } from '../../../../../io/pki/device-name.ts';
 import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
 import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
 import { GENERAL_NAME } from '../../../../../io/pki/x509/extensions.ts';
@@ -21,7 +22,7 @@ import { dottedOid, OID, type OidName } from '../../../../../io/pki/x509/oids.ts
 import { requiredPolicies } from './policies.ts';
 
 export interface ChainLimits {
-  /** One for each certificate that has constraints on DNS names or addresses. */
+  /** One for each certificate that has name constraints. */
   readonly names: readonly NameConstraints[];
   /** Whether a leaf may have a subject; false if the chain constrains subjects. */
   readonly hasFreeSubject: boolean;
@@ -71,12 +72,20 @@ function readNameConstraints(value: Uint8Array): Constraints {
   const permitted = basesOf(fields.optional(contextTag(0, 'constructed'), 'permittedSubtrees'));
   const excluded = basesOf(fields.optional(contextTag(1, 'constructed'), 'excludedSubtrees'));
   fields.end();
+  const constrains = (wanted: number): boolean => {
+    return [...permitted, ...excluded].some(({ tag }) => tag === wanted);
+  };
+  const hasSubjects = constrains(DIRECTORY_NAME);
   return {
     names: {
-      permitted: subtreesOf(permitted, (network) => network ?? []),
+      permitted: {
+        ...subtreesOf(permitted, (network) => network ?? []),
+        ...(hasSubjects && { cn: [] }),
+        ...(constrains(OTHER_NAME) && { upn: [] }),
+      },
       excluded: subtreesOf(excluded, (network) => network ?? ['0.0.0.0/0', '::/0']),
     },
-    hasSubjects: [...permitted, ...excluded].some(({ tag }) => tag === DIRECTORY_NAME),
+    hasSubjects,
   };
 }
 
@@ -99,8 +108,10 @@ function subtreesOf(
   const dns = of(GENERAL_NAME.dns);
   const ip = of(GENERAL_NAME.ip);
   const email = of(GENERAL_NAME.email);
+  const uri = of(GENERAL_NAME.uri);
   return {
     ...(dns.length > 0 && { dns: dns.map(({ content }) => textOf(content)) }),
+    ...(uri.length > 0 && { uri: uri.map(({ content }) => textOf(content)) }),
     // The local part can be case-sensitive.
     ...(email.length > 0 && {
       email: email.map(({ content }) => Buffer.from(content).toString('latin1')),

@@ -1,0 +1,85 @@
+// The gate's rules for identities: the names of people and workloads, which no challenge can prove.
+// Only an operator can request one, and only a profile's pattern can allow it.
+// Invariant: a common name gets no further as a hostname than a DNS name or an IP address would.
+
+import type { Draft } from '../../../crdt/record.ts';
+import type { Identifier } from '../../../lib/names/identifier.ts';
+import { chainConstraintError } from '../../../lib/names/name-constraints.ts';
+import { hostOf, IDENTITY_TYPES, NAME_TYPES } from '../../../lib/names/name-types.ts';
+import { wordInCommonName } from '../../../lib/names/person.ts';
+import { isSpiffeId } from '../../../lib/names/uri.ts';
+import { isForServers } from '../../ca/issuance.ts';
+import { hasPatternFor, identityTypesOf, matchesPattern } from '../../ca/name-patterns.ts';
+import type { CaPolicy } from '../../ca/policy.ts';
+import type { Profile } from '../../ca/profile.ts';
+import { exclusionViolation, ruleViolation } from '../orders/rules.ts';
+import { type Policy, profileNamed } from '../policy.ts';
+
+/** Who asks for identities, and from which CA and profile. */
+export interface Applicant {
+  readonly policy: Policy;
+  readonly ca: CaPolicy;
+  readonly account: Draft;
+  readonly profile: string | undefined;
+}
+
+/** Whether a name in a manual request is an identity. Its profile decides that for an email address. */
+export function isIdentity({ type }: Identifier, profile: Profile | undefined): boolean {
+  const patterns = profile?.allowedIdentifiers ?? [];
+  return IDENTITY_TYPES.includes(type) || identityTypesOf(patterns).includes(type);
+}
+
+/** Why one certificate cannot have these identities; undefined if it can. */
+export function combinationError(identities: readonly Identifier[]): string | undefined {
+  if (identities.filter(({ type }) => type === 'cn').length > 1) {
+    return 'a certificate can have only one common name';
+  }
+  const uris = identities.filter(({ type }) => type === 'uri');
+  // X509-SVID §2.
+  const isAmbiguous = uris.length > 1 && uris.some(({ value }) => isSpiffeId(value));
+  return isAmbiguous ? 'a certificate with a SPIFFE ID can have no other URI' : undefined;
+}
+
+/** Why the profile does not allow a canonical identity; undefined if it does. */
+export function patternError({ policy, profile }: Applicant, name: Identifier): string | undefined {
+  const { allowedIdentifiers = [], terms } = profileNamed(policy, profile) ?? {};
+  const shown = `${NAME_TYPES[name.type].label} "${name.value}"`;
+  const fix = `choose a profile with a matching "${name.type}:" pattern in allowed_identifiers`;
+  if (profile === undefined) return `the ${shown} requires a profile; ${fix}`;
+  if (!matchesPattern(allowedIdentifiers, name)) {
+    return `the profile "${profile}" does not allow the ${shown}; ${fix}`;
+  }
+  if (name.type !== 'cn' || terms?.hasCommonName) return undefined;
+  return `the profile "${profile}" omits the common name; remove its subject.common_name = false`;
+}
+
+/** Why the name policy or the CA's chain rules out an identity; undefined if neither does. */
+export function identityError(applicant: Applicant, name: Identifier): string | undefined {
+  const { policy, ca, account } = applicant;
+  return (
+    chainConstraintError(ca.nameConstraints, name) ??
+    (name.type === 'cn' ? hostnameError(applicant, name) : ruleViolation(policy, account, name))
+  );
+}
+
+/** Many TLS clients match the common name against the server's hostname if there is no DNS name. */
+function hostnameError(applicant: Applicant, name: Identifier): string | undefined {
+  const { policy, ca, account } = applicant;
+  const { allowedIdentifiers: patterns, terms } = profileNamed(policy, applicant.profile)!;
+  const word = wordInCommonName(name.value);
+  const host = hostOf(name) ?? (isForServers(terms.purposes) ? word : undefined);
+  // In a client certificate, one word is a user name, unless the policy denies a host of that name.
+  const error =
+    host === undefined
+      ? word && exclusionViolation(policy, account, word)
+      : (chainConstraintError(ca.nameConstraints, host) ??
+        ruleViolation(policy, account, host) ??
+        hostPatternError(patterns, host));
+  return error && `the common name "${name.value}" could pass for a hostname, and ${error}`;
+}
+
+function hostPatternError(patterns: readonly string[], host: Identifier): string | undefined {
+  const limitsHosts = hasPatternFor(patterns, 'dns') || hasPatternFor(patterns, 'ip');
+  if (!limitsHosts || matchesPattern(patterns, host)) return undefined;
+  return `none of the profile's "${host.type}:" patterns matches it`;
+}
