@@ -59,8 +59,11 @@ export function keyUsage(usages: readonly KeyUsage[]): Uint8Array {
   return extension('keyUsage', 'critical', namedBits(usages.map((usage) => KEY_USAGE[usage])));
 }
 
-export function extKeyUsage(purposes: readonly (OidName | DottedOid)[]): Uint8Array {
-  return extension('extKeyUsage', 'not critical', sequence(...purposes.map(encodedOid)));
+export function extKeyUsage(
+  purposes: readonly (OidName | DottedOid)[],
+  criticality: 'critical' | 'not critical' = 'not critical',
+): Uint8Array {
+  return extension('extKeyUsage', criticality, sequence(...purposes.map(encodedOid)));
 }
 
 export function subjectKeyIdentifier(keyId: Uint8Array): Uint8Array {

@@ -63,6 +63,12 @@ country = "DE"`);
   });
 });
 
+test('an EKU that is listed by both name and OID counts once', () => {
+  const text = web('eku = ["time_stamping", "1.3.6.1.5.5.7.3.8"]');
+  const { terms } = buildProfiles(config(text), opened).get('web')!;
+  assert.equal(terms.purposes, ['1.3.6.1.5.5.7.3.8']);
+});
+
 test('a profile that its CA cannot issue is not offered, and the log says why', () => {
   const text = web('eku = ["client_auth"]');
   const lines: string[] = [];

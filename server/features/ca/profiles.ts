@@ -2,37 +2,18 @@
 // can be issued; one with an EKU that its CA certificate does not allow is left out, with a
 // warning. Never here: config syntax (server/config), who may use a profile.
 
-import type { CertificateTerms, LeafKeyUsage } from '../../../core/features/ca/issuance.ts';
+import type { CertificateTerms } from '../../../core/features/ca/issuance.ts';
 import type { Profile } from '../../../core/features/ca/profile.ts';
-import { ownValue } from '../../../core/lib/json.ts';
-import type { DottedOid } from '../../../core/lib/x509.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Config } from '../../config/config.ts';
 import type { CertificateAuthority } from './authority/ca.ts';
 import {
-  type KeyUsage,
   type ProfileConfig,
   profilesIn,
   type SubjectConfig,
+  usagesOf,
   validitySecsOf,
 } from './settings/profiles.ts';
-
-const USAGES: { readonly [usage in KeyUsage]: LeafKeyUsage } = {
-  digital_signature: 'digitalSignature',
-  content_commitment: 'contentCommitment',
-  key_encipherment: 'keyEncipherment',
-  data_encipherment: 'dataEncipherment',
-  key_agreement: 'keyAgreement',
-};
-
-/** RFC 5280 §4.2.1.12. */
-const PURPOSES: { readonly [name: string]: DottedOid } = {
-  server_auth: '1.3.6.1.5.5.7.3.1',
-  client_auth: '1.3.6.1.5.5.7.3.2',
-  code_signing: '1.3.6.1.5.5.7.3.3',
-  email_protection: '1.3.6.1.5.5.7.3.4',
-  time_stamping: '1.3.6.1.5.5.7.3.8',
-};
 
 /** Looks up the issuing CA by a configured ID; undefined if that CA is not open. */
 export type Issuing = (ca: string) => CertificateAuthority | undefined;
@@ -90,10 +71,9 @@ function readings(config: Config, issuing: Issuing): readonly Reading[] {
 }
 
 function contentOf(profile: ProfileConfig): Omit<CertificateTerms, 'ca' | 'validityMs'> {
-  const { keyUsage, eku, allowedKeyTypes, subject, revocation } = profile;
+  const { allowedKeyTypes, subject, revocation } = profile;
   return {
-    keyUsages: keyUsage.map((usage) => USAGES[usage]),
-    purposes: eku.map((name) => ownValue(PURPOSES, name) ?? (name as DottedOid)),
+    ...usagesOf(profile),
     ...(allowedKeyTypes.length > 0 && { keyTypes: allowedKeyTypes }),
     subject: subjectOf(subject),
     hasCommonName: subject.commonName,

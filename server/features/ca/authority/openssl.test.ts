@@ -1,11 +1,13 @@
 // openssl reads our certificates and CRLs, and we read its CSRs, keys and CAs.
 
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { CertificateTerms } from '../../../../core/features/ca/issuance.ts';
 import { skip } from '../../../../core/testing/skip.ts';
 import { readCsr } from '../../../../io/pki/x509/csr.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
+import { TIME_STAMPING } from './leaves/purposes.ts';
 import { openCa } from './testing/open-ca.ts';
 import {
   caContext,
@@ -28,6 +30,14 @@ const REQUESTS: readonly [what: string, options: readonly string[]][] = [
   ['RSA-PSS with the longest salt', ['-newkey', 'rsa:2048', '-sigopt', 'rsa_padding_mode:pss']],
   ['Ed25519', ['-newkey', 'ed25519']],
 ];
+
+const TSA_CONFIG = `[tsa]
+default_tsa = tsa
+serial = ${path('tsa.serial')}
+signer_digest = sha256
+digests = sha256
+default_policy = 2.999.1
+`;
 
 function request(options: readonly string[]): Uint8Array {
   const names = 'subjectAltName=DNS:a.test,DNS:*.wild.test,IP:2001:db8::1';
@@ -55,6 +65,36 @@ function defineTests(): void {
       assert.is(succeeds('x509', '-in', path('leaf.pem'), '-noout', '-pubkey'), own);
     });
   }
+
+  test('RFC 3161 §2.3: openssl signs and verifies a time stamp with a certificate for that', () => {
+    const ca = openCa(configure('tsa', 'ec:P-256'), caContext);
+    const terms: CertificateTerms = {
+      ca: ca.id,
+      validityMs: 3_600_000,
+      keyUsages: ['digitalSignature'],
+      purposes: [TIME_STAMPING],
+      subject: {},
+      hasCommonName: true,
+      isRevocable: true,
+    };
+    const trust = storeChain(ca, issue(ca, request(['-newkey', 'rsa:2048']), 'tsa', terms));
+    succeeds('verify', '-purpose', 'timestampsign', ...trust, path('leaf.pem'));
+    writeFileSync(path('tsa.cnf'), TSA_CONFIG);
+    const query = ['-queryfile', path('query')];
+    const signer = ['-signer', path('leaf.pem'), '-inkey', path('leaf-key.pem')];
+    succeeds('ts', '-query', '-data', path('tsa.cnf'), '-cert', '-out', path('query'));
+    succeeds(
+      'ts',
+      '-reply',
+      '-config',
+      path('tsa.cnf'),
+      ...query,
+      ...signer,
+      '-out',
+      path('reply'),
+    );
+    assert.match(succeeds('ts', '-verify', ...query, '-in', path('reply'), ...trust), /: OK/);
+  });
 
   test('a request signed with SHA-1 is refused', () => {
     const reading = readCsr(request(['-newkey', 'rsa:2048', '-sha1']));

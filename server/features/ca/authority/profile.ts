@@ -34,6 +34,7 @@ import {
   policyClaims,
   urlExtensions,
 } from './leaves/leaf-policy.ts';
+import { isTimeStampingOnly } from './leaves/purposes.ts';
 
 /** Of a manual request's CSR, only the key counts. */
 export type LeafCsr = CsrKey & Partial<Csr>;
@@ -76,6 +77,7 @@ export function planLeaf(
   const commonName = leafCommonName(policy, request, csr.commonName);
   const subject = leafSubject(policy, commonName);
   const { kind, bits } = csr.publicKey;
+  const purposes = leafPurposes(policy);
   return {
     serial,
     issuer: issuer.certificate.subject,
@@ -84,7 +86,7 @@ export function planLeaf(
     spki: csr.publicKey.spki,
     extensions: [
       keyUsage(leafKeyUsages(kind, policy.terms)),
-      extKeyUsage(leafPurposes(policy)),
+      extKeyUsage(purposes, isTimeStampingOnly(purposes) ? 'critical' : 'not critical'),
       NO_CA,
       subjectKeyIdentifier(keyIdOf(bits)),
       authorityKeyIdentifier(issuer.keyId),

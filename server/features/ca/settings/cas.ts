@@ -20,6 +20,7 @@ import {
   requireProfileErrors,
 } from './profiles.ts';
 import { RUST_SETTINGS } from './rust.ts';
+import { usageWarnings } from './usages.ts';
 
 export const SECRET_FILE_NAME = 'cluster-secret.pem';
 
@@ -329,7 +330,7 @@ export const settings: Settings = {
   ],
   complete,
   errors: [idErrors, validityErrors, fileErrors, profileErrors, requireProfileErrors],
-  warnings: [profileWarnings, lifetimeWarnings, openCaWarnings],
+  warnings: [profileWarnings, usageWarnings, lifetimeWarnings, openCaWarnings],
   reload: (next, { current, loaded }) => {
     return { ...next, ca: current.ca.map((own) => reloadedCa(current, own, loaded)) };
   },

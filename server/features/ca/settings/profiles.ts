@@ -1,6 +1,7 @@
 // The settings of [profiles]: kinds of certificates that clients choose from by name.
 // Invariant: each name refers to exactly one profile, and some CA can issue for it.
 
+import type { CertificateTerms } from '../../../../core/features/ca/issuance.ts';
 import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
 import { OID } from '../../../../io/pki/x509/oids.ts';
 import { quote } from '../../../../io/printable.ts';
@@ -9,6 +10,7 @@ import type { Diagnostic } from '../../../config/error.ts';
 import type { Path } from '../../../config/locate.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import type { Violation } from '../../../config/violation.ts';
+import { purposeOid } from '../authority/leaves/purposes.ts';
 
 const DAY_SECS = 86_400;
 /** A stolen key stays usable this long without revocation. Public CAs allow no more either. */
@@ -17,14 +19,13 @@ const MAX_UNREVOCABLE_SECS = 7 * DAY_SECS;
 const MAX_APPLE_DAYS = 825;
 
 /** RFC 5280 §4.2.1.3, the usages an end-entity certificate can carry. */
-const KEY_USAGES = [
-  'digital_signature',
-  'content_commitment',
-  'key_encipherment',
-  'data_encipherment',
-  'key_agreement',
-] as const;
-export type KeyUsage = (typeof KEY_USAGES)[number];
+export const KEY_USAGES = {
+  digital_signature: 'digitalSignature',
+  content_commitment: 'contentCommitment',
+  key_encipherment: 'keyEncipherment',
+  data_encipherment: 'dataEncipherment',
+  key_agreement: 'keyAgreement',
+} as const;
 
 const SUBJECT = {
   common_name: {
@@ -131,7 +132,7 @@ const PROFILE = {
   key_usage: {
     type: 'choices',
     scope: 'cluster',
-    values: KEY_USAGES,
+    values: Object.keys(KEY_USAGES) as (keyof typeof KEY_USAGES)[],
     min: 1,
     default: ['digital_signature'],
     doc: 'Key usages (RFC 5280 §4.2.1.3).',
@@ -269,6 +270,14 @@ export function validitySecsOf(
   return validitySecs ?? (validityDays ?? caDays) * DAY_SECS;
 }
 
+/** An EKU that is listed twice, or by both name and OID, counts once. */
+export function usagesOf(profile: ProfileConfig): Pick<CertificateTerms, 'keyUsages' | 'purposes'> {
+  return {
+    keyUsages: profile.keyUsage.map((usage) => KEY_USAGES[usage]),
+    purposes: [...new Set(profile.eku.map(purposeOid))],
+  };
+}
+
 /** Whether a CA offers the default certificate. Unless set, a profile for it turns that off. */
 export function issuesWithoutProfile(config: Config, ca: Config['ca'][number]): boolean {
   return ca.isDefault || !(ca.requireProfile ?? hasProfile(config, ca));
@@ -368,7 +377,7 @@ export function lifetimeWarnings(config: Config): readonly Violation[] {
     return { path: ['ca', index, 'validity_days'], secs: ca.validityDays * DAY_SECS };
   });
   const ofProfiles = profilesIn(config)
-    .filter(({ profile: { eku } }) => eku.includes('server_auth') || eku.includes(OID.serverAuth))
+    .filter(({ profile }) => usagesOf(profile).purposes.includes(OID.serverAuth))
     .map(({ path, profile }) => {
       const key = profile.validitySecs === undefined ? 'validity_days' : 'validity_secs';
       return { path: [...path, key], secs: validitySecsOf(profile, 0) };

@@ -20,6 +20,7 @@ import { SignatureRefused, SignerUnavailable } from '../../../../../io/pki/x509/
 import { type LeafCsr, leafSerial, leafValidity, planLeaf } from '../profile.ts';
 import { type LeafPolicy, leafKeyUsages, termsForMail, validityMsOf } from './leaf-policy.ts';
 import { lintLeaf } from './lint.ts';
+import { isTimeStampingOnly, isUsable } from './purposes.ts';
 
 /** Everything that a CA needs to issue a leaf. */
 export interface LeafAuthority {
@@ -108,7 +109,9 @@ export function planCertificate(
   // Every input goes into the serial, so two different certificates never share one.
   const { notBeforeMs, notAfterMs } = validity.value;
   const about = terms === undefined ? '' : ` ${canonical(terms)}`;
-  const name = `${request.order} ${notBeforeMs} ${notAfterMs}${about}`;
+  // Before 0.6 this EKU was not critical, and such a node may sign the same order.
+  const critical = terms && isTimeStampingOnly(terms.purposes) ? ' critical' : '';
+  const name = `${request.order} ${notBeforeMs} ${notAfterMs}${about}${critical}`;
   const serial = leafSerial(authority.serialSecret, name, csrDer);
   const plan = planLeaf(request, csr, issuer, policy, validity.value, serial);
   return { ok: true, plan, csr, policy };
@@ -155,8 +158,11 @@ function csrError(
 }
 
 function uselessKey({ terms }: LeafPolicy, { publicKey, keyType }: LeafCsr): string | undefined {
-  if (leafKeyUsages(publicKey.kind, terms).length > 0) return undefined;
-  return `this profile's key usages cannot be used with a key of type ${keyType}`;
+  if (!terms || isUsable(terms.purposes, leafKeyUsages(publicKey.kind, terms))) return undefined;
+  return (
+    `this profile's usages cannot be used with a key of type ${keyType}; ` +
+    'use another type of key, or add digital_signature to its key_usage'
+  );
 }
 
 function refused(problem: Refused['problem'], detail: string): Refused {

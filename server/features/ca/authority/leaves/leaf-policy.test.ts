@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { canonical } from '../../../../../core/crdt/canonical.ts';
 import {
   type CertificateTerms,
   type IssueRequest,
@@ -23,8 +24,9 @@ import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../../../io/pki/x509/name.ts';
 import type { OidName } from '../../../../../io/pki/x509/oids.ts';
-import { planRoot } from '../profile.ts';
-import { issueLeaf, type LeafAuthority } from './issue.ts';
+import { leafSerial, planRoot } from '../profile.ts';
+import { issueLeaf, type LeafAuthority, serialText } from './issue.ts';
+import { purposeOid, TIME_STAMPING } from './purposes.ts';
 
 const START_MS = Date.UTC(2026, 0, 1);
 const filled = (length: number): Uint8Array => new Uint8Array(length).fill(3);
@@ -140,6 +142,43 @@ test("the key usage is the part of the profile's that the key type supports", ()
   assert.is(usages('ed'), bits(...sign));
   const useless = issue({ keyUsages: ['keyEncipherment'] }, 'ed');
   assert.match(useless.ok ? '' : useless.detail, /cannot be used with a key of type ed25519/);
+});
+
+test('RFC 3161 §2.3: extKeyUsage is critical exactly when time stamping is the only EKU', () => {
+  const isCritical = (...eku: readonly string[]) => {
+    const { extensions } = issued({ purposes: eku.map(purposeOid) });
+    return findExtension(extensions, 'extKeyUsage')?.critical;
+  };
+  assert.is(isCritical('time_stamping'), true);
+  assert.is(isCritical('time_stamping', 'code_signing'), false);
+  assert.is(isCritical('code_signing'), false);
+});
+
+test('RFC 5280 §4.2.1.12: a key is refused if its key usages suit none of the EKUs', () => {
+  const accepted = (eku: readonly string[], ...keyUsages: CertificateTerms['keyUsages']) => {
+    const terms = { purposes: eku.map(purposeOid), keyUsages };
+    return (['rsa', 'ec', 'ed'] as const).filter((key) => issue(terms, key).ok).join();
+  };
+  assert.is(accepted(['client_auth'], 'keyEncipherment'), '');
+  assert.is(accepted(['time_stamping'], 'keyEncipherment', 'keyAgreement'), '');
+  assert.is(accepted(['email_protection'], 'dataEncipherment'), '');
+  assert.is(accepted(['server_auth'], 'contentCommitment', 'keyEncipherment'), 'rsa');
+  assert.is(accepted(['client_auth', 'email_protection'], 'keyEncipherment'), 'rsa');
+  assert.is(accepted(['email_protection'], 'keyEncipherment', 'keyAgreement'), 'rsa,ec');
+  assert.is(accepted(['time_stamping'], 'contentCommitment'), 'rsa,ec,ed');
+  assert.is(accepted(['server_auth', '1.2.3'], 'contentCommitment'), 'rsa,ec,ed');
+});
+
+test('an order gets the serial number that 0.5 gives it, unless the certificates differ', () => {
+  const sharesSerial = (...purposes: CertificateTerms['purposes']): boolean => {
+    const { serial, notBeforeMs, notAfterMs } = issued({ purposes }, 'ed');
+    const name = `order-1 ${notBeforeMs} ${notAfterMs} ${canonical({ ...TERMS, purposes })}`;
+    const csr = makeCsr({ key: keys.ed, names: NAMES });
+    return serial === serialText(leafSerial(ca.serialSecret, name, csr));
+  };
+  assert.ok(sharesSerial(...TERMS.purposes));
+  assert.ok(sharesSerial(...TERMS.purposes, TIME_STAMPING));
+  assert.not(sharesSerial(TIME_STAMPING));
 });
 
 test('different terms give a different certificate and serial number', () => {

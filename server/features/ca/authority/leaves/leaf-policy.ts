@@ -60,7 +60,10 @@ export function validityMsOf({ terms, validityDays }: LeafPolicy): number {
 }
 
 /** Only RSA keys encipher keys (TLS 1.2 RSA key exchange); all others just sign. */
-export function leafKeyUsages(kind: KeyKind, terms?: CertificateTerms): readonly LeafKeyUsage[] {
+export function leafKeyUsages(
+  kind: KeyKind,
+  terms?: Pick<CertificateTerms, 'keyUsages'>,
+): readonly LeafKeyUsage[] {
   const family = kind === 'rsa' ? 'rsa' : kind.startsWith('ec:') ? 'ec' : 'others';
   if (terms !== undefined) return ABLE[family].filter((usage) => terms.keyUsages.includes(usage));
   return family === 'rsa' ? ['digitalSignature', 'keyEncipherment'] : ['digitalSignature'];

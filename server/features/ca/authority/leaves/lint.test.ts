@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { CertificateTerms } from '../../../../../core/features/ca/issuance.ts';
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../../../core/lib/time.ts';
 import {
@@ -38,6 +39,7 @@ import { encodedOid } from '../../../../../io/pki/x509/oids.ts';
 import { leafValidity, planLeaf, planRoot } from '../profile.ts';
 import type { LeafPolicy } from './leaf-policy.ts';
 import { CHECKS, type Expectation, lintLeaf } from './lint.ts';
+import { TIME_STAMPING } from './purposes.ts';
 
 const START_MS = Date.UTC(2026, 5, 1);
 const NAMES = [
@@ -243,6 +245,28 @@ const CASES: readonly [check: string, what: string, found: () => readonly string
     'extKeyUsage matches the profile',
     'one purpose only',
     () => failures(replaced(purposes, extKeyUsage(['serverAuth']))),
+  ],
+  [
+    'extKeyUsage matches the profile',
+    'critical for TLS',
+    () => failures(replaced(purposes, extKeyUsage(['serverAuth', 'clientAuth'], 'critical'))),
+  ],
+  [
+    'extKeyUsage matches the profile',
+    'not critical for time stamping',
+    () => {
+      const plan = { ...good, ...replaced(purposes, extKeyUsage([TIME_STAMPING])) };
+      const terms: CertificateTerms = {
+        ca: 'default',
+        validityMs: POLICY.validityDays * DAY_MS,
+        keyUsages: ['digitalSignature'],
+        purposes: [TIME_STAMPING],
+        subject: {},
+        hasCommonName: true,
+        isRevocable: true,
+      };
+      return lintLeaf(signCertificate(plan, caKey), { ...expected, policy: { ...POLICY, terms } });
+    },
   ],
   [
     'the subject key identifier is the hash of the key',

@@ -40,6 +40,7 @@ import {
   urlExtensions,
   validityMsOf,
 } from './leaf-policy.ts';
+import { isTimeStampingOnly } from './purposes.ts';
 
 /** The expected contents of the leaf. */
 export interface Expectation {
@@ -189,8 +190,9 @@ function hasProfileKeyUsage(
 
 function hasProfilePurposes({ extensions }: Certificate, { policy }: Expectation): boolean {
   const found = findExtension(extensions, 'extKeyUsage');
-  if (found === undefined) return false;
-  return String([...readPurposes(found.value)]) === String(leafPurposes(policy).map(dottedOid));
+  const wanted = leafPurposes(policy);
+  if (found?.critical !== isTimeStampingOnly(wanted)) return false;
+  return String([...readPurposes(found.value)]) === String(wanted.map(dottedOid));
 }
 
 function altNames(extensions: readonly Extension[]): Identifier[] {

@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
+import type { CertificateTerms } from '../../../../../core/features/ca/issuance.ts';
 import { toBase64Url } from '../../../../../core/lib/bytes.ts';
 import type { Identifier } from '../../../../../core/lib/names/identifier.ts';
 import { toPem } from '../../../../../io/pki/pem.ts';
@@ -58,7 +59,12 @@ export function configure(name: string, keyType: CaKeyType): AuthorityConfig {
   };
 }
 
-export function issue(ca: CertificateAuthority, csr: Uint8Array, order = 'order'): string {
+export function issue(
+  ca: CertificateAuthority,
+  csr: Uint8Array,
+  order = 'order',
+  terms?: CertificateTerms,
+): string {
   const reading = readCsr(csr);
   assert.ok(reading.ok, reading.ok ? '' : reading.reason);
   const identifiers = reading.value.names;
@@ -68,6 +74,7 @@ export function issue(ca: CertificateAuthority, csr: Uint8Array, order = 'order'
     identifiers,
     csr: toBase64Url(csr),
     notBeforeMs: caContext.nowMs,
+    ...(terms && { terms }),
   };
   const result = ca.issueOwn(request);
   assert.ok(result.ok, result.ok ? '' : result.detail);

@@ -1,0 +1,126 @@
+// Warnings about a profile's key_usage and eku. They are never errors: a released config must load,
+// and a certificate that some software rejects may work elsewhere.
+// Never here: the key usages that each EKU needs (authority/leaves/purposes.ts).
+
+import type { LeafKeyUsage } from '../../../../core/features/ca/issuance.ts';
+import type { DottedOid } from '../../../../core/lib/x509.ts';
+import { KEY_TYPES, type KeyType } from '../../../../io/pki/x509/key-type.ts';
+import { OID } from '../../../../io/pki/x509/oids.ts';
+import type { KeyKind } from '../../../../io/pki/x509/public-key.ts';
+import type { Config } from '../../../config/config.ts';
+import type { Violation } from '../../../config/violation.ts';
+import { leafKeyUsages } from '../authority/leaves/leaf-policy.ts';
+import {
+  findPurpose,
+  isTimeStampingOnly,
+  isUsable,
+  TIME_STAMPING,
+} from '../authority/leaves/purposes.ts';
+import { KEY_USAGES, type ProfileConfig, profilesIn, usagesOf } from './profiles.ts';
+
+interface Warning {
+  readonly key: 'eku' | 'key_usage';
+  readonly message: string;
+  readonly fix: string;
+}
+
+/** The longest OID that an order can store. */
+const MAX_OID_LENGTH = 128;
+
+export function usageWarnings(config: Config): readonly Violation[] {
+  return profilesIn(config).flatMap(({ path, profile }) => {
+    const checks = [ekuWarnings, keyUsageWarnings, timeStampingWarnings];
+    return checks
+      .flatMap((check) => check(profile))
+      .map(({ key, message, fix }) => ({ paths: [[...path, key], path], message, fix }));
+  });
+}
+
+function ekuWarnings(profile: ProfileConfig): readonly Warning[] {
+  const { purposes } = usagesOf(profile);
+  const found: Warning[] = [];
+  const warn = (message: string, fix: string): void => {
+    found.push({ key: 'eku', message, fix });
+  };
+  for (const oid of purposes.filter((each) => !isIssuable(each))) {
+    warn(`no certificate can be issued with the OID ${oid}`, 'correct the OID, or remove it');
+  }
+  if (purposes.includes(OID.anyExtendedKeyUsage) && !purposes.some(findPurpose)) {
+    warn(
+      'OpenSSL does not accept anyExtendedKeyUsage for TLS or S/MIME',
+      'add each usage that you need to eku, such as "server_auth"',
+    );
+  }
+  const isOpen = profile.allowedAccounts.length + profile.allowedBindings.length === 0;
+  // RFC 6960 §4.2.2.2.
+  if (purposes.includes(OID.ocspSigning) && isOpen) {
+    warn(
+      'with OCSPSigning, any account can forge OCSP responses for the whole CA',
+      `remove ${OID.ocspSigning}, or set allowed_accounts or allowed_bindings`,
+    );
+  }
+  return found;
+}
+
+/** X.690 §8.19.4: under the arcs 0 and 1, the second arc is at most 39. */
+function isIssuable(oid: DottedOid): boolean {
+  const [first, second] = oid.split('.').map(Number);
+  return oid.length <= MAX_OID_LENGTH && (first === 2 || second! < 40);
+}
+
+/** Reports an EKU that no allowed key type gets a key usage for, or else the key types that fail. */
+function keyUsageWarnings(profile: ProfileConfig): readonly Warning[] {
+  const { purposes } = usagesOf(profile);
+  const types = keyTypesOf(profile);
+  const unmet = purposes
+    .flatMap((oid) => findPurpose(oid) ?? [])
+    .filter(({ needs }) => !types.some((type) => hasAny(usagesFor(type, profile), needs)));
+  if (unmet.length > 0) {
+    return unmet.map(({ name, oid, needs }) => ({
+      key: 'key_usage',
+      message: `most software rejects these certificates for ${name ?? oid}`,
+      fix: `add "${settingOf(needs[0]!)}" to key_usage, or change eku`,
+    }));
+  }
+  const refused = types.filter((type) => !isUsable(purposes, usagesFor(type, profile)));
+  if (refused.length === 0) return [];
+  const families = new Set(refused.map((type) => type.replace(/[:-]P?-?\d+$/, '')));
+  const message = `key_usage does not suit these key types: ${[...families].join(', ')}`;
+  const fix = 'add "digital_signature", or list other types in allowed_key_types';
+  return [{ key: 'key_usage', message, fix }];
+}
+
+function timeStampingWarnings(profile: ProfileConfig): readonly Warning[] {
+  const { purposes } = usagesOf(profile);
+  if (!purposes.includes(TIME_STAMPING)) return [];
+  if (!isTimeStampingOnly(purposes)) {
+    const message = 'OpenSSL rejects time_stamping with any other eku (RFC 3161 §2.3)';
+    return [{ key: 'eku', message, fix: 'give time_stamping a profile of its own' }];
+  }
+  const issued = new Set(keyTypesOf(profile).flatMap((type) => usagesFor(type, profile)));
+  return [...issued]
+    .filter((usage) => !isUsable(purposes, [usage]))
+    .map(settingOf)
+    .map((name) => ({
+      key: 'key_usage',
+      message: `OpenSSL rejects time_stamping with ${name}`,
+      fix: `remove "${name}" from key_usage`,
+    }));
+}
+
+function keyTypesOf({ allowedKeyTypes }: ProfileConfig): readonly KeyType[] {
+  return allowedKeyTypes.length > 0 ? allowedKeyTypes : KEY_TYPES;
+}
+
+/** The key usages that a certificate for this type of key gets. */
+function usagesFor(type: KeyType, profile: ProfileConfig): readonly LeafKeyUsage[] {
+  return leafKeyUsages(type.startsWith('rsa:') ? 'rsa' : (type as KeyKind), usagesOf(profile));
+}
+
+function hasAny(usages: readonly LeafKeyUsage[], wanted: readonly LeafKeyUsage[]): boolean {
+  return usages.some((usage) => wanted.includes(usage));
+}
+
+function settingOf(usage: LeafKeyUsage): string {
+  return Object.entries(KEY_USAGES).find(([, each]) => each === usage)![0];
+}
