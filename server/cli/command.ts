@@ -162,9 +162,11 @@ export function repeatedOption(values: OptionValues, name: string): readonly str
 
 /** The same, where one value may hold several, with commas. */
 export function listOption(values: OptionValues, name: string): readonly string[] {
-  return repeatedOption(values, name)
-    .flatMap((value) => value.split(','))
-    .flatMap((value) => value.trim() || []);
+  return repeatedOption(values, name).flatMap(splitList);
+}
+
+export function splitList(text: string): readonly string[] {
+  return text.split(',').flatMap((value) => value.trim() || []);
 }
 
 /** Loads a handler lazily, since its imports take longer than most commands take to run. */

@@ -17,7 +17,12 @@ import { receiveForwarded } from './forwarding/forwarding.ts';
 import { receiveRedemption } from './forwarding/redeem.ts';
 import { answerRedemption } from './forwarding/redeem-issuer.ts';
 import { loadForGate } from './issuance/issue.ts';
-import { issueManually, previewManually, takeManualAnswer } from './issuance/manual.ts';
+import {
+  issueManually,
+  previewManually,
+  resolveManually,
+  takeManualAnswer,
+} from './issuance/manual.ts';
 import { recordOwnCertificate } from './issuance/own-certificate.ts';
 import { isBackingOff, postpone, retryJob } from './issuance/signer-outage.ts';
 import { ACME_LIMITS } from './limits.ts';
@@ -80,6 +85,7 @@ export const acme = defineModule<AcmeApp>()({
     'create-eab': { run: createEabKey, isAcknowledged: true },
     'revoke-eab': { run: revokeEabKey, isAcknowledged: true },
     'issue-manually': { run: issueManually, isAcknowledged: true },
+    'resolve-manually': { run: resolveManually },
     'preview-manually': { run: previewManually },
     'note-notices': { run: noteNotices },
     'own-certificate': { run: recordOwnCertificate },

@@ -15,16 +15,14 @@ export function hasPatternFor(patterns: readonly string[], type: IdentifierType)
   return expressionsFor(patterns, type).length > 0;
 }
 
-/**
- * The types of identity that operators may issue by these patterns. On its own, an `email:` pattern only
- * narrows S/MIME certificates, so it counts here only beside one of the others.
- */
-export function identityTypesOf(patterns: readonly string[]): readonly IdentifierType[] {
-  const types = IDENTITY_TYPES.filter((type) => hasPatternFor(patterns, type));
-  return types.length > 0 && hasPatternFor(patterns, 'email') ? [...types, 'email'] : types;
+/** Whether operators may issue identities by these patterns: common names, URIs or UPNs. */
+export function allowsIdentities(patterns: readonly string[]): boolean {
+  return IDENTITY_TYPES.some((type) => hasPatternFor(patterns, type));
 }
 
 function expressionsFor(patterns: readonly string[], type: IdentifierType): readonly string[] {
   const prefix = `${type}:`;
-  return patterns.filter((text) => text.startsWith(prefix)).map((text) => text.slice(prefix.length));
+  return patterns
+    .filter((text) => text.startsWith(prefix))
+    .map((text) => text.slice(prefix.length));
 }

@@ -12,7 +12,13 @@ import type {
 } from './identifier-type.ts';
 import { domainOf, readMailAddress } from './mail-address.ts';
 import { hostInCommonName, readCommonName, readUpn } from './person.ts';
-import { DNS_SUBTREES, IP_SUBTREES, MAIL_SUBTREES, type SubtreeRule, URI_SUBTREES } from './subtrees.ts';
+import {
+  DNS_SUBTREES,
+  IP_SUBTREES,
+  MAIL_SUBTREES,
+  type SubtreeRule,
+  URI_SUBTREES,
+} from './subtrees.ts';
 import { readUri } from './uri.ts';
 
 export interface NameType {
@@ -22,7 +28,12 @@ export interface NameType {
   readonly read: (text: string) => IdentifierReading;
   readonly encoding: NameEncoding;
   /** How an ACME client proves the name. With `none`, only an operator can vouch for it. */
-  readonly challenges: 'dns-or-connection' | 'connection' | 'email-reply-00' | 'device-attest-01' | 'none';
+  readonly challenges:
+    | 'dns-or-connection'
+    | 'connection'
+    | 'email-reply-00'
+    | 'device-attest-01'
+    | 'none';
   /** The host that the name policy judges and whose CAA records count, if the name has one. */
   readonly hostOf: (value: string) => Identifier | undefined;
   /** The CAA property that applies (RFC 8659, RFC 9495). */
@@ -45,7 +56,7 @@ export type NameEncoding =
 
 export const NAME_TYPES: { readonly [type in IdentifierType]: NameType } = {
   dns: {
-    label: 'DNS',
+    label: 'DNS name',
     read: readDnsName,
     encoding: { form: 'ascii', choice: 2, field: 'a dNSName' },
     challenges: 'dns-or-connection',
@@ -55,7 +66,7 @@ export const NAME_TYPES: { readonly [type in IdentifierType]: NameType } = {
     search: 'name',
   },
   ip: {
-    label: 'IP',
+    label: 'IP address',
     read: readIpAddress,
     encoding: { form: 'address', choice: 7, field: 'an iPAddress' },
     // RFC 8738 §7 rules out DNS.
@@ -66,7 +77,7 @@ export const NAME_TYPES: { readonly [type in IdentifierType]: NameType } = {
     search: 'name',
   },
   email: {
-    label: 'email',
+    label: 'email address',
     read: readMailAddress,
     encoding: { form: 'ascii', choice: 1, field: 'an rfc822Name' },
     challenges: 'email-reply-00',
@@ -112,7 +123,9 @@ export const NAME_TYPES: { readonly [type in IdentifierType]: NameType } = {
 
 export const IDENTIFIER_TYPES = Object.keys(NAME_TYPES) as readonly IdentifierType[];
 /** The types that no challenge can prove. */
-export const IDENTITY_TYPES = IDENTIFIER_TYPES.filter((type) => NAME_TYPES[type].challenges === 'none');
+export const IDENTITY_TYPES = IDENTIFIER_TYPES.filter(
+  (type) => NAME_TYPES[type].challenges === 'none',
+);
 export const ACME_TYPES = IDENTIFIER_TYPES.filter((type) => !IDENTITY_TYPES.includes(type));
 
 /** Records and requests can have any text as a type. */

@@ -14,6 +14,7 @@ import {
   readIpAddress,
 } from '../../../core/lib/names/identifier.ts';
 import { bytesToIp, canonicalIp } from '../../../core/lib/names/ip-address.ts';
+import { IDENTITY_TYPES, NAME_TYPES } from '../../../core/lib/names/name-types.ts';
 import { scanPem } from '../../../core/lib/pem.ts';
 import { decodeText } from '../../files/operator-file.ts';
 import { octetString, TAG } from '../der.ts';
@@ -30,7 +31,7 @@ import { type CsrKey, MAX_CSR_BYTES, provenKey } from './csr.ts';
 import { altNameLabel, attributeLabel, extensionLabels, subjectLabel } from './csr-labels.ts';
 import { type Field, fieldText, readFields, readMembers, splitCsr } from './csr-parts.ts';
 import { GENERAL_NAME } from './extensions.ts';
-import { GENERAL_NAME_TYPES } from './general-name.ts';
+import { GENERAL_NAME_TYPES, type RawName, rawName } from './general-name.ts';
 import { keyIdOf } from './issuer.ts';
 import { OID } from './oids.ts';
 import { attempt, refuse, unlessMalformed } from './refusal.ts';
@@ -40,8 +41,15 @@ export interface ManualCsr extends CsrKey {
   /** The CNs and SANs that are valid names, in the CSR's order. */
   readonly commonNames: readonly WrittenName[];
   readonly altNames: readonly WrittenName[];
+  /** Its last CN, its URIs and its UPNs, which only some profiles take. They may be invalid. */
+  readonly identities: readonly Identity[];
   /** A label for everything that it asks for besides `altNames`, such as `CN "HP LaserJet"`. */
   readonly requested: readonly string[];
+}
+
+export interface Identity extends RawName {
+  /** As in `requested`. */
+  readonly label: string;
 }
 
 /** A name, and how the CSR or the operator spelled it. */
@@ -49,6 +57,8 @@ export interface WrittenName {
   readonly text: string;
   readonly name: Identifier;
 }
+
+type Item = WrittenName | Identity | string;
 
 const WHAT = 'the CSR';
 /** Bounds the work on pasted text. */
@@ -77,25 +87,40 @@ export function readManualCsr(der: Uint8Array): Reading<ManualCsr> {
     const parts = splitCsr(der);
     const key = provenKey(parts, SHA1.get(algorithmOid(parts.algorithm)));
     const subject = parts.subject.filter((field) => fieldText(field) !== '');
-    const commonNames = subject
-      .filter(({ oid }) => oid === OID.commonName)
-      .flatMap((field) => writtenName(fieldText(field) ?? '') ?? []);
+    const commonNameFields = subject.filter(({ oid }) => oid === OID.commonName);
+    const commonNames = commonNameFields.flatMap(
+      (field) => writtenName(fieldText(field) ?? '') ?? [],
+    );
     const requests = parts.attributes.filter(isExtensionRequest);
     const extensions = readFields(requests.flatMap(({ value }) => readMembers(value)));
     const items = extensions.flatMap((extension) => readExtension(extension, key));
-    const altNames = items.filter((item) => typeof item !== 'string');
+    const altNames = items.filter((item) => typeof item !== 'string' && 'name' in item);
+    const identities = [
+      // Active Directory has a common name for each container. The holder's comes last.
+      ...commonNameFields.slice(-1).map((field): Identity => {
+        return { type: 'cn', text: fieldText(field) ?? '', label: subjectLabel(field) };
+      }),
+      ...items.filter((item) => typeof item !== 'string' && 'label' in item),
+    ];
     const labels = [
       ...subject.map(subjectLabel),
-      ...items.filter((item) => typeof item === 'string'),
+      ...items.flatMap((item) =>
+        typeof item === 'string' ? item : 'label' in item ? item.label : [],
+      ),
       ...parts.attributes.filter((field) => !isExtensionRequest(field)).map(attributeLabel),
     ];
-    return { ...key, commonNames, altNames, requested: [...new Set(labels)] };
+    return { ...key, commonNames, altNames, identities, requested: [...new Set(labels)] };
   });
 }
 
-/** Reads a name as people write it: a host name, possibly in Unicode, an IP or an email address. */
+/**
+ * Reads a SAN as people write it: a host name, possibly in Unicode, an IP or an email address, a SPIFFE ID
+ * or a URN. Other URIs need `URI:` in front, and UPNs `UPN:`.
+ */
 export function readName(written: string): IdentifierReading {
-  const text = written.trim().replace(/^(?:DNS|IP|email):/i, '');
+  const [, prefix = '', text = ''] = /^(?:(DNS|IP|email|URI|UPN):)?(.*)$/is.exec(written.trim())!;
+  if (/^UPN$/i.test(prefix)) return NAME_TYPES.upn.read(text);
+  if (/^URI$/i.test(prefix) || /^(?:spiffe|urn):/i.test(text)) return NAME_TYPES.uri.read(text);
   if (canonicalIp(text) !== undefined) return readIpAddress(text);
   if (text.includes('@')) return readIdentifier({ type: 'email', value: text });
   const host = text.replace(/(?<=.)\.$/, '');
@@ -145,8 +170,8 @@ function isExtensionRequest({ oid }: Field): boolean {
   return oid === OID.extensionRequest || oid === OID.microsoftExtensionRequest;
 }
 
-/** The valid SANs in an extension, and labels for the rest of it. */
-function readExtension({ oid, value }: Field, key: CsrKey): readonly (WrittenName | string)[] {
+/** The valid SANs and the identities in an extension, and labels for the rest of it. */
+function readExtension({ oid, value }: Field, key: CsrKey): readonly Item[] {
   if (oid === OID.subjectAltName) {
     const list = unlessMalformed(() => readDer(value.content, TAG.sequence, WHAT));
     return list ? readMembers(list).flatMap(readAltName) : ['an unreadable SAN'];
@@ -159,13 +184,15 @@ function readExtension({ oid, value }: Field, key: CsrKey): readonly (WrittenNam
 }
 
 /** The content decides the type, because devices put IP addresses into dNSName. */
-function readAltName({ tag, content }: DerValue): (WrittenName | string)[] {
+function readAltName(value: DerValue): Item[] {
+  const { tag, content } = value;
   const isAddress = tag === GENERAL_NAME.ip && (content.length === 4 || content.length === 16);
   if (isAddress || tag === GENERAL_NAME.dns || tag === GENERAL_NAME.email) {
     const text = isAddress ? bytesToIp(content) : Buffer.from(content).toString('utf8');
     return text === '' ? [] : [writtenName(text) ?? altNameLabel(text)];
   }
-  if (tag === GENERAL_NAME.uri) return [altNameLabel(`URI:${Buffer.from(content).toString()}`)];
+  const raw = unlessMalformed(() => rawName(value, IDENTITY_TYPES));
+  if (raw) return [{ ...raw, label: altNameLabel(`${NAME_TYPES[raw.type].label}:${raw.text}`) }];
   const type = GENERAL_NAME_TYPES.get(tag);
   return [type === undefined ? 'an unreadable SAN' : `a SAN of type ${type}`];
 }
@@ -173,5 +200,6 @@ function readAltName({ tag, content }: DerValue): (WrittenName | string)[] {
 /** Only ASCII counts: a CN such as "Büro" is a description, not an internationalized host name. */
 function writtenName(text: string): WrittenName | undefined {
   const reading = /^[ -~]*$/.test(text) ? readName(text) : undefined;
-  return reading?.ok ? { text, name: reading.value } : undefined;
+  const isUsable = reading?.ok && !IDENTITY_TYPES.includes(reading.value.type);
+  return isUsable ? { text, name: reading.value } : undefined;
 }

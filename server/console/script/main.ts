@@ -208,15 +208,8 @@ function fieldsOf(form: HTMLFormElement): Json {
     const [name = '', type] = field.split(':');
     if (text === '') return [];
     if (type === 'integer') return [[name, Number(text)]];
-    if (type === 'texts')
-      return [
-        [
-          name,
-          String(text)
-            .trim()
-            .split(/[\s,]+/),
-        ],
-      ];
+    // Commas separate the items, but a URI may contain them.
+    if (type === 'texts') return [[name, String(text).match(/URI:\S*[^\s,]|[^\s,]+/gi) ?? []]];
     return [[name, type === 'flag' ? true : text]];
   });
   return Object.fromEntries(found);

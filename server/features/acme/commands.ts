@@ -41,6 +41,55 @@ const MANUAL_OPTIONS: readonly Option[] = [
   JSON_OPTION,
 ];
 
+const NAME_FORMS = 'DNS name, IP address, email address, SPIFFE ID, URI:VALUE or UPN:VALUE';
+
+const COMMON_NAME: Option = {
+  name: 'common-name',
+  value: 'TEXT',
+  doc: 'Common name: one of the names, or any text that a "cn:" pattern of the profile allows.',
+};
+
+const DRY_RUN: Option = { name: 'dry-run', doc: 'Show what would be issued, and issue nothing.' };
+
+/** For the commands that generate a key. */
+function keyOptions(defaultType: string): readonly Option[] {
+  return [
+    {
+      name: 'format',
+      value: 'FORMAT',
+      choices: KEY_FORMATS,
+      doc:
+        'pem, pkcs12, or pkcs12-legacy (3DES and SHA-1, for systems that report a wrong ' +
+        'password for pkcs12). Default: pkcs12 if ' +
+        '--out ends in .p12 or .pfx, otherwise pem.',
+    },
+    {
+      name: 'key-type',
+      value: 'TYPE',
+      choices: KEY_TYPES,
+      doc: `One of ${KEY_TYPES.join(', ')}. Default: ${defaultType}.`,
+    },
+    {
+      name: 'out',
+      short: 'o',
+      value: 'FILE',
+      writes: 'always',
+      doc: 'File for the certificate chain or PKCS#12.',
+    },
+    {
+      name: 'key-out',
+      value: 'FILE',
+      writes: 'always',
+      doc: 'File for the PEM key. May be the same as --out.',
+    },
+    {
+      name: 'password-file',
+      value: 'FILE',
+      doc: 'Read the PKCS#12 password from FILE, or - for standard input. Default: generate one.',
+    },
+  ];
+}
+
 export const ACME_COMMANDS: readonly Command[] = [
   {
     words: ['cert', 'list'],
@@ -65,14 +114,16 @@ export const ACME_COMMANDS: readonly Command[] = [
     summary: 'Issue a certificate for a CSR, without ACME.',
     details: [
       "The certificate gets the host names and IP addresses in the CSR's common name and SANs, and",
-      'those that you add. There is no challenge, so check the names with --dry-run first. Prints',
+      'those that you add. A profile for people or workloads also takes its common name, URIs, UPNs',
+      'and email addresses. There is no challenge, so check the names with --dry-run first. Prints',
       'the certificate and its intermediates as PEM.',
     ],
     argument: { name: 'CSR', doc: 'File with the CSR in PEM or DER, or - for standard input.' },
     options: [
-      { name: 'name', value: 'NAME', isList: true, doc: 'Add a name or IP address. Repeatable.' },
-      { name: 'replace-names', doc: 'Certify only the names given with --name.' },
-      { name: 'dry-run', doc: 'Show what would be issued, and issue nothing.' },
+      { name: 'name', value: 'NAME', isList: true, doc: `Add a name: ${NAME_FORMS}. Repeatable.` },
+      COMMON_NAME,
+      { name: 'replace-names', doc: 'Certify only --name and --common-name.' },
+      DRY_RUN,
       {
         name: 'out',
         short: 'o',
@@ -89,46 +140,41 @@ export const ACME_COMMANDS: readonly Command[] = [
     summary: 'Generate a key and issue a certificate for it, without ACME.',
     details: [
       'The key is generated on this machine and never sent to the server. Writes NAME.crt and',
-      'NAME.key, or NAME.p12 with --format pkcs12.',
+      'NAME.key, or NAME.p12 with --format pkcs12. If the profile allows common names, the first',
+      'NAME can be one, such as "Jane Doe".',
     ],
-    argument: { name: 'NAME', isList: true, doc: 'DNS names or IP addresses to certify.' },
+    argument: {
+      name: 'NAME',
+      isList: true,
+      isOptional: true,
+      doc: `Names to certify: ${NAME_FORMS}.`,
+    },
+    options: [COMMON_NAME, DRY_RUN, ...keyOptions(DEFAULT_KEY_TYPE), ...MANUAL_OPTIONS],
+    run: lazy(async () => (await import('./cli/manual.ts')).createCertificate),
+  },
+  {
+    words: ['cert', 'renew'],
+    summary: 'Issue a certificate with the names and profile of an earlier one.',
+    details: [
+      'Generates a new key and writes files like cert create, or signs --csr like cert sign. The',
+      'current policy applies, and a revoked certificate is refused. The old certificate stays valid.',
+      'An imported certificate has no profile, so pass --profile for a person or a workload.',
+    ],
+    argument: {
+      name: 'SERIAL',
+      doc: "Serial number in hex, a unique prefix of it, or the certificate's file.",
+    },
     options: [
       {
-        name: 'format',
-        value: 'FORMAT',
-        choices: KEY_FORMATS,
-        doc:
-          'pem, pkcs12, or pkcs12-legacy (3DES and SHA-1, for systems that report a wrong ' +
-          'password for pkcs12). Default: pkcs12 if ' +
-          '--out ends in .p12 or .pfx, otherwise pem.',
-      },
-      {
-        name: 'key-type',
-        value: 'TYPE',
-        choices: KEY_TYPES,
-        doc: `One of ${KEY_TYPES.join(', ')}. Default: ${DEFAULT_KEY_TYPE}.`,
-      },
-      {
-        name: 'out',
-        short: 'o',
+        name: 'csr',
         value: 'FILE',
-        writes: 'always',
-        doc: 'File for the certificate chain or PKCS#12.',
+        doc: 'Certify the key in this CSR, or - for standard input. Its names are ignored.',
       },
-      {
-        name: 'key-out',
-        value: 'FILE',
-        writes: 'always',
-        doc: 'File for the PEM key. May be the same as --out.',
-      },
-      {
-        name: 'password-file',
-        value: 'FILE',
-        doc: 'Read the PKCS#12 password from FILE, or - for standard input. Default: generate one.',
-      },
+      DRY_RUN,
+      ...keyOptions('that of the old key'),
       ...MANUAL_OPTIONS,
     ],
-    run: lazy(async () => (await import('./cli/manual.ts')).createCertificate),
+    run: lazy(async () => (await import('./cli/manual.ts')).renewCertificate),
   },
   {
     words: ['account', 'list'],

@@ -7,18 +7,13 @@ import { registerMember } from '../../../crdt/fields.ts';
 import { first } from '../../../crdt/lattice.ts';
 import type { Draft } from '../../../crdt/record.ts';
 import type { JsonObject } from '../../../lib/json.ts';
-import { NAME_TYPES } from '../../../lib/names/name-types.ts';
 import { type Identifier, isWildcard } from '../../../lib/names/identifier.ts';
+import { NAME_TYPES } from '../../../lib/names/name-types.ts';
 import { formatTime } from '../../../lib/time.ts';
 import { throttleOf } from '../../../runtime/throttle.ts';
 import { grantingKey } from '../accounts/grant.ts';
 import type { Transaction } from '../app.ts';
-import {
-  CHALLENGE_TYPES,
-  type ChallengeType,
-  isForDomains,
-  type OfferedType,
-} from '../contract/validation.ts';
+import { CHALLENGE_TYPES, isForDomains, type OfferedType } from '../contract/validation.ts';
 import { audit } from '../events.ts';
 import { requireFresh } from '../forwarding/fresh-reads.ts';
 import { readCertifiable } from '../issuance/gate.ts';

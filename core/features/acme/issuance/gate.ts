@@ -26,11 +26,19 @@ import { caForProfile, issuerDenial, profileDenial } from '../orders/profile.ts'
 import { imposedProfile, ruleViolation } from '../orders/rules.ts';
 import { type Policy, profileNamed } from '../policy.ts';
 import type { AccountStatus } from '../records/records.ts';
-import { type Applicant, combinationError, identityError, isIdentity, patternError } from './identities.ts';
+import {
+  type Applicant,
+  combinationError,
+  identityError,
+  isForIdentities,
+  patternError,
+} from './identities.ts';
 
 export interface Denial {
   readonly problem: IssueProblem;
   readonly detail: string;
+  /** For an operator. */
+  readonly fix?: string;
 }
 
 /** The public key to be certified. */
@@ -125,37 +133,43 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
     return { problem: 'unauthorized', detail };
   }
   if (identifiers.length === 0) return rejected('the order has no identifiers');
-  const chosen = profileNamed(policy, profile);
-  const identities = identifiers.filter((name) => {
-    return application.for === 'manual' && isIdentity(name, chosen);
-  });
-  const others = identifiers.filter((name) => !identities.includes(name));
-  const issuer = profile === undefined ? ca : caForProfile(ca);
-  for (const name of others) {
-    const error = identifierError(name, readCertifiable(policy, issuer, account.record, name));
-    if (error !== undefined) return rejected(error);
-  }
+  const hasIdentities =
+    application.for === 'manual' && isForIdentities(identifiers, profileNamed(policy, profile));
+  const applicant = { policy, ca, account: account.record, profile };
+  const denial = (hasIdentities ? identityDenial : nameDenial)(applicant, identifiers);
+  if (denial !== undefined) return denial;
   const imposed = imposedProfile(policy, account.record, account.eabKey, profile);
   if (imposed !== undefined && imposed !== profile) {
     const detail = `this account must use the profile "${imposed}"; create a new order`;
     return { problem: 'invalidProfile', detail };
   }
+  const unchecked = hasIdentities ? [] : identifiers;
   const unfit =
-    profile === undefined ? undefined : profileDenial(policy, profile, account.record, others);
+    profile === undefined ? undefined : profileDenial(policy, profile, account.record, unchecked);
   const detail = unfit ?? issuerDenial(policy, ca, profile);
   if (detail !== undefined) return { problem: 'invalidProfile', detail };
-  const denial = identityDenial({ policy, ca, account: account.record, profile }, identities);
-  if (denial !== undefined) return denial;
   const badKey = keyError(application);
   return badKey === undefined ? caDenial(ca, nowMs) : { problem: 'badCSR', detail: badKey };
+}
+
+function nameDenial(
+  { policy, ca, account, profile }: Applicant,
+  names: readonly Identifier[],
+): Denial | undefined {
+  const issuer = profile === undefined ? ca : caForProfile(ca);
+  for (const name of names) {
+    const error = identifierError(name, readCertifiable(policy, issuer, account, name));
+    if (error !== undefined) return rejected(error);
+  }
+  return undefined;
 }
 
 function identityDenial(applicant: Applicant, names: readonly Identifier[]): Denial | undefined {
   for (const name of names) {
     const invalid = identifierError(name, NAME_TYPES[name.type].read(name.value));
     if (invalid !== undefined) return rejected(invalid);
-    const detail = patternError(applicant, name);
-    if (detail !== undefined) return { problem: 'invalidProfile', detail };
+    const unfit = patternError(applicant, name);
+    if (unfit !== undefined) return { problem: 'invalidProfile', ...unfit };
     const error = aliasError(name) ?? identityError(applicant, name);
     if (error !== undefined) return rejected(error);
   }

@@ -9,13 +9,13 @@ import { hostOf, IDENTITY_TYPES, NAME_TYPES } from '../../../lib/names/name-type
 import { wordInCommonName } from '../../../lib/names/person.ts';
 import { isSpiffeId } from '../../../lib/names/uri.ts';
 import { isForServers } from '../../ca/issuance.ts';
-import { hasPatternFor, identityTypesOf, matchesPattern } from '../../ca/name-patterns.ts';
+import { allowsIdentities, hasPatternFor, matchesPattern } from '../../ca/name-patterns.ts';
 import type { CaPolicy } from '../../ca/policy.ts';
 import type { Profile } from '../../ca/profile.ts';
 import { exclusionViolation, ruleViolation } from '../orders/rules.ts';
 import { type Policy, profileNamed } from '../policy.ts';
 
-/** Who asks for identities, and from which CA and profile. */
+/** The account that asks for a certificate, and the CA and the profile that it has chosen. */
 export interface Applicant {
   readonly policy: Policy;
   readonly ca: CaPolicy;
@@ -23,37 +23,48 @@ export interface Applicant {
   readonly profile: string | undefined;
 }
 
-/** Whether a name in a manual request is an identity. Its profile decides that for an email address. */
-export function isIdentity({ type }: Identifier, profile: Profile | undefined): boolean {
-  const patterns = profile?.allowedIdentifiers ?? [];
-  return IDENTITY_TYPES.includes(type) || identityTypesOf(patterns).includes(type);
+/**
+ * Whether these rules apply to a manual request. They then cover all of its names, so its email addresses
+ * need a pattern and not the settings for S/MIME.
+ */
+export function isForIdentities(
+  names: readonly Identifier[],
+  profile: Profile | undefined,
+): boolean {
+  const hasIdentity = names.some(({ type }) => IDENTITY_TYPES.includes(type));
+  return hasIdentity || allowsIdentities(profile?.allowedIdentifiers ?? []);
 }
 
-/** Why one certificate cannot have these identities; undefined if it can. */
-export function combinationError(identities: readonly Identifier[]): string | undefined {
-  if (identities.filter(({ type }) => type === 'cn').length > 1) {
+/** Why one certificate cannot have all of these names; undefined if it can. */
+export function combinationError(names: readonly Identifier[]): string | undefined {
+  if (names.filter(({ type }) => type === 'cn').length > 1) {
     return 'a certificate can have only one common name';
   }
-  const uris = identities.filter(({ type }) => type === 'uri');
+  const uris = names.filter(({ type }) => type === 'uri');
   // X509-SVID §2.
   const isAmbiguous = uris.length > 1 && uris.some(({ value }) => isSpiffeId(value));
   return isAmbiguous ? 'a certificate with a SPIFFE ID can have no other URI' : undefined;
 }
 
-/** Why the profile does not allow a canonical identity; undefined if it does. */
-export function patternError({ policy, profile }: Applicant, name: Identifier): string | undefined {
-  const { allowedIdentifiers = [], terms } = profileNamed(policy, profile) ?? {};
+/** Why the profile does not allow a name, and what the operator can do; undefined if it does. */
+export function patternError({ policy, profile }: Applicant, name: Identifier) {
+  const { allowedIdentifiers: patterns = [], terms } = profileNamed(policy, profile) ?? {};
   const shown = `${NAME_TYPES[name.type].label} "${name.value}"`;
   const fix = `choose a profile with a matching "${name.type}:" pattern in allowed_identifiers`;
-  if (profile === undefined) return `the ${shown} requires a profile; ${fix}`;
-  if (!matchesPattern(allowedIdentifiers, name)) {
-    return `the profile "${profile}" does not allow the ${shown}; ${fix}`;
+  if (profile === undefined) return { detail: `the ${shown} requires a profile`, fix };
+  if (!matchesPattern(patterns, name)) {
+    const mayBeCommonName = !IDENTITY_TYPES.includes(name.type) && hasPatternFor(patterns, 'cn');
+    return {
+      detail: `the profile "${profile}" does not allow the ${shown}`,
+      fix: mayBeCommonName ? `${fix}, or give it as the common name (CLI: --common-name)` : fix,
+    };
   }
   if (name.type !== 'cn' || terms?.hasCommonName) return undefined;
-  return `the profile "${profile}" omits the common name; remove its subject.common_name = false`;
+  const detail = `the profile "${profile}" has no common name`;
+  return { detail, fix: 'remove common_name = false from its subject' };
 }
 
-/** Why the name policy or the CA's chain rules out an identity; undefined if neither does. */
+/** Why the name policy or the CA's chain rules out a name; undefined if neither does. */
 export function identityError(applicant: Applicant, name: Identifier): string | undefined {
   const { policy, ca, account } = applicant;
   return (

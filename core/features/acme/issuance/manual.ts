@@ -4,19 +4,20 @@
 // line commit together. A signature that comes after a timeout or a restart never leaves the node.
 
 import type { RecordKey } from '../../../crdt/record.ts';
+import { featureGate } from '../../../gossip/versions/gates.ts';
 import { isDevice } from '../../../lib/names/device.ts';
 import { type Identifier, sortIdentifiers } from '../../../lib/names/identifier.ts';
+import { IDENTITY_TYPES } from '../../../lib/names/name-types.ts';
 import type { CsrInfo } from '../../../lib/primitives.ts';
-import { isWithin } from '../../../lib/role.ts';
 import { DAY_MS, formatDuration } from '../../../lib/time.ts';
 import { slot } from '../../../runtime/context.ts';
 import type { Wait } from '../../../runtime/module.ts';
 import { done, type Refusal, refusal } from '../../../runtime/result.ts';
 import type { Memory } from '../../../runtime/transaction.ts';
+import { IMPORTED } from '../../ca/imported.ts';
 import type { IssueAnswer, IssueRequest } from '../../ca/issuance.ts';
 import type { CaPolicy } from '../../ca/policy.ts';
-import { caById, issuingCa } from '../../ca/policy.ts';
-import { LOG_CA } from '../../issuance-log/contract.ts';
+import { caById } from '../../ca/policy.ts';
 import { LOCAL } from '../accounts/commands.ts';
 import { isAccountKey } from '../accounts/key-holder.ts';
 import type { Context, Transaction } from '../app.ts';
@@ -25,17 +26,14 @@ import { audit } from '../events.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { requireOneKind } from '../orders/order.ts';
 import { cappedByChain, readPeriod } from '../orders/period.ts';
-import { chosenIssuer, hasDirectory, mailTerms, takesOrders } from '../orders/profile.ts';
+import { mailTerms } from '../orders/profile.ts';
 import { MANUAL } from '../records/records.ts';
 import { Problem, problem } from '../web/problem.ts';
-import {
-  MANUAL_ACCOUNT,
-  type ManualRequest,
-  manualDenial,
-  requestManualCertificate,
-} from './issue.ts';
+import { isForIdentities } from './identities.ts';
+import { type ManualRequest, manualDenial, requestManualCertificate } from './issue.ts';
+import { type IssuerRequest, manualIssuer, renewedCertificate } from './manual-issuer.ts';
 
-export interface ManualCommand {
+export interface ManualCommand extends IssuerRequest {
   /** DER, unpadded base64url. Only its key is used. */
   readonly csr: string;
   /** As the caller read it from the CSR. The signer checks the CSR again. */
@@ -43,13 +41,8 @@ export interface ManualCommand {
   readonly identifiers: readonly Identifier[];
   /** As in `IssueRequest`. */
   readonly commonName?: string | undefined;
-  readonly profile?: string | undefined;
-  /** The ID of a configured CA. */
-  readonly ca?: string | undefined;
   /** Shortens the validity of the profile or the CA. */
   readonly days?: number | undefined;
-  /** The only CAs that the operator may use. */
-  readonly cas?: readonly string[] | undefined;
 }
 
 /** A command that has asked the signer. */
@@ -72,17 +65,38 @@ const FIXES: ReadonlyMap<string, string> = new Map([
   ['rejectedIdentifier', `change the names (operators count as the account "${MANUAL}")`],
 ]);
 
+/** By the HTTP status of a problem, where it is not a denial. */
+const CODES: ReadonlyMap<number, Refusal['code']> = new Map([
+  [404, 'not_found'],
+  [409, 'conflict'],
+]);
+
 /** Runs twice: to ask the signer, and to store its answer. */
 export function issueManually(tx: Transaction, command: ManualCommand, by: string = LOCAL) {
   const signing = signingOutcome(tx.memory);
   try {
     if (signing.asked === undefined) return begin(tx, command, signing);
-    return conclude(tx, signing.asked, signing.answer, by);
+    return conclude(tx, command, signing.asked, signing.answer, by);
+  } catch (error) {
+    return audited(tx, refusalFor(error), by);
+  }
+}
+
+/** What the caller needs in order to choose the names: the profile's patterns, and the old certificate. */
+export function resolveManually(
+  tx: Transaction,
+  request: IssuerRequest & { readonly isPreview: boolean },
+  by: string = LOCAL,
+) {
+  try {
+    const { choice, renewed } = manualIssuer(tx, request);
+    return done({
+      patterns: choice?.profile.allowedIdentifiers ?? [],
+      renewed: renewed ? { der: renewed.der, isImported: renewed.account === IMPORTED } : null,
+    });
   } catch (error) {
     const refused = refusalFor(error);
-    const kind = refused.code === 'issuance_denied' ? 'issuance-denied' : 'issuance-failed';
-    audit(tx, { kind, order: MANUAL, detail: refused.error, by });
-    return refused;
+    return request.isPreview ? refused : audited(tx, refused, by);
   }
 }
 
@@ -118,6 +132,7 @@ function begin(tx: Transaction, command: ManualCommand, signing: Signing): Wait 
 
 function conclude(
   tx: Transaction,
+  command: ManualCommand,
   outgoing: ManualRequest,
   answer: IssueAnswer | undefined,
   by: string,
@@ -131,7 +146,9 @@ function conclude(
   if (!answer.ok) throw problem(answer.problem, answer.detail);
   const { certificate } = answer;
   const { serial, spkiHash, notBeforeMs, notAfterMs } = certificate;
-  // The policy may have changed, or the key been reported, while the signer was busy.
+  // The policy may have changed, or a certificate been revoked, while the signer was busy.
+  renewedCertificate(tx, command);
+  requireSupported(tx, identifiers);
   requireApproved(manualDenial(tx, { ...outgoing, key: { ...outgoing.key, spkiHash } }));
   const about = { ca, order, account: MANUAL, operator: by, ...(profile && { profile }) };
   const names = storeWithoutOrder(tx, about, identifiers, certificate);
@@ -145,7 +162,9 @@ function conclude(
 function planned(tx: Transaction, command: ManualCommand): ManualRequest {
   const { csr, key, days, commonName } = command;
   const identifiers = sortIdentifiers(command.identifiers);
-  requireOneKind(identifiers);
+  const { choice, ca } = manualIssuer(tx, command);
+  if (!isForIdentities(identifiers, choice?.profile)) requireOneKind(identifiers);
+  requireSupported(tx, identifiers);
   if (identifiers.some(isDevice)) {
     throw problem('rejectedIdentifier', 'a device identifier requires an attestation');
   }
@@ -156,7 +175,6 @@ function planned(tx: Transaction, command: ManualCommand): ManualRequest {
   if (isAccountKey(tx, key.thumbprint)) {
     throw problem('badCSR', 'the CSR uses the key of an ACME account');
   }
-  const { choice, ca } = issuerOf(tx, command);
   const isForMail = identifiers.some(({ type }) => type === 'email');
   const terms = choice?.profile.terms ?? (isForMail ? mailTerms(ca) : undefined);
   const request: IssueRequest = {
@@ -172,28 +190,14 @@ function planned(tx: Transaction, command: ManualCommand): ManualRequest {
   return { request, profile: choice?.name, key };
 }
 
-/**
- * Chooses the profile and the CA as the directory of `ca` would. To an operator who is limited to some
- * CAs, the others look as if they did not exist.
- */
-function issuerOf(tx: Transaction, { profile, ca: given, cas }: ManualCommand) {
-  const { policy } = tx;
-  const needsOwn = profile === undefined && !isWithin(cas, issuingCa(policy).id);
-  const own = needsOwn ? (cas!.find((ca) => takesOrders(policy, { ca })) ?? cas![0]!) : undefined;
-  const id = given ?? own;
-  const scope = id === undefined ? undefined : { ca: id };
-  if (scope && !(hasDirectory(policy, scope) && isWithin(cas, scope.ca))) {
-    throw problem('malformed', `the CA "${id}" does not exist; check its ID with akamu ca show`);
-  }
-  const call = { tx, policy, ...(scope && { scope }) };
-  const { ca, choice } = chosenIssuer(call, MANUAL_ACCOUNT, profile);
-  if (!isWithin(cas, ca.id)) {
-    throw problem('invalidProfile', `the profile "${choice?.name}" belongs to another CA`);
-  }
-  if (ca.id === LOG_CA && ca.chainPem === '') {
-    throw problem('invalidProfile', 'Merkle Tree certificates can only be ordered through ACME');
-  }
-  return { choice, ca };
+/** An older node would not know the names, and could not renew them. */
+function requireSupported(tx: Transaction, names: readonly Identifier[]): void {
+  const hasIdentity = names.some(({ type }) => IDENTITY_TYPES.includes(type));
+  if (!hasIdentity || featureGate(tx.node, 'identity-names').enabled) return;
+  const detail =
+    'some nodes may not support URIs, UPNs and common names; ' +
+    'see which nodes to upgrade or start with: akamu cluster status';
+  throw problem('malformed', detail, { status: 409 });
 }
 
 /** Without a DNS SAN, OpenSSL checks the CN against DNS name constraints, which an IP address fails. */
@@ -201,7 +205,7 @@ function allowsCommonName({ nameConstraints }: CaPolicy, names: readonly Identif
   const isConstrained = nameConstraints.some(
     ({ permitted, excluded }) => permitted.dns ?? excluded.dns?.length,
   );
-  return !isConstrained || names.some(({ type }) => type !== 'ip');
+  return !isConstrained || names.some(({ type }) => type === 'dns' || type === 'email');
 }
 
 function periodOf(ca: CaPolicy, days: number | undefined, nowMs: number) {
@@ -232,20 +236,29 @@ function summaryOf({ request, profile, key }: ManualRequest) {
 }
 
 function requireApproved(denial: ReturnType<typeof manualDenial>): void {
-  if (denial !== undefined) throw problem(denial.problem, denial.detail);
+  if (denial === undefined) return;
+  const { problem: type, detail, fix } = denial;
+  throw fix === undefined ? problem(type, detail) : problem('malformed', `${detail}; ${fix}`);
+}
+
+function audited(tx: Transaction, refused: Refusal, by: string): Refusal {
+  const kind = refused.code === 'issuance_denied' ? 'issuance-denied' : 'issuance-failed';
+  audit(tx, { kind, order: MANUAL, detail: refused.error, by });
+  return refused;
 }
 
 /** Rethrows anything but a Problem, such as a cache miss. */
 function refusalFor(error: unknown): Refusal {
   if (!(error instanceof Problem)) throw error;
-  const { type, message } = error;
+  const { type, message, status } = error;
   if (type === 'serverInternal' || type === 'dns') {
     return refusal('unavailable', message, 'no certificate was issued; retry, or use another node');
   }
+  const code = CODES.get(status) ?? 'issuance_denied';
   // These may already end with a fix.
   const at = type === 'badCSR' || type === 'malformed' ? message.lastIndexOf('; ') : -1;
-  if (at > 0) return refusal('issuance_denied', message.slice(0, at), message.slice(at + 2));
-  return refusal('issuance_denied', message, FIXES.get(type) ?? 'change the request');
+  if (at > 0) return refusal(code, message.slice(0, at), message.slice(at + 2));
+  return refusal(code, message, FIXES.get(type) ?? 'change the request');
 }
 
 /** No record has this key: it only wakes the command. */

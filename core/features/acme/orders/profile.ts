@@ -154,7 +154,7 @@ function namesOf(choices: readonly Choice[]): string {
 }
 
 /** A CA keeps its directory after a re-key. */
-function configuredId(policy: Policy, id: string): string {
+export function configuredId(policy: Policy, id: string): string {
   return caById(policy, id)?.successorOf ?? currentId(policy, id);
 }
 

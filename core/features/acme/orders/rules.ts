@@ -12,7 +12,7 @@ import { constraintViolation, type NameConstraints } from '../../../lib/names/na
 import { hostOf } from '../../../lib/names/name-types.ts';
 import { DAY_MS } from '../../../lib/time.ts';
 import { throttleOf } from '../../../runtime/throttle.ts';
-import { identityTypesOf } from '../../ca/name-patterns.ts';
+import { allowsIdentities } from '../../ca/name-patterns.ts';
 import type { Profile } from '../../ca/profile.ts';
 import type { Transaction } from '../app.ts';
 import type { Rules } from '../contract/rules.ts';
@@ -53,7 +53,7 @@ export function imposedProfile(
 /** A profile for identities that lists operators would be useless if an imposed one ruled it out. */
 function isOperatorsChoice(profile: Profile | undefined): boolean {
   if (!profile?.allowedAccounts.includes(MANUAL)) return false;
-  return identityTypesOf(profile.allowedIdentifiers).length > 0;
+  return allowsIdentities(profile.allowedIdentifiers);
 }
 
 /** Logs a warning if the config file imposes a profile that some nodes cannot know about. */
@@ -77,7 +77,8 @@ export function ruleViolation(
 ): string | undefined {
   const permitted = rulesFor(policy, account).find((rules) => rules.permitted)?.permitted ?? {};
   return (
-    policyViolation([{ permitted, excluded: {} }], name) ?? exclusionViolation(policy, account, name)
+    policyViolation([{ permitted, excluded: {} }], name) ??
+    exclusionViolation(policy, account, name)
   );
 }
 

@@ -3,32 +3,20 @@
 // reaches the database, the logs or a recording.
 
 import { notReady } from '../../../../core/admin/errors.ts';
-import type { ManualCommand } from '../../../../core/features/acme/issuance/manual.ts';
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
-import { toBase64, toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
-import type { Reading } from '../../../../core/lib/json.ts';
+import { toBase64 } from '../../../../core/lib/bytes.ts';
 import type { ValueOf } from '../../../../core/modules.ts';
 import { done } from '../../../../core/runtime/result.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
-import { isNameLabel } from '../../../../io/pki/x509/csr-labels.ts';
 import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
-import {
-  findCsr,
-  type ManualCsr,
-  readManualCsr,
-  readName,
-} from '../../../../io/pki/x509/manual-csr.ts';
 import { type RouteRequest, route } from '../../../api/route.ts';
-import { BadRequest, optionalFlag, optionalText, type Values } from '../../../api/shape.ts';
+import { BadRequest, optionalFlag, optionalText } from '../../../api/shape.ts';
 import { newKey, passwordError, toPkcs12 } from '../../ca/authority/leaves/key-bundle.ts';
 import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../../ca/authority/leaves/key-formats.ts';
-import {
-  chooseNames,
-  describeLeaf,
-  type LeafContents,
-} from '../../ca/authority/leaves/manual-leaf.ts';
+import { describeLeaf, type LeafContents } from '../../ca/authority/leaves/manual-leaf.ts';
 import { type Authorities, findAuthority } from '../../ca/issuers.ts';
+import { type ManualBody, type Signing, signingFor } from './manual-request.ts';
 import type { Signed } from './schemas/manual.ts';
 import {
   CREATED_CERTIFICATE,
@@ -38,21 +26,28 @@ import {
 
 type Described<T> = Omit<T, 'commonName' | 'terms'> & LeafContents;
 
-interface Signing {
-  readonly command: ManualCommand;
-  readonly csr: ManualCsr;
-}
-
 /** Behind a local proxy everyone seems to be on this host, so these always need credentials. */
 const ACCESS = { method: 'POST', minRole: 'ca_ra', isByCa: true, tokenless: 'never' } as const;
 
 const NAMES = {
   type: 'texts',
+  optional: true,
   max: ACME_LIMITS.orderIdentifiers,
   example: ['nas.example.com'],
 } as const;
 
+const NAME_FORMS =
+  'DNS names, IP addresses, email addresses, SPIFFE IDs, or any URI or UPN after `URI:` or `UPN:`';
+
 const TERMS = {
+  commonName: optionalText(
+    'Jane Doe',
+    'Common name. Unless it is one of the SANs, it must match a `cn:` pattern of the profile.',
+  ),
+  renews: optionalText(
+    '0a1b',
+    'Serial number of a certificate whose names and profile to use, in lowercase hex.',
+  ),
   profile: optionalText('appliance', "Certificate profile (default: the CA's own settings)."),
   ca: optionalText(
     'default',
@@ -74,11 +69,7 @@ const SIGNING = {
     example: '-----BEGIN CERTIFICATE REQUEST-----\n…',
     doc: 'The CSR, as PEM or as base64 of its file.',
   },
-  names: {
-    ...NAMES,
-    optional: true,
-    doc: 'DNS names, IP addresses or email addresses to add to those in the CSR.',
-  },
+  names: { ...NAMES, doc: `SANs to add to those in the CSR: ${NAME_FORMS}.` },
   replaceNames: optionalFlag(true, 'Certify only `names`, and leave out the names in the CSR.'),
   ...TERMS,
 } as const;
@@ -104,10 +95,12 @@ export const MANUAL_ROUTES = [
     description: 'Show what signing a CSR would issue. Checks everything except CAA.',
     returns: PREVIEWED_CERTIFICATE,
     body: SIGNING,
-    run: async ({ caller, node, server, body }) => {
-      const signing = commandFor(body, caller.cas);
-      const answer = await node.command({ kind: 'preview-manually', ...signing.command });
-      return answer?.ok ? done(describe(answer.value, signing, server.authorities)) : answer;
+    run: async (request) => {
+      const { node, server, body } = request;
+      const signing = await signingFor(request, body, true);
+      if (!signing?.ok) return signing;
+      const answer = await node.command({ kind: 'preview-manually', ...signing.value.command });
+      return answer?.ok ? done(describe(answer.value, signing.value, server.authorities)) : answer;
     },
   }),
   route({
@@ -117,7 +110,7 @@ export const MANUAL_ROUTES = [
       'Generate a key and issue a certificate for it. The key is returned once and not stored.',
     returns: CREATED_CERTIFICATE,
     body: {
-      names: { ...NAMES, doc: 'DNS names, IP addresses or email addresses.' },
+      names: { ...NAMES, doc: `SANs: ${NAME_FORMS}.` },
       ...TERMS,
       keyType: {
         type: 'text',
@@ -159,18 +152,20 @@ export const MANUAL_ROUTES = [
   }),
 ];
 
-async function sign(
-  { caller, node, server }: Pick<RouteRequest, 'caller' | 'node' | 'server'>,
-  body: Values<typeof SIGNING>,
-) {
-  const signing = commandFor(body, caller.cas);
+async function sign(request: Pick<RouteRequest, 'caller' | 'node' | 'server'>, body: ManualBody) {
+  const { node, server } = request;
+  const signing = await signingFor(request, body, false);
+  if (!signing?.ok) return signing;
   // A node whose clock is wrong serves no ACME clients either.
   const clockError = node.cluster?.calls.clockError;
   if (clockError !== undefined) return notReady(clockError);
-  const answer = await node.command({ kind: 'issue-manually', ...signing.command });
+  const answer = await node.command({ kind: 'issue-manually', ...signing.value.command });
   if (!answer?.ok) return answer;
   const pem = toPem('CERTIFICATE', fromPem(answer.value.chainPem)[0]!.der);
-  return done({ ...describe(answer.value, signing, server.authorities), pem } satisfies Signed);
+  return done({
+    ...describe(answer.value, signing.value, server.authorities),
+    pem,
+  } satisfies Signed);
 }
 
 /** Adds the certificate's contents to the core's answer, and what was left out. */
@@ -182,34 +177,4 @@ function describe<T extends ValueOf<'preview-manually'>>(
   const { commonName, terms, ...rest } = answer;
   const policy = { ...findAuthority(authorities, answer.ca)!.leafPolicy, ...(terms && { terms }) };
   return { ...rest, ...describeLeaf(csr, { identifiers, commonName }, policy) };
-}
-
-/** Reads the CSR and the names. Throws a BadRequest. */
-function commandFor(
-  { csr: text, names = [], replaceNames = false, profile, ca, days }: Values<typeof SIGNING>,
-  cas: readonly string[] | undefined,
-): Signing {
-  const der = valid(findCsr(toUtf8(text)), 'use the whole CSR, exactly as the device wrote it');
-  const csr = valid(readManualCsr(der), 'create a new CSR on the device');
-  const added = names.map((name) => {
-    const fix = /[:/]/.test(name)
-      ? 'give only the host, without a scheme, port or path'
-      : 'correct the name';
-    return { text: name, name: valid(readName(name), fix) };
-  });
-  const chosen = chooseNames(csr, added, replaceNames);
-  if (chosen.identifiers.length === 0) {
-    const ignored = replaceNames ? [] : csr.requested.filter(isNameLabel);
-    const unusable = ignored.length === 0 ? '' : ` (cannot use ${ignored.join(', ')})`;
-    const fix = 'add the host name or IP address that clients connect to (CLI: --name)';
-    throw new BadRequest(`the certificate would have no names${unusable}`, fix);
-  }
-  const { spkiHash, thumbprint, keyType } = csr;
-  const key = { spkiHash, thumbprint, keyType };
-  return { command: { csr: toBase64Url(der), key, ...chosen, profile, ca, days, cas }, csr };
-}
-
-function valid<T>(reading: Reading<T>, fix: string): T {
-  if (reading.ok) return reading.value;
-  throw new BadRequest(reading.reason, fix);
 }

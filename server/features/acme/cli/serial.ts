@@ -1,8 +1,14 @@
-// Shortens serial numbers for lists, and expands them again.
+// Shortens serial numbers for lists, and finds the certificate that a serial number or a file means.
+// Invariant: for a file, the serial number alone is no match, because other CAs use the same ones.
 
+import type { X509Certificate } from 'node:crypto';
+import { FileError } from '../../../../io/files/operator-file.ts';
+import { readX509Certificates } from '../../../../io/pki/credentials.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import { type Context, operatorPath } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
-import { SERIAL_DIGITS } from '../../ca/cli/serial.ts';
+import { SERIAL_DIGITS, serialDigits, serialOf } from '../../ca/cli/serial.ts';
 
 /** Short serial numbers are sequential, so they differ only at the end. */
 const MAX_SHOWN = 16;
@@ -33,4 +39,42 @@ export async function fetchCertificate(server: AdminServer, serial: string) {
     if (error instanceof AdminFailure && error.status === 404) return undefined;
     throw error;
   }
+}
+
+/** The stored certificate for a serial number, a prefix as lists show it, or a file. */
+export async function certificateNamedBy(server: AdminServer, text: string, context: Context) {
+  const given = serialOf(text);
+  if (given === undefined) {
+    const file = operatorPath(context, text);
+    const { stored } = await lookUpFile(server, file);
+    if (stored !== undefined) return stored;
+    const fix = 'if another CA has issued it, first run: akamu cert import';
+    throw new FileError(file, 'is not a certificate that this server knows', fix);
+  }
+  const digits = serialDigits(text);
+  const full = digits.length >= SERIAL_DIGITS ? await serialFrom(server, digits) : undefined;
+  const stored = await fetchCertificate(server, full ?? given);
+  if (stored !== undefined) return stored;
+  const fix = `give at least the first ${SERIAL_DIGITS} digits that akamu cert list shows`;
+  throw new AdminFailure(`certificate not found; ${fix}`);
+}
+
+/** Reads a certificate's file, which may also hold its chain and its key, and asks the server for it. */
+export async function lookUpFile(server: AdminServer, file: string) {
+  const [leaf, ...others] = lowestOf(readX509Certificates(file));
+  if (leaf === undefined || others.length > 0)
+    throw new FileError(file, 'has several certificates', 'give one at a time');
+  const pem = toPem('CERTIFICATE', leaf.raw);
+  const serial = serialOf(leaf.serialNumber);
+  const found = serial === undefined ? undefined : await fetchCertificate(server, serial);
+  return { pem, serial, stored: found?.pem === pem ? found : undefined };
+}
+
+/** The leaves, or else the CAs that have issued no other certificate in the file. */
+function lowestOf(certificates: readonly X509Certificate[]): readonly X509Certificate[] {
+  const leaves = certificates.filter(({ ca }) => !ca);
+  if (leaves.length > 0) return leaves;
+  return certificates.filter(
+    (ca) => !certificates.some((each) => each !== ca && each.checkIssued(ca)),
+  );
 }

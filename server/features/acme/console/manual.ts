@@ -15,6 +15,8 @@ const FORMATS: readonly (readonly [KeyFormat, string])[] = [
   ['pkcs12-legacy', 'PKCS#12 for old devices (3DES)'],
 ];
 
+const COMMON_NAME = html`<label>Common name, if the profile allows one <input name="commonName" placeholder="Jane Doe" autocomplete="off"></label>`;
+
 export function manualDialogs(cas: readonly CaDetails[], viewer: Viewer): Html | undefined {
   if (!may(viewer, 'POST /admin/certs/sign')) return undefined;
   const terms = termsOf(cas.filter(({ profiles }) => !profiles.includes(MTC_PROFILE)));
@@ -28,12 +30,13 @@ function signing(terms: Html): Html {
     button: 'Sign a CSR',
     confirm: 'Sign',
     title: 'Sign a CSR',
-    text: 'For devices that cannot use ACME. There is no challenge, so preview the names before you sign.',
+    text: 'For people and devices that cannot use ACME. There is no challenge, so preview the names before you sign.',
     call: 'POST /admin/certs/sign',
     preview: 'POST /admin/certs/preview',
     fields: html`<label>CSR <textarea name="csr" rows="5" wrap="off" required spellcheck="false" placeholder="-----BEGIN CERTIFICATE REQUEST-----"></textarea></label>
 <label>Or load it from a file <input type="file" data-into="csr"></label>
 <label>Names to add <input name="names:texts" placeholder="printer.example.com, 192.0.2.7" autocomplete="off"></label>
+${COMMON_NAME}
 <label><input type="checkbox" name="replaceNames:flag" value="true"> Leave out the names in the CSR</label>
 ${terms}`,
   });
@@ -47,9 +50,10 @@ function creation(terms: Html): Html {
     button: 'Create with key',
     confirm: 'Create',
     title: 'Create a key and a certificate',
-    text: 'For devices that cannot write a CSR. Akamu does not store the key, so you can download it only once.',
+    text: 'For people and devices without a CSR. Akamu does not store the key, so you can download it only once.',
     call: 'POST /admin/certs/create',
-    fields: html`<label>Names <input name="names:texts" required placeholder="nas.example.com, 192.0.2.8" autocomplete="off"></label>
+    fields: html`<label>Names <input name="names:texts" placeholder="nas.example.com, 192.0.2.8, spiffe://…, UPN:…" autocomplete="off"></label>
+${COMMON_NAME}
 ${terms}
 <label>Key type ${renderSelect('keyType', keyTypes, DEFAULT_KEY_TYPE)}</label>
 <label>Format ${renderSelect('format', FORMATS, 'pem')}</label>`,

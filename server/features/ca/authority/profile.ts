@@ -6,6 +6,7 @@
 import { createHmac, hash } from 'node:crypto';
 import type { IssueRequest } from '../../../../core/features/ca/issuance.ts';
 import { toUtf8 } from '../../../../core/lib/bytes.ts';
+import { isAltName } from '../../../../core/lib/names/name-types.ts';
 import { backdatingMs, formatDuration, formatTime } from '../../../../core/lib/time.ts';
 import type { CertificatePlan } from '../../../../io/pki/x509/certificate.ts';
 import type { Csr, CsrKey } from '../../../../io/pki/x509/csr.ts';
@@ -77,6 +78,8 @@ export function planLeaf(
   const commonName = leafCommonName(policy, request, csr.commonName);
   const subject = leafSubject(policy, commonName);
   const { kind, bits } = csr.publicKey;
+  const altNames = request.identifiers.filter(isAltName);
+  const criticality = isEmptyName(subject) ? 'critical' : 'not critical';
   const purposes = leafPurposes(policy);
   return {
     serial,
@@ -90,7 +93,7 @@ export function planLeaf(
       NO_CA,
       subjectKeyIdentifier(keyIdOf(bits)),
       authorityKeyIdentifier(issuer.keyId),
-      subjectAltName(request.identifiers, isEmptyName(subject) ? 'critical' : 'not critical'),
+      ...(altNames.length === 0 ? [] : [subjectAltName(altNames, criticality)]),
       ...urlExtensions(policy),
       ...policyClaims(policy),
     ],

@@ -166,8 +166,10 @@ const PROFILE = {
     default: [],
     example: ['dns:.*\\.example\\.com'],
     doc:
-      'Regular expressions for the names (SANs) that this profile allows. Every name in an ' +
-      'order must match one of them. If empty, all names are allowed.',
+      'Patterns for the names that this profile allows: a type, a colon and a regular ' +
+      'expression. Every name must match one of them. If empty, all names that ACME can ' +
+      'validate are allowed. With "cn:", "uri:" or "upn:", operators can also issue ' +
+      'certificates for people and workloads.',
   },
   allowed_bindings: {
     type: 'texts',

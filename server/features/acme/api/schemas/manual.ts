@@ -6,11 +6,13 @@ export type Previewed = s.Infer<typeof PREVIEWED_CERTIFICATE>;
 export type Signed = s.Infer<typeof SIGNED_CERTIFICATE>;
 
 const PREVIEWED = {
-  names: s.texts('SANs.'),
+  names: s.texts('SANs, after the common name if that is not one of them.'),
   subject: s.texts('Subject fields, such as `CN "nas.example.com"`.'),
   keyUsages: s.texts('Key usages, such as `digitalSignature`.'),
   extendedKeyUsages: s.texts('Extended key usages: names such as `serverAuth`, or OIDs.'),
-  ignored: s.texts('What the CSR asks for and the certificate lacks, worded for people.'),
+  ignored: s.texts(
+    'What the CSR or the renewed certificate has and this one lacks, worded for people.',
+  ),
   ca: s.text('ID of the issuing CA. After a key change, a dot and a key tag follow the ID.'),
   profile: s.nullable(s.text('Certificate profile.')),
   keyType: s.text('Type of the public key, such as `rsa:2048`.'),

@@ -10,6 +10,7 @@ import type {
 import { isDevice, splitDeviceName } from '../../../../../core/lib/names/device.ts';
 import type { Identifier } from '../../../../../core/lib/names/identifier.ts';
 import { canonicalIp } from '../../../../../core/lib/names/ip-address.ts';
+import { isAltName } from '../../../../../core/lib/names/name-types.ts';
 import { DAY_MS } from '../../../../../core/lib/time.ts';
 import type { DottedOid } from '../../../../../core/lib/x509.ts';
 import {
@@ -106,7 +107,7 @@ export function leafSubject(
  * is empty only if no DNS name fits in 64 characters or the profile says so. An IP address is never
  * the CN: certbot treats every CN as a DNS name and then cannot renew. A device without a DNS name
  * gets its serial number, by which RADIUS servers identify it; an S/MIME certificate gets the email
- * address. The CN of a manual request takes precedence and can be an IP address.
+ * address. The CN of a manual request takes precedence, and can be an IP address or any text.
  */
 export function leafCommonName(
   policy: Pick<LeafPolicy, 'terms' | 'needsEmptySubject'>,
@@ -115,7 +116,8 @@ export function leafCommonName(
 ): string | undefined {
   if (policy.needsEmptySubject || policy.terms?.hasCommonName === false) return undefined;
   const fitting = commonNameCandidates(identifiers);
-  return commonName ?? fitting.find((name) => name === csrName) ?? fitting[0];
+  const own = identifiers.find((name) => !isAltName(name));
+  return own?.value ?? commonName ?? fitting.find((name) => name === csrName) ?? fitting[0];
 }
 
 /** Whether text differs from a name only in case, a trailing dot or the notation of an IP address. */

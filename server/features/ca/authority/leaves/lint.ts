@@ -10,6 +10,7 @@ import {
   identifierKey,
   sortIdentifiers,
 } from '../../../../../core/lib/names/identifier.ts';
+import { isAltName } from '../../../../../core/lib/names/name-types.ts';
 import { sequence, time } from '../../../../../io/pki/der.ts';
 import { isDer } from '../../../../../io/pki/der-reader.ts';
 import { type Certificate, parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
@@ -92,13 +93,14 @@ export const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['the extensions match the profile', hasProfileExtensions],
   [
     "subjectAltName matches the order's identifiers",
-    ({ extensions }, { identifiers }) => sameNames(altNames(extensions), identifiers),
+    ({ extensions }, { identifiers }) =>
+      sameNames(altNames(extensions), identifiers.filter(isAltName)),
   ],
   ['the subject is empty or one of the names', hasProfileSubject],
   [
     'subjectAltName is critical exactly when the subject is empty',
     ({ extensions, subject }) =>
-      findExtension(extensions, 'subjectAltName')?.critical === isEmptyName(subject),
+      (findExtension(extensions, 'subjectAltName')?.critical ?? false) === isEmptyName(subject),
   ],
   [
     'basicConstraints is critical and has CA:FALSE',
@@ -146,15 +148,18 @@ function serialBytes(serial: string): number {
   return serial.length / 2 + (needsZero ? 1 : 0);
 }
 
-function hasProfileExtensions({ extensions }: Certificate, { policy }: Expectation): boolean {
+function hasProfileExtensions(
+  { extensions }: Certificate,
+  { policy, identifiers }: Expectation,
+): boolean {
   const wanted: OidName[] = [
     'keyUsage',
     'extKeyUsage',
     'basicConstraints',
     'subjectKeyIdentifier',
     'authorityKeyIdentifier',
-    'subjectAltName',
   ];
+  if (identifiers.some(isAltName)) wanted.push('subjectAltName');
   return (
     extensions.length ===
       wanted.length + urlExtensions(policy).length + policyClaims(policy).length &&
@@ -167,6 +172,10 @@ function hasProfileSubject(
   { subject }: Certificate,
   { identifiers, policy, commonName: manual }: Expectation,
 ): boolean {
+  const own = identifiers.find((name) => !isAltName(name));
+  if (own !== undefined) {
+    return !isEmptyName(subject) && equalBytes(subject, leafSubject(policy, own.value));
+  }
   const isManual = manual !== undefined && identifiers.some((name) => isSpellingOf(manual, name));
   const fitting = isManual ? [manual] : commonNameCandidates(identifiers);
   const isNameless = policy.needsEmptySubject || policy.terms?.hasCommonName === false;

@@ -1,0 +1,92 @@
+// Chooses the CA and the profile of a manual request, and finds the certificate that it renews.
+// Invariant: to an operator who is limited to some CAs, the others look as if they did not exist.
+
+import { isWithin } from '../../../lib/role.ts';
+import { type CaPolicy, issuingCa } from '../../ca/policy.ts';
+import { LOG_CA } from '../../issuance-log/contract.ts';
+import type { Transaction } from '../app.ts';
+import {
+  type Choice,
+  chosenIssuer,
+  configuredId,
+  hasDirectory,
+  takesOrders,
+} from '../orders/profile.ts';
+import { holderOf } from '../records/certificate-holder.ts';
+import { CERTIFICATE } from '../records/kinds.ts';
+import { type CertificateSpec, certificateSpec, issuedCertificate } from '../records/records.ts';
+import { problem } from '../web/problem.ts';
+import { MANUAL_ACCOUNT } from './issue.ts';
+
+export interface IssuerRequest {
+  readonly profile?: string | undefined;
+  /** The ID of a configured CA. */
+  readonly ca?: string | undefined;
+  /** The only CAs that the operator may use. */
+  readonly cas?: readonly string[] | undefined;
+  /** The serial number of the certificate to renew. Its profile, or else its CA, is the default. */
+  readonly renews?: string | undefined;
+}
+
+interface ManualIssuer {
+  readonly ca: CaPolicy;
+  readonly choice: Choice | undefined;
+  readonly renewed: CertificateSpec | undefined;
+}
+
+/** Chooses as the directory of `ca` would. Throws a Problem. */
+export function manualIssuer(tx: Transaction, request: IssuerRequest): ManualIssuer {
+  const { policy } = tx;
+  const { cas } = request;
+  const renewed = renewedCertificate(tx, request);
+  const profile = request.profile ?? renewed?.profile;
+  const id = request.ca ?? (profile === undefined ? defaultCaId(tx, cas, renewed) : undefined);
+  const scope = id === undefined ? undefined : { ca: id };
+  if (scope && !(hasDirectory(policy, scope) && isWithin(cas, scope.ca))) {
+    throw problem('malformed', `the CA "${id}" does not exist; check its ID with akamu ca show`);
+  }
+  const call = { tx, policy, ...(scope && { scope }) };
+  const { ca, choice } = chosenIssuer(call, MANUAL_ACCOUNT, profile);
+  if (!isWithin(cas, ca.id)) {
+    throw problem('invalidProfile', `the profile "${choice?.name}" belongs to another CA`);
+  }
+  if (ca.id === LOG_CA && ca.chainPem === '') {
+    throw problem('invalidProfile', 'Merkle Tree certificates can only be ordered through ACME');
+  }
+  return { choice, ca, renewed };
+}
+
+/** Throws a Problem if the request names a certificate that must not be renewed. */
+export function renewedCertificate(
+  tx: Transaction,
+  { renews, cas }: IssuerRequest,
+): CertificateSpec | undefined {
+  if (renews === undefined) return undefined;
+  // A peer may have revoked it a moment ago.
+  tx.trySync('a renewal');
+  const certificate = issuedCertificate(tx, renews);
+  if (certificate === undefined || !isWithin(cas, certificateSpec(certificate).ca)) {
+    const detail = 'certificate not found; check the serial number with: akamu cert list';
+    throw problem('malformed', detail, { status: 404 });
+  }
+  if (CERTIFICATE.read(certificate, 'status') === 'revoked') {
+    const fix = 'if its holder should have a new one, use akamu cert create or akamu cert sign';
+    throw problem('malformed', `the certificate is revoked, so it cannot be renewed; ${fix}`);
+  }
+  const spec = certificateSpec(certificate);
+  if (holderOf(spec.der).isCa) {
+    throw problem('malformed', 'this is the certificate of a CA; renew it with: akamu ca sign');
+  }
+  return spec;
+}
+
+/** The CA of a request without a profile; undefined for the main directory. */
+function defaultCaId(
+  { policy }: Transaction,
+  cas: IssuerRequest['cas'],
+  renewed: CertificateSpec | undefined,
+): string | undefined {
+  if (renewed !== undefined) return configuredId(policy, renewed.ca);
+  if (cas === undefined || isWithin(cas, issuingCa(policy).id)) return undefined;
+  return cas.find((ca) => takesOrders(policy, { ca })) ?? cas[0];
+}

@@ -1,0 +1,92 @@
+// Chooses the names of a manually issued certificate from the operator's, the CSR's, and those of the
+// certificate that it renews. The core's gate then decides whether they are allowed.
+// Invariant: an identity is taken from a CSR only if the profile has a pattern for its type.
+
+import {
+  allowsIdentities,
+  hasPatternFor,
+  matchesPattern,
+} from '../../../../../core/features/ca/name-patterns.ts';
+import { IDENTITY_TYPES, NAME_TYPES } from '../../../../../core/lib/names/name-types.ts';
+import { hostInCommonName } from '../../../../../core/lib/names/person.ts';
+import type { RawName } from '../../../../../io/pki/x509/general-name.ts';
+import {
+  type ManualCsr,
+  readName,
+  type WrittenName,
+} from '../../../../../io/pki/x509/manual-csr.ts';
+import { MAX_NAME_PART } from '../../../../../io/pki/x509/name.ts';
+import { unwrapOrRefuse } from '../../../../../io/pki/x509/refusal.ts';
+import { isSpellingOf, type LeafNames } from './leaf-policy.ts';
+
+/** The `allowed_identifiers` of the request's profile. */
+type Patterns = readonly string[];
+
+/**
+ * Combines the CSR's names with the operator's. The CN is the operator's, or the CSR's, or else the first
+ * name that fits. Throws Refusal.
+ */
+export function chooseNames(
+  csr: ManualCsr,
+  added: readonly WrittenName[],
+  replacesNames: boolean,
+  patterns: Patterns = [],
+): LeafNames {
+  const all = replacesNames ? added : [...added, ...namesInCsr(csr, added, patterns)];
+  const holder = all.find(({ name }) => name.type === 'cn');
+  const altNames = all.filter(({ name }) => name.type !== 'cn');
+  const identifiers = altNames.map(({ name }) => name);
+  const usable = altNames.filter(({ name }) => !IDENTITY_TYPES.includes(name.type));
+  const spellsAltName = (text: string) => usable.some(({ name }) => isSpellingOf(text, name));
+  if (holder !== undefined) {
+    // A common name that repeats a SAN is no name of its own.
+    return spellsAltName(holder.name.value)
+      ? { identifiers, commonName: holder.name.value }
+      : { identifiers: [holder.name, ...identifiers] };
+  }
+  const commonName = [...csr.commonNames, ...usable]
+    .map(({ text, name }) => (isSpellingOf(text, name) ? text : name.value))
+    .find((text) => text.length <= MAX_NAME_PART && spellsAltName(text));
+  return { identifiers, commonName };
+}
+
+/**
+ * Whether an operator's first name, such as "Jane Doe" or `jdoe`, is the common name. A mistyped hostname,
+ * address or URI is not, so that it is refused for what it is.
+ */
+export function isMeantAsCommonName(text: string, patterns: Patterns): boolean {
+  const hasOtherType =
+    /@|:\/\/|^(?:DNS|IP|email|URI|UPN|urn):/i.test(text) || hostInCommonName(text);
+  if (hasOtherType || !hasPatternFor(patterns, 'cn')) return false;
+  const reading = readName(text);
+  return !(reading.ok && matchesPattern(patterns, reading.value));
+}
+
+/** Throws Refusal if the name is invalid. */
+export function toWritten({ type, text }: RawName): WrittenName {
+  return { text, name: unwrapOrRefuse(NAME_TYPES[type].read(text)) };
+}
+
+function namesInCsr(
+  csr: ManualCsr,
+  added: readonly WrittenName[],
+  patterns: Patterns,
+): readonly WrittenName[] {
+  const isForIdentities = allowsIdentities(patterns);
+  const hasHolder = added.some(({ name }) => name.type === 'cn');
+  // In a profile for identities, a CN such as `jdoe` is a hostname only if a pattern says so.
+  const promoted = csr.commonNames.filter(({ name }) => {
+    return !isForIdentities || (!hasHolder && matchesPattern(patterns, name));
+  });
+  const own = [...promoted, ...csr.altNames];
+  const identities = csr.identities.filter(({ type }) => {
+    return hasPatternFor(patterns, type) && !(type === 'cn' && hasHolder);
+  });
+  // Next to a host, an email address in a CSR is the administrator's contact.
+  const hasHost = [...added, ...own].some(({ name }) => name.type !== 'email');
+  const takesMail = isForIdentities ? hasPatternFor(patterns, 'email') : !hasHost;
+  return [
+    ...own.filter(({ name }) => takesMail || name.type !== 'email'),
+    ...identities.map(toWritten),
+  ];
+}
