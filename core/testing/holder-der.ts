@@ -6,20 +6,32 @@ export interface HolderSample {
   /** Each is a UTF8String, or a tag with its content. */
   readonly commonNames?: readonly (string | readonly [tag: number, ...content: number[]])[];
   readonly dnsName?: string;
+  readonly upn?: string;
   readonly purposes?: readonly (keyof typeof PURPOSES)[];
   readonly isCa?: boolean;
 }
 
 const PURPOSES = { serverAuth: '2b06010505070301', clientAuth: '2b06010505070302' };
+const UPN = '2b060104018237140203';
 
 /** In base64, as a record has it. */
-export function holderDer({ commonNames = [], dnsName, purposes, isCa }: HolderSample): string {
+export function holderDer({
+  commonNames = [],
+  dnsName,
+  upn,
+  purposes,
+  isCa,
+}: HolderSample): string {
   const subject = commonNames.map((name) => {
     const [tag, ...content] = typeof name === 'string' ? [0x0c, ...toUtf8(name)] : name;
     return der(0x31, der(0x30, oid('550403'), der(tag!, content)));
   });
+  const altNames = [
+    ...(dnsName === undefined ? [] : [der(0x82, [...toUtf8(dnsName)])]),
+    ...(upn === undefined ? [] : [der(0xa0, oid(UPN), der(0xa0, der(0x0c, [...toUtf8(upn)])))]),
+  ];
   const extensions = [
-    dnsName === undefined ? [] : extension('551d11', der(0x82, [...toUtf8(dnsName)])),
+    altNames.length === 0 ? [] : extension('551d11', ...altNames),
     purposes ? extension('551d25', ...purposes.map((name) => oid(PURPOSES[name]))) : [],
     extension('551d13', isCa ? der(0x01, [0xff]) : []),
   ];

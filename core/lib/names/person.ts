@@ -49,7 +49,7 @@ export function hostInCommonName(value: string): Identifier | undefined {
   if (address.ok) return address.value;
   const labels = text.split('.');
   const isLabel = (label: string): boolean => /^[\p{L}\p{M}\p{N}_*-]+$/u.test(label);
-  if (labels.length < 2 || !labels.every(isLabel) || /^\d+$/.test(labels.at(-1)!)) return undefined;
+  if (labels.length < 2 || !labels.every(isLabel)) return undefined;
   const odd = labels.findLastIndex((label) => !/^[\w-]+$/.test(label));
   return { type: 'dns', value: (odd < 0 ? labels : ['*', ...labels.slice(odd + 1)]).join('.') };
 }

@@ -36,4 +36,15 @@ test('a leaf is named by its SANs, or else by its common name', () => {
   assert.equal(namesWith(basicConstraintsLeaf()), ['dns:a.example']);
 });
 
+test('a URI and a UPN get a type that no client can validate', () => {
+  const names = [
+    { type: 'uri', value: 'spiffe://example/web' },
+    { type: 'upn', value: 'jdoe@example' },
+  ] as const;
+  assert.equal(namesWith(subjectAltName(names, 'not critical')), [
+    'other:spiffe://example/web',
+    'other:jdoe@example',
+  ]);
+});
+
 test.run();

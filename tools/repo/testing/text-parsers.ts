@@ -18,6 +18,8 @@ import { readJson } from '../../../core/lib/json.ts';
 import { readDevice } from '../../../core/lib/names/device.ts';
 import { readIdentifier } from '../../../core/lib/names/identifier.ts';
 import { parseNetwork } from '../../../core/lib/names/ip-network.ts';
+import { readCommonName, readUpn } from '../../../core/lib/names/person.ts';
+import { readUri } from '../../../core/lib/names/uri.ts';
 import { nearest } from '../../../core/lib/suggest.ts';
 import { parseTime } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
@@ -105,6 +107,9 @@ export const TEXT_PARSERS: readonly Parser[] = [
   text('IP address', (value) => readIdentifier({ type: 'ip', value }), '«1:»:«2»'),
   text('email address', (value) => readIdentifier({ type: 'email', value }), '«a.»b«+»@«c.»test'),
   text('device', (value) => readDevice('hardware-module', value), '«a»/1.2«.3»'),
+  text('URI', readUri, 'https://«a.»test«/b»«%2e»'),
+  text('UPN', readUpn, '«é»a@«b.»test'),
+  text('common name', readCommonName, '« »«e\u0301»«.a»'),
   text('requested name', readName, 'DNS:«é»«.a»'),
   // Labels come from names that were checked, so they are short.
   text('A-label', (label) => aLabelError(label.slice(0, 63)) ?? 'valid', 'xn--«b»cher-kv«a»'),

@@ -221,7 +221,7 @@ function periodOf(ca: CaPolicy, days: number | undefined, nowMs: number) {
 
 function summaryOf({ request, profile, key }: ManualRequest) {
   const { identifiers, ca, notBeforeMs, notAfterMs, commonName, terms } = request;
-  const names = identifiers.map(({ value }) => value);
+  const names = [...new Set(identifiers.map(({ value }) => value))];
   const { keyType } = key;
   return {
     names,

@@ -32,6 +32,11 @@ test('a common name is read in every string type', () => {
   assert.equal(commonNames, [...Array(5).fill('Jö'), 'j_doe@vpn']);
 });
 
+test('a UPN is read from among the SANs', () => {
+  assert.equal(read({ dnsName: 'a.test', upn: 'jö@corp.test' }).principalNames, ['jö@corp.test']);
+  assert.equal(read({ dnsName: 'a.test' }).principalNames, []);
+});
+
 test('only a leaf with clientAuth and without serverAuth is for clients only', () => {
   assert.ok(read({ purposes: ['clientAuth'] }).isClientOnly);
   assert.not(read({ purposes: ['clientAuth', 'serverAuth'] }).isClientOnly);

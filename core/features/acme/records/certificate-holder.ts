@@ -7,6 +7,8 @@ import { certificateFields, children, typeOf, type Value } from './certificate-f
 
 export interface Holder {
   readonly commonNames: readonly string[];
+  /** Its UPNs, which older nodes did not store as names. */
+  readonly principalNames: readonly string[];
   /** It has a DNS name, an IP address or an email address as a SAN. */
   readonly hasAltNames: boolean;
   readonly isCa: boolean;
@@ -24,10 +26,11 @@ const OID = {
   subjectAltName: '551d11',
   basicConstraints: '551d13',
   extKeyUsage: '551d25',
+  userPrincipalName: '2b060104018237140203',
   serverAuth: '2b06010505070301',
   clientAuth: '2b06010505070302',
 } as const;
-const TAG = { boolean: 0x01, universalString: 0x1c, bmpString: 0x1e } as const;
+const TAG = { boolean: 0x01, universalString: 0x1c, bmpString: 0x1e, otherName: 0xa0 } as const;
 /** rfc822Name, dNSName and iPAddress. */
 const ALT_NAME_TAGS = [0x81, 0x82, 0x87];
 
@@ -42,6 +45,7 @@ export function holderOf(base64: string): Holder {
   const purposes = membersOf(OID.extKeyUsage).map(({ content }) => toHex(content));
   return {
     commonNames: commonNamesIn(subject),
+    principalNames: principalNamesIn(membersOf(OID.subjectAltName)),
     hasAltNames: membersOf(OID.subjectAltName).some(({ tag }) => ALT_NAME_TAGS.includes(tag)),
     isCa,
     isClientOnly: !isCa && purposes.includes(OID.clientAuth) && !purposes.includes(OID.serverAuth),
@@ -49,10 +53,22 @@ export function holderOf(base64: string): Holder {
 }
 
 function commonNamesIn(subject: Value | undefined): readonly string[] {
-  return children(subject)
+  const values = children(subject)
     .flatMap(children)
     .filter((attribute) => typeOf(attribute) === OID.commonName)
-    .flatMap((attribute) => children(attribute).slice(1, 2))
+    .flatMap((attribute) => children(attribute).slice(1, 2));
+  return textsOf(values);
+}
+
+function principalNamesIn(altNames: readonly Value[]): readonly string[] {
+  const values = altNames
+    .filter((name) => name.tag === TAG.otherName && typeOf(name) === OID.userPrincipalName)
+    .flatMap((name) => children(children(name)[1]));
+  return textsOf(values);
+}
+
+function textsOf(values: readonly Value[]): readonly string[] {
+  return values
     .slice(-MAX_COMMON_NAMES)
     .map((value) => textOf(value).slice(0, MAX_NAME_LENGTH).trim())
     .filter((name) => name !== '');

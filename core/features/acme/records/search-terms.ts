@@ -18,7 +18,7 @@ import { holderOf } from './certificate-holder.ts';
 export const TERMS = {
   /** Certificates, sorted by notAfter. */
   name: 'name:',
-  /** Separate from `name`, which decides what counts as renewed. */
+  /** Common names and UPNs, in any script. Separate from `name`, which decides what counts as renewed. */
   commonName: 'cn:',
   /** Imported and manual certificates that are for TLS clients only, by CA key. */
   client: 'client:',
@@ -78,11 +78,12 @@ export function holderTerms(fields: Fields): readonly SearchTerm[] {
     registerValue(fields['made']),
   );
   if (typeof der !== 'string' || (account !== IMPORTED && operator === undefined)) return NONE;
-  const { commonNames, isClientOnly } = holderOf(der);
+  const { commonNames, principalNames, isClientOnly } = holderOf(der);
   const names = namesIn(identifiers).map((name) => foldTerm(TERMS.name, name));
-  // Akamu's own certificates have their common name among their names.
-  const texts = [...(account === IMPORTED ? commonNames : []), ...namesIn(identifiers, isText)];
-  // An ASCII name needs no second term.
+  // The names of Akamu's own certificates are complete.
+  const unlisted = account === IMPORTED ? [...commonNames, ...principalNames] : [];
+  const texts = [...unlisted, ...namesIn(identifiers, isText)];
+  // An ASCII name that is listed needs no second term.
   const others = texts
     .map((name) => foldTerm(TERMS.commonName, name))
     .filter((name) => !/^[ -~]*$/.test(name) || !names.includes(name.replace(/\.$/, '')));

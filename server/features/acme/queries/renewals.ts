@@ -140,7 +140,8 @@ export function namedAs(record: StoredRecord) {
   const { account, der } = certificateSpec(record);
   const holder = account === IMPORTED ? holderOf(der) : undefined;
   return {
-    names: namesOf(record),
+    // An email address is often the UPN too.
+    names: [...new Set([...namesOf(record), ...(holder?.principalNames ?? [])])],
     ...(holder && { commonNames: holder.commonNames }),
     ...(holder?.isCa && { isCa: true }),
   } satisfies Named;

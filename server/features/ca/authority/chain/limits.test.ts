@@ -72,8 +72,8 @@ function imported(name: string, extensions: string): CertificateAuthority {
 }
 
 function issue(ca: CertificateAuthority, identifiers: readonly Identifier[]): Promise<IssueResult> {
-  const csr = toBase64Url(makeCsr({ key: leafKey, names: identifiers }));
-  return ca.issue({ ca: ca.id, order: 'o', identifiers, csr, notBeforeMs: nowMs });
+  const csr = toBase64Url(makeCsr({ key: leafKey, names: [] }));
+  return ca.issue({ ca: ca.id, order: 'o', identifiers, csr, notBeforeMs: nowMs, isManual: true });
 }
 
 function passes(ca: CertificateAuthority, result: IssueResult): void {
@@ -110,6 +110,26 @@ test('RFC 5280 §4.2.1.10: if subjects are constrained, the certificate has an e
   const section = '[subject]\nO=Corp\n';
   const ca = imported('subjects', `nameConstraints=critical,permitted;dirName:subject\n${section}`);
   passes(ca, await issue(ca, [dns('a.test')]));
+});
+
+test('RFC 5280 §4.2.1.10: constraints on URIs, UPNs and subjects apply to identities', async () => {
+  const upn = 'permitted;otherName:1.3.6.1.4.1.311.20.2.3;UTF8:@corp.test';
+  const uris = 'permitted;URI:corp.test,permitted;URI:.mesh.test,excluded;URI:lab.mesh.test';
+  const extensions = `nameConstraints=critical,${uris},${upn},permitted;dirName:subject`;
+  const ca = imported('identities', `${extensions}\n[subject]\nO=Corp\n`);
+  for (const value of ['spiffe://corp.test/web', 'https://a.mesh.test:8443/x']) {
+    passes(ca, await issue(ca, [{ type: 'uri', value }]));
+  }
+  for (const [type, value] of [
+    ['uri', 'spiffe://a.corp.test/web'],
+    ['uri', 'spiffe://lab.mesh.test/web'],
+    ['uri', 'urn:corp.test'],
+    ['upn', 'jdoe@corp.test'],
+    ['cn', 'Jane Doe'],
+  ] as const) {
+    const result = await issue(ca, [{ type, value }]);
+    assert.is(result.ok ? 'issued' : result.problem, 'rejectedIdentifier', value);
+  }
 });
 
 test('RFC 5280 §4.2.1.12: a certificate has only the purposes that its whole chain allows', async () => {

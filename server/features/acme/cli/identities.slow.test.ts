@@ -1,0 +1,229 @@
+// `cert create`, `cert sign` and `cert renew` for people and workloads, against real nodes.
+
+import { X509Certificate } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { get } from 'node:https';
+import { join } from 'node:path';
+import { suite } from 'uvu';
+import * as assert from 'uvu/assert';
+import { skipIf } from '../../../../core/testing/skip.ts';
+import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
+import { ApiClient, Coverage } from '../../../api/testing/api-client.ts';
+import { runCommand } from '../../../cli/testing/command.ts';
+import { withMembers } from '../../../testing/members.ts';
+import { succeeds } from '../../ca/authority/testing/openssl.ts';
+
+const test = skipIf(suite(), NO_OPENSSL);
+
+const SETTINGS = String.raw`
+[profiles.providers.local]
+type = "builtin"
+[profiles.providers.local.profiles.vpn]
+description = "People"
+eku = ["client_auth"]
+allowed_identifiers = ['cn:.*', 'email:.*@a\.test', 'upn:.*@a\.test', 'uri:tag:.*']
+[profiles.providers.local.profiles.mesh]
+description = "Workloads"
+eku = ["server_auth", "client_auth"]
+allowed_identifiers = ['uri:spiffe://a\.test/.*']
+`;
+const UPN = 'otherName:1.3.6.1.4.1.311.20.2.3;UTF8:';
+const EC = ['--key-type', 'ec:P-256'];
+
+/** Runs `body` against a node with the profiles above. */
+function withNode(body: (tools: Awaited<ReturnType<typeof toolsOf>>) => Promise<void>) {
+  return withMembers(async (start, _, directory) => body(await toolsOf(start, directory)));
+}
+
+async function toolsOf(start: Parameters<Parameters<typeof withMembers>[0]>[0], directory: string) {
+  const node = await start('a', { settings: SETTINGS });
+  await node.ready();
+  const anonymous = new ApiClient(node.url, new Coverage());
+  const { token } = await anonymous.ok('POST', '/admin/session', {
+    first: node.first.open(Date.now()),
+  });
+  const path = (name: string): string => join(directory, name);
+  const env = { AKAMU_SERVER: node.url, AKAMU_TOKEN: token };
+  const cert = (...args: string[]) => runCommand(['cert', ...args], { env });
+  /** Writes `name`, and returns its certificate and the summary. */
+  const issued = async (name: string, ...args: string[]) => {
+    const { code, err } = await cert(...args, '--out', path(name));
+    assert.is(code, 0, err);
+    const { subject, subjectAltName, publicKey } = new X509Certificate(readFileSync(path(name)));
+    return { names: [subject, subjectAltName], publicKey, err };
+  };
+  const refusal = async (...args: string[]): Promise<string> => {
+    const { code, err } = await cert(...args, '--out', path('refused.crt'));
+    assert.is.not(code, 0);
+    return err.replace(/\s+/g, ' ');
+  };
+  const csr = (name: string, subject: string, ...extensions: string[]): string => {
+    const key = ['-newkey', 'ed25519', '-nodes', '-keyout', path(`${name}.key`)];
+    const more = extensions.flatMap((extension) => ['-addext', extension]);
+    succeeds('req', '-new', ...key, '-utf8', '-subj', subject, ...more, '-out', path(name));
+    return path(name);
+  };
+  /** Signs with the node's key as another CA program would, and imports the result. */
+  const imported = async (name: string, subject: string, ...extensions: string[]) => {
+    const request = ['-in', csr(`${name}.csr`, subject, ...extensions), '-copy_extensions', 'copy'];
+    const signer = ['-CA', path('ca/cert.pem'), '-CAkey', path('ca/key.pem'), '-days', '20'];
+    succeeds('x509', '-req', ...request, ...signer, '-out', path(name));
+    const { code, err } = await cert('import', path(name));
+    assert.is(code, 0, err);
+    return path(name);
+  };
+  const found = async (name: string) => {
+    const { items } = JSON.parse((await cert('list', '--name', name, '--json')).out);
+    return items.map(
+      (item: { account: string; renewed: boolean }) => `${item.account} ${item.renewed}`,
+    );
+  };
+  return {
+    url: node.url,
+    api: anonymous.as(token),
+    path,
+    cert,
+    issued,
+    refusal,
+    csr,
+    imported,
+    found,
+  };
+}
+
+test('a person, a device and a workload get exactly their names', () =>
+  withNode(async ({ issued, found }) => {
+    const vpn = ['--profile', 'vpn', ...EC];
+    const sans = ['j@a.test', 'UPN:j@a.test', 'URI:tag:a.test,2022:sid'];
+    assert.equal((await issued('a.crt', 'create', 'Jöe Doe', ...sans, ...vpn)).names, [
+      'CN=Jöe Doe',
+      'email:j@a.test, othername:UPN:j@a.test, URI:"tag:a.test\\u002c2022:sid"',
+    ]);
+    for (const [index, name] of ['jdoe', '00:11:22:AA:BB:CC'].entries()) {
+      const { names } = await issued(`${index}.crt`, 'create', name, ...vpn);
+      assert.equal(names, [`CN=${name}`, undefined]);
+    }
+    const dotted = await issued('b.crt', 'create', '--common-name', 'j.doe', ...vpn);
+    assert.equal(dotted.names, ['CN=j.doe', undefined]);
+    const web = await issued('c.crt', 'create', 'spiffe://a.test/web', '--profile', 'mesh', ...EC);
+    assert.equal(web.names, [undefined, 'URI:spiffe://a.test/web']);
+    for (const name of ['JO\u0308E', 'j@a.test', '22:aa', 'spiffe://a.test/*']) {
+      assert.equal(await found(name), ['manual false'], name);
+    }
+  }));
+
+test('a mistake in a name is refused with its fix', () =>
+  withNode(async ({ refusal, csr }) => {
+    const vpn = ['--profile', 'vpn', ...EC];
+    assert.match(await refusal('create', 'Jane Doe', ...EC), /profile with a "cn:" pattern/);
+    assert.match(await refusal('create', 'j.doe', ...vpn), /--common-name/);
+    assert.match(await refusal('create', 'j@b.test', ...vpn), /not allow the email address/);
+    assert.match(await refusal('create', 'https://a.test', ...vpn), /put URI: in front/);
+    assert.match(await refusal('create', 'Jane\u202eDoe', ...vpn), /has U\+202E/);
+    assert.match(
+      await refusal('sign', csr('a.csr', '/CN=a\u001b[2J'), '--profile', 'vpn'),
+      /U\+001B/,
+    );
+  }));
+
+test('only a pattern of its type takes an identity from a CSR', () =>
+  withNode(async ({ issued, csr }) => {
+    const sans = `subjectAltName=URI:spiffe://a.test/web,email:j@a.test`;
+    const workload = await issued(
+      'a.crt',
+      'sign',
+      csr('a.csr', '/CN=web', sans),
+      '--profile',
+      'mesh',
+    );
+    assert.equal(workload.names, [undefined, 'URI:spiffe://a.test/web']);
+    assert.match(workload.err, /left out +SAN "j@a.test"\n +CN "web"\n/);
+
+    const person = csr('b.csr', '/CN=All Users/CN=Jane Doe', `subjectAltName=${UPN}j@a.test`);
+    const signed = await issued('b.crt', 'sign', person, '--profile', 'vpn');
+    assert.equal(signed.names, ['CN=Jane Doe', 'othername:UPN:j@a.test']);
+    assert.match(signed.err, /left out +CN "All Users"\nvalid/);
+    const renamed = await issued(
+      'c.crt',
+      'sign',
+      person,
+      '--profile',
+      'vpn',
+      '--common-name',
+      'jdoe',
+    );
+    assert.equal(renamed.names, ['CN=jdoe', 'othername:UPN:j@a.test']);
+    const host = await issued('d.crt', 'sign', person, '--name', 'a.test');
+    assert.equal(host.names, ['CN=a.test', 'DNS:a.test']);
+  }));
+
+test("a certificate with an operator's name does not log in as that operator", () =>
+  withNode(async ({ url, api, path, issued }) => {
+    await api.ok('POST', '/admin/operators', { name: 'jane', role: 'administrator' });
+    await issued('a.crt', 'create', 'jane', '--profile', 'vpn', ...EC);
+    const [cert, key, ca] = ['a.crt', 'a.key', 'ca/root.pem'].map((name) =>
+      readFileSync(path(name)),
+    );
+    const options = { cert, key, ca, agent: false, headers: { 'Sec-Fetch-Site': 'none' } };
+    const status = await new Promise((resolve, reject) => {
+      get(`${url.replace('http', 'https')}/admin/session`, options, (reply) => {
+        resolve(reply.resume().statusCode);
+      }).on('error', reject);
+    });
+    assert.is(status, 401);
+  }));
+
+test('a renewal has the same names and profile, and a new key of the same type', () =>
+  withNode(async ({ path, cert, issued, refusal, csr, found }) => {
+    const old = await issued('a.crt', 'create', 'Jane Doe', 'j@a.test', '--profile', 'vpn', ...EC);
+    const next = await issued('b.crt', 'renew', path('a.crt'));
+    assert.equal(next.names, old.names);
+    assert.match(next.err, /key type +ec:P-256\n.*\nprofile +vpn\n/);
+    assert.not(next.publicKey.equals(old.publicKey));
+    const [, serial] = /serial +(\w{12})/.exec(next.err)!;
+    const other = csr('c.csr', '/CN=Joe', 'subjectAltName=email:joe@a.test');
+    assert.equal((await issued('c.crt', 'renew', serial!, '--csr', other)).names, old.names);
+    assert.ok((await found('Jane Doe')).includes('manual true'));
+
+    assert.match(await refusal('renew', serial!, '--profile', 'mesh'), /does not allow the common/);
+    assert.is((await cert('revoke', serial!)).code, 0);
+    assert.match(await refusal('renew', path('b.crt')), /is revoked, so it cannot be renewed/);
+    const { serialNumber } = new X509Certificate(readFileSync(path('a.crt')));
+    const twin = ['-key', `${other}.key`, '-subj', '/CN=x', '-set_serial', `0x${serialNumber}`];
+    writeFileSync(path('twin.crt'), succeeds('req', '-x509', ...twin));
+    assert.match(
+      await refusal('renew', path('twin.crt')),
+      /not a certificate that this server knows/,
+    );
+  }));
+
+test('an imported person is renewed only through a profile for people, and then counts as renewed', () =>
+  withNode(async ({ issued, refusal, imported, found }) => {
+    const cases = [
+      ['alice', '/CN=alice', 'extendedKeyUsage=clientAuth'],
+      ['Bob Roe', '/O=Corp/CN=Bob Roe', 'keyUsage=digitalSignature'],
+      ['c@a.test', '/CN=Carol', `subjectAltName=${UPN}c@a.test`],
+    ] as const;
+    for (const [name, subject, extension] of cases) {
+      const file = await imported(`${name}.pem`, subject, extension);
+      assert.match(await refusal('renew', file), /requires a profile/);
+      const { names, err } = await issued(`${name}.crt`, 'renew', file, '--profile', 'vpn');
+      assert.is(names[0], subject.split('/').at(-1));
+      assert.is(/left out +O "Corp"/.test(err), name === 'Bob Roe');
+      assert.equal(await found(name), ['manual false', 'imported true']);
+    }
+  }));
+
+test('an imported server is renewed without a profile', () =>
+  withNode(async ({ issued, refusal, imported }) => {
+    const bare = await imported('a.pem', '/CN=nas', 'extendedKeyUsage=serverAuth,codeSigning');
+    const first = await issued('a.crt', 'renew', bare);
+    assert.equal(first.names, ['CN=nas', 'DNS:nas']);
+    assert.match(first.err, /left out +extended key usage codeSigning/);
+    const described = await imported('b.pem', '/CN=Web Server', 'subjectAltName=DNS:b.test');
+    assert.match((await issued('b.crt', 'renew', described)).err, /left out +CN "Web Server"/);
+    const odd = await imported('c.pem', '/CN=c.test', 'subjectAltName=DNS:c.test,RID:1.2.3');
+    assert.match(await refusal('renew', odd), /has a name of type registeredID/);
+  }));
+
+test.run();
