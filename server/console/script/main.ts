@@ -153,7 +153,7 @@ function linksIn(answer: Json): readonly HTMLElement[] {
     if (typeof content !== 'string') return [];
     const link = element('a', title);
     link.className = 'button';
-    link.download = String(name).replace(/[^\w.@-]/g, '_') + ending;
+    link.download = String(name).replace(/[^\p{L}\d.@-]/gu, '_') + ending;
     link.href = `data:application/octet-stream;base64,${member === 'pkcs12' ? content : btoa(content)}`;
     return [link];
   });

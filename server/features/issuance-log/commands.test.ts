@@ -2,11 +2,12 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { encodeName } from '../../../io/pki/x509/name.ts';
 import { runCommandLine } from '../../cli/run.ts';
 import { hostProof } from '../../commands.ts';
 import { SCHEMA } from '../../testing/config.ts';
 import { entryOf } from './certificate-proof.ts';
-import { isWatched, MissingCertificates } from './cli/watch.ts';
+import { isWatched, MissingCertificates, watchedNames } from './cli/watch.ts';
 import { LOG_COMMANDS } from './commands.ts';
 import { certificate, certificateFrom, LogNode } from './testing/log-node.ts';
 import { ServedLog } from './testing/served-log.ts';
@@ -249,6 +250,11 @@ test('an asterisk matches anything, and wildcard certificates match the names th
   ];
   for (const [pattern, name] of yes) assert.ok(isWatched(pattern, name), `${pattern} ${name}`);
   for (const [pattern, name] of no) assert.not(isWatched(pattern, name), `${pattern} ${name}`);
+});
+
+test('log watch sees a hostname that is only in the common name', () => {
+  const subject = encodeName({ commonName: 'WWW.example.com.' });
+  assert.equal(watchedNames({ subject, extensions: [] }), ['www.example.com']);
 });
 
 test('log watch lists the latest missing certificates, and counts the rest', () => {

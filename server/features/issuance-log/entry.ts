@@ -67,7 +67,7 @@ export function certificateOfEntry(
 /** The certificate fields in an entry: all but the key, serial number and proof. */
 export function readLogEntry(
   entry: Uint8Array,
-): Pick<Certificate, 'notBeforeMs' | 'notAfterMs' | 'extensions'> {
+): Pick<Certificate, 'notBeforeMs' | 'notAfterMs' | 'subject' | 'extensions'> {
   return parseCertificate(certificateOfEntry(entry, sequence(), 0n, new Uint8Array(0)));
 }
 

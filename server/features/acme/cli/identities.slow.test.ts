@@ -92,7 +92,7 @@ async function toolsOf(start: Parameters<Parameters<typeof withMembers>[0]>[0], 
 }
 
 test('a person, a device and a workload get exactly their names', () =>
-  withNode(async ({ issued, found }) => {
+  withNode(async ({ url, issued, found }) => {
     const vpn = ['--profile', 'vpn', ...EC];
     const sans = ['j@a.test', 'UPN:j@a.test', 'URI:tag:a.test,2022:sid'];
     assert.equal((await issued('a.crt', 'create', 'Jöe Doe', ...sans, ...vpn)).names, [
@@ -110,6 +110,10 @@ test('a person, a device and a workload get exactly their names', () =>
     for (const name of ['JO\u0308E', 'j@a.test', '22:aa', 'spiffe://a.test/*']) {
       assert.equal(await found(name), ['manual false'], name);
     }
+    const search = await fetch(`${url}/admin/ui/certificates?find=00:11:22:aa:bb:cc`, {
+      redirect: 'manual',
+    });
+    assert.match(search.headers.get('location')!, '?name=00%3A11');
   }));
 
 test('a mistake in a name is refused with its fix', () =>

@@ -9,10 +9,12 @@ import { readEntry } from '../../../../core/features/issuance-log/entry.ts';
 import { FORMAT } from '../../../../core/features/issuance-log/format.ts';
 import { equalBytes, fromBase64 } from '../../../../core/lib/bytes.ts';
 import { errorCode } from '../../../../core/lib/errors.ts';
+import { hostInCommonName } from '../../../../core/lib/names/person.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { findExtension, readAltNames } from '../../../../io/pki/x509/extension-reader.ts';
+import { commonNamesOf } from '../../../../io/pki/x509/name.ts';
 import { formatDate, plainJson, printable } from '../../../../io/printable.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
@@ -23,6 +25,7 @@ import {
   UsageError,
 } from '../../../cli/command.ts';
 import { findServer } from '../../../cli/server-command.ts';
+import { isSpellingOf } from '../../ca/authority/leaves/leaf-policy.ts';
 import { entriesFor } from '../certificate-proof.ts';
 import { readLogEntry } from '../entry.ts';
 import type { KnownEntry } from '../schemas.ts';
@@ -116,9 +119,8 @@ function showEntry(
     context.stderr(`entry ${index}: ${certificate}\n`);
     return;
   }
-  const { extensions, notBeforeMs, notAfterMs } = certificate;
-  const list = findExtension(extensions, 'subjectAltName');
-  const names = list ? readAltNames(list.value, 'the certificate').map(({ value }) => value) : [];
+  const { notBeforeMs, notAfterMs } = certificate;
+  const names = watchedNames(certificate);
   if (!names.some((name) => isWatched(pattern, name))) return;
   if (values.has('json')) {
     const [from, to] = [notBeforeMs, notAfterMs].map((ms) => new Date(ms).toISOString());
@@ -127,6 +129,20 @@ function showEntry(
   }
   const validity = `from ${formatDate(notBeforeMs)} to ${formatDate(notAfterMs)}`;
   context.print(`${serial} ${printable(names.join(' '))} ${validity}\n`);
+}
+
+/** The SANs, after the common name if it is none of them: a TLS client may take that for a hostname. */
+export function watchedNames({
+  subject,
+  extensions,
+}: Pick<LoggedCertificate, 'subject' | 'extensions'>): readonly string[] {
+  const list = findExtension(extensions, 'subjectAltName');
+  const altNames = list ? readAltNames(list.value, 'the certificate') : [];
+  const others = commonNamesOf(subject, 'the subject').filter((text) => {
+    return !altNames.some((name) => isSpellingOf(text, name));
+  });
+  const commonNames = others.map((text) => hostInCommonName(text)?.value ?? text);
+  return [...commonNames, ...altNames.map(({ value }) => value)];
 }
 
 /** The certificate for an entry, or what is wrong with it. Undefined if it is not stored. */
