@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
@@ -29,6 +30,8 @@ allowed_identifiers = ['uri:spiffe://a\.test/.*']
 `;
 const UPN = 'otherName:1.3.6.1.4.1.311.20.2.3;UTF8:';
 const EC = ['--key-type', 'ec:P-256'];
+/** A renewal counts only if its validity starts in a later second. */
+const nextSecond = () => sleep(1_100);
 
 /** Runs `body` against a node with the profiles above. */
 function withNode(body: (tools: Awaited<ReturnType<typeof toolsOf>>) => Promise<void>) {
@@ -180,6 +183,7 @@ test("a certificate with an operator's name does not log in as that operator", (
 test('a renewal has the same names and profile, and a new key of the same type', () =>
   withNode(async ({ path, cert, issued, refusal, csr, found }) => {
     const old = await issued('a.crt', 'create', 'Jane Doe', 'j@a.test', '--profile', 'vpn', ...EC);
+    await nextSecond();
     const next = await issued('b.crt', 'renew', path('a.crt'));
     assert.equal(next.names, old.names);
     assert.match(next.err, /key type +ec:P-256\n.*\nprofile +vpn\n/);
@@ -211,6 +215,7 @@ test('an imported person is renewed only through a profile for people, and then 
     for (const [name, subject, extension] of cases) {
       const file = await imported(`${name}.pem`, subject, extension);
       assert.match(await refusal('renew', file), /requires a profile/);
+      await nextSecond();
       const { names, err } = await issued(`${name}.crt`, 'renew', file, '--profile', 'vpn');
       assert.is(names[0], subject.split('/').at(-1));
       assert.is(/left out +O "Corp"/.test(err), name === 'Bob Roe');
