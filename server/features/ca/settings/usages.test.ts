@@ -31,12 +31,12 @@ const WARNED: readonly [eku: string, keyUsage: string, warning: RegExp, more?: s
   ['code_signing email_protection', 'content_commitment', /^key_usage: most .* code_signing$/],
   ['email_protection', 'data_encipherment', /^key_usage: most .* for email_protection$/],
   ['email_protection', 'key_agreement', /^key_usage: most .* for email_protection$/, RSA_ONLY],
-  ['email_protection', 'key_encipherment', /^key_usage: .*key types: ec, ed25519, ml-dsa$/],
+  ['email_protection', 'key_encipherment', /^key_usage: .*key types: ec, ed25519, ml-dsa-44/],
   ['1.2.3', 'key_agreement', /^key_usage: .*key types: rsa$/, RSA_ONLY],
   ['2.5.29.37.0', 'digital_signature', /^eku: .*anyExtendedKeyUsage/],
   [`server_auth ${OCSP_SIGNING}`, 'digital_signature', /^eku: .*forge OCSP responses/],
-  ['1.40.1', 'digital_signature', /^eku: no certificate can be issued/],
-  [`1.2.${'3'.repeat(125)}`, 'digital_signature', /^eku: no certificate can be issued/],
+  ['1.40.1', 'digital_signature', /^eku: 1.40.1 is not a valid OID/],
+  [`1.2.${'3'.repeat(125)}`, 'digital_signature', /^eku: ACME orders fail/],
 ];
 
 for (const [eku, keyUsage, warning, more] of WARNED) {

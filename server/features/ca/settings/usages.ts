@@ -42,8 +42,11 @@ function ekuWarnings(profile: ProfileConfig): readonly Warning[] {
   const warn = (message: string, fix: string): void => {
     found.push({ key: 'eku', message, fix });
   };
-  for (const oid of purposes.filter((each) => !isIssuable(each))) {
-    warn(`no certificate can be issued with the OID ${oid}`, 'correct the OID, or remove it');
+  for (const oid of purposes.filter((each) => !isEncodable(each))) {
+    warn(`${oid} is not a valid OID, so no certificate can be issued`, 'correct it, or remove it');
+  }
+  if (purposes.some(({ length }) => length > MAX_OID_LENGTH)) {
+    warn(`ACME orders fail with an OID of over ${MAX_OID_LENGTH} characters`, 'use a shorter OID');
   }
   if (purposes.includes(OID.anyExtendedKeyUsage) && !purposes.some(findPurpose)) {
     warn(
@@ -63,18 +66,18 @@ function ekuWarnings(profile: ProfileConfig): readonly Warning[] {
 }
 
 /** X.690 §8.19.4: under the arcs 0 and 1, the second arc is at most 39. */
-function isIssuable(oid: DottedOid): boolean {
+function isEncodable(oid: DottedOid): boolean {
   const [first, second] = oid.split('.').map(Number);
-  return oid.length <= MAX_OID_LENGTH && (first === 2 || second! < 40);
+  return first === 2 || second! < 40;
 }
 
 /** Reports an EKU that no allowed key type gets a key usage for, or else the key types that fail. */
 function keyUsageWarnings(profile: ProfileConfig): readonly Warning[] {
   const { purposes } = usagesOf(profile);
-  const types = keyTypesOf(profile);
+  const issued = issuedUsages(profile);
   const unmet = purposes
     .flatMap((oid) => findPurpose(oid) ?? [])
-    .filter(({ needs }) => !types.some((type) => hasAny(usagesFor(type, profile), needs)));
+    .filter(({ needs }) => !needs.some((usage) => issued.includes(usage)));
   if (unmet.length > 0) {
     return unmet.map(({ name, oid, needs }) => ({
       key: 'key_usage',
@@ -82,9 +85,11 @@ function keyUsageWarnings(profile: ProfileConfig): readonly Warning[] {
       fix: `add "${settingOf(needs[0]!)}" to key_usage, or change eku`,
     }));
   }
-  const refused = types.filter((type) => !isUsable(purposes, usagesFor(type, profile)));
+  const refused = keyTypesOf(profile).filter(
+    (type) => !isUsable(purposes, usagesFor(type, profile)),
+  );
   if (refused.length === 0) return [];
-  const families = new Set(refused.map((type) => type.replace(/[:-]P?-?\d+$/, '')));
+  const families = new Set(refused.map((type) => type.split(':')[0]));
   const message = `key_usage does not suit these key types: ${[...families].join(', ')}`;
   const fix = 'add "digital_signature", or list other types in allowed_key_types';
   return [{ key: 'key_usage', message, fix }];
@@ -97,8 +102,7 @@ function timeStampingWarnings(profile: ProfileConfig): readonly Warning[] {
     const message = 'OpenSSL rejects time_stamping with any other eku (RFC 3161 §2.3)';
     return [{ key: 'eku', message, fix: 'give time_stamping a profile of its own' }];
   }
-  const issued = new Set(keyTypesOf(profile).flatMap((type) => usagesFor(type, profile)));
-  return [...issued]
+  return issuedUsages(profile)
     .filter((usage) => !isUsable(purposes, [usage]))
     .map(settingOf)
     .map((name) => ({
@@ -117,8 +121,9 @@ function usagesFor(type: KeyType, profile: ProfileConfig): readonly LeafKeyUsage
   return leafKeyUsages(type.startsWith('rsa:') ? 'rsa' : (type as KeyKind), usagesOf(profile));
 }
 
-function hasAny(usages: readonly LeafKeyUsage[], wanted: readonly LeafKeyUsage[]): boolean {
-  return usages.some((usage) => wanted.includes(usage));
+/** The key usages that at least one allowed type of key gets. */
+function issuedUsages(profile: ProfileConfig): readonly LeafKeyUsage[] {
+  return [...new Set(keyTypesOf(profile).flatMap((type) => usagesFor(type, profile)))];
 }
 
 function settingOf(usage: LeafKeyUsage): string {
