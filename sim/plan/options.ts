@@ -311,8 +311,7 @@ export const RUN_OPTIONS = {
     default: 1,
     min: 1,
     max: 5,
-    // Not 5 while 0.5 has the current protocol, and lacks only the evidence of imports.
-    swarm: [1, 1, 4, 3, 4, 2],
+    swarm: [1, 1, 4, 3, 5, 2],
     about: 'Their release, from 1 for 0.1 to 5 for 0.5.',
   },
   upgradeSecs: {

@@ -7,7 +7,9 @@ import type { Field } from '../../core/crdt/kind.ts';
 import { LATTICES } from '../../core/crdt/lattice.ts';
 import { isLocal } from '../../core/crdt/record.ts';
 import { MAX_UNKNOWN_FIELDS } from '../../core/crdt/schema.ts';
+import { PROTOCOL } from '../../core/gossip/versions/protocol.ts';
 import { SCHEMA } from '../../core/modules.ts';
+import { RUN_OPTIONS } from '../plan/options.ts';
 import { schemaOf } from './modules.ts';
 import { RELEASES } from './releases.ts';
 import { watch } from './testing/samples.ts';
@@ -24,6 +26,15 @@ test('every status that the last release does not know carries its rank', () => 
       assert.is(lattice, LATTICES.ranked, `declare ${kind}.${name} with field.ranked`);
     }
   }
+});
+
+test('the swarm draws every release that speaks an older protocol', () => {
+  const drawn = RUN_OPTIONS.olderRelease.swarm.map((number) => RELEASES[number - 1]);
+  const omitted = RELEASES.filter((each) => each.protocol < PROTOCOL && !drawn.includes(each));
+  assert.equal(
+    omitted.map(({ commit }) => commit),
+    [],
+  );
 });
 
 for (const [at, release] of RELEASES.entries()) {
