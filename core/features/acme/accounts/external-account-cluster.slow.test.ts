@@ -270,6 +270,37 @@ test('a key that a restored node no longer lists is disabled, although its backu
   assert.is(register(new Client(cluster.rig('b'))).status, 403);
 });
 
+test('a node with an outdated file rejects a removed key once it learns of the removal', () => {
+  const cluster = rolledBackAfter([]);
+  expectKey(cluster, false);
+  configure(cluster, 'a', [['key-1', SECRET]]);
+  expectKey(cluster, true);
+});
+
+test('a node with an outdated file rejects a replaced secret once it learns of the change', () => {
+  expectKey(rolledBackAfter([['key-1', OTHER]]), false, SECRET);
+});
+
+/**
+ * Changes the keys of node a, then rolls back its database and its file, as a VM snapshot does. The
+ * node is ready before it receives the change from its peers.
+ */
+function rolledBackAfter(keys: readonly [string, Uint8Array][]): Cluster {
+  const cluster = createFixture();
+  const { database, metadata } = cluster.rig('a');
+  const policy = { externalAccountRequired: true, eabKeys: new Map([['key-1', SECRET]]) };
+  const snapshot = { database: new Map(database), metadata: new Map(metadata), policy };
+  configure(cluster, 'a', keys);
+  cluster.run(2);
+  cluster.split(['a'], ['b', 'c']);
+  cluster.restart('a', snapshot);
+  cluster.run(6);
+  assert.ok(cluster.rig('a').node.ready);
+  cluster.heal();
+  cluster.run(25);
+  return cluster;
+}
+
 test('a key that keeps changing shows in the gauges, and the log names it before it is full', () => {
   const cluster = createFixture();
   const a = cluster.rig('a');

@@ -277,9 +277,11 @@ function secretOf(tx: Transaction, kid: string, record: Draft | undefined): Uint
   };
   if (configured === undefined && entriesOf(record).length === 0) return stored('secret');
   if (tx.isSingleNode) return configured;
-  // This node's config file applies at once, even before the job has recorded it.
-  const own = configured === undefined ? REMOVED : fingerprintOf(tx, id, configured);
-  const agreed = agreedFingerprint(relisted(record, node, own) ?? entriesOf(record));
+  const agreed = agreedFingerprint(entriesOf(record));
+  if (agreed === undefined) return configured;
+  // This node's config file disables a key at once, but re-enables it only through the record:
+  // after a restore, or on a copy of the node, the file can be older than the record.
+  if (configured === undefined && relisted(record, node, REMOVED) !== undefined) return undefined;
   const candidates = configured ? [configured] : [stored('secret'), stored('replacement')];
   return candidates.find((secret) => secret && fingerprintOf(tx, id, secret) === agreed);
 }
