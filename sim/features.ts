@@ -24,7 +24,7 @@ import { planOperators } from './features/acme/operations.ts';
 import { planTasks } from './features/acme/server-tasks.ts';
 import { AUDIT } from './features/audit/feature.ts';
 import { CA_FEATURE } from './features/ca/feature.ts';
-import { planCaChanges } from './features/ca/operations.ts';
+import { planCaChanges, planSubordinates } from './features/ca/operations.ts';
 import { loneStrictNode } from './features/cluster/dead-end.ts';
 import { CLUSTER } from './features/cluster/feature.ts';
 import { planConfirmations, planRotations } from './features/cluster/operations.ts';
@@ -106,6 +106,7 @@ export const PLANNERS: readonly Planner[] = [
   planEvidence,
   planConfirmations,
   planEdgeCases(FEATURES),
+  planSubordinates,
   planFollowUps(planAllFaults),
 ];
 

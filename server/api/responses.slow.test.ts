@@ -13,9 +13,11 @@ import { until } from '../../tools/rig/until.ts';
 import type { Validator } from '../features/acme/validate/validator.ts';
 import { newKey } from '../features/ca/authority/leaves/key-bundle.ts';
 import { leafOf } from '../features/ca/authority/testing/leaf.ts';
+import { subordinateOf } from '../features/ca/authority/testing/subordinate.ts';
+import { plainConfig } from '../features/ca/plain-config.ts';
 import { ROUTES } from '../routes.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
-import type { Member } from '../testing/member.ts';
+import { configOf, type Member } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
 import { ApiClient, Coverage, DOCUMENT, type Loose, violations } from './testing/api-client.ts';
 
@@ -116,6 +118,10 @@ test('responses about certificates, accounts, orders and the logs match their sc
       type: 'key',
       id: 'x'.repeat(512),
     });
+    const config = configOf(directory);
+    const subordinate = subordinateOf(plainConfig(config, config.ca[0]!), node.authority);
+    await api.ok('POST', '/admin/ca/default/subordinates/preview', { csr: subordinate.csr });
+    await api.ok('POST', '/admin/ca/default/subordinates', { pem: subordinate.pem });
     await api.ok('POST', '/admin/mail-replies', { mail: btoa('Subject: hello\r\n\r\n') });
     await api.ok('POST', '/admin/recalls/incident', {
       serials: [serial],

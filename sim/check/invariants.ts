@@ -201,6 +201,8 @@ export const SYMPTOMS = {
   'no node signs with a key that it knows to be revoked':
     'Clients of {node} would get certificates from a revoked key, or none from a valid one.',
   "a root's CRL never loses an entry": 'Relying parties would trust a revoked intermediate again.',
+  'the state of a subordinate CA follows from its revocation, replacement and expiry':
+    '{node} would hide that a subordinate CA is about to expire, or accept a revoked key.',
   'a node serves its latest chain, to a root that clients were given':
     'Clients of {node} would get a chain that is outdated or that they cannot verify.',
   'a CRL lists exactly the revoked certificates of its CA':

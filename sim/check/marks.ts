@@ -108,6 +108,7 @@ export const MARKS = {
   'a client interfered with its own order': 'an earlier check of the order may no longer hold',
   'a client returned to an old order': 'it may be finished, expired or deleted',
   'a renewal of the CA was withdrawn': 'every node must return to an earlier chain',
+  'a subordinate CA was signed': 'every node must list it, also after a restore',
   'a rare event was followed up': 'the requests after it must be refused, or answered differently',
   'a request was replayed': 'the copy must be rejected',
   'a validation failed': 'an order becomes invalid',

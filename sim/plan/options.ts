@@ -552,7 +552,7 @@ export const RUN_OPTIONS = {
     min: 0,
     max: 3600,
     swarm: [0, 0, 300, 720],
-    about: 'Renewals of the CA, new keys and roots, and revoked intermediates.',
+    about: 'Renewals of the CA, new keys and roots, subordinate CAs, and revoked intermediates.',
   },
   archive: {
     default: 0,

@@ -166,6 +166,8 @@ export const OPERATIONS: {
     'switch-root': { pick: PICK },
     'withdraw-renewal': { pick: PICK },
     'revoke-intermediate': { pick: PICK },
+    'sign-subordinate': { pick: PICK },
+    'revoke-subordinate': { pick: PICK },
     'create-eab': { pick: PICK },
     'log-status': { pick: PICK },
     operators: { pick: PICK },

@@ -3,7 +3,7 @@
 // have it. While an earlier release is a member, nodes derive the records from the files instead.
 
 import { boundedUnion, first } from '../../crdt/lattice.ts';
-import { featureGate } from '../../gossip/versions/gates.ts';
+import { featureGate, type Gate } from '../../gossip/versions/gates.ts';
 import { formatTime } from '../../lib/time.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
@@ -62,6 +62,15 @@ export function holdCaKey(tx: Transaction, issuer: { readonly ca: string; readon
     tx.put(CA_ISSUER, id, { distributed: first(tx.timestamp(), tx.now.wallMs) });
   }
   return done({ waitsFor });
+}
+
+export function closedGateRefusal({ waitsFor }: Gate) {
+  const waiting = waitsFor.join(', ') || 'its first sync';
+  return refusal(
+    'conflict',
+    `every node must support this change, and this node is waiting for ${waiting}`,
+    'upgrade or remove the nodes that akamu cluster status names, then try again',
+  );
 }
 
 /** The value of `added` or `withdrawn`. */

@@ -17,6 +17,10 @@ export const caEvent = defineEvents({
     'info',
     'ca: new intermediate key added',
   ),
+  'ca-subordinate-signed': event<Intermediate & { subject: string }>(
+    'info',
+    'ca: subordinate CA signed',
+  ),
   'ca-withdrawn': event<{ type: string; record: string } & MaybeBy>('warn', 'ca: change withdrawn'),
   'ca-revoked': event<{ id: string; serial: string; reason: number } & MaybeBy>(
     'warn',

@@ -16,7 +16,7 @@ import { toBase64Url } from '../../lib/bytes.ts';
 import { CRL_LABEL } from '../../lib/pem.ts';
 import { done, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
-import { applyChanges } from './changes.ts';
+import { applyChanges, closedGateRefusal } from './changes.ts';
 import { audit } from './events.ts';
 import { ACTION, type CaRecords } from './records.ts';
 
@@ -98,14 +98,7 @@ export function addCaFile(
   }
   const hasLocalKey = records?.issuers.some(({ local }) => local !== undefined);
   const gate = featureGate(tx.node, hasLocalKey ? 'ca-records' : 'ca-chains');
-  if (!gate.enabled && (hasLocalKey || pem.includes(CHAIN_LABEL))) {
-    const waiting = gate.waitsFor.join(', ') || 'its first sync';
-    return refusal(
-      'conflict',
-      `every node must support this change, and this node is waiting for ${waiting}`,
-      'upgrade or remove the nodes that akamu cluster status names, then try again',
-    );
-  }
+  if (!gate.enabled && (hasLocalKey || pem.includes(CHAIN_LABEL))) return closedGateRefusal(gate);
   const id = caFileId(ca, tx.primitives.sha256(pem));
   const isNew = tx.get('ca-file', id) === undefined;
   if (isNew) {

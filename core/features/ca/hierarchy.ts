@@ -162,7 +162,7 @@ export function byPreference(a: CaChain, b: CaChain): number {
   return a.notAfterMs - b.notAfterMs || a.number - b.number || byTime || (a.id < b.id ? -1 : 1);
 }
 
-function isSuperseded({ reason }: CaRevocation): boolean {
+export function isSuperseded({ reason }: CaRevocation): boolean {
   return reason === REVOCATION_REASONS.superseded;
 }
 

@@ -33,6 +33,10 @@ export function withoutHost({ prefix, bits }: IpNetwork): IpNetwork {
   return { prefix: prefix.map((byte, index) => byte & maskAt(index, bits)), bits };
 }
 
+export function lastAddress({ prefix, bits }: IpNetwork): Uint8Array {
+  return prefix.map((byte, index) => byte | ~maskAt(index, bits));
+}
+
 export function networkText({ prefix, bits }: IpNetwork): string {
   return `${bytesToIp(prefix)}/${bits}`;
 }

@@ -21,7 +21,6 @@ const NAMES: ReadonlyMap<string, string> = new Map([
   [OID.organizationalUnit, 'OU'],
   ['0.9.2342.19200300.100.1.25', 'DC'],
   ['2.5.4.5', 'serialNumber'],
-  ['1.2.840.113549.1.9.1', 'emailAddress'],
   ['1.2.840.113549.1.9.2', 'unstructuredName'],
   ['1.2.840.113549.1.9.7', 'challengePassword'],
   ['1.3.6.1.5.5.7.1.24', 'tlsFeature'],

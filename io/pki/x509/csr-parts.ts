@@ -19,6 +19,8 @@ export interface CsrParts {
   readonly algorithm: Uint8Array;
   readonly signature: Uint8Array;
   readonly spki: Uint8Array;
+  /** The subject as DER. */
+  readonly name: Uint8Array;
   readonly subject: readonly Field[];
   readonly attributes: readonly Field[];
 }
@@ -45,7 +47,8 @@ export function splitCsr(der: Uint8Array): CsrParts {
   const fields = readSequence(info, 'the signed part');
   // §4.1 defines only version 0, but many clients write 2, so it is ignored.
   fields.next(TAG.integer, 'the version');
-  const subject = subjectFields(fields.next(TAG.sequence, 'the subject'));
+  const name = fields.next(TAG.sequence, 'the subject');
+  const subject = subjectFields(name);
   const spki = fields.next(TAG.sequence, 'the public key').bytes;
   // §4.1 requires the attributes even if there are none, but some programs leave them out.
   const attributes = fields.optional(contextTag(0, 'constructed'), 'the attributes');
@@ -55,6 +58,7 @@ export function splitCsr(der: Uint8Array): CsrParts {
     algorithm,
     signature,
     spki,
+    name: name.bytes,
     subject,
     attributes: attributes ? readFields([attributes]) : [],
   };

@@ -77,7 +77,7 @@ export function summarize(der: Uint8Array): CertificateSummary | null {
   return reading.ok ? reading.value : null;
 }
 
-function nameText(name: Uint8Array): string {
+export function nameText(name: Uint8Array): string {
   const parts = attributesOf(name).map(({ oid, value }) => {
     return `${ATTRIBUTE_LABELS.get(oid) ?? oid}=${readString(value) ?? `#${toHex(value.bytes)}`}`;
   });

@@ -21,7 +21,7 @@ interface Expiry extends Required<Pick<Finding, 'fix' | 'command'>> {
 
 type ChangeCode = 'root-crl-incomplete' | 'ca-key-missing' | 'ca-key-waiting';
 
-const MAX_WARNING_DAYS = 180;
+export const MAX_WARNING_DAYS = 180;
 /** The notification is repeated this many days before the expiry. */
 const REMINDER_DAYS = [0, 1, 7, 30, 90];
 const MAX_SERIALS_SHOWN = 5;
@@ -135,6 +135,11 @@ export function waitingText(nodes: readonly string[]): string {
   return `the new key is waiting for ${nodes.join(', ')}; copy it there, ${INSTALL_KEY}`;
 }
 
+/** The latest reminder of an expiry that is due, in days before it. */
+export function reminderDays(expiresMs: number, nowMs: number): number {
+  return REMINDER_DAYS.find((days) => expiresMs - nowMs <= days * DAY_MS) ?? MAX_WARNING_DAYS;
+}
+
 /** Until Akamu signs a CRL for this root, the parent is free to drop entries, such as expired ones. */
 function missingFromRootCrl(
   { history }: OpenedCa,
@@ -175,7 +180,7 @@ function validityFindings(
     const lifetimeDays = role === 'root' ? Infinity : (expiresMs - issuing.startsMs) / DAY_MS;
     if (daysLeft >= Math.min(lifetimeDays / 3, Math.max(MAX_WARNING_DAYS, validityDays))) return [];
     const hasExpired = daysLeft <= 0;
-    const reminder = REMINDER_DAYS.find((days) => daysLeft <= days) ?? MAX_WARNING_DAYS;
+    const reminder = reminderDays(expiresMs, nowMs);
     const isShortening = !hasExpired && daysLeft < validityDays;
     return {
       code: hasExpired ? 'ca-expired' : 'ca-expiring',

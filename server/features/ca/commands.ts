@@ -1,4 +1,4 @@
-// The commands that show and renew a CA, and that replace and protect its keys.
+// The commands that show and renew a CA, replace and protect its keys, and sign subordinate CAs.
 
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { type Command, lazy, type Option } from '../../cli/command.ts';
@@ -183,10 +183,45 @@ export const CA_COMMANDS: readonly Command[] = [
     run: lazy(async () => (await import('./cli/root-crl.ts')).retireRoot),
   },
   {
+    words: ['ca', 'sign'],
+    summary: 'Sign a subordinate CA with the root key.',
+    details: [
+      'Records the certificate on every node, and then prints it with its chain up to the root.',
+      'Only the subject and the key of the CSR are used. The root key never leaves this process.',
+      'List subordinate CAs with `akamu ca show`, and revoke one with `akamu ca root-list`.',
+    ],
+    argument: { name: 'CSR', doc: 'File with the CSR in PEM or DER, or - for standard input.' },
+    options: [
+      SERVER_CONFIG,
+      CA_OPTION,
+      ROOT_KEY,
+      ROOT_PASSWORD,
+      {
+        name: 'name-constraints',
+        value: 'LIST',
+        doc: 'The only domains and networks that it can certify, or "none". Default: the name_constraints setting.',
+      },
+      {
+        name: 'days',
+        value: 'DAYS',
+        doc: 'Its lifetime. Default: 1825, or until the root expires.',
+      },
+      {
+        name: 'path-length',
+        value: 'COUNT',
+        doc: 'How many CAs may follow it in a chain. Default: 0.',
+      },
+      JSON_OPTION,
+      DRY_RUN,
+      YES,
+    ],
+    run: lazy(async () => (await import('./cli/sign.ts')).signSubordinate),
+  },
+  {
     words: ['ca', 'root-list'],
     summary: 'Sign a new CRL for the root CA.',
     details: [
-      'The root CRL lists revoked intermediate certificates only; to revoke a leaf certificate,',
+      'The root CRL lists only intermediates and subordinate CAs; to revoke a leaf certificate,',
       'use `akamu revoke`. The root key never leaves this process. All nodes serve the new CRL.',
     ],
     options: [
@@ -197,7 +232,7 @@ export const CA_COMMANDS: readonly Command[] = [
       {
         name: 'revoke',
         value: 'SERIAL',
-        doc: 'Revoke the intermediate with this serial number (hex), and its key.',
+        doc: 'Revoke the intermediate or subordinate CA with this serial number (hex), and its key.',
       },
       {
         name: 'reason',

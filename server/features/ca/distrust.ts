@@ -8,7 +8,7 @@ import { type KnownIssuer, uniqueCertificates } from './authority/history/key-hi
 
 type IssuerCertificates = Pick<KnownIssuer, 'id' | 'certificates'>;
 
-/** The certificates of the CAs' revoked and withdrawn keys, and of their retired roots. */
+/** The certificates of revoked and withdrawn keys, also of subordinate CAs, and of retired roots. */
 export function revokedIssuers(cas: readonly OpenedCa[]): readonly X509Certificate[] {
   const histories = cas.flatMap(({ history }) => history ?? []);
   const held = allKeys(cas);
@@ -18,6 +18,9 @@ export function revokedIssuers(cas: readonly OpenedCa[]): readonly X509Certifica
     ...histories
       .flatMap(({ issuers }) => issuers.filter(({ status }) => status !== 'trusted'))
       .flatMap(({ certificates }) => certificates),
+    ...histories
+      .flatMap(({ subordinates }) => subordinates.filter(({ isKeyRevoked }) => isKeyRevoked))
+      .map(({ certificate }) => certificate),
   ];
   // A revoked cross-certificate has the key of a root that is still in use.
   const inUse = held.flatMap(({ revocation, spkiHashes }) => (revocation ? [] : [...spkiHashes]));

@@ -8,12 +8,14 @@ export const caFeature: Feature = {
   checks: async () => [
     ...(await import('./checks.ts')).CA_CHECKS,
     ...(await import('./load-checks.ts')).CA_LOAD_CHECKS,
+    (await import('./subordinates/check.ts')).SUBORDINATE_CHECK,
   ],
   commands: CA_COMMANDS,
   settings: async () => (await import('./settings/cas.ts')).settings,
   routes: async () => [
     ...(await import('./api/authorities.ts')).AUTHORITY_ROUTES,
     ...(await import('./api/files.ts')).CA_ROUTES,
+    ...(await import('./subordinates/routes.ts')).SUBORDINATE_ROUTES,
     ...(await import('./key-export.ts')).KEY_EXPORT_ROUTES,
   ],
   pages: async () => (await import('./pages.ts')).CA_PAGES,

@@ -28,7 +28,7 @@ export function identify(
   config: Config,
   id: string,
   current: Certificate,
-  { files, metadata }: Omit<CaDatabase, 'records'>,
+  { files, metadata }: Pick<CaDatabase, 'files' | 'metadata'>,
 ): Pick<CaHistory, 'first' | 'formerIds'> {
   const copyOf = (name: string) => sharedCopy(name, files) ?? localCopy(name, metadata);
   const unused = [...new Set([...idsWithLocalCopy(metadata), ...replicatedIds(files)])]

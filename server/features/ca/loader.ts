@@ -83,7 +83,7 @@ function historyOf(
   inputs: CaInputs,
   nowMs: number,
 ): CaHistory {
-  const { files, records, secret, nextKeys, planned } = inputs;
+  const { files, records, subordinates, secret, nextKeys, planned } = inputs;
   const { certificate } = onDisk.get(id)!.issuer;
   const { first, formerIds } = identify(config, id, certificate, inputs);
   const ids = [id, ...formerIds];
@@ -91,6 +91,7 @@ function historyOf(
     formerIds,
     later: filesUnder(ids, files),
     records,
+    subordinates,
     planned,
     installed: installedCertificates(ids, certificate, inputs, nowMs),
     crls: [...files, ...[...onDisk.values()].flatMap((each) => crlsIn(each, nowMs))],

@@ -12,6 +12,7 @@ import { UI } from '../../console/paths.ts';
 import { type Detail, empty, renderDetails, renderTable } from '../../console/tables.ts';
 import type { CaList } from './api/authorities.ts';
 import type { CaDetails, ChainCertificate, Endpoint } from './queries.ts';
+import { permittedText, type SubordinateDetails } from './subordinates/queries.ts';
 
 export const CA_PAGES: readonly ConsolePage[] = [
   {
@@ -87,7 +88,34 @@ ${renderDetails([
   ['Default lifetime', pluralize(ca.validityDays, 'day')],
   ['Version', `Akamu ${ca.version}`],
 ])}
-${links}${others}`;
+${links}${others}${subordinatesSection(ca.subordinates ?? [], nowMs)}`;
+}
+
+function subordinatesSection(
+  items: readonly SubordinateDetails[],
+  nowMs: number,
+): Html | undefined {
+  if (items.length === 0) return undefined;
+  const rows = items.map((each) => [
+    html`${each.subject}<br>${mono(each.serial)}`,
+    each.state === 'valid'
+      ? expiryBadge(each.notAfterMs, nowMs)
+      : badge(each.state, each.state === 'replaced' ? undefined : 'bad'),
+    permittedText(each),
+    String(each.pathLength ?? 'any'),
+    expiryDate(each.notAfterMs, nowMs),
+    pemLink('Download', `${each.serial}.pem`, each.pem),
+  ]);
+  const columns = [
+    ['Subject', 'wide'],
+    'Status',
+    ['Names', 'cut'],
+    'Path length',
+    'Expires',
+    'Certificate',
+  ] as const;
+  return html`<div class="heading section"><h2>Subordinate CAs</h2></div>
+${renderTable(columns, rows)}`;
 }
 
 function roleBadge(ca: CaDetails): Html | undefined {

@@ -22,6 +22,7 @@ import { type Authorities, issuingFrom } from './issuers.ts';
 import { buildProfiles } from './profiles.ts';
 import type { CaConfig } from './settings/cas.ts';
 import { isRetired, issuesWithoutProfile } from './settings/profiles.ts';
+import { describeSubordinates } from './subordinates/queries.ts';
 
 export type ChainCertificate = CaDetails['chain'][number];
 export type Endpoint = CaDetails['crl'];
@@ -84,6 +85,7 @@ function describe(source: CaView, opened: OpenedCa, nowMs: number): CaDetails {
     rootUrl: issuing.rootPem === undefined ? null : rootUrl,
     rootCrlUrl: issuing.rootList === undefined ? null : rootCrlUrl,
     otherKeys: otherKeysOf(source, settings, opened, issuing),
+    subordinates: describeSubordinates(opened, nowMs),
     warnings: warningsOf(source, opened),
   };
 }

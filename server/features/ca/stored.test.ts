@@ -2,6 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { CA_FILE } from '../../../core/features/ca/files.ts';
 import { CA_CHAIN, CA_ISSUER, CA_REVOCATION } from '../../../core/features/ca/records.ts';
+import { CA_SUBORDINATE } from '../../../core/features/ca/subordinates.ts';
 import { StoredCasCache } from './stored.ts';
 
 /** A node with an empty database. The kinds in `changed` have had one commit. */
@@ -22,7 +23,7 @@ test('only a change to a CA or a restart causes another read', async () => {
   node.changed.add('order');
   assert.is(await cache.read(node), first);
   assert.is.not(await cache.read(emptyNode()), first);
-  for (const { name } of [CA_FILE, CA_CHAIN, CA_ISSUER, CA_REVOCATION]) {
+  for (const { name } of [CA_FILE, CA_CHAIN, CA_ISSUER, CA_REVOCATION, CA_SUBORDINATE]) {
     const before = await cache.read(node);
     node.changed.add(name);
     assert.is.not(await cache.read(node), before, name);

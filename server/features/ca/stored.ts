@@ -11,6 +11,11 @@ import {
   NO_CA_RECORDS,
   readCaRecords,
 } from '../../../core/features/ca/records.ts';
+import {
+  CA_SUBORDINATE,
+  readSubordinates,
+  type Subordinate,
+} from '../../../core/features/ca/subordinates.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { type Store, StoreError } from '../../../io/store/store.ts';
@@ -23,6 +28,7 @@ import { openReader } from '../../node/store.ts';
 export interface StoredCas {
   readonly files: readonly CaFile[];
   readonly records: CaRecords;
+  readonly subordinates: readonly Subordinate[];
 }
 
 /** All that the loader needs from a node's database. The metadata is not replicated. */
@@ -33,6 +39,7 @@ export interface CaDatabase extends StoredCas {
 export const EMPTY_DATABASE: CaDatabase = {
   files: [],
   records: NO_CA_RECORDS,
+  subordinates: [],
   metadata: new Map(),
 };
 
@@ -54,7 +61,7 @@ export class StoredCasCache {
   async read(node: Pick<OperatorSide, 'records' | 'changeCount'>): Promise<StoredCas> {
     const { records: store, changeCount } = node;
     // Counted first, so that a commit during the read causes another read.
-    const changes = [CA_FILE, ...RECORD_KINDS].reduce(
+    const changes = [CA_FILE, CA_SUBORDINATE, ...RECORD_KINDS].reduce(
       (sum, { name }) => sum + changeCount(name),
       0,
     );
@@ -112,5 +119,6 @@ async function readAll(
   const kinds = files.length === 0 ? [CA_REVOCATION] : RECORD_KINDS;
   const records: (readonly StoredRecord[])[] = [];
   for (const { name } of kinds) records.push(await read(name));
-  return { files, records: readCaRecords(records.flat()) };
+  const subordinates = readSubordinates(await read(CA_SUBORDINATE.name));
+  return { files, records: readCaRecords(records.flat()), subordinates };
 }

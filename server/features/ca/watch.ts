@@ -228,5 +228,8 @@ export class CaWatch implements Fallible {
 function isSame(a: CaSource, b: CaSource): boolean {
   // A key may arrive before the secret that opens it.
   if (a.secret.fingerprint !== b.secret.fingerprint && a.files.length > 0) return false;
-  return isDeepStrictEqual([a.files, a.records], [b.files, b.records]);
+  return isDeepStrictEqual(
+    [a.files, a.records, a.subordinates],
+    [b.files, b.records, b.subordinates],
+  );
 }

@@ -108,6 +108,7 @@ const asHost = (node: Member) => (target: string, method: string) => node.asHost
 const NEED_CREDENTIALS = [
   'POST /admin/operators',
   'POST /admin/ca/{ca}/files',
+  'POST /admin/ca/{ca}/subordinates',
   'POST /admin/ca-withdrawals',
   'POST /admin/key-exports',
   'POST /admin/certs/sign',

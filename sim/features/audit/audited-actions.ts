@@ -89,6 +89,8 @@ function changesIn({ kind, id, fields }: StoredRecord): readonly Change[] {
       return [['ca: took over what was signed for a CA', has('made')]];
     case 'ca-issuer':
       return [['ca: new intermediate key added', has('added')]];
+    case 'ca-subordinate':
+      return [['ca: subordinate CA signed', has('made')]];
     default:
       return [];
   }

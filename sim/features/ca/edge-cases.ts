@@ -16,4 +16,19 @@ export const CA_EDGE_CASES: readonly EdgeCase[] = [
       { kind: 'ca-files', ca: 'default' },
       { kind: 'withdraw-from-ca', type: 'key', id: 'other/unknown' },
     ]),
+  invalid(
+    {
+      kind: 'add-subordinate-ca',
+      ca: 'default',
+      subordinate: {
+        parent: 'root',
+        serial: 'large',
+        key: 'large',
+        subject: 'CN=large',
+        notAfterMs: 0,
+        pem: 'x'.repeat(MAX_CA_FILE_LENGTH + 1),
+      },
+    },
+    'too_large',
+  ),
 ];

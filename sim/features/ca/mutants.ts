@@ -1,6 +1,7 @@
-// Mutants of CA rollover and of the revocation of intermediates.
+// Mutants of CA rollover, of the revocation of intermediates, and of subordinate CAs.
 
 import { Hierarchy } from '../../../core/features/ca/hierarchy.ts';
+import { Subordinates } from '../../../core/features/ca/subordinates.ts';
 import { Transaction } from '../../../core/runtime/transaction.ts';
 import { type Mutant, onInput, type Patch, patch, UNCHANGED } from '../../check/mutant.ts';
 import { Machine } from '../../world/machine.ts';
@@ -122,6 +123,25 @@ export const MUTANTS: readonly Mutant[] = [
     'the first CRL that is found wins',
     'root-crls',
     patch(Hierarchy, 'preferredCrl', () => (crls) => crls[0]),
+  ),
+  patched(
+    'lets a revoked subordinate CA replace an earlier one',
+    'any later certificate with the same subject ends the warning about an expiry',
+    'subordinates',
+    patch(
+      Subordinates,
+      'replacement',
+      () =>
+        function (this: Subordinates, one) {
+          return this.all.find(({ subject, atMs }) => subject === one.subject && atMs > one.atMs);
+        },
+    ),
+  ),
+  patched(
+    'certifies the key of a revoked subordinate CA again',
+    'a revocation counts only for its own certificate',
+    'subordinates',
+    patch(Subordinates, 'isKeyRevoked', () => () => false),
   ),
   {
     ...BUSY,

@@ -1,12 +1,13 @@
-// What operators do to the CA: renewals, new keys and roots, and revocations. Like the `akamu ca`
-// commands, each builds on what one node knows, so changes on different nodes can conflict.
+// What operators do to the CA: renewals, new keys and roots, subordinate CAs and revocations. Like
+// the `akamu ca` commands, each builds on what one node knows, so changes on different nodes can
+// conflict.
 
 import { unlistedSerials } from '../../../core/features/ca/hierarchy.ts';
 import { type CaRevocation, newRecords } from '../../../core/features/ca/records.ts';
 import { PROPAGATION_MS } from '../../../core/features/ca/rollover.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { SECOND } from '../../lib/clock.ts';
-import { stream } from '../../lib/prng.ts';
+import { type Stream, stream } from '../../lib/prng.ts';
 import type { Planner } from '../../plan/plan.ts';
 import { hasFeature } from '../../world/release.ts';
 import type { NodeView } from '../../world/world.ts';
@@ -24,28 +25,26 @@ import {
   type Path,
   type SignedFile,
 } from './files.ts';
-import { type CaView, servedCrl, viewFrom } from './watch.ts';
+import { type CaView, servedCrl, subordinatesOn, viewFrom } from './watch.ts';
 
 const GAP = stream('ca.gap');
 const FLOW = stream('ca.flow');
 const NAMES = ['renew-ca', 'new-ca-key', 'new-root', 'switch-root', 'revoke-intermediate'] as const;
 const PLANNED = [...NAMES, 'renew-ca', 'new-ca-key', 'revoke-intermediate', 'revoke-intermediate'];
+const SUBORDINATE_GAP = stream('ca.subordinate-gap');
+const SUBORDINATE_FLOW = stream('ca.subordinate-flow');
+const SUBORDINATE_NAMES = ['sign-subordinate', 'revoke-subordinate'] as const;
 const MAX_COPY_SECS = 20;
 const { superseded, cACompromise } = REVOCATION_REASONS;
 
 /** The files that an operator has signed, and that no node has refused. */
 const SIGNED = new WeakMap<Operator, Set<SignedFile>>();
 
-export const planCaChanges: Planner = planActs(
-  ({ caChangesPerHour }) => caChangesPerHour,
-  GAP,
-  (draws, { nodes }, count) => {
-    const sequence = draws.sequence(FLOW, count);
-    const node = sequence.below(nodes);
-    const operation = sequence.pick(PLANNED);
-    return { node, operation, with: { pick: sequence.below(1000) } };
-  },
-);
+export const planCaChanges: Planner = planOperations(GAP, FLOW, PLANNED);
+export const planSubordinates: Planner = planOperations(SUBORDINATE_GAP, SUBORDINATE_FLOW, [
+  ...SUBORDINATE_NAMES,
+  'sign-subordinate',
+]);
 
 export const CA_ACTIONS: Omit<OperatorActions, 'name'> = {
   start: (operator) => {
@@ -62,19 +61,37 @@ export const CA_ACTIONS: Omit<OperatorActions, 'name'> = {
         open(operator, 0)?.addKey({ delayMs: PROPAGATION_MS, isLocal: false });
     });
   },
-  operations: forAll([...NAMES, 'withdraw-renewal'], (operator, { node, with: what }, name) => {
-    const session = open(operator, node);
-    const pick = Number(what['pick'] ?? 0);
-    const isLocal = pick % 2 === 1;
-    const newKey = { isLocal, delayMs: isLocal ? 0 : (pick % 3) * 8000 };
-    if (name === 'renew-ca') session?.renew();
-    else if (name === 'withdraw-renewal') session?.withdrawRenewal(pick);
-    else if (name === 'switch-root') session?.switchRoot();
-    else if (name === 'revoke-intermediate') session?.revoke(pick);
-    else session?.addKey(newKey, name === 'new-root', pick);
-  }),
+  operations: forAll(
+    [...NAMES, ...SUBORDINATE_NAMES, 'withdraw-renewal'],
+    (operator, { node, with: what }, name) => {
+      const session = open(operator, node);
+      const pick = Number(what['pick'] ?? 0);
+      const isLocal = pick % 2 === 1;
+      const newKey = { isLocal, delayMs: isLocal ? 0 : (pick % 3) * 8000 };
+      if (name === 'renew-ca') session?.renew();
+      else if (name === 'withdraw-renewal') session?.withdrawRenewal(pick);
+      else if (name === 'switch-root') session?.switchRoot();
+      else if (name === 'revoke-intermediate') session?.revoke(pick);
+      else if (name === 'sign-subordinate') session?.signSubordinate(pick);
+      else if (name === 'revoke-subordinate') session?.revokeSubordinate(pick);
+      else session?.addKey(newKey, name === 'new-root', pick);
+    },
+  ),
   heal: finish,
 };
+
+function planOperations(gap: Stream, flow: Stream, names: readonly string[]): Planner {
+  return planActs(
+    ({ caChangesPerHour }) => caChangesPerHour,
+    gap,
+    (draws, { nodes }, count) => {
+      const sequence = draws.sequence(flow, count);
+      const node = sequence.below(nodes);
+      const operation = sequence.pick(names);
+      return { node, operation, with: { pick: sequence.below(1000) } };
+    },
+  );
+}
 
 /** Operators wait until every node has CA records. Byzantine nodes could corrupt the JSON files. */
 function open(operator: Operator, at: number): Session | undefined {
@@ -174,6 +191,35 @@ class Session {
     world.schedule(world.nowUs + (3 + (pick % 7)) * SECOND, () => {
       if (world.phase === 'safety') new Session(this.#operator, this.#node).#replaceRevoked();
     });
+  }
+
+  /** Subjects and keys repeat, and a key may be one that a client has reported as compromised. */
+  signSubordinate(pick: number): void {
+    const [reported] = this.#node.disk.select({ kind: 'compromised-key', limit: 1 });
+    const key = reported && pick % 3 === 0 ? reported.id : `subordinate-${pick % 5}`;
+    if (subordinatesOn(this.#node)?.subordinates.isKeyRevoked(key)) return;
+    const subordinate = {
+      parent: this.#newest.path[0].parent,
+      serial: `s${this.#id}`,
+      key,
+      subject: `CN=${pick % 2}`,
+      notAfterMs: this.#nowMs() + (1 + (pick % 60)) * 1000,
+      pem: 'subordinate',
+    };
+    const { index } = this.#node;
+    const add = { kind: 'add-subordinate-ca', ca: CA, subordinate } as const;
+    this.#operator.command(index, { kind: 'check-subordinate-ca', key });
+    this.#operator.command(index, add, (reply) => {
+      if (statusIn(reply) === 200) this.#operator.world.mark('a subordinate CA was signed', index);
+    });
+  }
+
+  revokeSubordinate(pick: number): void {
+    const all = subordinatesOn(this.#node)?.subordinates.all;
+    if (all === undefined) return;
+    const { parent, serial } = all[pick % all.length]!;
+    const reason = pick % 3 === 0 ? superseded : cACompromise;
+    this.#signCrl(parent, [{ parent, serial, reason, atMs: this.#nowMs() }]);
   }
 
   /** Adds missing files, replaces a revoked key, or completes a CRL. False if all is well. */

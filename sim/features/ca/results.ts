@@ -51,6 +51,25 @@ export const CA_MODELS: CommandModels = {
     return { result: { waitsFor }, writes: { [`ca-issuer/${id}`]: { holders, distributed } } };
   },
 
+  'check-subordinate-ca': ({ key }, answered) => {
+    if (mayBeGated(answered, 'subordinate-cas')) return undefined;
+    return answered.before('compromised-key', key) ? refused('invalid_request') : { result: {} };
+  },
+
+  'add-subordinate-ca': ({ ca, subordinate }, answered) => {
+    if (mayBeGated(answered, 'subordinate-cas')) return undefined;
+    const { parent, serial, key, subject, notAfterMs } = subordinate;
+    if (answered.before('compromised-key', key)) return refused('invalid_request');
+    const id = `${parent}/${serial}`;
+    if (answered.before('ca-subordinate', id)) return { result: { changed: false } };
+    const expires = formatTime(notAfterMs);
+    return {
+      result: { changed: true },
+      writes: { [`ca-subordinate/${id}`]: { made: { ...subordinate, atMs: answered.nowMs } } },
+      events: [{ event: 'ca-subordinate-signed', id: ca, serial, subject, expires }],
+    };
+  },
+
   'withdraw-from-ca': ({ type, id }, answered) => {
     if (mayBeGated(answered, 'ca-records')) return undefined;
     const record = answered.before(KINDS[type], id);

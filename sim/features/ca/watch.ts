@@ -12,6 +12,11 @@ import {
 } from '../../../core/features/ca/records.ts';
 import { issuingFirst } from '../../../core/features/ca/rollover.ts';
 import { keyStandings } from '../../../core/features/ca/standing.ts';
+import {
+  CA_SUBORDINATE,
+  readSubordinates,
+  Subordinates,
+} from '../../../core/features/ca/subordinates.ts';
 import { toBase64, toUtf8 } from '../../../core/lib/bytes.ts';
 import { type Command, SCHEMA } from '../../../core/modules.ts';
 import { SECOND } from '../../lib/clock.ts';
@@ -50,10 +55,7 @@ export interface CaView {
 }
 
 export function viewFrom(node: NodeView): CaView {
-  // A node sets invalid rows aside, and so never builds its CA from them.
-  const rows = caModule.kinds
-    .flatMap(({ name }) => node.disk.select({ kind: name, limit: Infinity }))
-    .filter((row) => SCHEMA.invalid(row) === undefined);
+  const rows = validRows(node, caModule.kinds);
   const files = filesIn(rows);
   const stored = readCaRecords(rows);
   const chains = new Map([FIRST, ...files.filter(isChain)].map((file) => [file.id, file]));
@@ -62,6 +64,21 @@ export function viewFrom(node: NodeView): CaView {
   const hierarchy = new Hierarchy(mergeRecords(stored, deriveRecords(files)));
   const keys = hierarchy.keys(chainRecord(FIRST), ({ id, key }) => chains.has(id) && held.has(key));
   return { files, chains, stored, hierarchy, keys };
+}
+
+/** Undefined if the node has none. */
+export function subordinatesOn(node: NodeView) {
+  const all = readSubordinates(validRows(node, [CA_SUBORDINATE]));
+  if (all.length === 0) return undefined;
+  const { revocations } = viewFrom(node).hierarchy.records;
+  return { subordinates: new Subordinates(all, revocations), revocations };
+}
+
+/** A node sets invalid rows aside, and so never builds its CA from them. */
+function validRows({ disk }: NodeView, kinds: readonly { readonly name: string }[]) {
+  return kinds
+    .flatMap(({ name }) => disk.select({ kind: name, limit: Infinity }))
+    .filter((row) => SCHEMA.invalid(row) === undefined);
 }
 
 export function servedCrl({ files, hierarchy }: CaView, root: string): CrlFile | undefined {

@@ -22,6 +22,7 @@ const GATED = new Map<string, { readonly feature: Feature; readonly members?: re
   ['authorization', { feature: 'eab-policy', members: ['grantedBy'] }],
   ['operator', { feature: 'single-sign-on', members: ['issuer'] }],
   ['revoked-serial', { feature: 'certificate-import' }],
+  ['ca-subordinate', { feature: 'subordinate-cas' }],
 ]);
 
 export function featureGates(): Checker {

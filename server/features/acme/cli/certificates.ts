@@ -18,6 +18,7 @@ import {
 } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
 import { serialDigits } from '../../ca/cli/serial.ts';
+import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
 import { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CertificateDetails, CertificateItem } from '../queries/certificates.ts';
 import { shownNames } from '../queries/names.ts';
@@ -45,7 +46,10 @@ export async function showCertificate(values: OptionValues, context: Context): P
   }
   const server = await findServer(values, context);
   const fullSerial = await serialFrom(server, serial);
-  if (fullSerial === undefined) throw new AdminFailure('certificate not found');
+  if (fullSerial === undefined) {
+    await refuseSubordinate(server, serial);
+    throw new AdminFailure('certificate not found');
+  }
   const response = await callRoute(
     server,
     'GET /admin/certs/{serial}',

@@ -174,6 +174,7 @@ function describeState(
     records: history.records,
     crls: newestCrls.map(({ der }) => toPem(CRL_LABEL, der)),
     certificates: history.certificates.map(({ der }) => toPem('CERTIFICATE', der)),
+    subordinates: history.subordinates.map(({ record }) => record),
     sharedFiles: [...shared, ...idFiles(ca)],
     nextKeys: source.nextKeys.of(ca.id).map(({ publicKey }) => publicKey.spkiHash),
     newest: {
@@ -186,7 +187,7 @@ function describeState(
   };
 }
 
-function unknownCa(id: string, { authorities }: ServerSide): Refusal {
+export function unknownCa(id: string, { authorities }: ServerSide): Refusal {
   const ids = [...authorities.keys()].join(', ');
   return refusal('not_found', `CA not found: ${id}`, `use one of these CA IDs: ${ids}`);
 }

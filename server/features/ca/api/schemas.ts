@@ -7,6 +7,7 @@ import type {
   CaRecords,
   CaRevocation,
 } from '../../../../core/features/ca/records.ts';
+import { SUBORDINATE_STATES, type Subordinate } from '../../../../core/features/ca/subordinates.ts';
 import * as s from '../../../api/schema.ts';
 import { X509_MEMBERS } from './x509-schemas.ts';
 
@@ -35,6 +36,17 @@ const OTHER_KEY = s.object('OtherKey', 'A key that the CA used earlier or is abo
   certificate: CHAIN_CERTIFICATE,
 });
 
+export const SUBORDINATE = s.object('SubordinateCa', 'A CA that the root has signed for others.', {
+  ...X509_MEMBERS,
+  state: s.choice(
+    SUBORDINATE_STATES,
+    '`replaced` means that a later one has the same subject, and is not revoked.',
+  ),
+  pathLength: s.nullable(s.integer('How many CAs may follow it in a chain. Null for any number.')),
+  nameConstraints: s.texts('The domains and networks that it may certify. Empty for any.'),
+  pem: s.text('The certificate in PEM format.'),
+});
+
 export const CA = s.object('Ca', 'A certificate authority.', {
   id: CA_ID,
   name: s.text('Common name of the signing certificate, or the ID if it has none.'),
@@ -54,6 +66,7 @@ export const CA = s.object('Ca', 'A certificate authority.', {
   rootUrl: s.nullable(s.text('URL of the root certificate. Null if this node does not have it.')),
   rootCrlUrl: s.nullable(s.text("URL of the root's CRL. Null if this node does not have one.")),
   otherKeys: s.list(OTHER_KEY, 'Earlier and upcoming keys.'),
+  subordinates: s.addedLater(s.list(SUBORDINATE, 'Subordinate CAs under its roots, oldest first.')),
   warnings: s.addedLater(s.texts('What remains to be done after a change, and how.')),
 });
 
@@ -120,6 +133,15 @@ const REVOCATION = s.object<CaRevocation>('CaRevocation', 'A revoked intermediat
   reason: s.integer('Reason code (RFC 5280 §5.3.1).'),
 });
 
+const SUBORDINATE_RECORD = s.object<Subordinate>('SubordinateCaRecord', 'A subordinate CA.', {
+  ...REFERENCE,
+  key: s.text(`Its key: ${KEY_HASH}.`),
+  subject: X509_MEMBERS.subject,
+  notAfterMs: X509_MEMBERS.notAfterMs,
+  pem: s.text('The certificate in PEM format.'),
+  atMs: s.time('When it was recorded'),
+});
+
 export const CA_STATE = s.object('CaState', 'What the `akamu ca` commands build on.', {
   records: s.object<CaRecords>('CaRecords', 'The replicated state.', {
     issuers: s.list(ISSUER, 'Later keys.'),
@@ -128,6 +150,7 @@ export const CA_STATE = s.object('CaState', 'What the `akamu ca` commands build 
   }),
   crls: s.texts("Each parent's newest CRL and its newest full one, in PEM format."),
   certificates: s.addedLater(s.texts('Every certificate that its chains have had, in PEM format.')),
+  subordinates: s.addedLater(s.list(SUBORDINATE_RECORD, 'Subordinate CAs under its roots.')),
   sharedFiles: s.addedLater(
     s.list(
       CA_FILE,

@@ -61,6 +61,6 @@ function retirement(ca: CaDetails, { role, serial }: ChainCertificate): string {
     : `akamu ca root-list${caOption(ca)} --revoke ${serial}`;
 }
 
-function caOption({ id, isDefault }: CaDetails): string {
+export function caOption({ id, isDefault }: CaDetails): string {
   return isDefault ? '' : ` --ca ${id}`;
 }

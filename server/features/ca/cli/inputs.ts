@@ -70,7 +70,8 @@ export async function fetchDatabase(command: Command): Promise<Fetched | undefin
     atMs: 0,
   }));
   const files = [...later, ...sharedFiles, ...known];
-  return { database: { files, records, metadata: new Map() }, later };
+  const subordinates = state?.subordinates ?? [];
+  return { database: { files, records, subordinates, metadata: new Map() }, later };
 }
 
 /** Root CRLs replicate through the database, so `cert_file` may not show that a key was revoked. */

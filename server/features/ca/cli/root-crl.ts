@@ -66,6 +66,7 @@ export async function renewRootCrl(values: OptionValues, context: Context): Prom
     impact: await impactOf(session, root, entries).catch(unknownImpact),
     risks: [
       ...firstCrlRisks(session, root),
+      ...subordinateRisks(session, root, entries),
       ...entries.slice(0, 1).flatMap((entry) => risksOf(session, entry, signed, known)),
     ],
   };
@@ -103,6 +104,7 @@ export async function retireRoot(values: OptionValues, context: Context): Promis
   const name = formatSubject(root.certificate);
   const risks = [
     ...firstCrlRisks(session, root),
+    ...subordinateRisks(session, root, entries),
     `this permanently cuts off clients that trust only ${name}`,
   ];
   const steps = stepsOf(root, entries, signed, known);
@@ -181,6 +183,21 @@ function firstCrlRisks({ ca, history }: CaSession, root: Issuer): readonly strin
     `Akamu has seen no full CRL of ${formatSubject(root.certificate)}, so the new one omits what ` +
       `that CA has revoked so far; to keep those entries, import its latest CRL with akamu ca import FILE --ca ${ca.id}, and then run this command`,
   ];
+}
+
+/** The server cannot count what a subordinate CA has issued. */
+function subordinateRisks(
+  { history, caContext }: CaSession,
+  root: Issuer,
+  entries: readonly RevokedEntry[],
+): readonly string[] {
+  const listed = entries.map((entry) => ({ ...entry, parent: keyHash(root.certificate) }));
+  return history.subordinates
+    .filter(({ state }) => ['valid', 'replaced'].includes(state(caContext.nowMs)))
+    .filter(({ certificate }) => isListedIn(listed, certificate, [root.certificate]))
+    .map(({ certificate }) => {
+      return `this breaks every chain through the subordinate CA ${certificate.serial} (${formatSubject(certificate)})`;
+    });
 }
 
 /** Ways in which the revocation may do less than the operator expects. */

@@ -39,7 +39,10 @@ export async function fetchState({ config, ca }: Target): Promise<ServerState | 
   }
 }
 
-/** The certificates of all CAs, because several may share a root. A stopped server adds none. */
+/**
+ * The certificates of all CAs, because several may share a root, and of their subordinate CAs. A
+ * stopped server adds none.
+ */
 export async function knownCertificates(
   target: Target & Pick<CaState, 'history' | 'later'>,
 ): Promise<readonly Certificate[]> {
@@ -49,6 +52,7 @@ export async function knownCertificates(
   for (const ca of config.ca) {
     const state = await fetchState({ ...target, ca });
     files.push(...(state?.certificates ?? []).map((pem) => ({ pem })));
+    files.push(...(state?.subordinates ?? []));
   }
   return uniqueCertificates([...history.certificates, ...files.flatMap(readableCertificates)]);
 }

@@ -3,13 +3,15 @@
 
 import { DAY_MS, pluralize } from '../../../../core/lib/time.ts';
 import { NO_EXPIRY_MS } from '../../../../io/pki/x509/certificate.ts';
+import type { CertificateSummary } from '../../../../io/pki/x509/summary.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { paragraphs } from '../../../cli/layout.ts';
 import { formatDetails } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
-import type { CaDetails, ChainCertificate, Endpoint } from '../queries.ts';
+import type { CaDetails, Endpoint } from '../queries.ts';
+import { permittedText } from '../subordinates/queries.ts';
 import { exposedKeysText } from './exposed-keys.ts';
 
 export async function showCa(values: OptionValues, context: Context): Promise<void> {
@@ -52,10 +54,23 @@ function caText(ca: CaDetails, nowMs: number): string {
   });
   const others = ca.otherKeys.map(({ id, state, isRevoked, crlUrl, certificate }) => {
     const title = `${state === 'next' ? 'Next' : 'Previous'} key (${id})${revokedMark(isRevoked)}`;
-    return `${title}\n${certificateText(certificate, nowMs, crlUrl)}`;
+    return `${title}\n${certificateText(certificate, nowMs, ['  CRL', crlUrl])}`;
+  });
+  const subordinates = (ca.subordinates ?? []).map((each) => {
+    const title = `Subordinate CA${each.state === 'valid' ? '' : `: ${each.state}`}`;
+    const names = ['  names', permittedText(each)] as const;
+    const pathLength = ['  path length', String(each.pathLength ?? 'any')] as const;
+    return `${title}\n${certificateText(each, nowMs, names, pathLength)}`;
   });
   const warnings = (ca.warnings ?? []).map((warning) => paragraphs(`warning: ${warning}`));
-  const parts = [head, ...chain, ...others, ...warnings, exposedKeysText(ca, nowMs)];
+  const parts = [
+    head,
+    ...chain,
+    ...others,
+    ...subordinates,
+    ...warnings,
+    exposedKeysText(ca, nowMs),
+  ];
   return parts.filter((part) => part !== '').join('\n');
 }
 
@@ -77,9 +92,9 @@ function endpointText({ url, isInCertificates }: Endpoint): string {
 }
 
 function certificateText(
-  { subject, serial, keyType, notBeforeMs, notAfterMs, fingerprint }: ChainCertificate,
+  { subject, serial, keyType, notBeforeMs, notAfterMs, fingerprint }: CertificateSummary,
   nowMs: number,
-  crlUrl: string | null = null,
+  ...more: readonly (readonly [name: string, value: string])[]
 ): string {
   const half = (fingerprint.length + 1) / 2;
   return formatDetails([
@@ -90,6 +105,6 @@ function certificateText(
     ['  expires', expiryText(notAfterMs, nowMs)],
     // Too long for one line; the space is where it wraps.
     ['  SHA-256', `${fingerprint.slice(0, half)} ${fingerprint.slice(half)}`],
-    ['  CRL', crlUrl],
+    ...more,
   ]);
 }

@@ -31,6 +31,7 @@ import type { CertificateItem } from '../../acme/queries/certificates.ts';
 import { shownNames } from '../../acme/queries/names.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { SERIAL_DIGITS, serialDigits, serialOf } from '../../ca/cli/serial.ts';
+import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
 import { ensureStored } from '../import/certificate-file.ts';
 
 type Revoked = Api['POST /admin/revoke']['response'];
@@ -63,8 +64,9 @@ export async function revokeCertificate(values: OptionValues, context: Context):
     given ??
     (await ensureStored(config, file));
   const answer = await callRoute(config, 'POST /admin/revoke', { serial, reason }, 'serial').catch(
-    (error: unknown) => {
+    async (error: unknown) => {
       const isUnknown = error instanceof AdminFailure && error.status === 404;
+      if (isUnknown) await refuseSubordinate(config, digits);
       if (!isUnknown || digits.length >= SERIAL_DIGITS) throw error;
       const fix = `give at least its first ${SERIAL_DIGITS} digits, as shown by akamu cert list`;
       throw new AdminFailure(`certificate not found; ${fix}`);

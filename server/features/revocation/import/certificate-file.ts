@@ -8,6 +8,7 @@ import { toPem } from '../../../../io/pki/pem.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { fetchCertificate } from '../../acme/cli/serial.ts';
 import { serialOf } from '../../ca/cli/serial.ts';
+import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
 import { SKIP_REASONS } from './contract.ts';
 
 /** Returns its serial number. The file may also hold its chain and its key. */
@@ -19,6 +20,7 @@ export async function ensureStored(server: AdminServer, file: string): Promise<s
   const serial = serialOf(leaf.serialNumber);
   // Only an administrator may import, but other roles may revoke a stored certificate.
   if (serial && (await fetchCertificate(server, serial))?.pem === pem) return serial;
+  if (leaf.ca) await refuseSubordinate(server, leaf.serialNumber.toLowerCase());
   const input = { certificates: [pem] };
   const { results } = await callRoute(server, 'POST /admin/import/certs', input, 'results');
   const { outcome, detail } = results[0]!;

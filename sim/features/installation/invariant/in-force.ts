@@ -39,6 +39,7 @@ const WITHDRAWING: { readonly [kind: string]: (fields: StoredRecord['fields']) =
   ],
   node: ({ status }) => (status === 'removed' ? ['status'] : []),
   'ca-revocation': () => ['made'],
+  'ca-subordinate': () => ['made'],
   'ca-file': (fields) => present(fields, 'withdrawn'),
   'ca-issuer': (fields) => present(fields, 'withdrawn'),
   'ca-chain': (fields) => present(fields, 'withdrawn'),

@@ -43,6 +43,7 @@ const RULES: { readonly [kind: string]: Rule } = {
   'compromised-key': NOTHING,
   notice: NOTHING,
   'ca-revocation': NOTHING,
+  'ca-subordinate': NOTHING,
   'ca-file': NOTHING,
   'ca-issuer': NOTHING,
   'ca-chain': NOTHING,

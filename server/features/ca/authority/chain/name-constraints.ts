@@ -1,4 +1,4 @@
-// Encodes `name_constraints` for a CA that Akamu creates (RFC 5280 §4.2.1.10).
+// Encodes `name_constraints` for a CA that Akamu creates or signs (RFC 5280 §4.2.1.10).
 // Invariant: a CA with constraints can certify no host name, address or mailbox outside them, even
 // of a type that the setting does not mention.
 // Never here: reading constraints (limits.ts).
@@ -8,20 +8,32 @@ import { characterString, contextTag, encode, sequence } from '../../../../../io
 import { extension, GENERAL_NAME } from '../../../../../io/pki/x509/extensions.ts';
 
 /** A type without a permitted subtree is unconstrained, so permit a name that cannot exist. */
-const NO_DOMAIN = 'invalid';
+export const NO_DOMAIN = 'invalid';
 const ALL_ADDRESSES = ['0.0.0.0/0', '::/0'].map((text) => parseNetwork(text)!);
 
 /** The extension for these domains and networks; none if the list is empty. */
 export function nameConstraints(permitted: readonly string[] = []): readonly Uint8Array[] {
+  return encodeConstraints(permitted, ['email']);
+}
+
+/** The same for a subordinate CA. Akamu's policy does not bind it, so URIs are constrained too. */
+export function subordinateConstraints(permitted: readonly string[]): readonly Uint8Array[] {
+  return encodeConstraints(permitted, ['email', 'uri']);
+}
+
+function encodeConstraints(
+  permitted: readonly string[],
+  hostTypes: readonly ('email' | 'uri')[],
+): readonly Uint8Array[] {
   if (permitted.length === 0) return [];
   const networks = permitted.flatMap((text) => parseNetwork(text) ?? []);
   const named = permitted.filter((text) => parseNetwork(text) === undefined);
   const domains = named.length === 0 ? [NO_DOMAIN] : named.map((text) => text.replace(/^\*/, ''));
-  // For mailboxes, a domain does not include its subdomains.
-  const mail = domains.flatMap((base) => (base.startsWith('.') ? [base] : [base, `.${base}`]));
+  // For mailboxes and URIs, a domain does not include its subdomains.
+  const hosts = domains.flatMap((base) => (base.startsWith('.') ? [base] : [base, `.${base}`]));
   const bases = [
     ...domains.map((base) => characterString(GENERAL_NAME.dns, base)),
-    ...mail.map((base) => characterString(GENERAL_NAME.email, base)),
+    ...hostTypes.flatMap((type) => hosts.map((base) => characterString(GENERAL_NAME[type], base))),
     ...networks.map(networkBase),
   ];
   const excluded = networks.length === 0 ? [subtrees(1, ALL_ADDRESSES.map(networkBase))] : [];

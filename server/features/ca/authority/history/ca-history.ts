@@ -2,6 +2,7 @@
 // Invariant: every member is required, so that no caller can leave an input out by mistake.
 
 import type { CaRecords } from '../../../../../core/features/ca/records.ts';
+import type { Subordinate } from '../../../../../core/features/ca/subordinates.ts';
 import type { ClusterSecret } from '../../../../../io/peer/identity/cluster-secret.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import type { KeyCopy, LaterFile } from '../files/create.ts';
@@ -12,6 +13,8 @@ export interface CaHistory {
   /** Certificates and CRLs signed for this CA since its files were created. */
   readonly later: readonly LaterFile[];
   readonly records: CaRecords;
+  /** Those of every root. */
+  readonly subordinates: readonly Subordinate[];
   /** Revocations to apply as if a CRL had them, to see what they would do. */
   readonly planned: CaRecords['revocations'];
   /** The certificates that have been in some node's `cert_file` (ca/installed-certificates.ts). */

@@ -20,6 +20,7 @@ import {
   newRecords,
 } from '../../../../../core/features/ca/records.ts';
 import { type KeyStanding, keyStandings } from '../../../../../core/features/ca/standing.ts';
+import { Subordinates } from '../../../../../core/features/ca/subordinates.ts';
 import { toBase64Url, toHex } from '../../../../../core/lib/bytes.ts';
 import { type Certificate, isSelfIssued } from '../../../../../io/pki/x509/certificate.ts';
 import { subjectKeyId } from '../../../../../io/pki/x509/issuer.ts';
@@ -34,6 +35,7 @@ import { checkCa, checkIssuing } from '../files/read.ts';
 import type { CaHistory } from './ca-history.ts';
 import { certificateId } from './chain-record.ts';
 import { certificatesOf, type Derived, deriveRecords, keyHash } from './derive.ts';
+import { type SubordinateCa, subordinatesUnder } from './subordinates.ts';
 
 export interface Successor extends ScheduledIssuer {
   /** Distinguishes the successors of one CA. */
@@ -68,6 +70,8 @@ export interface KeyHistory {
   /** The CA's records, including those that follow from its files but are not stored yet. */
   readonly records: CaRecords;
   readonly crls: Derived['crls'];
+  /** The CAs that its parents have signed for others to run, oldest first. */
+  readonly subordinates: readonly SubordinateCa[];
   readonly replacement?: Replacement;
 }
 
@@ -134,6 +138,10 @@ export function buildKeyHistory(
     retiredRoots: certificates.filter((each) => isSelfIssued(each) && isRevoked(each)),
     records,
     crls,
+    subordinates: subordinatesUnder(
+      certificates,
+      new Subordinates(history.subordinates, revocations),
+    ),
   };
 }
 

@@ -1,5 +1,5 @@
-// OCSP for issuing certificates, if the root key is available. Like any CA, the root certifies a
-// weekly responder (responder.ts), which signs the responses.
+// OCSP for intermediates and subordinate CAs, if the root key is available. Like any CA, the root
+// certifies a weekly responder (responder.ts), which signs the responses.
 // Invariant: the root key is read only to certify a responder, and is not kept in memory.
 
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
@@ -20,10 +20,11 @@ import { isSignedBy } from '../chain/chain.ts';
 import { chainLimits } from '../chain/limits.ts';
 import { CaError } from '../config.ts';
 import { openKey } from '../files/read.ts';
+import { keyHash } from '../history/derive.ts';
 import { type Responder, responderAt } from './responder.ts';
 
 export interface RootAuthority {
-  /** Id of the subordinate CA. */
+  /** ID of the CA under this root. */
   readonly id: string;
   readonly certificate: Certificate;
   readonly publicKey: PublicKey;
@@ -59,6 +60,11 @@ export function openRootAuthority(
     const sinceMs = compromise?.atMs ?? notBeforeMs;
     standings.set(serial, { status: compromise ?? 'good', sinceMs, expiresMs });
   }
+  for (const { record, certificate: signed } of history?.subordinates ?? []) {
+    if (record.parent !== keyHash(certificate)) continue;
+    const { serial, notBeforeMs: sinceMs, notAfterMs: expiresMs } = signed;
+    standings.set(serial, { status: 'good', sinceMs, expiresMs });
+  }
   for (const { serial, atMs, reason } of rootRevoked) {
     const expiresMs = standings.get(serial)?.expiresMs ?? certificate.notAfterMs;
     standings.set(serial, { status: { atMs, reason }, sinceMs: atMs, expiresMs });
@@ -71,7 +77,7 @@ export function openRootAuthority(
     standings,
     responderAt: async (nowMs) => {
       if (performance.now() < retryMs) return undefined;
-      const root = keyIn(keyFile, access, certificate);
+      const root = onlineRootKey(keyFile, access, certificate);
       const limits = chainLimits([certificate]);
       const next = root && (await responderAt(makeIssuer(root, certificate.der), limits, nowMs));
       // A responder without a certificate would be the root itself.
@@ -82,7 +88,12 @@ export function openRootAuthority(
   };
 }
 
-function keyIn(file: string, access: KeyAccess, { spki }: Certificate): Signer | undefined {
+/** The root's key, if the server can open it. */
+export function onlineRootKey(
+  file: string,
+  access: KeyAccess,
+  { spki }: Certificate,
+): Signer | undefined {
   // A root in a token is for commands only: opening it would block the server.
   if (isTokenUri(file)) return undefined;
   try {

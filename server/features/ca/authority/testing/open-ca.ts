@@ -16,6 +16,7 @@ export const NO_HISTORY: CaHistory = {
   formerIds: [],
   later: [],
   records: NO_CA_RECORDS,
+  subordinates: [],
   planned: [],
   installed: [],
   crls: [],

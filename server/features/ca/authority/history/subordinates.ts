@@ -1,0 +1,35 @@
+// Pairs the records of subordinate CAs with their certificates.
+// Invariant: a record counts only if a parent of this CA has signed its certificate.
+// Never here: deciding their state (core/features/ca/subordinates.ts).
+
+import type {
+  Subordinate,
+  SubordinateState,
+  Subordinates,
+} from '../../../../../core/features/ca/subordinates.ts';
+import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
+import { isSignedBy } from '../chain/chain.ts';
+import { readableCertificates } from './chain-record.ts';
+import { keyHash } from './derive.ts';
+
+export interface SubordinateCa {
+  readonly record: Subordinate;
+  readonly certificate: Certificate;
+  readonly state: (nowMs: number) => SubordinateState;
+  /** Whether clients must reject all that its key has signed. */
+  readonly isKeyRevoked: boolean;
+}
+
+/** Those that one of `parents` has signed, oldest first. */
+export function subordinatesUnder(
+  parents: readonly Certificate[],
+  subordinates: Subordinates,
+): readonly SubordinateCa[] {
+  return subordinates.all.flatMap((record) => {
+    const parent = parents.find((each) => keyHash(each) === record.parent);
+    const [certificate] = parent ? readableCertificates(record) : [];
+    if (!parent || !certificate || !isSignedBy(certificate, parent)) return [];
+    const state = (nowMs: number) => subordinates.state(record, nowMs);
+    return [{ record, certificate, state, isKeyRevoked: subordinates.isKeyRevoked(record.key) }];
+  });
+}

@@ -1,0 +1,285 @@
+// `akamu ca sign` on a real server, with OpenSSL as the subordinate CA and as its clients.
+
+import { X509Certificate } from 'node:crypto';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { get } from 'node:https';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { toPem } from '../../../../io/pki/pem.ts';
+import { createNode } from '../../../../tools/load/akamu.ts';
+import type { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
+import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
+import { freeStablePorts } from '../../../../tools/rig/ports.ts';
+import { openTestbed } from '../../../../tools/rig/testbed.ts';
+import type { Context } from '../../../cli/command.ts';
+import { runCommand } from '../../../cli/testing/command.ts';
+
+const testbed = await openTestbed();
+/** Each test has its own. */
+let node: AkamuProcess;
+let pki: OpensslPki;
+let ocspUrl: string;
+let started = 0;
+
+test.before.each(async () => {
+  const [plainPort] = await freeStablePorts(1);
+  ocspUrl = `http://127.0.0.1:${plainPort}/ca/ocsp`;
+  node = await createNode(testbed, `node-${started++}`, { plainPort: plainPort!, ocspUrl });
+  pki = new OpensslPki(node.caDirectory);
+});
+test.after.each(() => node.kill());
+test.after(() => testbed.close());
+
+/** Runs `akamu LINE`, in which `@name` is a file beside the CA's. */
+async function run(line: string, code = 0, context: Partial<Context> = {}) {
+  const words = line.split(' ').map((word) => word.replace(/^@/, `${pki.directory}/`));
+  const result = await runCommand([...words, '--config', node.configFile], context);
+  assert.is(result.code, code, `${line}: ${result.err}`);
+  return { ...result, text: (result.out + result.err).replace(/\s+/g, ' ') };
+}
+
+const json = async (line: string) => JSON.parse((await run(`${line} --json`)).out);
+const read = (file: string) => readFileSync(pki.path(file), 'utf8');
+const serialIn = (file: string) => new X509Certificate(read(file)).serialNumber.toLowerCase();
+
+async function states(): Promise<readonly string[]> {
+  return (await json('ca show')).subordinates.map(({ state }: { state: string }) => state);
+}
+
+/** Writes NAME.csr, and NAME.key unless the options name a key. */
+function request(name: string, subject = `/CN=${name}`, ...options: readonly string[]): void {
+  const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
+  const key = options.includes('-key') ? [] : [...newKey, '-keyout', `${name}.key`];
+  pki.run('req', '-new', '-utf8', ...key, '-subj', subject, ...options, '-out', `${name}.csr`);
+}
+
+/** Signs NAME.csr, and writes the chain to NAME.pem. */
+async function sign(name: string, options = ''): Promise<void> {
+  writeFileSync(pki.path(`${name}.pem`), (await run(`ca sign @${name}.csr ${options}`.trim())).out);
+}
+
+/** Writes leaf.pem and leaf.key, and returns the whole chain. */
+function leafOf(by: string, altName: string, serial = '1'): string {
+  const usage = ['basicConstraints=CA:FALSE', 'keyUsage=critical,digitalSignature'];
+  const extensions = [...usage, `subjectAltName=${altName}`];
+  return pki.certify('leaf', { by, extensions, serial }) + read(`${by}.pem`);
+}
+
+async function refusal(line: string, code = 1): Promise<string> {
+  const { out, text } = await run(`ca sign ${line}`, code);
+  assert.is(out, '', 'a refusal must print no certificate');
+  return text;
+}
+
+/** What OpenSSL makes of NAME.pem, by the CRL and the OCSP URL in it. */
+async function revocationOf(name: string): Promise<readonly (string | undefined)[]> {
+  const text = pki.run('x509', '-in', `${name}.pem`, '-noout', '-ext', 'crlDistributionPoints');
+  const crl = await (await fetch(/URI:(\S+)/.exec(text)![1]!)).arrayBuffer();
+  writeFileSync(pki.path('root.crl'), toPem('X509 CRL', new Uint8Array(crl)));
+  const url = pki.run('x509', '-in', `${name}.pem`, '-noout', '-ocsp_uri').trim();
+  const trust = ['-CAfile', 'root.pem', '-issuer', 'root.pem'];
+  return [
+    pki.rejection(read(`${name}.pem`), read('root.pem'), '-crl_check', '-CRLfile', 'root.crl'),
+    /\.pem: (\w+)/.exec(pki.run('ocsp', ...trust, '-cert', `${name}.pem`, '-url', url))?.[1],
+  ];
+}
+
+test('a refusal, a dry run and a declined question record and print nothing', async () => {
+  await node.start();
+  request('sub');
+  request('empty', '/');
+  request('bidi', '/CN=a\u202Eb');
+  request('escape', '/CN=a\u001B[2J');
+  request('own-key', '/CN=other', '-key', 'key.pem');
+  request('root-key', '/CN=other', '-key', 'root-key.pem');
+  for (const name of ['root', 'cert']) {
+    pki.run('x509', '-x509toreq', '-in', `${name}.pem`, '-key', 'sub.key', '-out', `${name}.csr`);
+  }
+  writeFileSync(pki.path('next.csr'), (await run('ca csr --new-key')).out);
+  await run('cert create a.example.com --out @a.crt');
+  await run(`revoke ${serialIn('a.crt')} --reason keyCompromise`);
+  request('compromised', '/CN=other', '-key', 'a.key');
+  for (const [line, reason] of [
+    ['@root.pem', 'expected a CSR'],
+    ['@empty.csr', 'the subject is empty'],
+    ['@bidi.csr', 'control or bidirectional'],
+    ['@escape.csr', 'control or bidirectional'],
+    ['@own-key.csr', 'the key belongs to'],
+    ['@root-key.csr', 'the key belongs to'],
+    ['@next.csr', 'the key belongs to'],
+    ['@root.csr', 'another common name'],
+    ['@cert.csr', 'another common name'],
+    ['@compromised.csr --dry-run', 'reported as compromised'],
+    ['@sub.csr --days 9000', 'is only valid until'],
+    ['@sub.csr --root-key @sub.key', 'does not belong to'],
+  ] as const) {
+    assert.match(await refusal(line), reason, line);
+  }
+  for (const option of [
+    'days 0',
+    'path-length 1.5',
+    'name-constraints ,',
+    'name-constraints spiffe://a.test',
+  ]) {
+    assert.match(await refusal(`@sub.csr --${option}`, 2), `--${option.split(' ')[0]}`);
+  }
+  assert.match(
+    (await run('ca sign @sub.csr --dry-run')).text,
+    /^would sign .* without name constraints.* nothing was changed/,
+  );
+  assert.is((await run('ca sign @sub.csr', 1, { prompt: async () => 'no' })).out, '');
+  assert.equal(await states(), []);
+  await node.stop();
+  assert.match(await refusal('@sub.csr'), 'needs a running server');
+});
+
+test("it stays within the root's constraints, and a CA that is its own root signs none", async () => {
+  const limits =
+    'permitted;DNS:example.com,permitted;email:example.com,permitted;IP:10.0.0.0/255.255.0.0';
+  const extensions = [
+    'basicConstraints=critical,CA:TRUE,pathlen:1',
+    `nameConstraints=critical,${limits}`,
+  ];
+  const root = pki.certify('root', { extensions, days: 100 });
+  writeFileSync(pki.path('cert.pem'), pki.certify('issuing', { by: 'root', days: 50 }) + root);
+  cpSync(pki.path('issuing.key'), pki.path('key.pem'));
+  await node.start();
+  request('sub');
+  request('mail', '/CN=mail/emailAddress=admin@example.org');
+  for (const [line, reason] of [
+    ['@sub.csr --path-length 1', '--path-length 0 or less'],
+    ['@sub.csr --name-constraints example.com,example.org', 'do not allow "example.org"'],
+    ['@sub.csr --name-constraints 10.0.0.0/8', 'do not allow "10.0.0.0/8"'],
+    ['@mail.csr', 'the subject\'s "admin@example.org"'],
+  ] as const) {
+    assert.match(await refusal(`${line} --root-key @root.key`), reason);
+  }
+  await sign('sub', '--root-key @root.key --name-constraints *.example.com,10.0.1.0/24');
+  assert.is(pki.rejection(leafOf('sub', 'DNS:a.example.com'), root), undefined);
+  assert.is(new X509Certificate(read('sub.pem')).validTo, new X509Certificate(root).validTo);
+
+  await node.kill();
+  node = await createNode(testbed, 'self-signed', {});
+  pki = new OpensslPki(node.caDirectory);
+  writeFileSync(pki.path('cert.pem'), pki.certify('own'));
+  cpSync(pki.path('own.key'), pki.path('key.pem'));
+  await node.start();
+  request('sub');
+  assert.match(await refusal('@sub.csr'), 'its own root');
+});
+
+test('clients enforce its constraints on every type of name, whatever the CSR asks for', async () => {
+  await node.start();
+  const wishes = ['basicConstraints=CA:TRUE,pathlen:5', 'subjectAltName=DNS:bank.example.org'];
+  request(
+    'sub',
+    '/O=Müller/CN=Mesh',
+    '-outform',
+    'DER',
+    ...wishes.flatMap((each) => ['-addext', each]),
+  );
+  await sign('sub', '--name-constraints mesh.test');
+  assert.ok(read('sub.pem').endsWith(read('root.pem')));
+  const { subject, subjectAltName } = new X509Certificate(read('sub.pem'));
+  assert.equal([subject, subjectAltName], ['O=Müller\nCN=Mesh', undefined]);
+  const rejection = (name: string, by = 'sub') => pki.rejection(leafOf(by, name), read('root.pem'));
+  for (const name of ['DNS:a.mesh.test', 'email:a@mesh.test', 'URI:spiffe://mesh.test/a']) {
+    assert.is(rejection(name), undefined, name);
+  }
+  for (const name of [
+    'DNS:a.test',
+    'email:a@a.test',
+    'URI:spiffe://a.test/a',
+    'IP:10.0.0.1',
+    'IP:::1',
+  ]) {
+    assert.match(rejection(name)!, 'subtree violation', name);
+  }
+  writeFileSync(pki.path('deeper.pem'), pki.certify('deeper', { by: 'sub' }) + read('sub.pem'));
+  assert.match(rejection('DNS:a.mesh.test', 'deeper')!, 'path length');
+
+  request('net');
+  await sign('net', '--name-constraints 10.0.0.0/8 --path-length 1');
+  assert.is(rejection('IP:10.0.0.1', 'net'), undefined);
+  for (const name of ['DNS:a.test', 'email:a@a.test', 'URI:spiffe://a.test/a']) {
+    assert.match(rejection(name, 'net')!, 'subtree violation', name);
+  }
+  assert.match(
+    (await run('ca show')).text,
+    /names mesh.test path length 0 .* names 10.0.0.0\/8 path length 1/,
+  );
+  assert.match((await run('audit list')).text, 'subordinate CA');
+});
+
+test('its revocation survives a renewal, later CRLs and a restore, and sticks to its key', async () => {
+  await node.start();
+  await run('backup @before');
+  request('sub');
+  await sign('sub');
+  const serial = serialIn('sub.pem');
+  assert.equal(await revocationOf('sub'), [undefined, 'good']);
+  for (const line of [`revoke ${serial}`, 'revoke @sub.pem', `cert show ${serial.slice(0, 12)}`]) {
+    assert.match((await run(line, 1)).text, `akamu ca root-list --revoke ${serial}`);
+  }
+  await sign('sub');
+  assert.equal(await states(), ['replaced', 'valid']);
+  const { text } = await run(`ca root-list --revoke ${serial.slice(0, 12)}`);
+  assert.match(text, `breaks every chain through the subordinate CA ${serial}`);
+  assert.not.match(text, 'not a known');
+  await run('ca renew --new-key');
+  await run('ca root-list');
+  await node.stop();
+  await run('restore @before --force');
+  await node.start();
+  assert.equal(await states(), ['revoked', 'revoked']);
+  assert.equal(await revocationOf('sub'), ['certificate revoked', 'revoked']);
+  assert.match(await refusal('@sub.csr'), 'with this key was revoked');
+});
+
+test('it moves to a new root, and retiring the old root revokes the old certificate', async () => {
+  await node.start();
+  cpSync(pki.path('root-key.pem'), pki.path('offline.key'));
+  rmSync(pki.path('root-key.pem'));
+  request('sub');
+  await sign('sub', '--root-key @offline.key');
+  assert.not.match(new X509Certificate(read('sub.pem')).infoAccess!, 'OCSP');
+  const { out: root } = await run(
+    'ca new-root --root-key @offline.key --new-root-key @next.key --delay 0',
+  );
+  assert.match(
+    (await run('ca sign @sub.csr --root-key @next.key --dry-run')).text,
+    'yet will reject it',
+  );
+  await run('ca switch-root');
+  await sign('sub', '--root-key @next.key');
+  assert.is(pki.rejection(leafOf('sub', 'DNS:a.test'), root), undefined);
+  await run('ca retire-root --root-key @offline.key');
+  assert.equal(await states(), ['revoked', 'valid']);
+  await run('ca sign @sub.csr --root-key @next.key --dry-run');
+});
+
+test('its leaves are not taken for ours, even with the name and serial number of an operator', async () => {
+  await node.start();
+  request('sub');
+  await sign('sub');
+  await run('cert create leaf.example.com --out @own.crt');
+  await run('operator create leaf --role administrator --certificate @own.crt');
+  const logIn = (cert: string, key: string) =>
+    new Promise((resolve, reject) => {
+      const url = `${node.adminUrl.replace('http:', 'https:')}/admin/session`;
+      const options = { cert, key: read(key), agent: false, rejectUnauthorized: false };
+      get(url, options, (response) => resolve(response.resume().statusCode)).on('error', reject);
+    });
+  const chain = leafOf('sub', 'DNS:leaf.example.com', `0x${serialIn('own.crt')}`);
+  assert.is(await logIn(chain, 'leaf.key'), 401);
+  await run('revoke @leaf.pem', 1);
+  assert.is(await logIn(read('own.crt'), 'own.key'), 200);
+
+  // An administrator can pin any certificate. It stops working even if it comes without its chain.
+  await run('operator create pinned --role auditor --certificate @leaf.pem');
+  assert.is(await logIn(read('leaf.pem'), 'leaf.key'), 200);
+  await run(`ca root-list --revoke ${serialIn('sub.pem')}`);
+  assert.is(await logIn(read('leaf.pem'), 'leaf.key'), 401);
+});
+
+test.run();

@@ -1,0 +1,43 @@
+// The subordinate CAs under a CA's roots, as operators see them. Invariant: public data only.
+
+import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
+import { summarize } from '../../../../io/pki/x509/summary.ts';
+import type { Infer } from '../../../api/schema.ts';
+import type { SUBORDINATE } from '../api/schemas.ts';
+import type { OpenedCa } from '../authority/ca.ts';
+import { constraintsIn } from '../authority/chain/limits.ts';
+import { NO_DOMAIN } from '../authority/chain/name-constraints.ts';
+import { pathLengthLimit } from '../authority/chain/warnings.ts';
+
+export type SubordinateDetails = Infer<typeof SUBORDINATE>;
+
+/** Oldest first. */
+export function describeSubordinates(
+  { history }: OpenedCa,
+  nowMs: number,
+): readonly SubordinateDetails[] {
+  return (history?.subordinates ?? []).flatMap(({ record, certificate, state }) => {
+    const summary = summarize(certificate.der);
+    if (summary === null) return [];
+    return [{ ...summary, ...limitsOf(certificate), state: state(nowMs), pem: record.pem }];
+  });
+}
+
+/** A certificate's constraints, in the form in which `akamu ca sign` takes them. */
+export function limitsOf(
+  certificate: Certificate,
+): Pick<SubordinateDetails, 'pathLength' | 'nameConstraints'> {
+  const limit = pathLengthLimit(certificate);
+  const { dns = [], ip = [] } = constraintsIn(certificate)[0]?.names.permitted ?? {};
+  const domains = dns
+    .filter((base) => base !== NO_DOMAIN || ip.length === 0)
+    .map((base) => base.replace(/^\./, '*.'));
+  return {
+    pathLength: Number.isFinite(limit) ? limit : null,
+    nameConstraints: [...domains, ...ip],
+  };
+}
+
+export function permittedText({ nameConstraints }: Pick<SubordinateDetails, 'nameConstraints'>) {
+  return nameConstraints.join(', ') || 'any';
+}

@@ -1,0 +1,86 @@
+// Subordinate CAs in a cluster: what the route records, and what the other nodes then show.
+
+import { randomBytes } from 'node:crypto';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../../../core/lib/time.ts';
+import { until } from '../../../../tools/rig/until.ts';
+import { ApiClient, Coverage } from '../../../api/testing/api-client.ts';
+import { UI } from '../../../console/paths.ts';
+import { runChecks } from '../../../testing/checks.ts';
+import { configOf } from '../../../testing/member.ts';
+import { withMembers } from '../../../testing/members.ts';
+import { rootListFile } from '../authority/testing/ceremony.ts';
+import { leafOf } from '../authority/testing/leaf.ts';
+import { subordinateOf } from '../authority/testing/subordinate.ts';
+import { plainConfig } from '../plain-config.ts';
+import { SUBORDINATE_CHECK } from './check.ts';
+
+const PATH = '/admin/ca/default/subordinates';
+
+test('every node lists a subordinate CA, and warns until it is replaced or revoked', () =>
+  withMembers(async (start, _, directory) => {
+    const a = await start('a', { gossip: { discovery: true } });
+    await a.ready();
+    const b = await start('b', { gossip: { peers: [a.url], discovery: true } });
+    await b.ready();
+    const anonymous = new ApiClient(a.url, new Coverage());
+    const { token } = await anonymous.ok('POST', '/admin/session', {
+      first: a.first.open(Date.now()),
+    });
+    const api = anonymous.as(token);
+    const config = configOf(directory);
+    const settings = plainConfig(config, config.ca[0]!);
+    const reachesB = (...expected: readonly string[]) =>
+      until(
+        async () => {
+          await b.caWatch.refresh();
+          const { subordinates } = b.authorities.get('default')!.history!;
+          return subordinates.map(({ state }) => state(Date.now())).join() === expected.join();
+        },
+        () => `b never had the states ${expected}`,
+      );
+    const findingsAfter = (days: number) => {
+      const nowMs = Date.now() + days * DAY_MS;
+      return runChecks([SUBORDINATE_CHECK], { config, authorities: b.authorities, nowMs });
+    };
+
+    for (const pem of ['text', leafOf(a.authority), a.authority.chainPem, a.authority.rootPem]) {
+      await api.fails('invalid_request', 'POST', PATH, { pem });
+    }
+    await until(
+      () => a.engine.running!.node.hasFeature('subordinate-cas'),
+      () => 'the gate stays closed',
+    );
+    const { pem } = subordinateOf(settings, a.authority, '<b>Mesh</b>');
+    assert.equal(await api.ok('POST', PATH, { pem }), { changed: true });
+    assert.equal(await api.ok('POST', PATH, { pem }), { changed: false });
+    await reachesB('valid');
+    const headers = { Authorization: `Bearer ${token}` };
+    const page = await (await fetch(`${b.url}${UI}/cas/default`, { headers })).text();
+    assert.match(page, /Subordinate CAs.*CN=&lt;b&gt;Mesh/s);
+
+    assert.equal(await findingsAfter(59), []);
+    const [first] = await findingsAfter(61);
+    assert.is(first!.command, 'akamu ca sign CSR --name-constraints none');
+    assert.match((await findingsAfter(91))[0]!.message, 'expired on');
+    assert.equal(await findingsAfter(121), []);
+
+    await api.ok('POST', PATH, { pem: subordinateOf(settings, a.authority, '<b>Mesh</b>').pem });
+    await reachesB('replaced', 'valid');
+    const serials = (await findingsAfter(61)).map(({ subject }) => subject!);
+    assert.ok(serials.length === 1 && serials[0] !== first!.subject);
+
+    const nowMs = Date.now();
+    const entries = [first!.subject!, ...serials].map((serial) => ({
+      serial,
+      atMs: nowMs,
+      reason: 4,
+    }));
+    const crl = rootListFile(settings, { nowMs, random: randomBytes }, entries);
+    await api.ok('POST', '/admin/ca/default/files', { pem: crl.pem });
+    await reachesB('revoked', 'revoked');
+    assert.equal(await findingsAfter(61), []);
+  }));
+
+test.run();

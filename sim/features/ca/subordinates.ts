@@ -1,0 +1,59 @@
+// Checks what each node makes of the subordinate CAs on its disk, from docs/subordinate-cas.md.
+// Detects: a state that does not follow from the revocations and the later certificates, and a
+// revoked key that could be certified again. Misses: X.509, which the server does.
+
+import type { CaRevocation } from '../../../core/features/ca/records.ts';
+import type { Subordinate, SubordinateState } from '../../../core/features/ca/subordinates.ts';
+import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
+import type { Checker } from '../../check/checker.ts';
+import { difference } from '../../check/difference.ts';
+import { caChecker } from './knowledge.ts';
+import { subordinatesOn } from './watch.ts';
+
+export function subordinates(): Checker {
+  return caChecker(
+    'subordinates',
+    'the state of a subordinate CA follows from its revocation, replacement and expiry',
+    ({ node, now }, { isDue }, world) => {
+      const view = isDue ? subordinatesOn(world.nodes[node]!) : undefined;
+      if (view === undefined) return undefined;
+      const { subordinates: decided, revocations } = view;
+      world.judged();
+      return decided.all
+        .map((each) => {
+          const actual = {
+            state: decided.state(each, now.wallMs),
+            isKeyRevoked: decided.isKeyRevoked(each.key),
+          };
+          const expected = {
+            state: expectedState(each, decided.all, revocations, now.wallMs),
+            isKeyRevoked: decided.all
+              .filter(({ key }) => key === each.key)
+              .flatMap((one) => entriesFor(one, revocations))
+              .some(({ reason }) => reason !== REVOCATION_REASONS.superseded),
+          };
+          return difference(`misjudges the subordinate CA ${each.serial}: it`, actual, expected);
+        })
+        .find(Boolean);
+    },
+  );
+}
+
+function expectedState(
+  one: Subordinate,
+  all: readonly Subordinate[],
+  revocations: readonly CaRevocation[],
+  nowMs: number,
+): SubordinateState {
+  if (entriesFor(one, revocations).length > 0) return 'revoked';
+  const isReplaced = all.some((other) => {
+    const isLater = other.atMs === one.atMs ? other.serial > one.serial : other.atMs > one.atMs;
+    return isLater && other.subject === one.subject && entriesFor(other, revocations).length === 0;
+  });
+  if (isReplaced) return 'replaced';
+  return nowMs < one.notAfterMs ? 'valid' : 'expired';
+}
+
+function entriesFor({ parent, serial }: Subordinate, revocations: readonly CaRevocation[]) {
+  return revocations.filter((entry) => entry.parent === parent && entry.serial === serial);
+}
