@@ -201,6 +201,8 @@ test('clients enforce its constraints on every type of name, whatever the CSR as
   request('net');
   await sign('net', '--name-constraints 10.0.0.0/8 --path-length 1');
   assert.is(rejection('IP:10.0.0.1', 'net'), undefined);
+  // Otherwise GnuTLS would accept any IPv6 address.
+  assert.match(pki.run('x509', '-in', 'net.pem', '-text'), /IP:0:0:0:0:0:0:0:0\/FFFF:/);
   for (const name of ['DNS:a.test', 'email:a@a.test', 'URI:spiffe://a.test/a']) {
     assert.match(rejection(name, 'net')!, 'subtree violation', name);
   }

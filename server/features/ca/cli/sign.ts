@@ -87,7 +87,7 @@ function planOf(
     permittedNames.length === 0 &&
       "without name constraints, it can certify any name that the root can, even this server's; limit it with --name-constraints",
     !hasCrlUrl(plan) &&
-      'it names no CRL, so clients will not find its revocation by themselves; set ca_listen_addr first (see docs/revocation.md)',
+      'it names no CRL, so clients will not find its revocation by themselves; see crl_url in docs/revocation.md',
     leadsToOldRoot(ceremony.files) && `clients that do not trust ${root} yet will reject it`,
     !chainLimits(signerChain(ceremony)).hasFreeSubject &&
       'the root constrains subjects, which Akamu does not check; verify the chain before you use it',

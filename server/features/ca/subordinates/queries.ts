@@ -6,7 +6,7 @@ import type { Infer } from '../../../api/schema.ts';
 import type { SUBORDINATE } from '../api/schemas.ts';
 import type { OpenedCa } from '../authority/ca.ts';
 import { constraintsIn } from '../authority/chain/limits.ts';
-import { NO_DOMAIN } from '../authority/chain/name-constraints.ts';
+import { NO_DOMAIN, NO_HOSTS } from '../authority/chain/name-constraints.ts';
 import { pathLengthLimit } from '../authority/chain/warnings.ts';
 
 export type SubordinateDetails = Infer<typeof SUBORDINATE>;
@@ -29,12 +29,13 @@ export function limitsOf(
 ): Pick<SubordinateDetails, 'pathLength' | 'nameConstraints'> {
   const limit = pathLengthLimit(certificate);
   const { dns = [], ip = [] } = constraintsIn(certificate)[0]?.names.permitted ?? {};
+  const networks = ip.filter((network) => !NO_HOSTS.includes(network));
   const domains = dns
-    .filter((base) => base !== NO_DOMAIN || ip.length === 0)
+    .filter((base) => base !== NO_DOMAIN || networks.length === 0)
     .map((base) => base.replace(/^\./, '*.'));
   return {
     pathLength: Number.isFinite(limit) ? limit : null,
-    nameConstraints: [...domains, ...ip],
+    nameConstraints: [...domains, ...networks],
   };
 }
 

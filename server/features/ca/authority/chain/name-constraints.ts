@@ -9,6 +9,11 @@ import { extension, GENERAL_NAME } from '../../../../../io/pki/x509/extensions.t
 
 /** A type without a permitted subtree is unconstrained, so permit a name that cannot exist. */
 export const NO_DOMAIN = 'invalid';
+/**
+ * The same for each IP version, which GnuTLS treats as a type of its own. Excluding `::/0` instead
+ * would make Java reject every IPv4 address.
+ */
+export const NO_HOSTS: readonly string[] = ['255.255.255.255/32', '::/128'];
 const ALL_ADDRESSES = ['0.0.0.0/0', '::/0'].map((text) => parseNetwork(text)!);
 
 /** The extension for these domains and networks; none if the list is empty. */
@@ -18,7 +23,10 @@ export function nameConstraints(permitted: readonly string[] = []): readonly Uin
 
 /** The same for a subordinate CA. Akamu's policy does not bind it, so URIs are constrained too. */
 export function subordinateConstraints(permitted: readonly string[]): readonly Uint8Array[] {
-  return encodeConstraints(permitted, ['email', 'uri']);
+  const lengths = networksIn(permitted).map(({ prefix }) => prefix.length);
+  const isMissing = (text: string) => !lengths.includes(parseNetwork(text)!.prefix.length);
+  const fillers = lengths.length === 0 ? [] : NO_HOSTS.filter(isMissing);
+  return encodeConstraints([...permitted, ...fillers], ['email', 'uri']);
 }
 
 function encodeConstraints(
@@ -26,7 +34,7 @@ function encodeConstraints(
   hostTypes: readonly ('email' | 'uri')[],
 ): readonly Uint8Array[] {
   if (permitted.length === 0) return [];
-  const networks = permitted.flatMap((text) => parseNetwork(text) ?? []);
+  const networks = networksIn(permitted);
   const named = permitted.filter((text) => parseNetwork(text) === undefined);
   const domains = named.length === 0 ? [NO_DOMAIN] : named.map((text) => text.replace(/^\*/, ''));
   // For mailboxes and URIs, a domain does not include its subdomains.
@@ -38,6 +46,10 @@ function encodeConstraints(
   ];
   const excluded = networks.length === 0 ? [subtrees(1, ALL_ADDRESSES.map(networkBase))] : [];
   return [extension('nameConstraints', 'critical', sequence(subtrees(0, bases), ...excluded))];
+}
+
+function networksIn(permitted: readonly string[]): readonly IpNetwork[] {
+  return permitted.flatMap((text) => parseNetwork(text) ?? []);
 }
 
 function subtrees(field: 0 | 1, bases: readonly Uint8Array[]): Uint8Array {
