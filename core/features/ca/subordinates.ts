@@ -7,7 +7,7 @@ import { journaledAs } from '../../crdt/journal-rule.ts';
 import { field, kind, type Value } from '../../crdt/kind.ts';
 import { first } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
-import { hash, object, string, text, time } from '../../crdt/shape.ts';
+import { hash, object, text, time } from '../../crdt/shape.ts';
 import { featureGate } from '../../gossip/versions/gates.ts';
 import { formatTime } from '../../lib/time.ts';
 import { done, refusal } from '../../runtime/result.ts';
@@ -31,7 +31,7 @@ export const CA_SUBORDINATE = kind('ca-subordinate', {
         key: hash,
         subject: text,
         notAfterMs: time,
-        pem: string,
+        pem: text,
         atMs: time,
       }),
     ),
@@ -44,7 +44,7 @@ export const CA_SUBORDINATE = kind('ca-subordinate', {
 export type Subordinate = Value<typeof CA_SUBORDINATE, 'made'>;
 export type NewSubordinate = Omit<Subordinate, 'atMs'>;
 
-/** `replaced`: it still works, but a later one with its subject has been signed and not revoked. */
+/** `replaced`: a later one has the same subject, and is not revoked. */
 export const SUBORDINATE_STATES = ['valid', 'replaced', 'expired', 'revoked'] as const;
 export type SubordinateState = (typeof SUBORDINATE_STATES)[number];
 

@@ -108,8 +108,8 @@ const asHost = (node: Member) => (target: string, method: string) => node.asHost
 const NEED_CREDENTIALS = [
   'POST /admin/operators',
   'POST /admin/ca/{ca}/files',
-  'POST /admin/ca/{ca}/subordinates',
   'POST /admin/ca-withdrawals',
+  'POST /admin/ca/{ca}/subordinates',
   'POST /admin/key-exports',
   'POST /admin/certs/sign',
   'POST /admin/certs/preview',

@@ -62,6 +62,7 @@ import { readAnswer } from '../../../server/features/acme/validate/mail-reply.ts
 import { verifyCopy } from '../../../server/features/audit/testing/copy.ts';
 import { parseChainRecord } from '../../../server/features/ca/authority/history/chain-record.ts';
 import { parseReason } from '../../../server/features/ca/cli/reason.ts';
+import { readRequest } from '../../../server/features/ca/subordinates/request.ts';
 import { readCheckpoint } from '../../../server/features/issuance-log/checkpoint.ts';
 import { readNote } from '../../../server/features/issuance-log/note.ts';
 import { readTilePath } from '../../../server/features/issuance-log/resources.ts';
@@ -91,6 +92,7 @@ const HASH = `${'A'.repeat(43)}=`;
 export const TEXT_PARSERS: readonly Parser[] = [
   text('PEM', fromPem, PEM),
   utf8('pasted CSR', (bytes) => findCsr(bytes).ok || 'none', PEM),
+  utf8('CSR of a subordinate CA', (bytes) => readRequest(bytes).ok || 'none', PEM),
   text('hex', fromHex, '«00»'),
   text('time', parseTime, '2026-01-01T00:00:00.«0»Z'),
   text(

@@ -133,7 +133,7 @@ test('a refusal, a dry run and a declined question record and print nothing', as
   assert.match(await refusal('@sub.csr'), 'needs a running server');
 });
 
-test("it stays within the root's constraints, and a CA that is its own root signs none", async () => {
+test("it stays within the root's constraints, and a CA that is its own root first needs an intermediate", async () => {
   const limits =
     'permitted;DNS:example.com,permitted;email:example.com,permitted;IP:10.0.0.0/255.255.0.0';
   const extensions = [
@@ -166,6 +166,10 @@ test("it stays within the root's constraints, and a CA that is its own root sign
   await node.start();
   request('sub');
   assert.match(await refusal('@sub.csr'), 'its own root');
+  await run('ca renew --new-key');
+  await sign('sub', '--root-key @key.pem');
+  await run(`ca root-list --root-key @key.pem --revoke ${serialIn('sub.pem')}`);
+  assert.equal(await states(), ['revoked']);
 });
 
 test('clients enforce its constraints on every type of name, whatever the CSR asks for', async () => {

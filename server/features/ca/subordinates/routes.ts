@@ -4,17 +4,13 @@
 import { toUtf8 } from '../../../../core/lib/bytes.ts';
 import { done, type Refusal, refusal } from '../../../../core/runtime/result.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
-import { type Certificate, isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
-import { attempt } from '../../../../io/pki/x509/refusal.ts';
 import { nameText } from '../../../../io/pki/x509/summary.ts';
 import { route, type ServerSide } from '../../../api/route.ts';
 import * as s from '../../../api/schema.ts';
 import { unknownCa } from '../api/files.ts';
-import { isSignedBy } from '../authority/chain/chain.ts';
-import { chainErrors } from '../authority/chain/warnings.ts';
 import { readableCertificates } from '../authority/history/chain-record.ts';
 import { keyHash } from '../authority/history/derive.ts';
-import type { KeyHistory } from '../authority/history/key-history.ts';
+import { isSubordinateOf } from '../authority/history/subordinates.ts';
 import { readRequest, requestError, type SubordinateRequest } from './request.ts';
 
 declare module '../../../api/route.ts' {
@@ -85,9 +81,10 @@ export const SUBORDINATE_ROUTES = [
       const history = server.authorities.get(ca)?.history;
       if (history === undefined) return unknownCa(ca, server);
       const [certificate] = readableCertificates(body);
-      const parent = certificate && parentOf(certificate, history);
+      const parents = [...history.chains.values()].flatMap((chain) => chain.slice(1));
+      const parent = certificate && parents.find((each) => isSubordinateOf(certificate, each));
       if (certificate === undefined || parent === undefined) {
-        const error = `this is not a valid CA certificate from the root of CA ${ca}`;
+        const error = `this is not a CA certificate from the root of CA ${ca}`;
         return refusal('invalid_request', error, 'use akamu ca sign');
       }
       const refused = refusalOf(certificate, server);
@@ -112,14 +109,4 @@ function refusalOf(request: SubordinateRequest, server: ServerSide): Refusal | u
   const { authorities, caWatch } = server;
   const found = requestError(request, authorities, caWatch.source);
   return found && refusal('invalid_request', found.error, found.fix);
-}
-
-/** The parent of the CA under which this certificate is a valid CA. */
-function parentOf(certificate: Certificate, history: KeyHistory): Certificate | undefined {
-  const parents = [...history.chains.values()].flatMap((chain) => chain.slice(1));
-  return parents.find((parent) => {
-    if (isSelfIssued(certificate) || !isSignedBy(certificate, parent)) return false;
-    const errors = attempt('it', () => chainErrors([certificate, parent], Date.now()));
-    return errors.ok && errors.value.length === 0;
-  });
 }

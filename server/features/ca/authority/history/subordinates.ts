@@ -7,8 +7,14 @@ import type {
   SubordinateState,
   Subordinates,
 } from '../../../../../core/features/ca/subordinates.ts';
-import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
+import { type Certificate, isSelfIssued } from '../../../../../io/pki/x509/certificate.ts';
+import {
+  findExtension,
+  readBasicConstraints,
+} from '../../../../../io/pki/x509/extension-reader.ts';
+import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import { isSignedBy } from '../chain/chain.ts';
+import { constraintsIn } from '../chain/limits.ts';
 import { readableCertificates } from './chain-record.ts';
 import { keyHash } from './derive.ts';
 
@@ -20,6 +26,17 @@ export interface SubordinateCa {
   readonly isKeyRevoked: boolean;
 }
 
+/** Whether `parent` has signed it as a CA, with constraints that can be read. */
+export function isSubordinateOf(certificate: Certificate, parent: Certificate): boolean {
+  const reading = attempt('it', () => {
+    constraintsIn(certificate);
+    const found = findExtension(certificate.extensions, 'basicConstraints');
+    const isCa = found !== undefined && readBasicConstraints(found.value).ca;
+    return isCa && !isSelfIssued(certificate) && isSignedBy(certificate, parent);
+  });
+  return reading.ok && reading.value;
+}
+
 /** Those that one of `parents` has signed, oldest first. */
 export function subordinatesUnder(
   parents: readonly Certificate[],
@@ -28,7 +45,7 @@ export function subordinatesUnder(
   return subordinates.all.flatMap((record) => {
     const parent = parents.find((each) => keyHash(each) === record.parent);
     const [certificate] = parent ? readableCertificates(record) : [];
-    if (!parent || !certificate || !isSignedBy(certificate, parent)) return [];
+    if (!parent || !certificate || !isSubordinateOf(certificate, parent)) return [];
     const state = (nowMs: number) => subordinates.state(record, nowMs);
     return [{ record, certificate, state, isKeyRevoked: subordinates.isKeyRevoked(record.key) }];
   });
