@@ -8,20 +8,15 @@ import { readChildren, readDer, readObjectIdentifier } from '../der-reader.ts';
 import { type Field, fieldText } from './csr-parts.ts';
 import { readBasicConstraints } from './extension-reader.ts';
 import { KEY_USAGE } from './extensions.ts';
+import { ATTRIBUTE_LABELS } from './name.ts';
 import { OID } from './oids.ts';
 import { unlessMalformed } from './refusal.ts';
 
 const NAMES: ReadonlyMap<string, string> = new Map([
   ...Object.entries(OID).map(([name, oid]) => [oid, name] as const),
-  [OID.commonName, 'CN'],
-  [OID.country, 'C'],
-  [OID.state, 'ST'],
-  [OID.locality, 'L'],
-  [OID.organization, 'O'],
-  [OID.organizationalUnit, 'OU'],
+  ...ATTRIBUTE_LABELS,
   ['0.9.2342.19200300.100.1.25', 'DC'],
   ['2.5.4.5', 'serialNumber'],
-  ['1.2.840.113549.1.9.1', 'emailAddress'],
   ['1.2.840.113549.1.9.2', 'unstructuredName'],
   ['1.2.840.113549.1.9.7', 'challengePassword'],
   ['1.3.6.1.5.5.7.1.24', 'tlsFeature'],

@@ -109,6 +109,7 @@ const NEED_CREDENTIALS = [
   'POST /admin/operators',
   'POST /admin/ca/{ca}/files',
   'POST /admin/ca-withdrawals',
+  'POST /admin/ca/{ca}/subordinates',
   'POST /admin/key-exports',
   'POST /admin/certs/sign',
   'POST /admin/certs/preview',

@@ -9,6 +9,7 @@ import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-cl
 import { type Context, operatorPath } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
 import { SERIAL_DIGITS, serialDigits, serialOf } from '../../ca/cli/serial.ts';
+import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
 
 /** Short serial numbers are sequential, so they differ only at the end. */
 const MAX_SHOWN = 16;
@@ -55,6 +56,7 @@ export async function certificateNamedBy(server: AdminServer, text: string, cont
   const full = digits.length >= SERIAL_DIGITS ? await serialFrom(server, digits) : undefined;
   const stored = await fetchCertificate(server, full ?? given);
   if (stored !== undefined) return stored;
+  await refuseSubordinate(server, digits);
   const fix = `give at least the first ${SERIAL_DIGITS} digits that akamu cert list shows`;
   throw new AdminFailure(`certificate not found; ${fix}`);
 }
@@ -67,7 +69,10 @@ export async function lookUpFile(server: AdminServer, file: string) {
   const pem = toPem('CERTIFICATE', leaf.raw);
   const serial = serialOf(leaf.serialNumber);
   const found = serial === undefined ? undefined : await fetchCertificate(server, serial);
-  return { pem, serial, stored: found?.pem === pem ? found : undefined };
+  const stored = found?.pem === pem ? found : undefined;
+  if (stored === undefined && leaf.ca)
+    await refuseSubordinate(server, leaf.serialNumber.toLowerCase());
+  return { pem, serial, stored };
 }
 
 /** The leaves, or else the CAs that have issued no other certificate in the file. */
