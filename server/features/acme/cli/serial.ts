@@ -67,7 +67,7 @@ export async function lookUpFile(server: AdminServer, file: string) {
   const pem = toPem('CERTIFICATE', leaf.raw);
   const serial = serialOf(leaf.serialNumber);
   const found = serial === undefined ? undefined : await fetchCertificate(server, serial);
-  return { pem, serial, stored: found?.pem === pem ? found : undefined };
+  return { leaf, pem, serial, stored: found?.pem === pem ? found : undefined };
 }
 
 /** The leaves, or else the CAs that have issued no other certificate in the file. */

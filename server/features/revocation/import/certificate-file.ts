@@ -3,13 +3,15 @@
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { lookUpFile } from '../../acme/cli/serial.ts';
+import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
 import { SKIP_REASONS } from './contract.ts';
 
 /** Returns its serial number. */
 export async function ensureStored(server: AdminServer, file: string): Promise<string> {
-  const { pem, serial, stored } = await lookUpFile(server, file);
+  const { leaf, pem, serial, stored } = await lookUpFile(server, file);
   // Only an administrator may import, but other roles may revoke a stored certificate.
   if (stored !== undefined) return stored.serial;
+  if (leaf.ca) await refuseSubordinate(server, leaf.serialNumber.toLowerCase());
   const input = { certificates: [pem] };
   const { results } = await callRoute(server, 'POST /admin/import/certs', input, 'results');
   const { outcome, detail } = results[0]!;
