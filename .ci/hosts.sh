@@ -1,4 +1,5 @@
-# Empty hosts on a private network, for .ci/pages. Sourced, inside that script's namespaces.
+# Empty hosts on a private network, for the stages that follow the manual. Sourced inside a stage's
+# own namespaces.
 #
 # Each host has its own network, mounts and hostname, with overlays on /etc, /usr/local and /var/lib,
 # so nothing changes on this machine. The hosts have no systemd: `systemctl` is a stand-in that starts
@@ -8,13 +9,10 @@ checkout=$PWD
 node=$(realpath "$(command -v node)")
 # A tmpfs of this namespace: it disappears, like every process, when the script ends.
 scratch=/mnt
-declare -A holder=() address=(
-  [node1]=10.0.0.1 [node2]=10.0.0.2 [node3]=10.0.0.3 [single]=10.0.0.5
-  [balancer]=10.0.0.10 [client]=10.0.0.20 [laptop]=10.0.0.30
-)
+declare -A holder=() address=()
 wait_limit_secs=60
 
-create_hosts() {
+create_network() {
   # The checkout or Node.js may be below the directory that becomes the scratch space.
   exec {checkout_fd}<"$checkout" {node_fd}<"$node"
   mount -t tmpfs scratch "$scratch"
@@ -24,16 +22,6 @@ create_hosts() {
   write_systemctl
   ip link add switch type bridge
   ip link set switch up
-  local host
-  for host in "${!address[@]}"; do create_host "$host"; done
-  # Three kinds of installation: a checkout in a home directory, a package that all users can read,
-  # and Node.js in a home directory, as nvm installs it.
-  install_akamu node1 /home/admin/src/akamu
-  for host in node2 single client; do install_akamu "$host"; done
-  on node3 install -D "$scratch/node" /home/admin/.nvm/bin/node
-  install_akamu node3 /home/admin/src/akamu /home/admin/.nvm/bin/node
-  # The laptop's home directory is a writable checkout.
-  overlay laptop "$scratch/checkout" /home/admin
 }
 
 create_host() {
@@ -52,11 +40,15 @@ create_host() {
   on "$host" ip -batch - <<<"link set lo up
 address add ${address[$host]}/24 dev eth0
 link set eth0 up"
-  # The nodes validate the CA's name at the client, so that its certificate also suits Caddy.
-  local target=${address[client]}
-  [[ $host == node* ]] || target=${address[balancer]}
-  on "$host" tee /etc/hosts >/dev/null <<<"127.0.0.1 localhost $host chat.example.com
-$target ca.example.com"
+}
+
+# create_single_host HOST: one with Akamu, to which all example names resolve.
+create_single_host() {
+  address[$1]=10.0.0.1
+  create_host "$1"
+  on "$1" tee /etc/hosts >/dev/null <<<"127.0.0.1 localhost $1
+${address[$1]} ca.example.com www.example.com"
+  install_akamu "$1"
 }
 
 # overlay HOST SOURCE TARGET
@@ -109,6 +101,11 @@ on() {
     PATH="/home/admin/bin:$scratch/bin:$PATH" sh -c 'umask 077; exec "$@"' - "${@:2}"
 }
 
+# here COMMAND…: runs it on $host.
+here() {
+  on "$host" "$@"
+}
+
 copy() {
   on "$1" cat "$2" | on "$3" install -D -m 600 /dev/stdin "$4"
 }
@@ -125,4 +122,8 @@ eventually() {
     ((SECONDS < deadline)) || { "$@" && return; echo "FAILED: timed out: $*"; return 1; }
     sleep 0.2
   done
+}
+
+show_logs() {
+  (($1 == 0)) || { echo 'FAILED in the last step above; the logs follow'; tail -n 25 "$scratch"/*.log; }
 }
