@@ -1,5 +1,4 @@
-# Empty hosts on a private network, for the stages that follow the manual. Sourced inside a stage's
-# own namespaces.
+# Empty hosts on a private network. Sourced by a stage, inside its own namespaces.
 #
 # Each host has its own network, mounts and hostname, with overlays on /etc, /usr/local and /var/lib,
 # so nothing changes on this machine. The hosts have no systemd: `systemctl` is a stand-in that starts

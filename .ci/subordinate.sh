@@ -11,6 +11,7 @@ create_subordinate_ca() {
 # issue_with_openssl CA NAME SUBJECT EXTENSION: writes NAME.key, and NAME.crt with the CA's certificate.
 issue_with_openssl() {
   here openssl req "${new_ec_key[@]}" -CA "$1.crt" -CAkey "$1.key" -subj "$3" -addext "$4" \
-    -addext basicConstraints=CA:FALSE -keyout "$2.key" -out "$2.crt"
+    -addext basicConstraints=CA:FALSE -addext keyUsage=critical,digitalSignature \
+    -keyout "$2.key" -out "$2.crt"
   here sh -c "openssl x509 -in $1.crt >>$2.crt"
 }
