@@ -28,9 +28,12 @@ export const LIST_FILTERS: readonly Option[] = [
 
 const SEARCH_OPTIONS: readonly Option[] = [LIMIT, ...SERVER_OPTIONS, JSON_OPTION];
 
-const MANUAL_OPTIONS: readonly Option[] = [
+const ISSUER_OPTIONS: readonly Option[] = [
   { name: 'profile', value: 'PROFILE', doc: "Certificate profile. Default: the CA's settings." },
   { name: 'ca', value: 'ID', doc: "Issuing CA. Default: the profile's CA, or the default CA." },
+];
+
+const MANUAL_OPTIONS: readonly Option[] = [
   {
     name: 'days',
     value: 'DAYS',
@@ -131,6 +134,7 @@ export const ACME_COMMANDS: readonly Command[] = [
         writes: 'always',
         doc: 'Write the certificate chain to FILE.',
       },
+      ...ISSUER_OPTIONS,
       ...MANUAL_OPTIONS,
     ],
     run: lazy(async () => (await import('./cli/manual.ts')).signCsr),
@@ -149,7 +153,13 @@ export const ACME_COMMANDS: readonly Command[] = [
       isOptional: true,
       doc: `Names to certify: ${NAME_FORMS}.`,
     },
-    options: [COMMON_NAME, DRY_RUN, ...keyOptions(DEFAULT_KEY_TYPE), ...MANUAL_OPTIONS],
+    options: [
+      COMMON_NAME,
+      DRY_RUN,
+      ...keyOptions(DEFAULT_KEY_TYPE),
+      ...ISSUER_OPTIONS,
+      ...MANUAL_OPTIONS,
+    ],
     run: lazy(async () => (await import('./cli/manual.ts')).createCertificate),
   },
   {
@@ -172,6 +182,16 @@ export const ACME_COMMANDS: readonly Command[] = [
       },
       DRY_RUN,
       ...keyOptions('that of the old key'),
+      {
+        name: 'profile',
+        value: 'PROFILE',
+        doc: "Certificate profile. Default: the old certificate's.",
+      },
+      {
+        name: 'ca',
+        value: 'ID',
+        doc: "Issuing CA. Default: the profile's CA, or the old certificate's.",
+      },
       ...MANUAL_OPTIONS,
     ],
     run: lazy(async () => (await import('./cli/manual.ts')).renewCertificate),

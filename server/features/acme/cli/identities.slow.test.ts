@@ -194,6 +194,7 @@ test('a renewal has the same names and profile, and a new key of the same type',
     assert.ok((await found('Jane Doe')).includes('manual true'));
 
     assert.match(await refusal('renew', serial!, '--profile', 'mesh'), /does not allow the common/);
+    assert.match(await refusal('renew', path('a.p12')), /give the serial number/);
     assert.is((await cert('revoke', serial!)).code, 0);
     assert.match(await refusal('renew', path('b.crt')), /is revoked, so it cannot be renewed/);
     const { serialNumber } = new X509Certificate(readFileSync(path('a.crt')));

@@ -24,7 +24,7 @@ import {
 import { KEY_FORMATS } from '../../ca/authority/leaves/key-formats.ts';
 import type { Signed } from '../api/schemas/manual.ts';
 
-const PKCS12_NAME = /\.(?:p12|pfx)$/i;
+export const PKCS12_NAME = /\.(?:p12|pfx)$/i;
 
 /** What a command generates, and where it goes. `name` gives the default file names. */
 export function outputOf(values: OptionValues, context: Context, name: string) {

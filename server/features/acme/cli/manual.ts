@@ -27,7 +27,13 @@ import { formatDetails, formatTimestamp } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
 import { newKey, passwordError, toPkcs12 } from '../../ca/authority/leaves/key-bundle.ts';
 import type { Previewed } from '../api/schemas/manual.ts';
-import { outputOf, requireFittingName, requireWritable, save } from './manual-files.ts';
+import {
+  outputOf,
+  PKCS12_NAME,
+  requireFittingName,
+  requireWritable,
+  save,
+} from './manual-files.ts';
 import { certificateNamedBy } from './serial.ts';
 
 /** A request without its CSR. */
@@ -57,8 +63,13 @@ export async function renewCertificate(values: OptionValues, context: Context): 
   if (csr !== undefined && keyOption !== undefined) {
     throw new UsageError(`--${keyOption} applies to a new key, so it cannot be used with --csr`);
   }
+  const given = textOption(values, 'SERIAL')!;
+  if (PKCS12_NAME.test(given)) {
+    const fix = 'give the serial number from akamu cert list, and --format pkcs12';
+    throw new FileError(given, 'is encrypted', fix);
+  }
   const server = await findServer(values, context);
-  const old = await certificateNamedBy(server, textOption(values, 'SERIAL')!, context);
+  const old = await certificateNamedBy(server, given, context);
   const request = { ...terms, renews: old.serial };
   if (csr !== undefined) return issueForCsr(values, context, request, csr, server);
   const name = old.commonNames?.at(-1) ?? old.names[0] ?? old.serial;
