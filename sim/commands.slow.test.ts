@@ -63,12 +63,15 @@ function sample(): readonly Decision[] {
   }
   const removal = byOperation.get('remove')?.slice(0, 1) ?? [];
   byOperation.delete('remove');
+  // These come late, because nothing can be imported for a revoked issuer.
+  const revocations = byOperation.get('revoke-intermediate')!.slice(0, ROUNDS);
+  byOperation.delete('revoke-intermediate');
   const rounds = Array.from({ length: ROUNDS }, (_, round) =>
     [...byOperation.values()].map((planned) => planned[round % planned.length]!),
   );
   // A node sends `add-ca-records` by itself, when it has a CA file without its records.
   const loss = { kind: 'damage', atUs: 0, node: 0, loses: 'ca-chain', pick: 0, downUs: 1 } as const;
-  return [...rounds.flat(), loss, ...removal];
+  return [...rounds.flat(), ...revocations, loss, ...removal];
 }
 
 test.run();
