@@ -19,6 +19,7 @@ import {
 } from './features/acme/client/plan.ts';
 import { ACME } from './features/acme/feature.ts';
 import { planGrants } from './features/acme/grants.ts';
+import { planIdentities } from './features/acme/identities.ts';
 import { planManual } from './features/acme/manual.ts';
 import { planOperators } from './features/acme/operations.ts';
 import { planTasks } from './features/acme/server-tasks.ts';
@@ -107,6 +108,7 @@ export const PLANNERS: readonly Planner[] = [
   planConfirmations,
   planEdgeCases(FEATURES),
   planFollowUps(planAllFaults),
+  planIdentities,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];
@@ -132,6 +134,8 @@ const REQUIRED_MARKS: readonly MarkName[] = [
   'an operator command succeeded: revoke-eab',
   'an operator command succeeded: delete-operator',
   'an operator command succeeded: recall',
+  'an identity was certified',
+  'a manual certificate was renewed',
   'an operator was authenticated',
   'an operator was refused',
   'an account needed an external account key',

@@ -177,6 +177,7 @@ const UPGRADES: Focus = {
     upgradeSecs: [15],
     ssoPerHour: [720],
     importsPerHour: [0, 720],
+    manualPerHour: [900],
     grants: [1],
   },
 };

@@ -178,6 +178,8 @@ export const OPERATIONS: {
     'preview-manually': { pick: PICK },
     'due-notices': { pick: PICK },
     'issue-manually': { pick: PICK },
+    'issue-identity': { pick: PICK },
+    'renew-manually': { of: OF, pick: PICK, revokes: OFF },
     'edge-case': { feature: FEATURE, row: PICK, pick: PICK },
   },
 };

@@ -9,13 +9,14 @@ import { stream } from '../../lib/prng.ts';
 import type { Planner } from '../../plan/plan.ts';
 import type { WorldView } from '../../world/world.ts';
 import { planActs } from '../operators/plan.ts';
+import type { SimCrypto, SimKey } from './crypto.ts';
 import { KEYED } from './profiles.ts';
 
-type ManualCommand = Extract<Command, { readonly kind: 'issue-manually' }>;
+export type ManualCommand = Extract<Command, { readonly kind: 'issue-manually' }>;
 
 const GAP = stream('manual.gap');
 const FLOW = stream('manual.flow');
-const MAX_PICKS = 1000;
+export const MAX_PICKS = 1000;
 const KEYS = 11;
 /** keyCompromise and superseded. */
 const REASONS = [1, 4];
@@ -45,14 +46,21 @@ export const planManual: Planner = planActs(
 
 export function manualCommandOf({ crypto }: WorldView, pick: number): ManualCommand {
   const key = crypto.newKey(`appliance-${pick % KEYS}`, pick % KEYS < 3 ? 'rsa:2048' : undefined);
+  return {
+    ...commandForKey(crypto, key),
+    identifiers: [{ type: 'dns', value: 'appliance.example' }, ...EXTRAS[pick % EXTRAS.length]!],
+    profile: PROFILES[pick % PROFILES.length],
+    days: DAYS[pick % DAYS.length],
+  };
+}
+
+/** The members of a command that depend only on the key. */
+export function commandForKey(crypto: SimCrypto, key: SimKey) {
   const { spkiHash, thumbprint, keyType } = key;
   return {
     kind: 'issue-manually',
     // The operator replaces the name that the appliance wrote.
     csr: crypto.encodeCsr([{ type: 'dns', value: 'factory-default.example' }], key),
     key: { spkiHash, thumbprint, keyType },
-    identifiers: [{ type: 'dns', value: 'appliance.example' }, ...EXTRAS[pick % EXTRAS.length]!],
-    profile: PROFILES[pick % PROFILES.length],
-    days: DAYS[pick % DAYS.length],
-  };
+  } as const;
 }

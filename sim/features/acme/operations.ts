@@ -3,14 +3,17 @@
 // Invariant: monitoring changes no record. A command is retried on one node after another until one
 // confirms it or no node has its target any more. Targets are chosen in commands.ts.
 
+import { bodyOf } from '../../check/response-body.ts';
 import { stream } from '../../lib/prng.ts';
-import type { Planner } from '../../plan/plan.ts';
+import type { OperatorDecision, Planner } from '../../plan/plan.ts';
 import { forAll, job, type Operator, type OperatorActions, statusIn } from '../operator.ts';
 import { planActs } from '../operators/plan.ts';
 import { plainRequest } from './client/request.ts';
 import type { CaCommand } from './commands.ts';
 import { commandOf, drawAct, idOf, isAct, isPossible } from './commands.ts';
-import { manualCommandOf } from './manual.ts';
+import { identityCommandOf, renewalCommandOf } from './identities.ts';
+import { type ManualCommand, manualCommandOf } from './manual.ts';
+import { isIdentity } from './model/identities.ts';
 import { statusPath } from './serial-number.ts';
 import { TASK_KINDS, taskCommandOf } from './server-tasks.ts';
 
@@ -59,8 +62,14 @@ export const ACME_OPERATIONS: NonNullable<OperatorActions['operations']> = {
   'preview-manually': job((operator, node, pick) => {
     operator.command(node, { ...manualCommandOf(operator.world, pick), kind: 'preview-manually' });
   }),
-  'issue-manually': (operator, { node, with: what }) =>
-    issue(operator, node, Number(what['pick'] ?? 0)),
+  'issue-manually': job((operator, node, pick) => {
+    issue(operator, node, manualCommandOf(operator.world, pick));
+  }),
+  'issue-identity': job((operator, node, pick) => {
+    const command = identityCommandOf(operator.world, pick);
+    resolve(operator, node, command, () => issue(operator, node, command));
+  }),
+  'renew-manually': renew,
 };
 
 /** Monitoring does not retry; it waits for its next poll. */
@@ -71,14 +80,48 @@ export function poll(operator: Operator, node: number, target: string): void {
   );
 }
 
+/** With `revokes`, another operator revokes the certificate on node `of` in the meantime. */
+function renew(operator: Operator, { node, with: what }: OperatorDecision): void {
+  const of = Number(what['of'] ?? 0);
+  const command = renewalCommandOf(operator.world, of, Number(what['pick'] ?? 0));
+  if (command === undefined) return;
+  const index = operator.member(node);
+  resolve(operator, index, command, () => {
+    issue(operator, index, command);
+    if (what['revokes'] === true) act(operator, of, { kind: 'revoke', serial: command.renews });
+  });
+}
+
+/**
+ * Asks for the profile's patterns and the old certificate first, as the admin API does. Unlike the API,
+ * it continues after a refusal, because `issue-manually` must not rely on that check.
+ */
+function resolve(operator: Operator, node: number, command: ManualCommand, next: () => void): void {
+  const { profile, renews } = command;
+  operator.command(
+    node,
+    { kind: 'resolve-manually', profile, renews, isPreview: false },
+    (reply) => {
+      // An earlier release has neither identities nor renewals.
+      if (reply?.kind === 'response' && bodyOf(reply.response)['code'] !== 'unknown_route') next();
+    },
+  );
+}
+
 /** Tries only once: a second request would be for another certificate. */
-function issue(operator: Operator, at: number, pick: number): void {
+function issue(operator: Operator, node: number, command: ManualCommand): void {
   const { world } = operator;
-  const index = operator.member(at);
-  operator.command(index, manualCommandOf(world, pick), (reply) => {
-    const status = statusIn(reply);
-    if (status === 200) world.mark('a certificate was issued manually', index);
-    if (status === 422) world.mark('manual issuance was denied', index);
+  operator.command(node, command, (reply) => {
+    if (reply?.kind !== 'response') return;
+    const { status } = reply.response;
+    if (status === 409) world.mark('an identity was refused by its feature gate', node);
+    if (status === 422) world.mark('manual issuance was denied', node);
+    if (/cannot be renewed/.test(String(bodyOf(reply.response)['error'])))
+      world.mark('a revoked certificate was not renewed', node);
+    if (status !== 200) return;
+    world.mark('a certificate was issued manually', node);
+    if (command.identifiers.some(isIdentity)) world.mark('an identity was certified', node);
+    if (command.renews !== undefined) world.mark('a manual certificate was renewed', node);
   });
 }
 

@@ -3,6 +3,7 @@
 // Invariant: profile names are the same on all nodes at all times.
 
 import type { Policy } from '../../../core/features/acme/policy.ts';
+import { MANUAL } from '../../../core/features/acme/records/records.ts';
 import type { Profile } from '../../../core/features/ca/profile.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { withClosedNames } from './rules.ts';
@@ -16,13 +17,18 @@ export const CHOICES = ['none', 'short', 'closed', 'unknown'] as const;
 /** In runs with `rules`: a profile restricted to DNS names and to `KEY_TYPES`. */
 export const KEYED = 'keyed';
 export const KEY_TYPES: readonly string[] = ['ec:P-256', 'ed25519'];
+/** The profiles for identities, which only operators may choose. */
+export const PEOPLE = 'people';
+export const WORKLOADS = 'workloads';
+export const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
+const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 
 export function profilesOf(hours: number, hasKeyed = false): ReadonlyMap<string, Profile> {
   const terms = {
     ca: 'default',
     validityMs: hours * HOUR_MS,
     keyUsages: ['digitalSignature'],
-    purposes: ['1.3.6.1.5.5.7.3.1'],
+    purposes: [SERVER_AUTH],
     subject: { organization: `${hours} hours` },
     hasCommonName: false,
     isRevocable: false,
@@ -39,16 +45,33 @@ export function profilesOf(hours: number, hasKeyed = false): ReadonlyMap<string,
     terms: { ...terms, keyTypes: KEY_TYPES },
     allowedIdentifiers: ['dns:.*'],
   };
+  const workloads: Profile = {
+    ...short,
+    terms: { ...terms, hasCommonName: true },
+    allowedIdentifiers: ['cn:.*', 'dns:.*\\.example', 'uri:spiffe://corp\\.example/.*'],
+    allowedAccounts: [MANUAL],
+  };
+  const people: Profile = {
+    ...workloads,
+    terms: { ...workloads.terms, purposes: [CLIENT_AUTH] },
+    allowedIdentifiers: [
+      'cn:.*',
+      'email:.*@corp\\.example',
+      ...(hours > 1 ? ['upn:.*@corp\\.example'] : []),
+    ],
+  };
   return new Map<string, Profile>([
     ['short', short],
     ['closed', { ...short, allowedBindings: ADMITTED }],
     ...(hasKeyed ? ([[KEYED, keyed]] as const) : []),
+    [PEOPLE, people],
+    [WORKLOADS, workloads],
   ]);
 }
 
 /**
- * The policy after a reload. `profileHours` is the validity of the profiles' certificates, and
- * `closedNames` is how many of the shared names are forbidden.
+ * The policy after a reload. `profileHours` is the validity of the profiles' certificates; with 1,
+ * no profile allows UPNs. `closedNames` is how many of the shared names are forbidden.
  */
 export function reloaded(
   policy: Policy,

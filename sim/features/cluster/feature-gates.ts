@@ -5,6 +5,7 @@
 
 import { registerMember, storedStatus } from '../../../core/crdt/fields.ts';
 import { keyText, type StoredRecord } from '../../../core/crdt/record.ts';
+import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { isImported } from '../../../core/features/ca/imported.ts';
 import { FEATURES, type Feature } from '../../../core/gossip/versions/protocol.ts';
 import { type Checker, type Finding, on } from '../../check/checker.ts';
@@ -13,6 +14,7 @@ import { storedBy } from '../../check/writes.ts';
 import { mayCall } from '../../world/peer-urls.ts';
 import { protocolOf } from '../../world/release.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
+import { isIdentity } from '../acme/model/identities.ts';
 
 const INVARIANT = 'a gated feature is used only when every member supports it';
 
@@ -99,6 +101,8 @@ function openedIn(record: StoredRecord | undefined): number {
 /** The protocol version that every member needs before this record may be created. */
 function protocolFor(record: StoredRecord): number {
   if (isImported(record)) return FEATURES['certificate-import'];
+  const certificate = record.kind === 'certificate' ? CERTIFICATE.read(record, 'made') : undefined;
+  if (certificate?.identifiers.some(isIdentity)) return FEATURES['identity-names'];
   const { feature, members } = GATED.get(record.kind) ?? {};
   const isGated = members?.some((name) => registerMember(record, 'made', name) !== undefined);
   return feature === undefined || isGated === false ? 0 : FEATURES[feature];

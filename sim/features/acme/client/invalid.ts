@@ -7,6 +7,7 @@ import type { JsonObject } from '../../../../core/lib/json.ts';
 import { DAY_MS, formatTime } from '../../../../core/lib/time.ts';
 import { EPOCH_MS } from '../../../lib/clock.ts';
 import { BASE_URL, POLICY, SHARED_KID } from '../policy.ts';
+import { WORKLOADS } from '../profiles.ts';
 import { type FlowContext, pathOf, pick } from './flow.ts';
 import {
   externalBinding,
@@ -22,6 +23,7 @@ type Table = readonly (Row | ((context: FlowContext) => Row | undefined))[];
 
 const MALFORMED = '400 malformed';
 const REJECTED = '400 rejectedIdentifier';
+const UNSUPPORTED = '400 unsupportedIdentifier';
 const NOT_FOUND = '404 malformed';
 const NAME = { type: 'dns', value: 'valid.example' };
 const MAILBOX = { type: 'email', value: 'a@mail.example' };
@@ -45,7 +47,7 @@ const ROWS: Table = [
   [orderFor('email', 'a b@mail.example'), REJECTED, 'a b@'],
   [orderFor('email', 'a@elsewhere.example'), REJECTED, 'email domain'],
   [orderFor('permanent-identifier', ''), MALFORMED, 'no other slashes'],
-  [orderFor('telephone', '555'), '400 unsupportedIdentifier', 'not supported'],
+  [orderFor('telephone', '555'), UNSUPPORTED, 'not supported'],
   [order({ identifiers: [] }), MALFORMED, 'at least one'],
   [order({ identifiers: ['valid.example'] }), MALFORMED, 'must be an object'],
   [order({ identifiers: [NAME, MAILBOX] }), REJECTED, 'cannot mix'],
@@ -203,6 +205,17 @@ const EDGE_ROWS: Table = [
   onLatest('authorizations', '', { status: 'valid' }, 'can only be set'),
   onLatest('orders', '', { status: 'valid' }, 'POST-as-GET'),
   onLatest('orders', '/finalize', {}, 'with a "csr"'),
+
+  // Identities, which only operators can request
+  ...[
+    { type: 'cn', value: 'Carol Doe' },
+    { type: 'uri', value: 'spiffe://corp.example/web' },
+    { type: 'upn', value: 'carol@corp.example' },
+  ].flatMap((identifier): Row[] => [
+    [order({ identifiers: [identifier] }), UNSUPPORTED, 'not supported'],
+    [post('new-authz', { identifier }), '403 unsupportedIdentifier', 'not supported'],
+  ]),
+  [order({ profile: WORKLOADS }), '400 invalidProfile', 'not allowed to use'],
 ];
 
 /** The flow for the `index`-th edge case, wrapping around. It keeps its row when the table grows. */

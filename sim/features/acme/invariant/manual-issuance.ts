@@ -1,21 +1,27 @@
 // Checks manual issuance against docs/manual-issuance.md: an operator gets a certificate exactly when
 // the policy in force at that moment allows it, with the requested names and key and after a CAA
 // check, and no manual certificate is stored that was not handed to an operator.
-// Other checkers cover its audit line, its second disk, the issuance log and CRLs.
+// A renewal keeps its profile, and is denied if the node knows that the old certificate is revoked.
+// Other checkers cover its audit line, its second disk, its feature gate, the issuance log and CRLs.
 
-import type { StoredRecord } from '../../../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
+import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { certificateSpec, MANUAL } from '../../../../core/features/acme/records/records.ts';
+import type { Profile } from '../../../../core/features/ca/profile.ts';
 import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
-import { identifierKey } from '../../../../core/lib/names/identifier.ts';
+import { type Identifier, identifierKey } from '../../../../core/lib/names/identifier.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import type { Command, Effect } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
+import { readField } from '../../../check/read-field.ts';
 import { bodyOf } from '../../../check/response-body.ts';
+import { overlayOn } from '../../../check/writes.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { isInvalidCommand } from '../../results.ts';
+import { hasIdentityPatterns, hasPattern, hostnameIn, isIdentity } from '../model/identities.ts';
 import { mayOrder } from '../model/rules.ts';
 import { KEYED } from '../profiles.ts';
 
@@ -34,7 +40,7 @@ interface Open {
 }
 
 /** One process. */
-interface AtNode {
+interface AtNode extends ReturnType<typeof overlayOn> {
   policy: Policy;
   readonly open: Map<number, Open>;
   readonly reported: Set<string>;
@@ -50,7 +56,7 @@ export function manualIssuance(): Checker {
       ({ node, disk }, world): AtNode => {
         const reports = disk.select({ kind: 'compromised-key', limit: Infinity });
         const reported = new Set(reports.map(({ id }) => id));
-        return { policy: world.nodes[node]!.policy, open: new Map(), reported };
+        return { policy: world.nodes[node]!.policy, open: new Map(), reported, ...overlayOn(disk) };
       },
       (at, step, world) => {
         const wrong = follow(at, known, step, world);
@@ -84,6 +90,7 @@ function follow(
   for (const effect of effects) {
     if (effect.kind === 'issue' && lacksCaa(effect)) return 'signs without checking CAA';
     for (const record of effect.kind === 'persist' ? effect.records : []) {
+      if (record.kind === 'certificate') at.written.set(keyText(record), record);
       if (record.kind === 'compromised-key') at.reported.add(record.id);
       if (!isManual(record) || known.has(record.id)) continue;
       known.add(record.id);
@@ -102,17 +109,25 @@ function follow(
 
 function wrongAnswer(
   at: AtNode,
-  { command, policies, wasRefused }: Open,
+  { command: sent, policies, wasRefused }: Open,
   response: WebResponse,
   stored: StoredRecord | undefined,
 ): string | undefined {
   const { serial, code, error } = bodyOf(response);
-  const denial = denialOf(at, command);
+  const old =
+    sent.renews === undefined ? undefined : at.held({ kind: 'certificate', id: sent.renews });
+  const command = {
+    ...sent,
+    profile: sent.profile ?? readField(CERTIFICATE, old, 'made')?.profile,
+  };
+  const denial = denialOf(at, command, old);
   const hadTerms = policies.map((policy) => hasTerms(policy, command));
   if (response.status !== 200) {
     if (stored !== undefined) return `answers ${code}, but stores the certificate ${stored.id}`;
     // reasons-for-503.ts judges the first. An earlier release has no such command.
-    if (code === 'unavailable' || code === 'unknown_route') return undefined;
+    if (response.status === 503 || code === 'unknown_route') return undefined;
+    // model/results.ts judges a closed feature gate, and a renewal of a missing certificate.
+    if (code === 'conflict' || code === 'not_found') return undefined;
     const isJustified = denial !== undefined || hadTerms.includes(false) || wasRefused;
     return code === 'issuance_denied' && isJustified ? undefined : `refuses with "${error}"`;
   }
@@ -139,19 +154,35 @@ function wrongAnswer(
 }
 
 /** Why the request must be denied now; undefined if it must not. */
-function denialOf({ policy, reported }: AtNode, command: ManualCommand): string | undefined {
-  const { identifiers, key, profile: name } = command;
-  const closed = identifiers.find((one) => !mayOrder({ policy, get: () => ACCOUNT }, MANUAL, one));
+function denialOf(
+  { policy, reported }: AtNode,
+  { identifiers, key, profile: name }: ManualCommand,
+  old: StoredRecord | undefined,
+): string | undefined {
+  if (old?.fields['status'] === 'revoked') return `it renews ${old.id}, which is revoked`;
+  const profile = policy.profiles?.get(name ?? '');
+  const unmatched = identifiers.find((one) => lacksPattern(profile, one));
+  if (unmatched !== undefined) return `no pattern allows ${identifierKey(unmatched)}`;
+  const closed = identifiers
+    .map((one) => hostnameIn(one, profile) ?? one)
+    .find((one) => !mayOrder({ policy, get: () => ACCOUNT }, MANUAL, one));
   if (closed !== undefined) return `the name policy denies ${closed.value}`;
   if (reported.has(key.spkiHash)) return 'its key was reported as compromised';
   if (name === undefined) return undefined;
-  const profile = policy.profiles?.get(name);
   const isUnhealthy =
     profile === undefined ||
     profile.allowedBindings.length > 0 ||
     profile.terms.keyTypes?.includes(key.keyType) === false ||
     (name === KEYED && identifiers.some(({ type }) => type !== 'dns'));
   return isUnhealthy ? `the profile ${name} does not allow it` : undefined;
+}
+
+/** In a profile that limits hostnames, a common name that passes for one must match as one too. */
+function lacksPattern(profile: Profile | undefined, name: Identifier): boolean {
+  if (!hasIdentityPatterns(profile)) return isIdentity(name);
+  const limitsHosts = profile.allowedIdentifiers.some((pattern) => pattern.startsWith('dns:'));
+  const host = limitsHosts ? hostnameIn(name, profile) : undefined;
+  return !hasPattern(profile, name) || (host !== undefined && !hasPattern(profile, host));
 }
 
 /** Whether the validity is allowed, and the certificate is not a Merkle Tree certificate. */
@@ -162,7 +193,9 @@ function hasTerms({ profiles, cas }: Policy, { profile, days = 0 }: ManualComman
 
 /** Every simulated CA has a CAA identity. */
 function lacksCaa({ request, caa }: Extract<Effect, { kind: 'issue' }>): boolean {
-  const hosts = request.identifiers.filter(({ type }) => type === 'dns');
+  const hosts = request.identifiers.filter((name) => {
+    return name.type === 'dns' || name.type === 'email' || hostnameIn(name) !== undefined;
+  });
   return request.isManual === true && caa.length !== hosts.length;
 }
 

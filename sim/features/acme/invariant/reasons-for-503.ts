@@ -196,7 +196,10 @@ function isQueueFull(at: AtNode, open: Open, waitedMs: number, { options }: Worl
 /** Whether a peer that this node could not ask may have a record that changes the answer. */
 function peerMayKnow({ syncs, model }: AtNode, open: Open, wallMs: number, node: NodeView) {
   const { input, isPeerOut, sinceStep } = open;
-  if (input.kind === 'command') return isPeerOut && input.command.kind !== 'issue-manually';
+  if (input.kind === 'command') {
+    const { command } = input;
+    return isPeerOut && (command.kind !== 'issue-manually' || command.renews !== undefined);
+  }
   const metadata = metadataOf(input.web);
   if (isPeerOut && STATEFUL.has(metadata.route)) return true;
   const errors = validOutcomes(metadata, model, wallMs).filter((one) => !/^(2|429)/.test(one));

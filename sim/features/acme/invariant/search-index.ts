@@ -9,8 +9,10 @@ import { ACCOUNT, CERTIFICATE } from '../../../../core/features/acme/records/kin
 import {
   accountKey,
   authorizationSpec,
+  type CertificateSpec,
   orderSpec,
 } from '../../../../core/features/acme/records/records.ts';
+import { fromBase64 } from '../../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { type Checker, perRow } from '../../../check/checker.ts';
 import { difference } from '../../../check/difference.ts';
@@ -25,6 +27,8 @@ const INVARIANT = 'a search finds exactly the records that match';
 
 /** Simulated certificates are grouped only by their CA. Databases keep this across releases. */
 const DEFAULT_GROUP = '933b5bde77abc21c';
+/** The DER octets of an EKU whose only purpose is clientAuth. */
+const CLIENT_ONLY_EKU = ',48,10,6,8,43,6,1,5,5,7,3,2,';
 
 const ENTRIES: { readonly [kind: string]: (record: StoredRecord) => Entries } = {
   account,
@@ -99,8 +103,7 @@ function certificate(record: StoredRecord): Entries {
     'renewed' in record.fields && 'replaced',
     new RegExp(`^group:${group}$`),
     isRevoked && new RegExp(`^revoked-group:${group}$`),
-    // Simulated certificates have no subject and no EKU, so only this mark is derived from them.
-    (owner === 'imported' || spec.operator !== undefined) && 'holder',
+    ...(owner === 'imported' || spec.operator !== undefined ? holderTerms(spec) : []),
   ];
   return {
     columns: { owner, name: names.join(), expiresMs: notAfterMs },
@@ -108,6 +111,17 @@ function certificate(record: StoredRecord): Entries {
       .filter(Boolean)
       .map((term) => ({ term, atMs: term === 'issued' ? notBeforeMs : notAfterMs })),
   };
+}
+
+/** A common name or a UPN has a second term if a search by name would not find it. */
+function holderTerms({ identifiers, der, ca }: CertificateSpec): readonly string[] {
+  const texts = identifiers.filter(({ type, value }) => {
+    return (type === 'cn' || type === 'upn') && /[^ -~]|\.$/.test(value);
+  });
+  // Only real certificates have an EKU.
+  const isClientOnly = fromBase64(der)?.join().includes(CLIENT_ONLY_EKU);
+  const client = isClientOnly ? [`client:${ca}`] : [];
+  return [...texts.map(({ value }) => termOf('cn', value)), ...client, 'holder'];
 }
 
 /** Statistics count failures by their problem type, even after their records are deleted. */

@@ -1,14 +1,16 @@
 // The reference model for the results, writes and audit events of ACME's commands.
 
-import { EAB } from '../../../../core/features/acme/records/kinds.ts';
+import { CERTIFICATE, EAB } from '../../../../core/features/acme/records/kinds.ts';
 import {
   accountKey,
   authorizationSpec,
   certificateSpec,
   MANUAL,
 } from '../../../../core/features/acme/records/records.ts';
+import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import { toBase64 } from '../../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
+import type { Refusal } from '../../../../core/runtime/result.ts';
 import { ANYTHING, SOME_TEXT } from '../../../check/difference.ts';
 import { readField } from '../../../check/read-field.ts';
 import { bodyOf } from '../../../check/response-body.ts';
@@ -23,6 +25,7 @@ import {
 } from '../../results.ts';
 import { authorizationIn } from '../mail.ts';
 import { leafPem } from './documents.ts';
+import { isIdentity } from './identities.ts';
 import { accountStatusOf } from './model.ts';
 import { nameKeys } from './names.ts';
 import { periodOf } from './periods.ts';
@@ -97,6 +100,22 @@ export const ACME_MODELS: CommandModels = {
 
   'mail-reply': mailReply,
 
+  'resolve-manually': (command, answered) => {
+    const { renews } = command;
+    const record = renews === undefined ? undefined : answered.before('certificate', renews);
+    const old = readField(CERTIFICATE, record, 'made');
+    const name = command.profile ?? old?.profile;
+    const profile = answered.policy.profiles?.get(name ?? '');
+    const isUsable = profile?.allowedBindings.length === 0 && profile.terms.ca !== LOG_CA;
+    const isRevoked = record?.fields['status'] === 'revoked';
+    if (isMissing(command, answered)) return auditedRefusal('not_found', answered);
+    if (isRevoked || (name !== undefined && !isUsable))
+      return auditedRefusal('issuance_denied', answered);
+    const renewed = old ? { der: old.der, isImported: old.account === 'imported' } : null;
+    const result = { patterns: profile?.allowedIdentifiers ?? [], renewed };
+    return { result, needsSync: renews !== undefined };
+  },
+
   // manual-issuance.ts judges whether a request is denied.
   'preview-manually': (command, answered) => {
     if (answered.response.status !== 200) return refused('issuance_denied');
@@ -105,16 +124,16 @@ export const ACME_MODELS: CommandModels = {
 
   'issue-manually': (command, answered) => {
     const { response, after, policy } = answered;
-    const { serial, error } = bodyOf(response);
-    if (response.status !== 200) {
-      const event = { event: 'issuance-denied', order: MANUAL, detail: error, by: BY };
-      return { ...refused('issuance_denied'), events: [event] };
-    }
+    const { serial } = bodyOf(response);
+    if (isMissing(command, answered)) return auditedRefusal('not_found', answered);
+    if (command.identifiers.some(isIdentity) && mayBeGated(answered, 'identity-names'))
+      return auditedRefusal('conflict', answered);
+    if (response.status !== 200) return auditedRefusal('issuance_denied', answered);
     const record = after('certificate', String(serial));
     if (record === undefined) return undefined;
     // These depend on the policy and the time when the command arrived.
-    const { ca, notBeforeMs, notAfterMs } = certificateSpec(record);
-    const { profile, key } = command;
+    const { ca, profile, notBeforeMs, notAfterMs } = certificateSpec(record);
+    const { key, renews } = command;
     const { names, keyType } = summaryOf(command, answered);
     const { chainPem, rootPem } = policy.cas.find(({ id }) => id === ca)!;
     const issuer = { ca, chainPem: leafPem(record) + chainPem, rootPem };
@@ -131,9 +150,22 @@ export const ACME_MODELS: CommandModels = {
       events: [
         { event: 'certificate-issued-manually', serial, names: names.join(), profile, by: BY },
       ],
+      needsSync: renews !== undefined,
     };
   },
 };
+
+/** Whether the node does not have the certificate that a command renews. */
+function isMissing({ renews }: Pick<ManualCommand, 'renews'>, { before }: Answered): boolean {
+  return renews !== undefined && before('certificate', renews)?.fields['made'] === undefined;
+}
+
+function auditedRefusal(code: Refusal['code'], { response }: Answered): Expected {
+  const event = code === 'issuance_denied' ? 'issuance-denied' : 'issuance-failed';
+  // The runtime may add the unreachable nodes to the error of a missing record.
+  const detail = code === 'not_found' ? SOME_TEXT : bodyOf(response)['error'];
+  return { ...refused(code), events: [{ event, order: MANUAL, detail, by: BY }] };
+}
 
 function summaryOf(
   { identifiers, profile, days, key }: ManualCommand,
