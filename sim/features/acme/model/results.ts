@@ -135,6 +135,7 @@ export const ACME_MODELS: CommandModels = {
     const { ca, profile, notBeforeMs, notAfterMs } = certificateSpec(record);
     const { key, renews } = command;
     const { names, keyType } = summaryOf(command, answered);
+    const audited = valuesOf(command.identifiers).join();
     const { chainPem, rootPem } = policy.cas.find(({ id }) => id === ca)!;
     const issuer = { ca, chainPem: leafPem(record) + chainPem, rootPem };
     const about = { names, keyType, profile: profile ?? null, terms: profile && ANYTHING };
@@ -147,9 +148,7 @@ export const ACME_MODELS: CommandModels = {
     return {
       result: { serial, ...about, ...issuer, notBeforeMs, notAfterMs },
       writes: { [`certificate/${serial}`]: { made, status: 'valid' } },
-      events: [
-        { event: 'certificate-issued-manually', serial, names: names.join(), profile, by: BY },
-      ],
+      events: [{ event: 'certificate-issued-manually', serial, names: audited, profile, by: BY }],
       needsSync: renews !== undefined,
     };
   },
@@ -167,6 +166,10 @@ function auditedRefusal(code: Refusal['code'], { response }: Answered): Expected
   return { ...refused(code), events: [{ event, order: MANUAL, detail, by: BY }] };
 }
 
+function valuesOf(identifiers: ManualCommand['identifiers']): readonly string[] {
+  return nameKeys(identifiers).map((name) => name.slice(name.indexOf(':') + 1));
+}
+
 function summaryOf(
   { identifiers, profile, days, key }: ManualCommand,
   { policy, nowMs }: Answered,
@@ -176,7 +179,8 @@ function summaryOf(
   const validityMs = days === undefined ? (terms ?? ca).validityMs : days * DAY_MS;
   const { notBeforeMs, notAfterMs } = periodOf(ca, validityMs, {}, nowMs);
   return {
-    names: nameKeys(identifiers).map((name) => name.slice(name.indexOf(':') + 1)),
+    // An email address and a UPN can have the same text.
+    names: [...new Set(valuesOf(identifiers))],
     ca: ca.id,
     profile: profile ?? null,
     keyType: key.keyType,
