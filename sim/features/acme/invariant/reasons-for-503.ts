@@ -145,8 +145,8 @@ function follow(at: AtNode, step: Observed<'step'>, { options }: WorldView): voi
     open.isPeerOut ||=
       kind === 'unreachable' ||
       links.some(({ peer }) => !at.syncs.to(peer)) ||
-      // The first response after a failure may still be waiting for the disk.
-      (at.parked > 0 && at.syncs.links.some(({ streak }) => streak === 1)) ||
+      // The first response after a failure, or one to a reverse sync, may still be waiting for the disk.
+      (at.parked > 0 && at.syncs.links.some(({ streak }) => streak <= 1)) ||
       at.syncs.links.some(
         ({ direction, goneMonoMs }) => direction !== 'both' && goneMonoMs >= fromMs,
       );
