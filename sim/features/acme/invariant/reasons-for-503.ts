@@ -145,8 +145,8 @@ function follow(at: AtNode, step: Observed<'step'>, { options }: WorldView): voi
     open.isPeerOut ||=
       kind === 'unreachable' ||
       links.some(({ peer }) => !at.syncs.to(peer)) ||
-      // The first response after a failure may still be waiting for the disk.
-      (at.parked > 0 && at.syncs.links.some(({ streak }) => streak === 1)) ||
+      // The first response after a failure, or one to a reverse sync, may still be waiting for the disk.
+      (at.parked > 0 && at.syncs.links.some(({ streak }) => streak <= 1)) ||
       at.syncs.links.some(
         ({ direction, goneMonoMs }) => direction !== 'both' && goneMonoMs >= fromMs,
       );
@@ -196,7 +196,10 @@ function isQueueFull(at: AtNode, open: Open, waitedMs: number, { options }: Worl
 /** Whether a peer that this node could not ask may have a record that changes the answer. */
 function peerMayKnow({ syncs, model }: AtNode, open: Open, wallMs: number, node: NodeView) {
   const { input, isPeerOut, sinceStep } = open;
-  if (input.kind === 'command') return isPeerOut && input.command.kind !== 'issue-manually';
+  if (input.kind === 'command') {
+    const { command } = input;
+    return isPeerOut && (command.kind !== 'issue-manually' || command.renews !== undefined);
+  }
   const metadata = metadataOf(input.web);
   if (isPeerOut && STATEFUL.has(metadata.route)) return true;
   const errors = validOutcomes(metadata, model, wallMs).filter((one) => !/^(2|429)/.test(one));
