@@ -23,7 +23,7 @@ test("a person's new certificate replaces the imported one, which lists fewer of
   assert.ok(replaces(['other:Jane Doe'], ['cn:Jane Doe']));
   assert.ok(replaces(['dns:jdoe'], ['cn:JDoe']));
   assert.ok(replaces(['email:j@a.test'], ['cn:Jane Doe', 'email:j@a.test']));
-  assert.ok(replaces(['other:j@a.test'], ['cn:Jane Doe', 'upn:j@a.test']));
+  assert.ok(replaces(['other:j@a.test'], ['upn:j@a.test']));
   assert.ok(replaces(['other:Jane Doe'], ['cn:Jane Doe', 'upn:j@a.test']));
   assert.not(replaces(['other:Jane Doe'], ['cn:Joe Doe']));
   assert.not(replaces(['email:j@a.test'], ['cn:Jane Doe']));

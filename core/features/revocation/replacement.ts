@@ -15,8 +15,8 @@ import { IMPORTED } from '../ca/imported.ts';
 export interface Candidate {
   readonly id: string;
   readonly fleet: string;
-  /** The fleets of the imported certificates that it can replace, which have no account. */
-  readonly importedFleets: readonly string[];
+  /** An imported certificate has no account, so any can replace it. This is the fleet that it would have. */
+  readonly importedFleet: string;
   readonly issuedMs: number;
   readonly notAfterMs: number;
   readonly recalledMs: number | undefined;
@@ -30,7 +30,7 @@ export function candidateOf(record: StoredRecord, nowMs: number): Candidate {
   return {
     id: record.id,
     fleet: fleetOf(account, identifiers),
-    importedFleets: account === IMPORTED ? [] : importedFleetsOf(identifiers),
+    importedFleet: fleetOf(IMPORTED, asImported(identifiers)),
     issuedMs: issuedMsOf(record),
     notAfterMs,
     recalledMs: recall && recallStartMs(recall),
@@ -47,7 +47,7 @@ export function findReplaced(candidates: readonly Candidate[]): readonly string[
     fleets.get(one.fleet)!.push(one);
   }
   for (const one of candidates.filter(({ recalledMs }) => recalledMs === undefined)) {
-    for (const fleet of one.importedFleets) fleets.get(fleet)?.push(one);
+    if (one.importedFleet !== one.fleet) fleets.get(one.importedFleet)?.push(one);
   }
   return [...fleets.values()].flatMap(replacedInFleet);
 }
@@ -58,13 +58,11 @@ function fleetOf(account: string, names: readonly Identifier[]): string {
   return [account, ...values.sort()].join(' ');
 }
 
-/** An import stores the common name only if there are no SANs, and older nodes skip UPNs. */
-function importedFleetsOf(names: readonly Identifier[]): readonly string[] {
-  const fleets = [names, names.filter(({ type }) => type !== 'upn')].map((known) => {
-    const altNames = known.filter(({ type }) => type !== 'cn');
-    return fleetOf(IMPORTED, altNames.length > 0 ? altNames : known);
-  });
-  return [...new Set(fleets)];
+/** The names that an import stores (io/pki/x509/leaf-names.ts). */
+function asImported(names: readonly Identifier[]): readonly Identifier[] {
+  const altNames = names.filter(({ type }) => type !== 'cn' && type !== 'upn');
+  const commonNames = names.filter(({ type }) => type === 'cn');
+  return [altNames, commonNames].find((each) => each.length > 0) ?? names;
 }
 
 function replacedInFleet(fleet: readonly Candidate[]): readonly string[] {

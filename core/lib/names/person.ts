@@ -54,6 +54,12 @@ export function hostInCommonName(value: string): Identifier | undefined {
   return { type: 'dns', value: (odd < 0 ? labels : ['*', ...labels.slice(odd + 1)]).join('.') };
 }
 
+/** Whether a common name is a hostname that clients match differently, such as `ca.*.com` or an IDN. */
+export function isAmbiguousHostname(value: string): boolean {
+  const host = hostInCommonName(value);
+  return host?.type === 'dns' && host.value !== asHostname(value);
+}
+
 /** A common name of one word, such as `nas` or `jdoe`, as a DNS name. It may be a host or a user. */
 export function wordInCommonName(value: string): Identifier | undefined {
   const text = asHostname(value);

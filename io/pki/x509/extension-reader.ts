@@ -45,7 +45,11 @@ export function findExtension(list: readonly Extension[], name: Oid): Extension 
 }
 
 /** The names in a subjectAltName extension value, in order. They must have one of `types`. */
-export function readAltNames(value: Uint8Array, what: string, types?: readonly IdentifierType[]): Identifier[] {
+export function readAltNames(
+  value: Uint8Array,
+  what: string,
+  types?: readonly IdentifierType[],
+): Identifier[] {
   const names = readChildren(readDer(value, TAG.sequence, 'subjectAltName'), 'subjectAltName');
   if (names.length === 0) refuse(`the subjectAltName of ${what} is empty; add the names to it`);
   return names.map((name) => readGeneralName(name, what, types));

@@ -58,10 +58,10 @@ export function readGeneralName(
   const raw = rawName(name, types);
   if (raw === undefined) {
     const type = GENERAL_NAME_TYPES.get(name.tag) ?? `unknown (tag ${name.tag})`;
-    return refuse(
-      `the subjectAltName of ${what} has a name of type ${type}; ` +
-        'only dNSName, iPAddress and rfc822Name are supported',
-    );
+    const supported = types.includes('uri')
+      ? 'Akamu cannot issue that'
+      : 'only dNSName, iPAddress and rfc822Name are supported';
+    return refuse(`the subjectAltName of ${what} has a name of type ${type}; ${supported}`);
   }
   const { read, encoding } = NAME_TYPES[raw.type];
   const reading = read(raw.text);

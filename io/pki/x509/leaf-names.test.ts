@@ -36,15 +36,13 @@ test('a leaf is named by its SANs, or else by its common name', () => {
   assert.equal(namesWith(basicConstraintsLeaf()), ['dns:a.example']);
 });
 
-test('a URI and a UPN get a type that no client can validate', () => {
-  const names = [
-    { type: 'uri', value: 'spiffe://example/web' },
-    { type: 'upn', value: 'jdoe@example' },
-  ] as const;
-  assert.equal(namesWith(subjectAltName(names, 'not critical')), [
+test('a URI gets a type that no client can validate, and a UPN is no name beside others', () => {
+  const upn = { type: 'upn', value: 'jdoe@example' } as const;
+  const uri = { type: 'uri', value: 'spiffe://example/web' } as const;
+  assert.equal(namesWith(subjectAltName([upn, uri], 'not critical')), [
     'other:spiffe://example/web',
-    'other:jdoe@example',
   ]);
+  assert.equal(namesWith(subjectAltName([upn], 'not critical')), ['dns:a.example']);
 });
 
 test.run();

@@ -6,18 +6,19 @@ import {
   identifierKey,
   readIdentifier,
 } from '../../../core/lib/names/identifier.ts';
+import { hostInCommonName } from '../../../core/lib/names/person.ts';
 import { sanitizeLine } from '../../printable.ts';
 import { TAG } from '../der.ts';
-import { type DerValue, readChildren, readDer } from '../der-reader.ts';
+import { readChildren, readDer } from '../der-reader.ts';
 import { type Certificate, isCaCertificate } from './certificate.ts';
 import { findExtension } from './extension-reader.ts';
-import { rawName } from './general-name.ts';
+import { type RawName, rawName } from './general-name.ts';
 import { commonNamesOf } from './name.ts';
 import { unlessMalformed } from './refusal.ts';
 
 const MAX_LENGTH = 250;
 
-/** The SANs, or the common name if none of them can be read or it is a CA. Throws DerError. */
+/** The SANs other than UPNs, or else the common name, or else the UPNs. Throws DerError. */
 export function leafNames(certificate: Certificate): readonly Identifier[] {
   const { extensions, subject } = certificate;
   const commonNames = unlessMalformed(() => commonNamesOf(subject, 'the subject')) ?? [];
@@ -26,16 +27,21 @@ export function leafNames(certificate: Certificate): readonly Identifier[] {
   const what = 'subjectAltName';
   const extension = findExtension(extensions, what);
   const values = extension ? readChildren(readDer(extension.value, TAG.sequence, what), what) : [];
-  const sans = values.flatMap((value) => altName(value) ?? []);
-  const names = sans.length > 0 ? sans : commonNames.map(commonName);
+  const sans = values.flatMap((value) => unlessMalformed(() => rawName(value)) ?? []);
+  // These names decide whether it is renewed, and a machine that moves to ACME loses its UPN.
+  const others = sans.filter(({ type }) => type !== 'upn');
+  // Active Directory has a common name for each container. The holder's comes last.
+  const own = commonNames.filter(
+    (text, at) => at === commonNames.length - 1 || hostInCommonName(text),
+  );
+  const candidates = [others.map(altName), own.map(commonName), sans.map(altName)];
+  const names = candidates.find((each) => each.length > 0) ?? [];
   return [...new Map(names.map((name) => [identifierKey(name), name])).values()];
 }
 
-function altName(value: DerValue): Identifier | undefined {
-  const raw = unlessMalformed(() => rawName(value));
-  if (raw === undefined) return undefined;
-  const reading = readIdentifier({ type: raw.type, value: raw.text });
-  return reading.ok ? reading.value : otherName(raw.text);
+function altName({ type, text }: RawName): Identifier {
+  const reading = readIdentifier({ type, value: text });
+  return reading.ok ? reading.value : otherName(text);
 }
 
 function commonName(value: string): Identifier {

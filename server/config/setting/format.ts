@@ -2,11 +2,11 @@
 // Invariant: a check is a pure function of the text, and never quotes text that may be a secret.
 // Never here: constraints between settings.
 
-import { IDENTIFIER_TYPES, isIdentifierType } from '../../../core/lib/names/name-types.ts';
 import { isIP } from 'node:net';
 import { NODE_NAME } from '../../../core/gossip/versions/announcements.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { networkText, parseNetwork, withoutHost } from '../../../core/lib/names/ip-network.ts';
+import { IDENTIFIER_TYPES, isIdentifierType } from '../../../core/lib/names/name-types.ts';
 import { trimEnd } from '../../../core/lib/text.ts';
 import {
   parseDatabaseUrl,

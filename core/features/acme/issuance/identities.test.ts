@@ -120,6 +120,15 @@ test('a common name that looks like a host passes the name policy', () => {
   assert.match(outcome(rigWith({ excluded: permitted }), 'people', 'email:j@a.test'), /excluded/);
 });
 
+test("a server's common name cannot hide a host behind a wildcard or another script", () => {
+  const rig = rigWith();
+  for (const name of ['ca.*.test', '*.*.test', 'c*.a.test', 'shop.bücher.test']) {
+    assert.match(outcome(rig, 'servers', `cn:${name}`), /must be a valid DNS name/, name);
+  }
+  assert.is(outcome(rig, 'servers', 'cn:*.A.test'), 'issued');
+  assert.is(outcome(rig, 'people', 'cn:j.müller'), 'issued');
+});
+
 test("such a common name also passes the profile's patterns, the chain's constraints and CAA", () => {
   assert.match(outcome(rigWith(), 'hosts', 'cn:www.b.test'), /"dns:" patterns/);
   const nameConstraints = [{ permitted: { dns: ['a.test'] }, excluded: {} }];

@@ -6,7 +6,7 @@ import type { Draft } from '../../../crdt/record.ts';
 import type { Identifier } from '../../../lib/names/identifier.ts';
 import { chainConstraintError } from '../../../lib/names/name-constraints.ts';
 import { hostOf, IDENTITY_TYPES, NAME_TYPES } from '../../../lib/names/name-types.ts';
-import { wordInCommonName } from '../../../lib/names/person.ts';
+import { isAmbiguousHostname, wordInCommonName } from '../../../lib/names/person.ts';
 import { isSpiffeId } from '../../../lib/names/uri.ts';
 import { isForServers } from '../../ca/issuance.ts';
 import { allowsIdentities, hasPatternFor, matchesPattern } from '../../ca/name-patterns.ts';
@@ -56,7 +56,9 @@ export function patternError({ policy, profile }: Applicant, name: Identifier) {
     const mayBeCommonName = !IDENTITY_TYPES.includes(name.type) && hasPatternFor(patterns, 'cn');
     return {
       detail: `the profile "${profile}" does not allow the ${shown}`,
-      fix: mayBeCommonName ? `${fix}, or give it as the common name (CLI: --common-name)` : fix,
+      fix: mayBeCommonName
+        ? `${fix}, or issue it as a common name (CLI: cert create --common-name)`
+        : fix,
     };
   }
   if (name.type !== 'cn' || terms?.hasCommonName) return undefined;
@@ -77,8 +79,12 @@ export function identityError(applicant: Applicant, name: Identifier): string | 
 function hostnameError(applicant: Applicant, name: Identifier): string | undefined {
   const { policy, ca, account } = applicant;
   const { allowedIdentifiers: patterns, terms } = profileNamed(policy, applicant.profile)!;
+  const isServer = isForServers(terms.purposes);
+  if (isServer && isAmbiguousHostname(name.value)) {
+    return `the common name "${name.value}" could pass for a hostname, so it must be a valid DNS name`;
+  }
   const word = wordInCommonName(name.value);
-  const host = hostOf(name) ?? (isForServers(terms.purposes) ? word : undefined);
+  const host = hostOf(name) ?? (isServer ? word : undefined);
   // In a client certificate, one word is a user name, unless the policy denies a host of that name.
   const error =
     host === undefined

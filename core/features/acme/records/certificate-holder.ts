@@ -7,7 +7,7 @@ import { certificateFields, children, typeOf, type Value } from './certificate-f
 
 export interface Holder {
   readonly commonNames: readonly string[];
-  /** Its UPNs, which older nodes did not store as names. */
+  /** Its UPNs, which an import rarely stores as names. */
   readonly principalNames: readonly string[];
   /** It has a DNS name, an IP address or an email address as a SAN. */
   readonly hasAltNames: boolean;

@@ -2,7 +2,11 @@
 // client certificate to anyone who can use ACME.
 // Invariant: it judges the active policy, and reads a bounded number of records.
 
-import { defaultIssuerIn, hasAcmeNames, isRestricted } from '../../../../core/features/acme/orders/profile.ts';
+import {
+  defaultIssuerIn,
+  hasAcmeNames,
+  isRestricted,
+} from '../../../../core/features/acme/orders/profile.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';

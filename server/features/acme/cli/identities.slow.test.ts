@@ -135,7 +135,7 @@ test('a mistake in a name is refused with its fix', () =>
 
 test('only a pattern of its type takes an identity from a CSR', () =>
   withNode(async ({ issued, csr }) => {
-    const sans = `subjectAltName=URI:spiffe://a.test/web,email:j@a.test`;
+    const sans = `subjectAltName=URI:spiffe://a.test/web,email:j@a.test,DNS:web`;
     const workload = await issued(
       'a.crt',
       'sign',
@@ -144,7 +144,7 @@ test('only a pattern of its type takes an identity from a CSR', () =>
       'mesh',
     );
     assert.equal(workload.names, [undefined, 'URI:spiffe://a.test/web']);
-    assert.match(workload.err, /left out +SAN "j@a.test"\n +CN "web"\n/);
+    assert.match(workload.err, /left out +SAN "j@a.test"\n +SAN "web"\n +CN "web"\n/);
 
     const person = csr('b.csr', '/CN=All Users/CN=Jane Doe', `subjectAltName=${UPN}j@a.test`);
     const signed = await issued('b.crt', 'sign', person, '--profile', 'vpn');
@@ -210,7 +210,7 @@ test('an imported person is renewed only through a profile for people, and then 
   withNode(async ({ issued, refusal, imported, found }) => {
     const cases = [
       ['alice', '/CN=alice', 'extendedKeyUsage=clientAuth'],
-      ['Bob Roe', '/O=Corp/CN=Bob Roe', 'keyUsage=digitalSignature'],
+      ['Bob Roe', '/O=Corp/CN=Users/CN=Bob Roe', 'keyUsage=digitalSignature'],
       ['c@a.test', '/CN=Carol', `subjectAltName=${UPN}c@a.test`],
     ] as const;
     for (const [name, subject, extension] of cases) {
@@ -232,6 +232,9 @@ test('an imported server is renewed without a profile', () =>
     assert.match(first.err, /left out +extended key usage codeSigning/);
     const described = await imported('b.pem', '/CN=Web Server', 'subjectAltName=DNS:b.test');
     assert.match((await issued('b.crt', 'renew', described)).err, /left out +CN "Web Server"/);
+    const both = ['subjectAltName=DNS:d.test', 'extendedKeyUsage=serverAuth,clientAuth'];
+    const laptop = await imported('d.pem', '/CN=Jane Doe', ...both);
+    assert.match(await refusal('renew', laptop), /"Jane Doe" requires a profile/);
     const odd = await imported('c.pem', '/CN=c.test', 'subjectAltName=DNS:c.test,RID:1.2.3');
     assert.match(await refusal('renew', odd), /has a name of type registeredID/);
   }));

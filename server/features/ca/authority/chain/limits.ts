@@ -5,6 +5,11 @@
 
 import { networkText } from '../../../../../core/lib/names/ip-network.ts';
 import type { NameConstraints, Subtrees } from '../../../../../core/lib/names/name-constraints.ts';
+import {
+  IDENTIFIER_TYPES,
+  NAME_TYPES,
+  type NameEncoding,
+} from '../../../../../core/lib/names/name-types.ts';
 import type { DottedOid } from '../../../../../core/lib/x509.ts';
 import { contextTag, TAG } from '../../../../../io/pki/der.ts';
 import {
@@ -17,7 +22,6 @@ import {
 import { OTHER_NAME } from '../../../../../io/pki/device-name.ts';
 import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
 import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
-import { GENERAL_NAME } from '../../../../../io/pki/x509/extensions.ts';
 import { dottedOid, OID, type OidName } from '../../../../../io/pki/x509/oids.ts';
 import { requiredPolicies } from './policies.ts';
 
@@ -72,24 +76,33 @@ function readNameConstraints(value: Uint8Array): Constraints {
   const permitted = basesOf(fields.optional(contextTag(0, 'constructed'), 'permittedSubtrees'));
   const excluded = basesOf(fields.optional(contextTag(1, 'constructed'), 'excludedSubtrees'));
   fields.end();
-  const constrains = (wanted: number): boolean => {
-    return [...permitted, ...excluded].some(({ tag }) => tag === wanted);
-  };
-  const hasSubjects = constrains(DIRECTORY_NAME);
+  const tags = [...permitted, ...excluded].map(({ tag }) => tag);
+  const ruledOut = IDENTIFIER_TYPES.filter((type) => {
+    const { form } = NAME_TYPES[type].encoding;
+    return tags.some((tag) => tag === UNREAD[form]);
+  });
   return {
     names: {
       permitted: {
         ...subtreesOf(permitted, (network) => network ?? []),
-        ...(hasSubjects && { cn: [] }),
-        ...(constrains(OTHER_NAME) && { upn: [] }),
+        ...Object.fromEntries(ruledOut.map((type) => [type, []])),
       },
       excluded: subtreesOf(excluded, (network) => network ?? ['0.0.0.0/0', '::/0']),
     },
-    hasSubjects,
+    hasSubjects: tags.includes(DIRECTORY_NAME),
   };
 }
 
 const DIRECTORY_NAME = contextTag(4, 'constructed');
+/** The tags of the constraints that are not read, and so rule out every name of that form. */
+const UNREAD: { readonly [form in NameEncoding['form']]: number | undefined } = {
+  ascii: undefined,
+  address: undefined,
+  utf8: OTHER_NAME,
+  // No standard constrains device identifiers.
+  device: undefined,
+  subject: DIRECTORY_NAME,
+};
 
 /** The base names of the subtrees. RFC 5280 requires a minimum of 0 and no maximum. */
 function basesOf(subtrees: DerValue | undefined): readonly DerValue[] {
@@ -104,24 +117,22 @@ function subtreesOf(
   bases: readonly DerValue[],
   networksOf: (network: readonly string[] | undefined) => readonly string[],
 ): Subtrees {
-  const of = (wanted: number): readonly DerValue[] => bases.filter(({ tag }) => tag === wanted);
-  const dns = of(GENERAL_NAME.dns);
-  const ip = of(GENERAL_NAME.ip);
-  const email = of(GENERAL_NAME.email);
-  const uri = of(GENERAL_NAME.uri);
-  return {
-    ...(dns.length > 0 && { dns: dns.map(({ content }) => textOf(content)) }),
-    ...(uri.length > 0 && { uri: uri.map(({ content }) => textOf(content)) }),
-    // The local part can be case-sensitive.
-    ...(email.length > 0 && {
-      email: email.map(({ content }) => Buffer.from(content).toString('latin1')),
-    }),
-    ...(ip.length > 0 && { ip: ip.flatMap(({ content }) => networksOf(networkOf(content))) }),
-  };
+  const entries = IDENTIFIER_TYPES.flatMap((type) => {
+    const { encoding } = NAME_TYPES[type];
+    if (!('choice' in encoding)) return [];
+    const own = bases.filter(({ tag }) => tag === contextTag(encoding.choice, 'primitive'));
+    const texts = own.flatMap(({ content }) => {
+      return encoding.form === 'address' ? networksOf(networkOf(content)) : textOf(content);
+    });
+    return own.length > 0 ? [[type, texts] as const] : [];
+  });
+  return Object.fromEntries(entries);
 }
 
+/** The local part of a mailbox can be case-sensitive. */
 function textOf(content: Uint8Array): string {
-  return Buffer.from(content).toString('latin1').toLowerCase();
+  const text = Buffer.from(content).toString('latin1');
+  return text.includes('@') ? text : text.toLowerCase();
 }
 
 /** An address and its mask; undefined if the mask is not contiguous. */

@@ -7,6 +7,7 @@ import {
   hasPatternFor,
   matchesPattern,
 } from '../../../../../core/features/ca/name-patterns.ts';
+import type { IdentifierType } from '../../../../../core/lib/names/identifier.ts';
 import { IDENTITY_TYPES, NAME_TYPES } from '../../../../../core/lib/names/name-types.ts';
 import { hostInCommonName } from '../../../../../core/lib/names/person.ts';
 import type { RawName } from '../../../../../io/pki/x509/general-name.ts';
@@ -72,21 +73,19 @@ function namesInCsr(
   added: readonly WrittenName[],
   patterns: Patterns,
 ): readonly WrittenName[] {
-  const isForIdentities = allowsIdentities(patterns);
+  if (!allowsIdentities(patterns)) {
+    const own = [...csr.commonNames, ...csr.altNames];
+    // Next to a host, an email address in a CSR is the administrator's contact.
+    const hasHost = [...added, ...own].some(({ name }) => name.type !== 'email');
+    return own.filter(({ name }) => !hasHost || name.type !== 'email');
+  }
   const hasHolder = added.some(({ name }) => name.type === 'cn');
-  // In a profile for identities, a CN such as `jdoe` is a hostname only if a pattern says so.
-  const promoted = csr.commonNames.filter(({ name }) => {
-    return !isForIdentities || (!hasHolder && matchesPattern(patterns, name));
-  });
-  const own = [...promoted, ...csr.altNames];
-  const identities = csr.identities.filter(({ type }) => {
-    return hasPatternFor(patterns, type) && !(type === 'cn' && hasHolder);
-  });
-  // Next to a host, an email address in a CSR is the administrator's contact.
-  const hasHost = [...added, ...own].some(({ name }) => name.type !== 'email');
-  const takesMail = isForIdentities ? hasPatternFor(patterns, 'email') : !hasHost;
+  const takes = (type: IdentifierType) =>
+    hasPatternFor(patterns, type) && !(type === 'cn' && hasHolder);
   return [
-    ...own.filter(({ name }) => takesMail || name.type !== 'email'),
-    ...identities.map(toWritten),
+    // A CN such as `jdoe` is a hostname only if a pattern says so.
+    ...csr.commonNames.filter(({ name }) => !hasHolder && matchesPattern(patterns, name)),
+    ...csr.altNames.filter(({ name }) => takes(name.type)),
+    ...csr.identities.filter(({ type }) => takes(type)).map(toWritten),
   ];
 }

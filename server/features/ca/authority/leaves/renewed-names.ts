@@ -1,5 +1,5 @@
 // Reads the names of a certificate that an operator renews.
-// Invariant: every SAN is kept, or the renewal is refused. So is the CN, wherever it may identify a client.
+// Invariant: every SAN is kept, or the renewal is refused. So is the CN of a client certificate.
 
 import { hasPatternFor, matchesPattern } from '../../../../../core/features/ca/name-patterns.ts';
 import { hostInCommonName, wordInCommonName } from '../../../../../core/lib/names/person.ts';
@@ -63,7 +63,8 @@ function serverNames(
   if (altNames.length > 0) {
     const hasHost = altNames.some(({ name }) => name.type === 'dns' || name.type === 'ip');
     const isAltName = altNames.some(({ name }) => isSpellingOf(text, name));
-    return hasHost && !isAltName && !allowsCommonNames ? altNames : undefined;
+    const mayMatter = isAltName || allowsCommonNames || purposes.includes(OID.clientAuth);
+    return hasHost && !mayMatter ? altNames : undefined;
   }
   const host = hostInCommonName(text) ?? (isServer && wordInCommonName(text));
   const reading = host ? readName(text) : undefined;
