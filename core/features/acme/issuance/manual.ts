@@ -62,7 +62,10 @@ const FIXES: ReadonlyMap<string, string> = new Map([
     'invalidProfile',
     `choose another profile; a restricted one must list "${MANUAL}" in allowed_accounts`,
   ],
-  ['rejectedIdentifier', `change the names (operators count as the account "${MANUAL}")`],
+  [
+    'rejectedIdentifier',
+    `change the names or the policy (operators count as the account "${MANUAL}")`,
+  ],
 ]);
 
 /** By the HTTP status of a problem, where it is not a denial. */

@@ -20,6 +20,7 @@ import type { RouteRequest } from '../../../api/route.ts';
 import { BadRequest } from '../../../api/shape.ts';
 import { chooseNames, isMeantAsCommonName } from '../../ca/authority/leaves/manual-names.ts';
 import { renewedNames } from '../../ca/authority/leaves/renewed-names.ts';
+import { mayBeOneName } from '../queries/names.ts';
 
 export interface ManualBody
   extends Pick<ManualCommand, 'commonName' | 'profile' | 'ca' | 'days' | 'renews'> {
@@ -32,6 +33,8 @@ export interface Signing {
   readonly command: ManualCommand;
   /** For a renewal, `requested` includes the contents of the old certificate. */
   readonly csr: ManualCsr;
+  /** The EKUs of the renewed certificate. Empty if it had no limit, or this is no renewal. */
+  readonly oldPurposes: readonly string[];
 }
 
 type Resolved = ValueOf<'resolve-manually'>;
@@ -52,13 +55,14 @@ export async function signingFor(
   const resolved = await node.command({ kind: 'resolve-manually', ...issuer, isPreview });
   if (!resolved?.ok) return resolved;
   const { renewed, patterns } = resolved.value;
-  const { contents, ...names } =
+  const { contents, purposes, ...names } =
     renewed === null ? requestedNames(csr, body, patterns) : keptNames(csr, renewed, patterns);
   const { spkiHash, thumbprint, keyType } = csr;
   const key = { spkiHash, thumbprint, keyType };
   return done<Signing>({
     command: { csr: toBase64Url(der), key, ...names, ...issuer, days },
     csr: { ...csr, requested: [...new Set([...csr.requested, ...contents])] },
+    oldPurposes: purposes,
   });
 }
 
@@ -69,7 +73,7 @@ function requestedNames(csr: ManualCsr, body: ManualBody, patterns: Resolved['pa
     attempt('the CSR', () => chooseNames(csr, added, replaceNames, patterns)),
     'create a new CSR, or give the names yourself (CLI: --replace-names)',
   );
-  if (chosen.identifiers.length > 0) return { ...chosen, contents: [] };
+  if (chosen.identifiers.length > 0) return { ...chosen, contents: [], purposes: [] };
   const ignored = replaceNames ? [] : csr.requested.filter(isNameLabel);
   const unusable = ignored.length === 0 ? '' : ` (cannot use ${ignored.join(', ')})`;
   const fix =
@@ -84,9 +88,11 @@ function givenNames(body: ManualBody, patterns: Resolved['patterns']): readonly 
   const isImplied =
     body.commonName === undefined && first !== '' && isMeantAsCommonName(first, patterns);
   const commonName = isImplied ? first : body.commonName;
-  const altNames = (isImplied ? others : names).map((text) => {
-    return { text, name: valid(readName(text), nameFix(text)) };
-  });
+  const altNames = (isImplied ? others : names)
+    .flatMap((text) => (mayBeOneName(text) ? text.split(/ ?, ?/) : text))
+    .map((text) => {
+      return { text, name: valid(readName(text), nameFix(text)) };
+    });
   if (commonName === undefined) return altNames;
   const name = valid(readCommonName(commonName), 'correct the name');
   return [{ text: commonName, name }, ...altNames];
@@ -106,14 +112,14 @@ function keptNames(
   patterns: Resolved['patterns'],
 ) {
   const fix = 'issue a new one with akamu cert create or akamu cert sign';
-  const { names, contents } = valid(
+  const { names, ...old } = valid(
     attempt('the certificate', () =>
       renewedNames(Buffer.from(der, 'base64'), isImported, patterns),
     ),
     fix,
   );
   if (names.length === 0) throw new BadRequest('the certificate has no names to renew', fix);
-  return { ...chooseNames(csr, names, true), contents };
+  return { ...chooseNames(csr, names, true), ...old };
 }
 
 function valid<T>(reading: Reading<T>, fix: string): T {

@@ -24,7 +24,8 @@ import {
   SIGNED_CERTIFICATE,
 } from './schemas/manual.ts';
 
-type Described<T> = Omit<T, 'commonName' | 'terms'> & LeafContents;
+type Described<T> = Omit<T, 'commonName' | 'terms'> &
+  LeafContents & { readonly added?: readonly string[] };
 
 /** Behind a local proxy everyone seems to be on this host, so these always need credentials. */
 const ACCESS = { method: 'POST', minRole: 'ca_ra', isByCa: true, tokenless: 'never' } as const;
@@ -171,10 +172,12 @@ async function sign(request: Pick<RouteRequest, 'caller' | 'node' | 'server'>, b
 /** Adds the certificate's contents to the core's answer, and what was left out. */
 function describe<T extends ValueOf<'preview-manually'>>(
   answer: T,
-  { csr, command: { identifiers } }: Signing,
+  { csr, oldPurposes, command: { identifiers } }: Signing,
   authorities: Authorities,
 ): Described<T> {
   const { commonName, terms, ...rest } = answer;
   const policy = { ...findAuthority(authorities, answer.ca)!.leafPolicy, ...(terms && { terms }) };
-  return { ...rest, ...describeLeaf(csr, { identifiers, commonName }, policy) };
+  const contents = describeLeaf(csr, { identifiers, commonName }, policy);
+  const added = contents.extendedKeyUsages.filter((name) => !oldPurposes.includes(name));
+  return { ...rest, ...contents, ...(oldPurposes.length > 0 && { added }) };
 }

@@ -27,7 +27,7 @@ const CLIENT = {
 export const CERTIFICATE_QUERY = {
   name: optionalText(
     '*.example.com',
-    'Filter by SAN, or by the common name of an imported certificate. Matches a substring, or the whole value if it contains the wildcard `*`.',
+    'Filter by SAN or common name. Matches a substring, or the whole value if it contains the wildcard `*`.',
     {
       ...NAME,
       doc: "Filter by SAN or common name: a substring, or a pattern such as '*.example.com'.",

@@ -135,9 +135,13 @@ function textOf(certificate: CertificateDetails): string {
   const { serial, state, notBeforeMs, notAfterMs, account, order, ca, key } = certificate;
   const { revokedMs, reason, renewed, profile = null, operator = null, pem } = certificate;
   const since = revokedMs === null ? '' : ` since ${formatTimestamp(revokedMs)}, ${reason}`;
+  // A UPN looks like an email address.
+  const upns =
+    certificate.x509?.sans.flatMap(({ type, value }) => (type === 'upn' ? value : [])) ?? [];
   const head = formatDetails([
     ['serial', serial],
     ['names', shownNames(certificate).join(', ')],
+    ['UPN', upns.join(', ')],
     ['state', `${state}${since}`],
     ['valid', `${formatTimestamp(notBeforeMs)} to ${formatTimestamp(notAfterMs)} UTC`],
     ['renewed', renewed ? `yes${account === IMPORTED ? '' : ' (by the same account)'}` : 'no'],

@@ -1,6 +1,6 @@
 // `cert create`, `cert sign` and `cert renew` for people and workloads, against real nodes.
 
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { join } from 'node:path';
@@ -102,15 +102,26 @@ test('a person, a device and a workload get exactly their names', () =>
       'CN=Jöe Doe',
       'email:j@a.test, othername:UPN:j@a.test, URI:"tag:a.test\\u002c2022:sid"',
     ]);
-    for (const [index, name] of ['jdoe', '00:11:22:AA:BB:CC'].entries()) {
+    for (const [index, name] of ['jdoe', '00:11:22:AA:BB:CC', 'Roe, Ann'].entries()) {
       const { names } = await issued(`${index}.crt`, 'create', name, ...vpn);
-      assert.equal(names, [`CN=${name}`, undefined]);
+      assert.equal(names, [`CN=${name.replace(',', '\\,')}`, undefined]);
     }
     const dotted = await issued('b.crt', 'create', '--common-name', 'j.doe', ...vpn);
     assert.equal(dotted.names, ['CN=j.doe', undefined]);
+    assert.equal((await issued('d.crt', 'create', 'nas, ups', ...EC)).names, [
+      'CN=nas',
+      'DNS:nas, DNS:ups',
+    ]);
     const web = await issued('c.crt', 'create', 'spiffe://a.test/web', '--profile', 'mesh', ...EC);
     assert.equal(web.names, [undefined, 'URI:spiffe://a.test/web']);
-    for (const name of ['JO\u0308E', 'j@a.test', '22:aa', 'spiffe://a.test/*']) {
+    for (const name of [
+      'JO\u0308E',
+      'j@a.test',
+      '22:aa',
+      'spiffe://a.test/*',
+      'UPN:j@a.test',
+      'CN="Jöe Doe"',
+    ]) {
       assert.equal(await found(name), ['manual false'], name);
     }
     const search = await fetch(`${url}/admin/ui/certificates?find=00:11:22:aa:bb:cc`, {
@@ -206,6 +217,26 @@ test('a renewal has the same names and profile, and a new key of the same type',
     );
   }));
 
+test('a renewal replaces the file that it was given, and the key in it or beside it', () =>
+  withNode(async ({ path, cert, issued }) => {
+    await issued('a.crt', 'create', 'jdoe', '--profile', 'vpn', ...EC);
+    await issued('b.pem', 'create', 'jdoe', '--profile', 'vpn', ...EC, '--key-out', path('b.pem'));
+    for (const [file, keyFile] of [
+      ['a.crt', 'a.key'],
+      ['b.pem', 'b.pem'],
+    ] as const) {
+      const before = readFileSync(path(keyFile));
+      assert.match((await cert('renew', path(file))).err, /already exists/);
+      assert.is((await cert('renew', path(file), '--dry-run')).code, 0);
+      assert.is((await cert('renew', path(file), '--force')).code, 0);
+      const key = readFileSync(path(keyFile));
+      assert.not(key.equals(before));
+      assert.ok(
+        new X509Certificate(readFileSync(path(file))).checkPrivateKey(createPrivateKey(key)),
+      );
+    }
+  }));
+
 test('an imported person is renewed only through a profile for people, and then counts as renewed', () =>
   withNode(async ({ issued, refusal, imported, found }) => {
     const cases = [
@@ -229,7 +260,7 @@ test('an imported server is renewed without a profile', () =>
     const bare = await imported('a.pem', '/CN=nas', 'extendedKeyUsage=serverAuth,codeSigning');
     const first = await issued('a.crt', 'renew', bare);
     assert.equal(first.names, ['CN=nas', 'DNS:nas']);
-    assert.match(first.err, /left out +extended key usage codeSigning/);
+    assert.match(first.err, /left out +extended key usage codeSigning\nadded +clientAuth\n/);
     const described = await imported('b.pem', '/CN=Web Server', 'subjectAltName=DNS:b.test');
     assert.match((await issued('b.crt', 'renew', described)).err, /left out +CN "Web Server"/);
     const both = ['subjectAltName=DNS:d.test', 'extendedKeyUsage=serverAuth,clientAuth'];

@@ -11,7 +11,7 @@ import {
   settle,
   writePending,
 } from '../../../../io/files/durable-files.ts';
-import { FileError } from '../../../../io/files/operator-file.ts';
+import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
 import {
@@ -43,10 +43,23 @@ export function outputOf(values: OptionValues, context: Context, name: string) {
     throw new UsageError('--password-file requires --format pkcs12');
   if (!isPem && keyGiven !== undefined)
     throw new UsageError('--key-out does not apply to PKCS#12; use --out');
-  const defaultName = `${name.replace(/[^\p{L}\d.@-]/gu, '_')}.${isPem ? 'crt' : 'p12'}`;
+  const defaultName = `${name.replace(/^[.-]|[^\p{L}\d.@-]/gu, '_')}.${isPem ? 'crt' : 'p12'}`;
   const out = given ?? operatorPath(context, defaultName);
-  const keyOut = isPem ? (keyGiven ?? `${out.replace(/\.(?:crt|cer|pem)$/i, '')}.key`) : undefined;
+  const keyOut = isPem ? (keyGiven ?? `${stemOf(out)}.key`) : undefined;
   return { format, keyType, out, keyOut, passwordFile };
+}
+
+/** The options with which a renewal replaces `file`, and the key in it or beside it. */
+export function replacing(values: OptionValues, file: string): OptionValues {
+  if (values.has('out')) return values;
+  const isPem = (textOption(values, 'format') ?? 'pem') === 'pem';
+  if (!isPem) return new Map([...values, ['out', `${stemOf(file)}.p12`]]);
+  const hasKey = Buffer.from(readFileBytes(file)).includes('PRIVATE KEY-----');
+  return new Map([...(hasKey ? [['key-out', file] as const] : []), ...values, ['out', file]]);
+}
+
+function stemOf(path: string): string {
+  return path.replace(/\.(?:crt|cer|pem)$/i, '');
 }
 
 /** A device that is given PEM in a file named `.der` or `.p12` rejects it without saying why. */
@@ -63,6 +76,7 @@ export function requireFittingName(path: string, format: string): void {
 }
 
 export function requireWritable(path: string, values: OptionValues): void {
+  if (values.has('dry-run')) return;
   const isFile = !existsSync(path) || statSync(path).isFile();
   if (!isFile) throw new FileError(path, 'is not a regular file', 'specify a file name');
   if (existsSync(path) && !values.has('force')) {

@@ -18,6 +18,7 @@ import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
   type OptionValues,
+  operatorPath,
   repeatedOption,
   splitList,
   textOption,
@@ -26,10 +27,13 @@ import {
 import { formatDetails, formatTimestamp } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
 import { newKey, passwordError, toPkcs12 } from '../../ca/authority/leaves/key-bundle.ts';
+import { serialOf } from '../../ca/cli/serial.ts';
 import type { Previewed } from '../api/schemas/manual.ts';
+import { mayBeOneName, shownNames } from '../queries/names.ts';
 import {
   outputOf,
   PKCS12_NAME,
+  replacing,
   requireFittingName,
   requireWritable,
   save,
@@ -73,7 +77,9 @@ export async function renewCertificate(values: OptionValues, context: Context): 
   const request = { ...terms, renews: old.serial };
   if (csr !== undefined) return issueForCsr(values, context, request, csr, server);
   const name = old.commonNames?.at(-1) ?? old.names[0] ?? old.serial;
-  return issueForNewKey(values, context, request, name, { server, keyType: keyTypeIn(old.pem) });
+  const isFile = given !== '-' && serialOf(given) === undefined;
+  const options = isFile ? replacing(values, operatorPath(context, given)) : values;
+  return issueForNewKey(options, context, request, name, { server, keyType: keyTypeIn(old.pem) });
 }
 
 async function issueForCsr(
@@ -170,11 +176,11 @@ function keyTypeIn(pem: string): KeyType | undefined {
   return KEY_TYPES.find((type) => key.ok && type === keyTypeOf(key.value));
 }
 
-/** Commas separate names, but a URI may contain them. */
+/** Commas separate names, but a URI may contain them, and the server decides about "Doe, Jane". */
 function namesOf(values: OptionValues, option: string): readonly string[] {
-  return repeatedOption(values, option).flatMap((text) =>
-    /^URI:/i.test(text) ? text : splitList(text),
-  );
+  return repeatedOption(values, option).flatMap((text) => {
+    return /^URI:/i.test(text) || mayBeOneName(text) ? text : splitList(text);
+  });
 }
 
 /** The options that the commands share. */
@@ -196,13 +202,14 @@ function summaryOf(
 ): string {
   const { serial = null, names, ignored, notBeforeMs, notAfterMs, ca, profile } = certificate;
   // An older server does not send these.
-  const { subject = [], keyUsages = [], extendedKeyUsages = [] } = certificate;
+  const { subject = [], keyUsages = [], extendedKeyUsages = [], added = [] } = certificate;
   return formatDetails([
     ['serial', serial],
-    ['names', names.join(', ')],
+    ['names', shownNames({ names }).join(', ')],
     ['subject', subject.join(', ')],
     ['usages', [...keyUsages, ...extendedKeyUsages].join(', ')],
     ...ignored.map((label, index) => [index === 0 ? 'left out' : '', label] as const),
+    ['added', added.join(', ')],
     ['valid', `${formatTimestamp(notBeforeMs)} to ${formatTimestamp(notAfterMs)} UTC`],
     ['key type', certificate.keyType],
     ['ca', ca],

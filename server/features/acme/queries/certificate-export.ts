@@ -28,7 +28,10 @@ type Column = readonly [title: string, cell: (item: CertificateItem) => string];
 const COLUMNS: readonly Column[] = [
   // A spreadsheet would round a serial number that looks like a number; with colons none does.
   ['serial', ({ serial }) => serial.replace(/..(?=.)/g, '$&:')],
-  ['names', ({ names }) => names.join(' ')],
+  [
+    'names',
+    ({ names }) => names.map((name) => (name.includes(' ') ? `"${name}"` : name)).join(' '),
+  ],
   ['state', ({ state }) => state],
   ['issued', ({ issuedMs }) => timeText(issuedMs)],
   ['not_before', ({ notBeforeMs }) => timeText(notBeforeMs)],

@@ -41,6 +41,7 @@ import type { Inputs } from '../../../api/shape.ts';
 import type { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CERTIFICATE_DETAILS, CERTIFICATE_ITEM } from '../api/schemas/certificates.ts';
 import { clientDetails, matchesClient } from './clients.ts';
+import { withoutType } from './names.ts';
 import { resolveTerms } from './patterns.ts';
 import { type Hit, namedAs, nameHits, queryHits, Renewals } from './renewals.ts';
 import { expiryRange, renewalFilter } from './unrenewed.ts';
@@ -223,7 +224,7 @@ async function sourceOf(reader: Reader, search: CertificateSearch): Promise<read
   ];
   const first =
     name !== undefined
-      ? await resolveTerms(reader, [TERMS.name, TERMS.commonName], name)
+      ? await resolveTerms(reader, [TERMS.name, TERMS.commonName], withoutType(name))
       : { sql: 't.term = ?', values: [exact.shift() ?? TERMS.ends] };
   const rest = exact.map((term) => ({ sql: hasTerm('?'), values: [term] }));
   return [first, ...rest];

@@ -8,11 +8,23 @@ export interface Named {
   readonly isCa?: boolean | undefined;
 }
 
+/** Whether a list of names that an operator typed could also be one person's, such as "Doe, Jane". */
+export function mayBeOneName(text: string): boolean {
+  return text.includes(', ') && !/[.:@]/.test(text);
+}
+
+/** Drops the type from a name that was copied from a command or a list, such as `UPN:…` or `CN="…"`. */
+export function withoutType(text: string): string {
+  return (
+    /^CN="(.+)"$/i.exec(text)?.[1] ?? text.replace(/^(?:(?:DNS|IP|email|URI|UPN):|CN=)(?=.)/i, '')
+  );
+}
+
 /** The common names that are not among the names come first, the holder's before its containers'. */
 export function shownNames({ names, commonNames = [], isCa }: Named): readonly string[] {
   const known = names.map((name) => name.toLowerCase());
   const others = commonNames.filter((name) => !known.includes(name.toLowerCase())).reverse();
   const labeled = others.map((name) => (name.includes(',') ? `CN="${name}"` : `CN=${name}`));
-  const all = [...labeled, ...names];
+  const all = [...labeled, ...names.map((name) => (name.includes(', ') ? `"${name}"` : name))];
   return isCa ? [`${all[0] ?? ''} (CA)`.trimStart(), ...all.slice(1)] : all;
 }

@@ -13,6 +13,9 @@ const PREVIEWED = {
   ignored: s.texts(
     'What the CSR or the renewed certificate has and this one lacks, worded for people.',
   ),
+  added: s.optional(
+    s.texts('For a renewal: the extended key usages that the old certificate lacks.'),
+  ),
   ca: s.text('ID of the issuing CA. After a key change, a dot and a key tag follow the ID.'),
   profile: s.nullable(s.text('Certificate profile.')),
   keyType: s.text('Type of the public key, such as `rsa:2048`.'),

@@ -20,6 +20,8 @@ export interface RenewedNames {
   readonly names: readonly WrittenName[];
   /** Labels for its subject fields and EKUs, which the new certificate has only if its profile does. */
   readonly contents: readonly string[];
+  /** Its EKUs, by name. */
+  readonly purposes: readonly string[];
 }
 
 /** `patterns`: the `allowed_identifiers` of the new certificate's profile. Throws Refusal or DerError. */
@@ -35,15 +37,17 @@ export function renewedNames(
   });
   const eku = findExtension(extensions, 'extKeyUsage');
   const purposes = eku ? [...readPurposes(eku.value)] : [];
+  const purposeNames = purposes.map(oidName);
   const contents = [
     ...subjectFields(readDer(subject, TAG.sequence, 'the subject')).map(subjectLabel),
-    ...purposes.map(oidName).map(purposeLabel),
+    ...purposeNames.map(purposeLabel),
   ];
   // Active Directory has a common name for each container. The holder's comes last.
   const text = commonNamesOf(subject, 'the subject').at(-1);
-  if (text === undefined) return { names: altNames, contents };
+  const old = { contents, purposes: purposeNames };
+  if (text === undefined) return { names: altNames, ...old };
   const ofServer = isImported ? serverNames(text, altNames, purposes, patterns) : undefined;
-  return { names: ofServer ?? [toWritten({ type: 'cn', text }), ...altNames], contents };
+  return { names: ofServer ?? [toWritten({ type: 'cn', text }), ...altNames], ...old };
 }
 
 /**
