@@ -71,7 +71,7 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: stri
     'ca: intermediate renewed': 'renewed the intermediate of CA {id}',
     'ca: chain changed': 'changed the chain of CA {id}',
     'ca: new intermediate key added': 'added a new key to CA {id}',
-    'ca: intermediate revoked': 'revoked the intermediate {serial} of CA {id}',
+    'ca: intermediate revoked': 'revoked the intermediate or subordinate {serial} of CA {id}',
     'ca: subordinate CA signed': 'signed the subordinate CA {subject} with serial {serial}',
     'ca: change withdrawn': 'withdrew the CA {type} {record}',
     'ca: key exported': 'exported the CA key to the {to} {file}',

@@ -1,7 +1,7 @@
 // `akamu ca sign` on a real server, with OpenSSL as the subordinate CA and as its clients.
 
 import { X509Certificate } from 'node:crypto';
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -13,6 +13,8 @@ import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { openTestbed } from '../../../../tools/rig/testbed.ts';
 import type { Context } from '../../../cli/command.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
+import { sentenceParts } from '../../audit/sentences.ts';
+import { constraintsQuestion } from '../../cluster/cli/questions.ts';
 
 const testbed = await openTestbed();
 /** Each test has its own. */
@@ -133,6 +135,70 @@ test('a refusal, a dry run and a declined question record and print nothing', as
   assert.match(await refusal('@sub.csr'), 'needs a running server');
 });
 
+test('--out is checked before anything is signed', async () => {
+  await node.start();
+  request('sub');
+  for (const [file, reason] of [
+    ['@sub.key', 'already exists'],
+    ['@missing/sub.pem', 'directory is missing'],
+    ['@sub.der', 'the output is PEM'],
+    ['-', 'not a regular file'],
+  ] as const) {
+    assert.match(await refusal(`@sub.csr --out ${file}`), reason, file);
+  }
+  await run('ca sign @sub.csr --out @sub.pem --dry-run');
+  assert.equal(await states(), []);
+  const { out, text } = await run('ca sign @sub.csr --out @sub.pem');
+  assert.is(out, '');
+  assert.match(text, `serial ${serialIn('sub.pem')}`);
+  const { chainPem } = await json('ca sign @sub.csr --out @sub.pem --force');
+  assert.is(read('sub.pem'), chainPem);
+});
+
+test('a certificate that cannot be recorded or delivered is an error that names it', async () => {
+  await node.start();
+  request('sub');
+  const blocksFile = async () => {
+    mkdirSync(pki.path('sub.pem.new'));
+    return 'yes';
+  };
+  for (const [option, context] of [
+    ['--yes', { isRead: () => false }],
+    ['--json', { isRead: () => false }],
+    ['--out @sub.pem', { prompt: blocksFile }],
+  ] as const) {
+    const { text } = await run(`ca sign @sub.csr ${option}`, 1, context);
+    const { serial } = (await json('ca show')).subordinates.at(-1);
+    assert.match(text, `${serial} was recorded`, option);
+  }
+  const stopsServer = async () => {
+    await node.stop();
+    return 'yes';
+  };
+  const { out, text } = await run('ca sign @sub.csr', 1, { prompt: stopsServer });
+  assert.is(out, '');
+  assert.match(text, /certificate [\da-f]+ was discarded/);
+});
+
+test('--name-constraints accepts the same lists as akamu init', async () => {
+  await node.start();
+  request('sub');
+  const hosts = (count: number) => Array.from({ length: count }, (_, at) => `h${at}.test`).join();
+  for (const list of [
+    'A.test;10.0.0.0/8',
+    'a.test,10.0.0.1/8',
+    'a.test,::ffff:10.0.0.0/104',
+    'a.test,bücher.test',
+    'a.test,xn--bcher-kva.test',
+    'a.test,none',
+    `a.test,${hosts(63)}`,
+    `a.test,${hosts(64)}`,
+  ]) {
+    const isValid = 'value' in constraintsQuestion('a.test').read(list);
+    await run(`ca sign @sub.csr --dry-run --name-constraints ${list}`, isValid ? 0 : 2);
+  }
+});
+
 test("it stays within the root's constraints, and a CA that is its own root first needs an intermediate", async () => {
   const limits =
     'permitted;DNS:example.com,permitted;email:example.com,permitted;IP:10.0.0.0/255.255.0.0';
@@ -232,6 +298,8 @@ test('its revocation survives a renewal, later CRLs and a restore, and sticks to
   const { text } = await run(`ca root-list --revoke ${serial.slice(0, 12)}`);
   assert.match(text, `breaks every chain through the subordinate CA ${serial}`);
   assert.not.match(text, 'not a known');
+  const event = { event: 'ca: intermediate revoked', id: 'default', serial };
+  assert.match(sentenceParts(event).join(''), 'subordinate');
   await run('ca renew --new-key');
   await run('ca root-list');
   await node.stop();

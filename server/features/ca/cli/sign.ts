@@ -1,7 +1,10 @@
 // `akamu ca sign`: signs a subordinate CA with the root key.
 // Invariant: the root key signs only after the server's checks and the plan, and the certificate is
-// printed only once the server has recorded it.
+// handed out only once the server has recorded it.
 
+import { setImmediate } from 'node:timers/promises';
+import { errorMessage } from '../../../../core/lib/errors.ts';
+import { settle, writePending } from '../../../../io/files/durable-files.ts';
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { type CertificatePlan, formatSubject } from '../../../../io/pki/x509/certificate.ts';
@@ -12,6 +15,7 @@ import { type Context, type OptionValues, textOption, UsageError } from '../../.
 import { formatDetails } from '../../../cli/search-results.ts';
 import { show } from '../../../cli/server-command.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
+import { requireFittingName, requireWritable } from '../../acme/cli/manual-files.ts';
 import { leadsToOldRoot } from '../authority/chain/chain.ts';
 import { chainLimits } from '../authority/chain/limits.ts';
 import { CSR_LABEL } from '../authority/changes/external-parent.ts';
@@ -31,6 +35,13 @@ import { type CaSession, openSession, selectCa } from './session.ts';
 
 const MAX_DAYS = 36_500;
 const MAX_PATH_LENGTH = 10;
+/** As for the setting `name_constraints`. */
+const MAX_CONSTRAINTS = 64;
+
+interface SignedSubordinate extends Omit<SubordinateDetails, 'state'> {
+  readonly ca: string;
+  readonly chainPem: string;
+}
 
 export async function signSubordinate(values: OptionValues, context: Context): Promise<void> {
   const days = numberOption(values, 'days', 1, MAX_DAYS);
@@ -38,7 +49,13 @@ export async function signSubordinate(values: OptionValues, context: Context): P
   const names = namesOption(values);
   const file = textOption(values, 'CSR')!;
   const request = readRequest(readFileBytes(file));
-  if (!request.ok) throw new FileError(file, request.reason, "use the subordinate CA's own CSR");
+  if (!request.ok)
+    throw new FileError(file, request.reason, 'create a new CSR on the subordinate CA');
+  const out = textOption(values, 'out');
+  if (out !== undefined) {
+    requireFittingName(out, 'pem');
+    requireWritable(out, values);
+  }
 
   const session = await openSession(await selectCa(values, context));
   const { config, ca, history, caContext } = session;
@@ -55,12 +72,51 @@ export async function signSubordinate(values: OptionValues, context: Context): P
 
   const certificate = signed(plan, ceremony.root);
   const pem = toPem('CERTIFICATE', certificate.der);
-  await callRoute(config, 'POST /admin/ca/{ca}/subordinates', { ca: ca.id, pem }, 'changed');
   const parents = signerChain(ceremony).map(({ der }) => toPem('CERTIFICATE', der));
   const chainPem = pem + parents.join('');
-  const answer = { ca: ca.id, ...summarize(certificate.der)!, ...limitsOf(certificate), pem };
-  show(values, context, { ...answer, chainPem }, summaryText, context.stderr);
+  const details = { ...summarize(certificate.der)!, ...limitsOf(certificate) };
+  const subordinate = { ca: ca.id, ...details, pem, chainPem };
+  await recordOnServer(session, subordinate);
+  await deliver(session, subordinate, out);
+}
+
+/** The server may have stored the record even though the request failed. */
+async function recordOnServer(
+  { config }: CaSession,
+  { ca, serial, pem }: SignedSubordinate,
+): Promise<void> {
+  try {
+    await callRoute(config, 'POST /admin/ca/{ca}/subordinates', { ca, pem }, 'changed');
+  } catch (error) {
+    throw new CaError(
+      `${errorMessage(error)}. The certificate ${serial} was discarded; if akamu ca show lists it ` +
+        'anyway, signing again replaces it',
+      { cause: error },
+    );
+  }
+}
+
+async function deliver(
+  { values, context }: CaSession,
+  subordinate: SignedSubordinate,
+  out: string | undefined,
+): Promise<void> {
+  const { ca, serial, chainPem } = subordinate;
+  const fix = `the certificate ${serial} was recorded, so get it with: akamu ca show --ca ${ca} --json`;
+  if (out !== undefined) {
+    try {
+      writePending({ path: out, content: chainPem, mode: 0o644 });
+      settle(out);
+    } catch (error) {
+      throw new CaError(`${errorMessage(error)}; ${fix}`, { cause: error });
+    }
+  }
+  show(values, context, subordinate, (shown) => summaryText(shown, out), context.stderr);
+  if (out !== undefined) return;
   if (!values.has('json')) context.print(chainPem);
+  // A stream reports a failed write asynchronously.
+  await setImmediate();
+  if (!context.isRead()) throw new CaError(`cannot write to standard output; ${fix}`);
 }
 
 function planOf(
@@ -95,13 +151,14 @@ function planOf(
   return { steps, risks: risks.filter((risk) => risk !== false) };
 }
 
-function summaryText(details: Omit<SubordinateDetails, 'state'>): string {
+function summaryText(details: SignedSubordinate, out: string | undefined): string {
   return formatDetails([
     ['subject', details.subject],
     ['serial', details.serial],
     ['expires', formatDate(details.notAfterMs)],
     ['names', permittedText(details)],
     ['path length', String(details.pathLength)],
+    ['certificate', out ?? null],
   ]);
 }
 
@@ -117,8 +174,13 @@ function namesOption(values: OptionValues): readonly string[] | undefined {
   const text = textOption(values, 'name-constraints')?.trim().toLowerCase();
   if (text === undefined) return undefined;
   if (text === 'none') return [];
-  const names = [...new Set(text.split(/[\s,]+/).filter((name) => name !== ''))];
+  const names = [...new Set(text.split(/[\s,;]+/).filter((name) => name !== ''))];
   if (names.length === 0) throw new UsageError('--name-constraints needs a list, or "none"');
+  if (names.length > MAX_CONSTRAINTS) {
+    throw new UsageError(
+      `--name-constraints takes at most ${MAX_CONSTRAINTS} entries; list parent domains`,
+    );
+  }
   for (const name of names) {
     const error = checkFormat('name-or-network', name);
     if (error === undefined) continue;

@@ -1,6 +1,6 @@
 // The certificate of a subordinate CA, which the root key signs for others to run.
-// Invariant: of the CSR, only the subject and the key count, and the certificate claims nothing
-// that the root's own chain forbids.
+// Invariant: of the CSR, only the subject and the key count, and the lifetime and the path length
+// stay within those of the root's own chain.
 // Never here: checking the subject and the key against the cluster's (subordinates/request.ts).
 
 import { equalBytes } from '../../../../../core/lib/bytes.ts';

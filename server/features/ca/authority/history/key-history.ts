@@ -20,7 +20,6 @@ import {
   newRecords,
 } from '../../../../../core/features/ca/records.ts';
 import { type KeyStanding, keyStandings } from '../../../../../core/features/ca/standing.ts';
-import { Subordinates } from '../../../../../core/features/ca/subordinates.ts';
 import { toBase64Url, toHex } from '../../../../../core/lib/bytes.ts';
 import { type Certificate, isSelfIssued } from '../../../../../io/pki/x509/certificate.ts';
 import { subjectKeyId } from '../../../../../io/pki/x509/issuer.ts';
@@ -138,10 +137,7 @@ export function buildKeyHistory(
     retiredRoots: certificates.filter((each) => isSelfIssued(each) && isRevoked(each)),
     records,
     crls,
-    subordinates: subordinatesUnder(
-      certificates,
-      new Subordinates(history.subordinates, revocations),
-    ),
+    subordinates: subordinatesUnder(certificates, history.subordinates, revocations),
   };
 }
 

@@ -2,9 +2,10 @@
 // Invariant: a record counts only if a parent of this CA has signed its certificate.
 // Never here: deciding their state (core/features/ca/subordinates.ts).
 
-import type {
-  Subordinate,
-  SubordinateState,
+import type { CaRevocation } from '../../../../../core/features/ca/records.ts';
+import {
+  type Subordinate,
+  type SubordinateState,
   Subordinates,
 } from '../../../../../core/features/ca/subordinates.ts';
 import { type Certificate, isSelfIssued } from '../../../../../io/pki/x509/certificate.ts';
@@ -37,16 +38,24 @@ export function isSubordinateOf(certificate: Certificate, parent: Certificate): 
   return reading.ok && reading.value;
 }
 
-/** Those that one of `parents` has signed, oldest first. */
+/** Those that one of `parents` has signed, oldest first. No other record can replace them. */
 export function subordinatesUnder(
   parents: readonly Certificate[],
-  subordinates: Subordinates,
+  records: readonly Subordinate[],
+  revocations: readonly CaRevocation[],
 ): readonly SubordinateCa[] {
-  return subordinates.all.flatMap((record) => {
+  const certificates = new Map<Subordinate, Certificate>();
+  for (const record of records) {
     const parent = parents.find((each) => keyHash(each) === record.parent);
-    const [certificate] = parent ? readableCertificates(record) : [];
-    if (!parent || !certificate || !isSubordinateOf(certificate, parent)) return [];
-    const state = (nowMs: number) => subordinates.state(record, nowMs);
-    return [{ record, certificate, state, isKeyRevoked: subordinates.isKeyRevoked(record.key) }];
-  });
+    if (parent === undefined) continue;
+    const [certificate] = readableCertificates(record);
+    if (certificate && isSubordinateOf(certificate, parent)) certificates.set(record, certificate);
+  }
+  const subordinates = new Subordinates([...certificates.keys()], revocations);
+  return subordinates.all.map((record) => ({
+    record,
+    certificate: certificates.get(record)!,
+    state: (nowMs) => subordinates.state(record, nowMs),
+    isKeyRevoked: subordinates.isKeyRevoked(record.key),
+  }));
 }
