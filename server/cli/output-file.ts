@@ -1,0 +1,39 @@
+// Checks the file for a certificate before anything is signed.
+// Invariant: a file that exists is replaced only with --force.
+
+import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { pendingPath } from '../../io/files/durable-files.ts';
+import { FileError } from '../../io/files/operator-file.ts';
+import type { OptionValues } from './command.ts';
+
+const PKCS12_NAME = /\.(?:p12|pfx)$/i;
+
+/** A device that is given PEM in a file named `.der` or `.p12` rejects it without saying why. */
+export function requireFittingName(path: string, format: string): void {
+  if (format !== 'pem') return;
+  const reason = 'the output is PEM, but this extension means another format';
+  if (PKCS12_NAME.test(path)) {
+    const fix = 'use .crt; PKCS#12 includes the key, so it needs akamu cert create --format pkcs12';
+    throw new FileError(path, reason, fix);
+  }
+  if (/\.(?:der|p7b|jks)$/i.test(path)) {
+    throw new FileError(path, reason, 'use .pem, then convert the file with openssl or keytool');
+  }
+}
+
+export function requireWritable(path: string, values: OptionValues): void {
+  const isFile = !existsSync(path) || statSync(path).isFile();
+  if (!isFile) throw new FileError(path, 'is not a regular file', 'specify a file name');
+  if (existsSync(path) && !values.has('force')) {
+    throw new FileError(path, 'already exists', 'choose another name, or pass --force');
+  }
+  if (existsSync(pendingPath(path))) {
+    throw new FileError(pendingPath(path), 'is in the way of a temporary file', 'move it');
+  }
+  try {
+    accessSync(dirname(path), constants.W_OK);
+  } catch {
+    throw new FileError(path, 'its directory is missing or not writable', 'choose another path');
+  }
+}
