@@ -1,13 +1,15 @@
-// Checks the file for a certificate before anything is signed.
+// Checks the file for a certificate before anything is signed, and standard output afterwards.
 // Invariant: a file that exists is replaced only with --force.
 
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { pendingPath } from '../../io/files/durable-files.ts';
 import { FileError } from '../../io/files/operator-file.ts';
-import type { OptionValues } from './command.ts';
+import { OperatorError } from '../../io/operator-error.ts';
+import type { Context, OptionValues } from './command.ts';
 
-const PKCS12_NAME = /\.(?:p12|pfx)$/i;
+export const PKCS12_NAME = /\.(?:p12|pfx)$/i;
 
 /** A device that is given PEM in a file named `.der` or `.p12` rejects it without saying why. */
 export function requireFittingName(path: string, format: string): void {
@@ -23,6 +25,7 @@ export function requireFittingName(path: string, format: string): void {
 }
 
 export function requireWritable(path: string, values: OptionValues): void {
+  if (values.has('dry-run')) return;
   const isFile = !existsSync(path) || statSync(path).isFile();
   if (!isFile) throw new FileError(path, 'is not a regular file', 'specify a file name');
   if (existsSync(path) && !values.has('force')) {
@@ -36,4 +39,11 @@ export function requireWritable(path: string, values: OptionValues): void {
   } catch {
     throw new FileError(path, 'its directory is missing or not writable', 'choose another path');
   }
+}
+
+/** Throws if standard output was closed or full. `fix` says how to get what was printed. */
+export async function requirePrinted(context: Context, fix: string): Promise<void> {
+  // A stream reports a failed write asynchronously.
+  await setImmediate();
+  if (!context.isRead()) throw new OperatorError(`cannot write to standard output; ${fix}`);
 }

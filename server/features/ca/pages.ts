@@ -107,9 +107,9 @@ function subordinatesSection(
     pemLink('Download', `${each.serial}.pem`, each.pem),
   ]);
   const columns = [
-    ['Subject', 'wide'],
+    ['Subject', 'wrap'],
     'Status',
-    ['Names', 'cut'],
+    ['Names', 'wrap'],
     'Path length',
     'Expires',
     'Certificate',

@@ -83,6 +83,7 @@ async function toolsOf(start: Parameters<Parameters<typeof withMembers>[0]>[0], 
   };
   return {
     url: node.url,
+    env,
     api: anonymous.as(token),
     path,
     cert,
@@ -189,6 +190,14 @@ test("a certificate with an operator's name does not log in as that operator", (
       }).on('error', reject);
     });
     assert.is(status, 401);
+  }));
+
+test('a certificate that cannot be printed is an error that says how to get it', () =>
+  withNode(async ({ env, csr }) => {
+    const args = ['cert', 'sign', csr('a.csr', '/CN=a.test')];
+    const { code, err } = await runCommand(args, { env, isRead: () => false });
+    assert.is(code, 1);
+    assert.match(err, /cannot write to standard output;.*akamu\s+cert\s+show\s+\w+/s);
   }));
 
 test('a renewal has the same names and profile, and a new key of the same type', () =>

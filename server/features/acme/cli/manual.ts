@@ -24,20 +24,19 @@ import {
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
+import {
+  PKCS12_NAME,
+  requireFittingName,
+  requirePrinted,
+  requireWritable,
+} from '../../../cli/output-file.ts';
 import { formatDetails, formatTimestamp } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
 import { newKey, passwordError, toPkcs12 } from '../../ca/authority/leaves/key-bundle.ts';
 import { serialOf } from '../../ca/cli/serial.ts';
 import type { Previewed } from '../api/schemas/manual.ts';
 import { mayBeOneName, shownNames } from '../queries/names.ts';
-import {
-  outputOf,
-  PKCS12_NAME,
-  replacing,
-  requireFittingName,
-  requireWritable,
-  save,
-} from './manual-files.ts';
+import { outputOf, replacing, save } from './manual-files.ts';
 import { certificateNamedBy } from './serial.ts';
 
 /** A request without its CSR. */
@@ -108,7 +107,9 @@ async function issueForCsr(
     (shown) => summaryOf(shown, [['certificate', out]]),
     context.stderr,
   );
-  if (out === undefined && !values.has('json')) context.print(signed.chainPem);
+  if (out !== undefined) return;
+  if (!values.has('json')) context.print(signed.chainPem);
+  await requirePrinted(context, `get the certificate with: akamu cert show ${signed.serial}`);
 }
 
 /** `name` gives the default file names. */

@@ -2,7 +2,6 @@
 // Invariant: the root key signs only after the server's checks and the plan, and the certificate is
 // handed out only once the server has recorded it.
 
-import { setImmediate } from 'node:timers/promises';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import { settle, writePending } from '../../../../io/files/durable-files.ts';
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
@@ -12,7 +11,7 @@ import { summarize } from '../../../../io/pki/x509/summary.ts';
 import { formatDate, quote } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
-import { requireFittingName, requireWritable } from '../../../cli/output-file.ts';
+import { requireFittingName, requirePrinted, requireWritable } from '../../../cli/output-file.ts';
 import { formatDetails } from '../../../cli/search-results.ts';
 import { show } from '../../../cli/server-command.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
@@ -27,6 +26,7 @@ import {
   signerChain,
 } from '../authority/changes/subordinate.ts';
 import { CaError } from '../authority/config.ts';
+import { MAX_CONSTRAINTS } from '../settings/cas.ts';
 import { limitsOf, permittedText, type SubordinateDetails } from '../subordinates/queries.ts';
 import { readRequest } from '../subordinates/request.ts';
 import { approve, type Plan } from './plan.ts';
@@ -35,8 +35,6 @@ import { type CaSession, openSession, selectCa } from './session.ts';
 
 const MAX_DAYS = 36_500;
 const MAX_PATH_LENGTH = 10;
-/** As for the setting `name_constraints`. */
-const MAX_CONSTRAINTS = 64;
 
 interface SignedSubordinate extends Omit<SubordinateDetails, 'state'> {
   readonly ca: string;
@@ -114,9 +112,7 @@ async function deliver(
   show(values, context, subordinate, (shown) => summaryText(shown, out), context.stderr);
   if (out !== undefined) return;
   if (!values.has('json')) context.print(chainPem);
-  // A stream reports a failed write asynchronously.
-  await setImmediate();
-  if (!context.isRead()) throw new CaError(`cannot write to standard output; ${fix}`);
+  await requirePrinted(context, fix);
 }
 
 function planOf(

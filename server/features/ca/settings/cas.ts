@@ -22,6 +22,9 @@ import {
 import { RUST_SETTINGS } from './rust.ts';
 import { usageWarnings } from './usages.ts';
 
+/** The most entries in `name_constraints`. */
+export const MAX_CONSTRAINTS = 64;
+
 export const SECRET_FILE_NAME = 'cluster-secret.pem';
 
 const CA = {
@@ -209,7 +212,7 @@ const CA = {
     scope: 'node',
     format: 'name-or-network',
     min: 0,
-    max: 64,
+    max: MAX_CONSTRAINTS,
     default: [],
     example: ['example.com', '10.0.0.0/8'],
     doc:

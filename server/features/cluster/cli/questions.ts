@@ -14,6 +14,7 @@ import { type OptionValues, textOption } from '../../../cli/command.ts';
 import { checkFormat, type FormatError } from '../../../config/setting/format.ts';
 import { RESERVED_PORTS } from '../../../config/starter.ts';
 import type { Machine } from '../../../host/machine.ts';
+import { MAX_CONSTRAINTS } from '../../ca/settings/cas.ts';
 
 export interface Question<T> {
   readonly text: string;
@@ -24,8 +25,6 @@ export interface Question<T> {
 
 /** Names in certificates have 64 characters at most, and " CA" takes three. */
 const MAX_DOMAIN_LENGTH = 61;
-/** As for the setting `name_constraints`. */
-const MAX_CONSTRAINTS = 64;
 const NONE = 'none';
 
 export const CLUSTER_QUESTION: Question<boolean> = {
