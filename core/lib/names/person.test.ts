@@ -53,6 +53,7 @@ test('every spelling of a host in a common name is seen as that host', () => {
     ['*.example.com', '*.example.com'],
     ['c*.example.com', '*.example.com'],
     ['www.bücher.example.com', '*.example.com'],
+    ['☃.example.com', '*.example.com'],
     ['0011.2233.4455', '0011.2233.4455'],
     ['192.0.2.1.', '192.0.2.1'],
     ['[2001:DB8:0::1]', '2001:db8::1'],

@@ -48,7 +48,7 @@ export function hostInCommonName(value: string): Identifier | undefined {
   const address = readIpAddress(text.replace(/^\[(.*)\]$/, '$1'));
   if (address.ok) return address.value;
   const labels = text.split('.');
-  const isLabel = (label: string): boolean => /^[\p{L}\p{M}\p{N}_*-]+$/u.test(label);
+  const isLabel = (label: string): boolean => /^(?:[\w*-]|\P{ASCII})+$/u.test(label);
   if (labels.length < 2 || !labels.every(isLabel)) return undefined;
   const odd = labels.findLastIndex((label) => !/^[\w-]+$/.test(label));
   return { type: 'dns', value: (odd < 0 ? labels : ['*', ...labels.slice(odd + 1)]).join('.') };

@@ -27,7 +27,12 @@ function person(seq: number, more: Partial<Sample> = {}) {
 
 function profile(purpose: DottedOid, allowedAccounts: readonly string[] = []): Profile {
   const terms = { ca: CA.id, purposes: [purpose] };
-  return { terms, allowedBindings: [], allowedAccounts } as unknown as Profile;
+  return {
+    terms,
+    allowedIdentifiers: [],
+    allowedBindings: [],
+    allowedAccounts,
+  } as unknown as Profile;
 }
 
 function imposing(name: string): Partial<Policy> {
@@ -79,6 +84,7 @@ onEachDatabase('open client certificates', {
       ['mesh', profile(OID.clientAuth)],
       ['any', profile(OID.anyExtendedKeyUsage)],
       ['vpn', profile(OID.clientAuth, ['manual'])],
+      ['people', { ...profile(OID.clientAuth), allowedIdentifiers: ['cn:.+'] }],
     ]);
     const details = async (changes: Partial<Policy>) => {
       const findings = await run(database, { profiles, ...changes });

@@ -62,6 +62,7 @@ test('every node lists a subordinate CA, and warns until it is replaced or revok
 
     assert.equal(await findingsAfter(59), []);
     const [first] = await findingsAfter(61);
+    assert.is(first!.code, 'subordinate-ca-expiring');
     assert.is(first!.command, 'akamu ca sign CSR --name-constraints none');
     assert.match((await findingsAfter(91))[0]!.message, 'expired on');
     assert.equal(await findingsAfter(121), []);
