@@ -96,7 +96,7 @@ async function toolsOf(start: Parameters<Parameters<typeof withMembers>[0]>[0], 
 }
 
 test('a person, a device and a workload get exactly their names', () =>
-  withNode(async ({ url, issued, found }) => {
+  withNode(async ({ url, env, issued, found }) => {
     const vpn = ['--profile', 'vpn', ...EC];
     const sans = ['j@a.test', 'UPN:j@a.test', 'URI:tag:a.test,2022:sid'];
     assert.equal((await issued('a.crt', 'create', 'Jöe Doe', ...sans, ...vpn)).names, [
@@ -125,10 +125,10 @@ test('a person, a device and a workload get exactly their names', () =>
     ]) {
       assert.equal(await found(name), ['manual false'], name);
     }
-    const search = await fetch(`${url}/admin/ui/certificates?find=00:11:22:aa:bb:cc`, {
-      redirect: 'manual',
-    });
-    assert.match(search.headers.get('location')!, '?name=00%3A11');
+    const headers = { Authorization: `Bearer ${env.AKAMU_TOKEN}` };
+    const page = await fetch(`${url}/admin/ui/certificates?find=00:11:22:aa:bb:cc`, { headers });
+    const [, pattern] = /name=([^"]+)">search for it/.exec(await page.text())!;
+    assert.equal(await found(pattern!), ['manual false']);
   }));
 
 test('a mistake in a name is refused with its fix', () =>

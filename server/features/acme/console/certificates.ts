@@ -90,7 +90,7 @@ export function certificatesPage(found: CertificateList, viewer: Viewer, caList?
   const actions = html`${exportLink(query)} ${manualDialogs(cas, viewer)}`;
   return html`${heading('Certificates', { actions })}
 ${filters(query)}
-${totalOf(found)}
+${totalOf(found)}${found.items.length === 0 ? macAddressHint(query) : undefined}
 ${results}`;
 }
 
@@ -104,6 +104,14 @@ function totalOf({ items, total }: CertificateList): Html | undefined {
   const shown = items.length < total.count ? ` · ${number(items.length)} on this page` : '';
   const cap = ` · Counting stopped early. An export holds at most ${number(MAX_EXPORTED)}.`;
   return html`<p class="total"><b>${all}</b>${shown}${total.isCapped ? cap : undefined}</p>`;
+}
+
+/** The search field takes a MAC address for the start of a serial number. */
+function macAddressHint(query: URLSearchParams): Html | undefined {
+  const digits = query.get('serial') ?? '';
+  if (!/^[0-9a-f]{12}$/.test(digits)) return undefined;
+  const pattern = digits.replace(/../g, '*$&');
+  return html`<p class="note">If that is a MAC address, <a href="${UI}/certificates?name=${pattern}">search for it as a name</a>.</p>`;
 }
 
 function exportLink(query: URLSearchParams): Html {

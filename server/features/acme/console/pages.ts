@@ -55,8 +55,6 @@ export const ACME_PAGES: readonly ConsolePage[] = [
 
 /** Searches by serial number, key or account if the text looks like one, and else by name. */
 function searchQuery(text: string): Record<string, string> {
-  // A MAC address is a device's common name.
-  if (/^(?:[0-9a-f]{2}:){5}[0-9a-f]{2}$/i.test(text)) return { name: text };
   const serial = normalizeSerial(text);
   if (serial !== undefined) return { serial };
   if (/^[\w-]{43}$/.test(text)) return { key: text };
