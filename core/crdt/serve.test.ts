@@ -4,7 +4,7 @@ import { SCHEMA } from '../modules.ts';
 import { type Delta, decodeDelta, encodeDelta, type SyncRequest } from './delta.ts';
 import type { StoredRecord } from './record.ts';
 import { emptyReplica } from './replica.ts';
-import { serve } from './serve.ts';
+import { asPartial, serve } from './serve.ts';
 import type { View } from './view.ts';
 
 const STATE = { ...emptyReplica(SCHEMA, 'b.1', 'boot'), seen: new Map([['a.1', 40]]) };
@@ -74,6 +74,19 @@ for (const kind of ['zzz', 'account']) {
 test('serving terminates even if more records share a dot than fit on a page', () => {
   const records = Array.from({ length: 300 }, (_, i) => record('zzz', `r${i}`, 7));
   assert.ok(fetched(records, 2).length >= 16);
+});
+
+test('a transfer does not start over if its last delta has to be sent as a partial one', () => {
+  const view = viewOf([1, 2, 3].map((seq) => record('zzz', `r${seq}`, seq)));
+  const request = { origin: null, vector: new Map(), chain: 'c', scan: null, clockMs: 0 };
+  const after = (cursor: Delta['next']): Delta => {
+    return serve(STATE, view, { ...request, cursor }, { records: 2, bytes: 1_000_000 });
+  };
+  const last = after(after(null).next);
+  assert.ok(last.complete);
+  const { records, complete } = after(asPartial(STATE, last).next);
+  assert.equal(records, []);
+  assert.equal(complete, last.complete);
 });
 
 test.run();

@@ -135,6 +135,13 @@ function answerRepair(
   return { records: [...batch.records, ...records], repair: { kind: 'fetched', count } };
 }
 
+/** The delta as a partial one. A transfer continues after it, even if it was the last. */
+export function asPartial(state: ReplicaState, delta: Delta): Delta {
+  const { since } = delta;
+  const next = delta.next ?? (since && carryOver(state, pastEverything(state), since));
+  return { ...delta, next, complete: null };
+}
+
 /** True if a node has seen only its own writes. */
 export function isNewcomer(node: string, vector: VersionVector): boolean {
   for (const origin of vector.keys()) if (nodeOf(origin) !== node) return false;
@@ -271,6 +278,10 @@ function takeUrgent(
 /** The cursor after a complete delta, for a requester that has to finish a key scan first. */
 function endOf(state: ReplicaState, request: SyncRequest): Cursor | null {
   if (request.scan === null && coversAll(request.vector, state.gcWatermark)) return null;
+  return pastEverything(state);
+}
+
+function pastEverything(state: ReplicaState): Cursor {
   const all = storedVector(state);
   return { boot: state.boot, generation: state.generation, bulk: all, urgent: all };
 }

@@ -158,7 +158,12 @@ export function respondToRequest(
     seen && isNewcomer(peer, seen) ? sessions.bulkLimits(store.startedMs) : sessions.limits;
   const served = piggyback === undefined ? request : { ...request, scan: null, repair: undefined };
   const limits = piggyback === undefined ? usual : smaller(sessions.limits, piggyback);
-  const delta = withoutInvalid(out, sessions, serve(store.snapshot, viewOf(store), served, limits));
+  const delta = withoutInvalid(
+    store.snapshot,
+    out,
+    sessions,
+    serve(store.snapshot, viewOf(store), served, limits),
+  );
   if (request.cursor !== null) markCursor(store, out, request.cursor, delta);
   if (served.repair !== undefined) sessions.repairs.requested(store, out);
   const protocol = protocolOfRequest(json);
@@ -257,7 +262,7 @@ function pushFor(
 ): Delta {
   const request = { origin: null, vector, cursor: null, chain: '', scan: null, clockMs: 0 };
   const delta = serve(store.snapshot, viewOf(store), request, sessions.limits);
-  return withoutCheckpoint(withoutInvalid(out, sessions, delta));
+  return withoutCheckpoint(withoutInvalid(store.snapshot, out, sessions, delta));
 }
 
 /** A delta with only the record of one node; null if there is none yet. */
@@ -282,7 +287,7 @@ function nodeRecordDelta(
     records: [record],
     since: null,
   };
-  return encodeDelta(withoutInvalid(out, merger, delta));
+  return encodeDelta(withoutInvalid(store.snapshot, out, merger, delta));
 }
 
 function smaller(a: DeltaLimits, b: DeltaLimits): DeltaLimits {

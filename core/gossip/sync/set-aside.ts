@@ -7,6 +7,8 @@ import type { Delta } from '../../crdt/delta.ts';
 import { digestAfter } from '../../crdt/digest-state.ts';
 import { manifestAfter } from '../../crdt/manifest.ts';
 import { keyOf, keyText, type RecordKey } from '../../crdt/record.ts';
+import type { ReplicaState } from '../../crdt/replica.ts';
+import { asPartial } from '../../crdt/serve.ts';
 import { dotText } from '../../crdt/version-vector.ts';
 import type { RecordReader } from '../contract.ts';
 import type { Effects } from '../effects.ts';
@@ -16,17 +18,21 @@ import type { Merger } from './merge.ts';
 export const SET_ASIDE = 'replica.invalid';
 
 /** The delta without its invalid records, which are queued to be set aside. */
-export function withoutInvalid(out: Effects, { check }: Merger, delta: Delta): Delta {
+export function withoutInvalid(
+  state: ReplicaState,
+  out: Effects,
+  { check }: Merger,
+  delta: Delta,
+): Delta {
   const all = [...delta.records, ...(delta.scan?.records ?? [])];
   const invalid = new Set(all.filter((record) => check.invalidPart(record) !== undefined));
   if (invalid.size === 0) return delta;
   for (const record of invalid)
     out.push({ kind: 'queue', input: { kind: 'set-aside', key: keyOf(record) } });
   return {
-    ...delta,
-    records: delta.records.filter((record) => !invalid.has(record)),
     // The peer's vector passes them in a later delta, once they are gone from our digest.
-    complete: null,
+    ...asPartial(state, delta),
+    records: delta.records.filter((record) => !invalid.has(record)),
     // A gap in a key scan would look like a deletion, so the peer has to request this range again.
     scan: null,
   };
