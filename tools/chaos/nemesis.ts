@@ -303,8 +303,9 @@ export class Nemesis {
   ): Promise<void> {
     const akamu = this.#cluster.nodes[node]!;
     await akamu.kill();
-    await meanwhile();
+    // A killed node's search processes outlive it for a moment, and the last one deletes the WAL.
     await sleep(downMs);
+    await meanwhile();
     akamu.launch(nodeArguments);
     await akamu.untilReady();
   }
@@ -321,13 +322,15 @@ export class Nemesis {
   }
 }
 
-/** The files of an SQLite database, including its WAL. */
+/** The WAL comes first: if it is deleted meanwhile, its contents are in the database by then. */
 function copyDatabase(from: string, to: string): void {
-  for (const suffix of ['', '-wal', '-shm']) {
-    const file = `akamu.db${suffix}`;
-    rmSync(join(to, file), { force: true });
-    if (existsSync(join(from, file))) cpSync(join(from, file), join(to, file));
+  for (const suffix of ['', '-wal', '-shm']) rmSync(join(to, `akamu.db${suffix}`), { force: true });
+  try {
+    cpSync(join(from, 'akamu.db-wal'), join(to, 'akamu.db-wal'));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }
+  cpSync(join(from, 'akamu.db'), join(to, 'akamu.db'));
 }
 
 /** Node.js arguments that skew the wall clock. */
