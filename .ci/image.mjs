@@ -170,8 +170,6 @@ function environment(stage) {
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => network.test(name))),
     npm_config_userconfig: process.env.npm_config_userconfig ?? join(homedir(), '.npmrc'),
     npm_config_update_notifier: 'false',
-    // This only saves CPU: tsc collects garbage less often.
-    GOGC: '400',
     ...imageEnvironment(stage),
   };
 }

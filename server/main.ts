@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The entry point of `akamu`. It runs the bundle that tools/bundle.js builds from program.ts, except
+// The entry point of `akamu`. It runs the bundle that tools/build.js makes from program.ts, except
 // while coverage is collected in a checkout: c8 reports nearly every line of a bundle as covered.
 
 import { useCompileCache } from './host/compile-cache.ts';

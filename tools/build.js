@@ -1,47 +1,37 @@
-// Compiles the program into dist/: `node tools/build.js`. With `--clean` it begins with nothing, so that a
-// package never has a file whose source is gone.
-// For a package it compiles the program only, without the tests and benchmarks.
-// Without the compiler, what was compiled before is kept for running, but never packed.
-// Never here: anything that needs an installed package, since some may be missing.
+// Builds the program into dist/: `node tools/build.js`. With `--clean` it starts from nothing, and
+// with `--no-tests` it leaves out the tests. It checks no types; `npm run check` does.
+// Without esbuild, an earlier build is kept for running, but never packed.
+// Never here: a static import of an installed package, since it may be missing.
 
-import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
-import { sep } from 'node:path';
-
-/** Windows cannot run the link in node_modules/.bin. */
-const COMPILER = 'node_modules/typescript/bin/tsc';
-
-// npm sets `npm_command` to the command that it runs: `ci`, `start`, `pack` and so on.
-const { npm_command: command = '', npm_config_cache: npmCache } = process.env;
-const isPacking = ['pack', 'publish'].includes(command);
+import { recordCommit } from './build/record-commit.js';
+import { updateDist } from './build/update.js';
 
 process.chdir(`${import.meta.dirname}/..`);
-process.exitCode = existsSync(COMPILER) ? await compile() : explain();
+process.exitCode = existsSync('node_modules/esbuild') ? await build() : explain();
 
-async function compile() {
-  // npm packs a git URL in a fresh clone inside its cache, and runs `prepare` there twice.
-  const isFromGit = npmCache !== undefined && process.cwd().startsWith(npmCache + sep);
-  const isClean = process.argv.includes('--clean') && !isFromGit;
-  if (isClean) rmSync('dist', { recursive: true, force: true });
-  // Parallel type checkers repeat each other's work: one thread takes a third less CPU time.
-  const args = isPacking || isFromGit ? ['--singleThreaded', 'server/tsconfig.main.json'] : [];
-  const { status, signal, error } = spawnSync(process.execPath, [COMPILER, '-b', ...args], {
-    stdio: 'inherit',
-  });
-  if (status === null)
-    process.stderr.write(`The TypeScript compiler did not finish: ${error?.message ?? signal}\n`);
-  if (status === 0) await import('./bundle.js');
-  return status ?? 1;
+async function build() {
+  if (process.argv.includes('--clean')) rmSync('dist', { recursive: true, force: true });
+  try {
+    await updateDist({ withTests: !process.argv.includes('--no-tests') });
+    recordCommit();
+    return 0;
+  } catch (error) {
+    process.stderr.write(`Akamu was not built: ${/** @type {Error} */ (error).message}\n`);
+    return 1;
+  }
 }
 
 function explain() {
+  // npm sets this to the command that it runs: `ci`, `start`, `pack` and so on.
+  const { npm_command: command = '' } = process.env;
   const isInstalling = ['ci', 'install'].includes(command);
-  const isKept = existsSync('dist/server/bundle.js') && !isPacking;
+  const isKept = existsSync('dist/server/bundle.js') && !['pack', 'publish'].includes(command);
   process.stderr.write(`
-Akamu was ${isKept ? 'compiled before, and is left as it is' : 'not compiled'}: there is no TypeScript here.
+Akamu was ${isKept ? 'built before, and is left as it is' : 'not built'}: esbuild is not installed.
 NODE_ENV=production and --omit=dev leave it out.
   fix: npm ci --include=dev
-    Once Akamu is compiled, npm prune --omit=dev --no-save removes the build tools.
+    Once Akamu is built, npm prune --omit=dev --no-save removes the build tools.
 
 `);
   return isKept || isInstalling ? 0 : 1;

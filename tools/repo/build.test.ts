@@ -1,56 +1,147 @@
-// Runs the build scripts with a fake compiler, as on Windows: no Unix tools, no executable scripts.
+// Runs the build scripts on a tiny checkout, as on Windows: no Unix tools, no executable scripts.
 
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
+import { ROOT } from './testing/sources.ts';
 
-const read = (path: string) =>
-  fs.readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
-const SCRIPTS: Record<string, string> = JSON.parse(read('package.json')).scripts;
-const COMPILER = 'node_modules/typescript/bin/tsc';
-const CHECKOUT = {
+const SCRIPTS: Record<string, string> = JSON.parse(
+  fs.readFileSync(join(ROOT, 'package.json'), 'utf8'),
+).scripts;
+const PROGRAM = {
   'package.json': '{ "type": "module" }',
-  'dist/old.js': '',
-  'tools/build.js': read('tools/build.js'),
-  'tools/bundle.js': `console.log('bundled');`,
-  [COMPILER]: `console.log('compiled');`,
+  'core/word.ts': `export const word: string = 'one';`,
+  'server/program.ts': `import { word } from '../core/word.ts'; console.log(word);`,
 };
 
-function run(script: string, files: Record<string, string>) {
-  const cwd = fs.mkdtempSync(join(tmpdir(), 'akamu-build-'));
-  try {
-    for (const [file, text] of Object.entries(files)) {
-      fs.mkdirSync(dirname(join(cwd, file)), { recursive: true });
-      fs.writeFileSync(join(cwd, file), text);
+class Checkout {
+  readonly #root = tempDir();
+
+  constructor(files: Record<string, string> = {}) {
+    for (const path of ['tools/build.js', 'tools/build', 'tsconfig.base.json']) {
+      fs.cpSync(join(ROOT, path), this.path(path), { recursive: true });
     }
-    fs.symlinkSync(process.execPath, join(cwd, 'node'));
-    const env = { PATH: cwd };
-    const result = spawnSync(SCRIPTS[script]!, { cwd, env, shell: true, encoding: 'utf8' });
-    return { ...result, keepsOutput: fs.existsSync(join(cwd, 'dist/old.js')) };
-  } finally {
-    fs.rmSync(cwd, { recursive: true });
+    fs.symlinkSync(join(ROOT, 'node_modules'), this.path('node_modules'));
+    fs.symlinkSync(process.execPath, this.path('node'));
+    this.write({ ...PROGRAM, ...files });
+  }
+
+  path(file: string): string {
+    return join(this.#root, file);
+  }
+
+  write(files: Record<string, string>): void {
+    for (const [file, text] of Object.entries(files)) {
+      fs.mkdirSync(dirname(this.path(file)), { recursive: true });
+      fs.writeFileSync(this.path(file), text);
+    }
+  }
+
+  list(folder: string): string[] {
+    return fs.readdirSync(this.path(folder)).sort();
+  }
+
+  run(command: string, variables: Record<string, string> = {}) {
+    const env = { PATH: this.#root, ...variables };
+    return spawnSync(command, { cwd: this.#root, env, shell: true, encoding: 'utf8' });
+  }
+
+  /** The output of a command that must succeed. */
+  output(command: string): string {
+    const { status, stdout, stderr } = this.run(command);
+    assert.is(status, 0, stderr);
+    return stdout.trim();
+  }
+
+  build(): this {
+    this.output(SCRIPTS['build']!);
+    return this;
   }
 }
 
-test('the build says so when the compiler is killed', () => {
-  const killed = `process.kill(process.pid, 'SIGKILL');`;
-  const { status, stderr } = run('prepare', { ...CHECKOUT, [COMPILER]: killed });
-  assert.is(status, 1);
-  assert.match(stderr, 'compiler did not finish: SIGKILL');
+test('a syntax error or a missing module fails every build, and keeps the last good one', () => {
+  const checkout = new Checkout().build();
+  checkout.write({ 'core/word.ts': '\nexport const word = ;' });
+  for (const { status, stderr } of [1, 2].map(() => checkout.run(SCRIPTS['build']!))) {
+    assert.is(status, 1);
+    assert.match(stderr, 'core/word.ts:2:');
+  }
+  fs.rmSync(checkout.path('core/word.ts'));
+  assert.match(checkout.run(SCRIPTS['build']!).stderr, 'Could not resolve "../core/word.ts"');
+  assert.is(checkout.output('node dist/server/program.js'), 'one');
+});
+
+test('a renamed or deleted source leaves nothing stale, and other files in dist/ stay', () => {
+  const checkout = new Checkout({
+    'core/old/deep/a.ts': '',
+    'core/older.ts': `export const word: string = 'two';`,
+  }).build();
+  checkout.write({ 'dist/core/notes.txt': '', 'dist/core/word.d.ts': '' });
+  fs.rmSync(checkout.path('core/old'), { recursive: true });
+  // This file has the same size as the one that it replaces, and is older than the build.
+  fs.renameSync(checkout.path('core/older.ts'), checkout.path('core/word.ts'));
+  assert.equal(checkout.build().list('dist/core'), ['notes.txt', 'word.js', 'word.js.map']);
+  assert.is(checkout.output('node dist/server/program.js'), 'two');
+  assert.is(checkout.output('node dist/server/bundle.js'), 'two');
+});
+
+test('a build restores missing output, and leaves current output alone', () => {
+  const checkout = new Checkout().build();
+  const bundle = checkout.path('dist/server/bundle.js');
+  fs.utimesSync(bundle, 1, 1);
+  fs.rmSync(checkout.path('dist/core'), { recursive: true });
+  checkout.write({ 'core/word.test.ts': '' });
+  assert.is(checkout.build().output('node dist/server/program.js'), 'one');
+  assert.is(fs.statSync(bundle).mtimeMs, 1000);
+});
+
+test('every form of import names the compiled file, and stack traces name the source', () => {
+  const checkout = new Checkout({
+    'sim/main.ts': `import '../core/word.ts';
+      import {
+        word,
+      } from '../core/word.ts';
+      export * from '../core/word.ts';
+      export const text = 'copied from "./word.ts"';
+      console.log(word, (await import('../core/word.ts')).word, text, new Error().stack);`,
+  }).build();
+  const output = checkout.output('node --enable-source-maps dist/sim/main.js');
+  assert.match(output, 'one one copied from "./word.ts"');
+  assert.match(output, `${fs.realpathSync(checkout.path('sim/main.ts'))}:7:`);
+});
+
+test('--no-tests leaves out the tests and their fixtures', () => {
+  const checkout = new Checkout({ 'core/word.test.ts': '', 'core/testing/words.ts': '' });
+  checkout.output(`${SCRIPTS['build']} --no-tests`);
+  assert.equal(checkout.list('dist/core'), ['word.js', 'word.js.map']);
 });
 
 test('installing a checkout builds it from scratch', () => {
-  const { status, stdout, keepsOutput } = run('prepare', CHECKOUT);
-  assert.equal([status, stdout, keepsOutput], [0, 'compiled\nbundled\n', false]);
+  const checkout = new Checkout().build();
+  checkout.write({ 'dist/server/bundle.js': `console.log('edited');` });
+  checkout.output(SCRIPTS['prepare']!);
+  assert.is(checkout.output('node dist/server/bundle.js'), 'one');
+});
+
+test('without esbuild, an earlier build is kept for running but is not packed', () => {
+  const checkout = new Checkout({ 'dist/server/bundle.js': '' });
+  fs.unlinkSync(checkout.path('node_modules'));
+  assert.equal(checkout.build().list('dist/server'), ['bundle.js']);
+  const { status, stderr } = checkout.run(SCRIPTS['prepare']!, { npm_command: 'pack' });
+  assert.is(status, 1);
+  assert.match(stderr, 'npm ci --include=dev');
 });
 
 test('installing a package keeps its compiled files, and npm run clean deletes them', () => {
-  const { status, keepsOutput } = run('prepare', { 'dist/old.js': '' });
-  assert.equal([status, keepsOutput], [0, true]);
-  assert.not.ok(run('clean', CHECKOUT).keepsOutput);
+  const checkout = new Checkout({ 'dist/old.js': '' });
+  fs.rmSync(checkout.path('tools'), { recursive: true });
+  checkout.output(SCRIPTS['prepare']!);
+  assert.equal(checkout.list('dist'), ['old.js']);
+  checkout.output(SCRIPTS['clean']!);
+  assert.not.ok(fs.existsSync(checkout.path('dist')));
 });
 
 test('npm scripts use only programs and syntax that cmd.exe also knows', () => {
@@ -58,7 +149,7 @@ test('npm scripts use only programs and syntax that cmd.exe also knows', () => {
     script.replace(/"[^"$%`]*"/g, 'quoted').split(' && '),
   );
   assert.equal(
-    commands.filter((command) => !/^(?:node|biome|c8) [\w ./:=-]+$/.test(command)),
+    commands.filter((command) => !/^(?:node|tsc|biome|c8) [\w ./:=-]+$/.test(command)),
     [],
   );
 });

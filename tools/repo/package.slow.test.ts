@@ -13,7 +13,7 @@ const PROGRAM = /^dist\/(?:core|io|server|sim)\/.+\.js$/;
 /** The bundle contains these, so a package needs only those that another file imports. */
 const BUNDLED = /^dist\/server\/(?!main\.js|bundle\.js)/;
 const ONLY_FOR_TESTS = /\.(?:test|contract)\.js$|\/testing\//;
-const IMPORT = /^(?:import|export)\b[^;]*?\bfrom '([^']+)'|\bimport\('([^']+)'\)/gm;
+const IMPORT = /^(?:import|export)\b[^;]*?\bfrom "([^"]+)"|\bimport\("([^"]+)"\)/gm;
 
 const paths = packedPaths();
 const program = paths.filter((path) => PROGRAM.test(path));

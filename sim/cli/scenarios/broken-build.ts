@@ -19,7 +19,7 @@ import { ROOT } from '../revision.ts';
 
 export type BrokenBuild = typeof import('../setup.ts') & typeof import('./replay.ts');
 
-const NOT_NEEDED = /\.(?:map|ts|tsbuildinfo|test\.js)$/;
+const NOT_NEEDED = /\.(?:map|test\.js)$/;
 const RELATIVE_IMPORT = /((?:from|import) '\.[^']*)\.ts'/g;
 
 export async function withBrokenBuild<T>(

@@ -31,8 +31,7 @@ const SHIPPED = [
   ...['package.json', 'akamu.example.toml', 'README.md', 'LICENSE', 'deploy', 'docs', 'scenarios'],
   ...['dist/core', 'dist/io', 'dist/server', 'dist/sim'],
 ];
-const NOT_SHIPPED =
-  /^\.compile-cache$|^testing$|\.(?:test|contract)\.js(?:\.map)?$|\.d\.ts(?:\.map)?$|\.tsbuildinfo$/;
+const NOT_SHIPPED = /^\.compile-cache$|^testing$|\.(?:test|contract)\.js(?:\.map)?$/;
 const MAX_PACKAGES = 1_000;
 
 /** Returns the paths at which the service runs the program. */

@@ -1,20 +1,18 @@
-// Bundles the `akamu` command into one file, unless that is newer than the compiler's output.
+// Bundles the `akamu` command into one file.
 // Node.js takes longer to find and link hundreds of small modules than to start the server.
 // Dependencies stay outside, so that npm can update them. Every command loads those that are
 // imported statically, so import a large one where it is first needed.
 
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
-import './record-commit.js';
+import { compiledName } from './compile.js';
 
-const BUNDLE = 'dist/server/bundle.js';
-
-const compiled = (path) => path.replace(/\.ts$/, '.js');
-const modifiedMs = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+export const BUNDLE = 'dist/server/bundle.js';
 
 /**
  * Turns imports of built-in modules into calls, on the same lines. In a bundle, every `import` runs
  * at startup, even for code that the command never uses, and loads the module's lazy parts too.
+ * @param {string} source
  */
 function deferBuiltins(source) {
   const builtinImport = /^import (?:\* as (\w+)|(\{[^}]*\})) from ('node:[\w/]+');/gm;
@@ -24,13 +22,19 @@ function deferBuiltins(source) {
   });
 }
 
-/** The simulator, worker threads and child processes run from the compiler's output. */
+/**
+ * The simulator, worker threads and child processes run from the compiled modules.
+ * @type {import('esbuild').Plugin}
+ */
 const useCompiledFiles = {
   name: 'use-compiled-files',
   setup({ onLoad, onResolve }) {
-    onResolve({ filter: /^\.\.\/sim\// }, ({ path }) => ({ path: compiled(path), external: true }));
+    onResolve({ filter: /^\.\.\/sim\// }, ({ path }) => ({
+      path: compiledName(path),
+      external: true,
+    }));
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
-      const file = JSON.stringify(compiled(relative('server', path)));
+      const file = JSON.stringify(compiledName(relative('server', path)));
       const url = `new URL(${file}, import.meta.url).href`;
       const source = readFileSync(path, 'utf8').replaceAll('import.meta.url', url);
       return { contents: deferBuiltins(source), loader: 'ts' };
@@ -38,12 +42,13 @@ const useCompiledFiles = {
   },
 };
 
-const builds = readdirSync('dist').filter((name) => name.endsWith('.tsbuildinfo'));
-if (builds.some((name) => modifiedMs(`dist/${name}`) > modifiedMs(BUNDLE))) {
+export async function bundle() {
   const { build } = await import('esbuild');
-  await build({
+  const { outputFiles } = await build({
     entryPoints: ['server/program.ts'],
     outfile: BUNDLE,
+    write: false,
+    logLevel: 'silent',
     bundle: true,
     format: 'esm',
     platform: 'node',
@@ -52,4 +57,8 @@ if (builds.some((name) => modifiedMs(`dist/${name}`) > modifiedMs(BUNDLE))) {
     sourcesContent: false,
     plugins: [useCompiledFiles],
   });
+  const code = outputFiles.find(({ path }) => path.endsWith('.js'));
+  const map = outputFiles.find(({ path }) => path.endsWith('.map'));
+  if (!code || !map) throw new Error('esbuild must return the bundle and its source map');
+  return { code: code.text, map: map.text };
 }
