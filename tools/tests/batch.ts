@@ -43,7 +43,12 @@ async function runWorker(
     process.execPath,
     [WORKER, JSON.stringify({ seed, runs, listsLaws }), ...pending],
     {
-      env: { ...process.env, ...(process.stdout.hasColors?.() && { FORCE_COLOR: '1' }) },
+      env: {
+        ...process.env,
+        // No test needs these certificates, and Node.js 20 would parse them in every child process.
+        NODE_EXTRA_CA_CERTS: undefined,
+        ...(process.stdout.hasColors?.() && { FORCE_COLOR: '1' }),
+      },
       stdio: ['ignore', 'pipe', 'pipe'],
     },
   );

@@ -1,4 +1,5 @@
-// Divides test files among processes by their measured time, longest first.
+// Divides test files among processes by their measured time. Neighboring files run the same code,
+// so they share a process: V8 then loads and optimizes that code once, and not in every process.
 // Invariant: the result depends only on its arguments, so the same files share a process in every
 // run, and a failure that needs a particular order can be reproduced.
 
@@ -19,14 +20,15 @@ export function schedule(
   processes: number,
 ): readonly (readonly string[])[] {
   const secsOf = (file: string): number => times.get(file) ?? UNLISTED_SECS;
-  const count = Math.min(processes, files.length);
-  const batches = Array.from({ length: count }, () => ({ secs: 0, files: [] as string[] }));
-  for (const file of files.toSorted((a, b) => secsOf(b) - secsOf(a))) {
-    const shortest = batches.reduce((best, batch) => (batch.secs < best.secs ? batch : best));
-    shortest.files.push(file);
-    shortest.secs += secsOf(file);
+  const shareSecs = files.reduce((sum, file) => sum + secsOf(file), 0) / processes;
+  const batches = Array.from({ length: processes }, (): string[] => []);
+  let startSecs = 0;
+  for (const file of files.toSorted()) {
+    const middleSecs = startSecs + secsOf(file) / 2;
+    batches[Math.floor(middleSecs / shareSecs)]!.push(file);
+    startSecs += secsOf(file);
   }
-  return batches.map((batch) => batch.files);
+  return batches.filter((batch) => batch.length > 0);
 }
 
 export function readTimes(): Times {
