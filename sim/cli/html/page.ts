@@ -21,7 +21,6 @@ export function viewerScript(): string {
     return text
       .replace(/^import [^;]*;$/gm, '')
       .replace(/^export (?=(?:const|function|class|let) )/gm, '')
-      .replace(/^export \{\};$/gm, '')
       .replace(/^\/\/# sourceMappingURL=.*$/gm, '');
   });
   return `(() => {\n'use strict';\n${parts.join('\n')}\n})();\n`;
