@@ -8,7 +8,7 @@ lane_slots=2
 counts_line='^([0-9]+) passed, ([0-9]+) failed, ([0-9]+) skipped$'
 only_transient='every failure was a timeout or a retried request'
 failure_line=' FAIL |^✘|^FAILED|VIOLATION|error TS|^npm error|^FAIL |^Skipped:|^Failure  '
-passed=0 failed=0 skipped=0 unavailable=0 total_cpu_secs=0
+passed=0 failed=0 skipped=0 total_cpu_secs=0
 succeeded=' ' times='' waiting=() broken=() retried=()
 # The names, lanes, start times and table rows of running stages, by process ID.
 declare -A names=() lanes=() began=() rows=()
@@ -102,12 +102,14 @@ start() {
   [[ $lane == spare ]] && priority=10
   : >"$work/$name.log"
   (
-    if [[ $node != host ]]; then
-      where=$clone-$node
-      export PATH=$work/nodes/$node:$PATH NODE_COMPILE_CACHE=$work/compile-cache
-    fi
+    [[ $node == host ]] || export PATH=$work/nodes/$node:$PATH
     cd "$where" || exit
-    is_any_in "$covered" " $name " && export NODE_V8_COVERAGE=$work/v8
+    # Cached code would make the coverage imprecise.
+    if is_any_in "$covered" " $name "; then
+      export NODE_V8_COVERAGE=$work/v8
+    elif [[ $node != host ]]; then
+      export NODE_COMPILE_CACHE=$work/compile-cache
+    fi
     exec nice -n "$priority" timeout --kill-after=10 "$stage_limit_secs" \
       bash -c 'trap "times >\"$work/$0.times\"" EXIT; eval "$1"' "$name" "$command"
   ) </dev/null >"$work/$name.log" 2>&1 &
@@ -137,11 +139,7 @@ finish_next() {
     echo "== output of $name:"
     cat "$work/$name.log"
   fi
-  # A stage prints only this line if something that it needs from outside the repository is missing.
-  if ((code == 0)) && [[ $(<"$work/$name.log") == 'cannot run here: '* ]]; then
-    skipped=$((skipped + 1)) unavailable=$((unavailable + 1))
-    note "$name" "$(<"$work/$name.log")"
-  elif ((code == 1)) && may_retry "$name"; then
+  if ((code == 1)) && may_retry "$name"; then
     retry "$row"
     note "$name" "failed after $took, only on timeouts or retries"
   elif count_tests "$work/$name.log" && ((code == 0)); then
@@ -202,8 +200,7 @@ note() {
   times+=$line$'\n'
 }
 
-# Prints why stages failed, the times and the totals. Fails if a stage failed or was left out
-# for any reason but a missing input.
+# Prints why stages failed, the times and the totals. Fails if anything failed or was skipped.
 conclude() {
   local name
   for name in "${retried[@]}"; do explain "why $name ran twice" "$work/$name.first.log"; done
@@ -212,7 +209,7 @@ conclude() {
   ((${#retried[@]} == 0)) || echo "ran a second time, alone: ${retried[*]}"
   printf 'total time: %d:%02d (%d s of CPU)\n' $((SECONDS / 60)) $((SECONDS % 60)) "$total_cpu_secs"
   echo "$passed passed, $failed failed, $skipped skipped"
-  ((failed == 0 && skipped == unavailable))
+  ((failed == 0 && skipped == 0))
 }
 
 explain() {

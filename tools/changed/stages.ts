@@ -1,0 +1,179 @@
+// Which stages of CI's full tier check which files. Every stage runs most of the program, so
+// imports cannot decide this, as they do for slow tests.
+
+interface Rule {
+  /** Paths of files, or how they start. */
+  readonly paths: readonly string[];
+  readonly stages: readonly string[];
+}
+
+export const RULES: readonly Rule[] = [
+  {
+    paths: ['core/', 'sim/', 'scenarios/', '.ci/allowances'],
+    stages: ['sim-200', 'liars', 'allowances'],
+  },
+  { paths: ['sim/', 'core/lib/', '.ci/replay'], stages: ['replay'] },
+  {
+    paths: [
+      'core/gossip/',
+      'core/lease/',
+      'core/runtime/',
+      'core/features/cluster/',
+      'core/features/acme/forwarding/',
+      'io/peer/',
+      'io/driver/',
+      'server/node/',
+      'server/features/cluster/',
+      'tools/chaos/',
+      'tools/rig/',
+    ],
+    stages: ['cluster-all', 'lasting'],
+  },
+  {
+    paths: [
+      'core/runtime/',
+      'io/driver/',
+      'io/store/',
+      'server/node/',
+      'server/serve/',
+      'tools/chaos/',
+    ],
+    stages: ['crash', 'crash-pg', 'crash-my'],
+  },
+  {
+    paths: [
+      'core/',
+      'io/peer/',
+      'io/store/',
+      'server/node/',
+      'server/config/',
+      'server/features/ca/',
+      'tools/chaos/',
+      'tools/release/',
+    ],
+    stages: ['open-all', 'rolling'],
+  },
+  { paths: ['server/', 'io/metrics', 'tools/release/'], stages: ['interface-all'] },
+  {
+    paths: [
+      'core/features/acme/',
+      'io/dns/',
+      'io/http/',
+      'io/pki/',
+      'server/http/',
+      'server/features/acme/',
+      'server/features/ca/authority/',
+      'server/features/issuance-log/',
+      'server/features/revocation/',
+      'tools/interop/',
+      'tools/rig/',
+    ],
+    stages: ['clients'],
+  },
+  {
+    paths: [
+      'core/features/ca/',
+      'core/features/revocation/',
+      'io/pki/signer/',
+      'server/node/journal/',
+      'server/features/ca/',
+      'server/features/cluster/',
+      'server/features/installation/',
+      'server/features/revocation/',
+      'server/features/verification/',
+      'tools/drill/',
+      'tools/rig/',
+    ],
+    stages: ['drill', 'drill-old'],
+  },
+  {
+    paths: ['README.md', 'docs/', 'deploy/', 'server/', '.ci/pages', '.ci/migration'],
+    stages: ['pages'],
+  },
+  {
+    paths: [
+      'docs/vpn.md',
+      'core/features/acme/issuance/',
+      'server/features/acme/cli/',
+      'server/features/acme/settings/',
+      'server/features/ca/authority/leaves/',
+      'server/features/installation/takeover/',
+      'server/features/revocation/',
+      '.ci/vpn',
+      '.ci/gateways',
+      '.ci/subordinate',
+    ],
+    stages: ['vpn'],
+  },
+  {
+    paths: [
+      'core/lib/names/',
+      'io/pki/x509/',
+      'server/features/ca/authority/leaves/',
+      'server/features/ca/subordinates/',
+      '.ci/verifiers',
+      '.ci/Verify',
+      '.ci/subordinate',
+    ],
+    stages: ['verifiers'],
+  },
+  { paths: ['.ci/hosts', '.ci/blocks', '.ci/checks'], stages: ['pages', 'vpn', 'verifiers'] },
+  {
+    paths: [
+      'package',
+      'tools/build',
+      'server/serve/',
+      'server/features/acme/welcome/',
+      'server/features/installation/',
+      '.ci/first-start',
+    ],
+    stages: ['first'],
+  },
+  {
+    paths: [
+      'package',
+      'io/',
+      'server/http/',
+      'server/features/acme/own-certificates/',
+      'server/features/acme/validate/',
+      '.ci/version-',
+    ],
+    stages: ['test-24', 'slow-host'],
+  },
+  { paths: ['io/pki/', 'tools/rig/openssl', '.ci/openssl'], stages: ['openssl'] },
+  {
+    paths: [
+      'package',
+      'deploy/',
+      'tools/build',
+      'server/main',
+      '.dockerignore',
+      '.ci/packed',
+      '.ci/image',
+      '.ci/certificate',
+      '.ci/nodes',
+    ],
+    stages: ['packed', 'image'],
+  },
+  {
+    paths: [
+      'io/testing/',
+      'server/host/',
+      'server/testing/',
+      'tools/rig/',
+      'tools/tests/',
+      '.ci/portable',
+    ],
+    stages: ['portable'],
+  },
+  { paths: ['tools/build', '.ci/coverage'], stages: ['coverage'] },
+];
+
+/** No stage depends on these. Tests run by themselves. */
+const IGNORED = /\.test\.ts$|^docs\/(?:internals|images)\/|^scenarios\/README/;
+
+export function touchedStages(changed: readonly string[]): readonly string[] {
+  const files = changed.filter((file) => !IGNORED.test(file));
+  const isChanged = (path: string): boolean => files.some((file) => file.startsWith(path));
+  return [...new Set(RULES.flatMap(({ paths, stages }) => (paths.some(isChanged) ? stages : [])))];
+}
