@@ -13,7 +13,7 @@ const SOURCES = new Map(
     'server/main.ts': `await import('../core/node.ts'); print('see docs/backup.md');`,
     'server/main.slow.test.ts': `spawn(new URL('./main.js', import.meta.url))`,
     'sim/viewer/zoom.ts': '',
-    'sim/page.slow.test.ts': `read(\`./viewer/\${name}.js\`); read('docs/sim.md');`,
+    'sim/page.slow.test.ts': `read(\`./viewer/\${name}.js\`); read('docs/start.md');`,
   }),
 );
 const touchedBy = (...changed: string[]) => touchedSlowTests(changed, SOURCES);
