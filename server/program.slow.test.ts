@@ -1,14 +1,14 @@
 // The program as a shell runs it: pipes that close, terminals, and the simulator behind `akamu sim`.
 
 import { spawn, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../io/testing/temp-dir.ts';
 
 const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
 const SIMULATOR = fileURLToPath(new URL('../sim/cli/main.js', import.meta.url));
@@ -38,7 +38,7 @@ test('a reader that closes the pipe early is not an error', () => {
 });
 
 test('watching the status ends when the output pipe closes', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-program-'));
+  const directory = tempDir();
   const status = { node: 'a', url: 'b', ready: true, members: [], strangers: [], removed: [] };
   const server = createServer((_, reply) => void reply.end(JSON.stringify(status)));
   try {
@@ -53,7 +53,6 @@ test('watching the status ends when the output pipe closes', async () => {
     assert.is(await exited, 0);
   } finally {
     server.close();
-    rmSync(directory, { recursive: true });
   }
 });
 

@@ -1,5 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -8,6 +7,7 @@ import { type Input, type NodeOptions, SCHEMA } from '../core/modules.ts';
 import { Node } from '../core/node.ts';
 import { readRecordingLine } from '../io/driver/recording.ts';
 import { createPrimitives } from '../io/pki/crypto/primitives.ts';
+import { tempDir } from '../io/testing/temp-dir.ts';
 import { recordedNode } from './recorder.ts';
 
 const SECRET = new TextEncoder().encode('an HMAC key of thirty-two octets');
@@ -66,12 +66,10 @@ interface Fixture {
 const test = suite<Fixture>('recorder');
 
 test.before.each((fixture) => {
-  fixture.dir = mkdtempSync(join(tmpdir(), 'akamu-capsule-'));
+  fixture.dir = tempDir();
   fixture.logged = [];
   fixture.log = (message, fields) => fixture.logged.push(`${message} ${fields['reason'] ?? ''}`);
 });
-
-test.after.each(({ dir }) => rmSync(dir, { recursive: true, force: true }));
 
 test('a directory that cannot be written costs the recording, not the node', ({
   dir,

@@ -1,27 +1,23 @@
 // The resolver with the system's hosts file, and the pieces it is made of.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../testing/temp-dir.ts';
 import { HostsFile, parseHosts } from './hosts-file.ts';
 import { DNS_LIMITS } from './limits.ts';
 import { createResolver } from './resolver.ts';
 import { DnsServer } from './testing/dns-server.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-hosts-'));
-const path = join(directory, 'hosts');
+const path = join(tempDir(), 'hosts');
 const dns = new DnsServer();
 let server = '';
 
 test.before(async () => {
   server = await dns.listen();
 });
-test.after(async () => {
-  rmSync(directory, { recursive: true });
-  await dns.close();
-});
+test.after(() => dns.close());
 
 test('hosts(5): comments, blank lines and lines without an address are skipped', () => {
   const table = parseHosts(

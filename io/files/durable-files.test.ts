@@ -1,13 +1,13 @@
 // Tests of files that appear together or not at all.
 
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../testing/temp-dir.ts';
 import { dropPending, pendingPath, readIfPresent, settle, writePending } from './durable-files.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-files-'));
+const directory = tempDir();
 const path = (name: string): string => join(directory, name);
 
 test('a pending file is not written twice', () => {
@@ -43,7 +43,5 @@ test('dropping a pending file succeeds even if there is none', () => {
   dropPending(path('drop'));
   assert.is(readIfPresent(pendingPath(path('drop'))), undefined);
 });
-
-test.after(() => rmSync(directory, { recursive: true, force: true }));
 
 test.run();

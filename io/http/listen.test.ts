@@ -1,25 +1,16 @@
 // The contract of listening and draining, on real sockets in a temporary directory.
 
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../testing/temp-dir.ts';
 import { drain, listen } from './listen.ts';
 
 /** Long enough not to be confused with a busy machine. */
 const GRACE_MS = 120_000;
-
-async function inDirectory(run: (directory: string) => Promise<void>): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-listen-'));
-  try {
-    await run(directory);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
-}
 
 async function refusal(server: Server, text: string): Promise<string> {
   try {
@@ -32,36 +23,30 @@ async function refusal(server: Server, text: string): Promise<string> {
 }
 
 test('a file that is not a socket is neither replaced nor removed', async () => {
-  await inDirectory(async (directory) => {
-    const path = join(directory, 'akamu.db');
-    writeFileSync(path, 'precious');
-    assert.match(await refusal(createServer(), `unix:${path}`), /not a socket/);
-    assert.is(readFileSync(path, 'utf8'), 'precious');
-  });
+  const path = join(tempDir(), 'akamu.db');
+  writeFileSync(path, 'precious');
+  assert.match(await refusal(createServer(), `unix:${path}`), /not a socket/);
+  assert.is(readFileSync(path, 'utf8'), 'precious');
 });
 
 test('a socket that is in use is not taken over', async () => {
-  await inDirectory(async (directory) => {
-    const path = join(directory, 'akamu.sock');
-    const first = createServer();
-    await listen(first, `unix:${path}`, 'listen_addr');
-    assert.match(
-      await refusal(createServer(), `unix:${path}`),
-      /another process is using this address/,
-    );
-    assert.ok(existsSync(path));
-    await drain(first, GRACE_MS);
-  });
+  const path = join(tempDir(), 'akamu.sock');
+  const first = createServer();
+  await listen(first, `unix:${path}`, 'listen_addr');
+  assert.match(
+    await refusal(createServer(), `unix:${path}`),
+    /another process is using this address/,
+  );
+  assert.ok(existsSync(path));
+  await drain(first, GRACE_MS);
 });
 
 test('a Unix socket is accessible only to its owner and group', async () => {
-  await inDirectory(async (directory) => {
-    const path = join(directory, 'akamu.sock');
-    const server = createServer();
-    await listen(server, `unix:${path}`, 'listen_addr');
-    assert.is(statSync(path).mode & 0o777, 0o660);
-    await drain(server, GRACE_MS);
-  });
+  const path = join(tempDir(), 'akamu.sock');
+  const server = createServer();
+  await listen(server, `unix:${path}`, 'listen_addr');
+  assert.is(statSync(path).mode & 0o777, 0o660);
+  await drain(server, GRACE_MS);
 });
 
 test('draining finishes requests in flight, then closes the connection immediately', async () => {

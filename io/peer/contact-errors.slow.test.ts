@@ -1,25 +1,23 @@
 // The errors that operators see when a node is not at its expected URL.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Member } from '../../server/testing/member.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
+import { tempDir } from '../testing/temp-dir.ts';
 import { ContactErrors } from './contact-errors.ts';
 
 let directory = '';
 let members: Member[] = [];
 
 test.before.each(() => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-errors-'));
+  directory = tempDir();
 });
 test.after.each(async () => {
   await Promise.all(members.map((member) => member.close()));
   members = [];
-  rmSync(directory, { recursive: true });
 });
 
 async function start(

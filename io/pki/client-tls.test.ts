@@ -1,21 +1,20 @@
 // Which CAs outgoing connections trust.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { root } from '../../server/features/acme/validate/testing/device.ts';
+import { tempDir } from '../testing/temp-dir.ts';
 import { hostTrust } from './client-tls.ts';
 import { toPem } from './pem.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-client-tls-'));
+const directory = tempDir();
 const environment = { ...process.env };
 test.after(() => {
   for (const name of ['SSL_CERT_FILE', 'NODE_EXTRA_CA_CERTS']) delete process.env[name];
   Object.assign(process.env, environment);
-  rmSync(directory, { recursive: true });
 });
 
 /** Points an environment variable at a file with a new root, and returns that root. */

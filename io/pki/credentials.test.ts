@@ -2,8 +2,7 @@
 // its output must be accepted.
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { test } from 'uvu';
@@ -12,12 +11,14 @@ import { skipIf } from '../../core/testing/skip.ts';
 import { NO_OPENSSL } from '../../tools/rig/requirements.ts';
 import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
 import { FileError } from '../files/operator-file.ts';
+import { tempDir } from '../testing/temp-dir.ts';
 import { readCertificates, readPrivateKey } from './credentials.ts';
 import { knownDer, splitDerValues } from './der-kind.ts';
 
 const opensslTest = skipIf(test, NO_OPENSSL);
 
-const directory = mkdtempSync(join(tmpdir(), "akamu's files-"));
+const directory = join(tempDir(), "akamu's files");
+mkdirSync(directory);
 const at = (name: string): string => join(directory, name);
 const openssl = (line: string): Buffer => {
   return execFileSync('openssl', line.split(' '), { cwd: directory, stdio: 'pipe' });
@@ -189,7 +190,5 @@ function refusalOf(read: () => unknown): FileError {
   }
   throw new Error('it was taken');
 }
-
-test.after(() => rmSync(directory, { recursive: true }));
 
 test.run();

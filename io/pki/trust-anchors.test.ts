@@ -1,9 +1,8 @@
 // Which CAs a file names, and which peers TLS then accepts, on real connections in both directions.
 
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { test } from 'uvu';
@@ -13,11 +12,11 @@ import {
   type Holder,
   root,
 } from '../../server/features/acme/validate/testing/device.ts';
+import { tempDir } from '../testing/temp-dir.ts';
 import { toPem } from './pem.ts';
 import { readTlsTrust, readTrustAnchors } from './trust-anchors.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-anchors-'));
-test.after(() => rmSync(directory, { recursive: true }));
+const directory = tempDir();
 
 const company = root({ name: 'Company' });
 const staff = certified(company, { name: 'Staff', pathLength: 1 });

@@ -1,11 +1,9 @@
 // An operator who is limited to one CA gets the same responses whether or not another CA has certificates.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Role } from '../../core/lib/role.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { UI } from '../console/paths.ts';
 import { newToken } from '../features/operators/token.ts';
 import type { OperatorSide } from '../node/engine.ts';
@@ -13,7 +11,7 @@ import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
 
 test('the API and the console reveal nothing about certificates of other CAs', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-limited-'));
+  const directory = tempDir();
   const node = await Member.start({ directory, name: 'node' });
   const send = async (token: string, path: string, body?: object) => {
     const response = await fetch(`${node.url}${path}`, {
@@ -73,7 +71,6 @@ test('the API and the console reveal nothing about certificates of other CAs', a
     assert.equal(await observe(serial), before);
   } finally {
     await node.close();
-    rmSync(directory, { recursive: true });
   }
 });
 

@@ -1,29 +1,23 @@
 // Operator commands through the admin listener of a standalone node.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { until } from '../../tools/rig/until.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
 
 const JSON_TYPE = { 'Content-Type': 'application/json' };
 
-let directory = '';
+const directory = tempDir();
 let node: Member;
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-operator-'));
   node = await Member.start({ directory, name: 'node' });
   await node.ready();
 });
 
-test.after(async () => {
-  await node.close();
-  rmSync(directory, { recursive: true });
-});
+test.after(() => node.close());
 
 interface Reply {
   readonly status: number;

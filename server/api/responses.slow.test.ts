@@ -1,12 +1,12 @@
 // Calls every admin route on real nodes and checks each response against the OpenAPI document.
 // GET routes are called automatically. A new route with another method needs a call here.
 
-import { appendFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
 import { ServerProcess } from '../../tools/rig/server-process.ts';
 import { until } from '../../tools/rig/until.ts';
@@ -270,7 +270,7 @@ test('responses about pruning match their schemas', () => {
 });
 
 test('responses that need the whole server match their schemas', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-responses-'));
+  const directory = tempDir();
   const file = join(directory, 'akamu.toml');
   const [port] = await freeStablePorts(1);
   const url = `http://127.0.0.1:${port}`;
@@ -310,7 +310,6 @@ listen_addr = "127.0.0.1:${port}"
     await api.fails('invalid_config', 'POST', '/admin/reload');
   } finally {
     await server.stop();
-    rmSync(directory, { recursive: true });
   }
 });
 

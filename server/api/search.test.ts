@@ -1,21 +1,18 @@
 // Searches through the admin listener, on a node that has issued a certificate.
 
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
 
-let directory = '';
+const directory = tempDir();
 let node: Member;
 let account = '';
 let pem = '';
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-search-'));
   node = await Member.start({ directory, name: 'node' });
   await node.ready();
   const client = new AcmeClient();
@@ -24,10 +21,7 @@ test.before(async () => {
   ({ pem } = await client.certificate([node], 'a.example.com'));
 });
 
-test.after(async () => {
-  await node.close();
-  rmSync(directory, { recursive: true });
-});
+test.after(() => node.close());
 
 interface Reply {
   readonly status: number;

@@ -2,12 +2,12 @@
 // to a completion function; fish completes the line itself.
 
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../core/testing/skip.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { COMMANDS } from '../commands.ts';
 import { SHELLS, type Shell } from './shells.ts';
 import { runCommand } from './testing/command.ts';
@@ -56,27 +56,23 @@ for (const shell of Object.keys(SHELLS) as Shell[]) {
     continue;
   }
   test(`${shell} offers commands, options, values and files`, async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'akamu-completion-'));
-    try {
-      writeFileSync(join(directory, FILES), '');
-      const { code, out } = await runCommand(['completion', shell]);
-      assert.is(code, 0);
-      writeFileSync(join(directory, 'script'), out);
-      for (const [words, offered] of LINES) {
-        const how = {
-          cwd: directory,
-          encoding: 'utf8',
-          env: { ...process.env, HOME: directory },
-        };
-        const { stdout, stderr } = spawnSync(shell, ['-c', COMPLETE[shell](words)], how as never);
-        const lines = String(stdout)
-          .split('\n')
-          .map((line) => line.split('\t')[0]!);
-        const found = lines.filter((line) => line !== '').sort();
-        assert.equal(found, [...offered].sort(), `${words.join(' ')}: ${stderr}`);
-      }
-    } finally {
-      rmSync(directory, { recursive: true });
+    const directory = tempDir();
+    writeFileSync(join(directory, FILES), '');
+    const { code, out } = await runCommand(['completion', shell]);
+    assert.is(code, 0);
+    writeFileSync(join(directory, 'script'), out);
+    for (const [words, offered] of LINES) {
+      const how = {
+        cwd: directory,
+        encoding: 'utf8',
+        env: { ...process.env, HOME: directory },
+      };
+      const { stdout, stderr } = spawnSync(shell, ['-c', COMPLETE[shell](words)], how as never);
+      const lines = String(stdout)
+        .split('\n')
+        .map((line) => line.split('\t')[0]!);
+      const found = lines.filter((line) => line !== '').sort();
+      assert.equal(found, [...offered].sort(), `${words.join(' ')}: ${stderr}`);
     }
   });
 }

@@ -1,13 +1,13 @@
 // `akamu ready --wait` against a server that gives a series of responses.
 
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { withHealth } from '../http/health.ts';
 import type { Engine } from '../node/engine.ts';
 import type { AdminServer } from './admin-client.ts';
@@ -30,12 +30,9 @@ async function withServer<T>(
 const wait = (address: string) => ready(address, '--wait');
 
 function ready(address: string, option: string): Promise<CommandRun> {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-ready-'));
-  const file = join(directory, 'akamu.toml');
+  const file = join(tempDir(), 'akamu.toml');
   writeFileSync(file, `[admin]\nlisten_addr = "${address}"\n`);
-  return runCommand(['ready', option, '--config', file]).finally(() =>
-    rmSync(directory, { recursive: true }),
-  );
+  return runCommand(['ready', option, '--config', file]);
 }
 
 test('a permanent error is not retried', async () => {

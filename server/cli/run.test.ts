@@ -1,10 +1,9 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { OperatorError } from '../../io/operator-error.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { COMMANDS } from '../commands.ts';
 import { exampleConfig } from '../config/example.ts';
 import { SCHEMA } from '../testing/config.ts';
@@ -14,7 +13,6 @@ import { programVersion, runCommandLine } from './run.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
 
 interface Context {
-  directory: string;
   before: string;
 }
 
@@ -22,13 +20,9 @@ const test = suite<Context>('run');
 
 test.before.each((context) => {
   context.before = process.cwd();
-  context.directory = mkdtempSync(join(tmpdir(), 'akamu-cli-'));
-  process.chdir(context.directory);
+  process.chdir(tempDir());
 });
-test.after.each((context) => {
-  process.chdir(context.before);
-  rmSync(context.directory, { recursive: true });
-});
+test.after.each((context) => process.chdir(context.before));
 
 function akamu(
   args: readonly string[],

@@ -1,10 +1,10 @@
 // `akamu cert`, `account`, `order`, `eab create` and `stats` against a running server.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { listedSerial } from '../features/acme/cli/serial.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
@@ -14,13 +14,12 @@ import { type CommandRun, runCommand } from './testing/command.ts';
 
 const LONG_NAME = `${'long-'.repeat(11)}c.example.com`;
 
-let directory = '';
+const directory = tempDir();
 let member: Member;
 let config = '';
 let account = '';
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-found-'));
   member = await Member.start({ directory, name: 'a' });
   await member.ready();
   config = join(directory, 'akamu.toml');
@@ -32,10 +31,7 @@ test.before(async () => {
     await client.certificate([member], name);
   }
 });
-test.after(async () => {
-  await member.close();
-  rmSync(directory, { recursive: true });
-});
+test.after(() => member.close());
 
 const akamu = (...args: string[]): Promise<CommandRun> => runCommand([...args, '--config', config]);
 const akamuWithPrompt = (prompt: Context['prompt'], ...args: string[]): Promise<CommandRun> => {

@@ -1,24 +1,19 @@
 // How commands handle a server that responds unexpectedly, or is not Akamu.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createServer as createPlainServer, type Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { type CommandRun, runCommand } from './testing/command.ts';
 
 const EVIL = 'a\u001b[31mb\nready yes\u009b\u202e';
 const UNPRINTABLE = /[\p{Cc}\p{Cf}]/u;
 
-let directory = '';
-
-test.before(() => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-answers-'));
-});
-test.after(() => rmSync(directory, { recursive: true }));
+const directory = tempDir();
 
 /** Runs a command against this server, which has no other clients. */
 async function akamuAt(server: Server, args: string[]): Promise<CommandRun> {

@@ -1,8 +1,7 @@
 // Prompts on a real terminal, created with Python: no part of a multi-line paste is lost.
 
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
@@ -28,9 +27,11 @@ while True:
 os.waitpid(child, 0)
 sys.stdout.buffer.write(seen)
 `;
+
+import { tempDir } from '../../io/testing/temp-dir.ts';
+
 const HAS_PYTHON = spawnSync('python3', ['-c', 'import pty']).status === 0;
-const directory = mkdtempSync(join(tmpdir(), 'akamu-terminal-'));
-test.after(() => rmSync(directory, { recursive: true }));
+const directory = tempDir();
 
 /** `first` is the output to wait for before typing. */
 function typed(program: string, first: string, text: string): string {

@@ -1,24 +1,19 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { loadConfig } from '../testing/config.ts';
 import { renderErrors } from './error.ts';
 import type { LoadResult } from './load.ts';
 
-const test = suite<{ directory: string; before: string }>('load');
+const test = suite<{ before: string }>('load');
 
 test.before((context) => {
   context.before = process.cwd();
-  context.directory = mkdtempSync(join(tmpdir(), 'akamu-config-'));
-  process.chdir(context.directory);
+  process.chdir(tempDir());
 });
-test.after((context) => {
-  process.chdir(context.before);
-  rmSync(context.directory, { recursive: true });
-});
+test.after((context) => process.chdir(context.before));
 
 function rendered(result: LoadResult): string {
   return result.ok ? '' : renderErrors(result.errors);

@@ -1,9 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { databaseTarget } from '../../io/address.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { joinedConfig } from '../features/cluster/joined-config.ts';
 import { sharedSettings } from '../features/cluster/shared-settings.ts';
 import { readConfig } from '../testing/config.ts';
@@ -15,7 +15,7 @@ import { collectWarnings } from './warnings.ts';
 
 const KEY = 'q83vEjRWeJCrze8SNFZ4kKvN7xI0VniQq83vEjRWeJA';
 const HOOK = 'https://chat.test/hunter2';
-const directory = mkdtempSync(join(tmpdir(), 'akamu-secrets-'));
+const directory = tempDir();
 let files = 0;
 
 test.before(() => {
@@ -23,7 +23,6 @@ test.before(() => {
 });
 test.after(() => {
   delete process.env['AKAMU_TEST_HOOK'];
-  rmSync(directory, { recursive: true });
 });
 
 function fileWith(content: string | Buffer): string {

@@ -1,10 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { canonicalIp } from '../../core/lib/names/ip-address.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { readConfig } from '../testing/config.ts';
 import { type Answers, starterConfig } from './starter.ts';
 import { collectWarnings } from './warnings.ts';
@@ -26,15 +24,9 @@ const answers: fc.Arbitrary<Answers> = fc.record(
 );
 
 // The checks look for a CA in the working directory, where `npm start` may have created one.
-let [home, empty] = ['', ''];
-test.before(() => {
-  [home, empty] = [process.cwd(), mkdtempSync(join(tmpdir(), 'akamu-starter-'))];
-  process.chdir(empty);
-});
-test.after(() => {
-  process.chdir(home);
-  rmSync(empty, { recursive: true });
-});
+const home = process.cwd();
+test.before(() => process.chdir(tempDir()));
+test.after(() => process.chdir(home));
 
 test('any answers give a config that loads without warnings, and its commented settings load too', () => {
   fc.assert(

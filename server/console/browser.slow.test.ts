@@ -2,12 +2,12 @@
 // a narrow window. Skipped without Chromium.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { listen } from '../../io/http/listen.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { until as eventually } from '../../tools/rig/until.ts';
 import { withStartPage } from '../features/acme/welcome/start-page.ts';
 import { newKey } from '../features/ca/authority/leaves/key-bundle.ts';
@@ -26,7 +26,7 @@ type Fixture = (browser: Chromium, a: Member, b: Member, directory: string) => P
 
 /** Two nodes of a cluster. */
 async function withCluster(start: () => Promise<Chromium>, run: Fixture): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-browser-'));
+  const directory = tempDir();
   const open = (name: string, peers: readonly string[]): Promise<Member> => {
     return Member.start({ directory, name, gossip: { peers: [...peers], intervalSecs: 1 } });
   };
@@ -40,7 +40,6 @@ async function withCluster(start: () => Promise<Chromium>, run: Fixture): Promis
     // Even if one fails to close, the others must not keep the process alive.
     const ended = await Promise.allSettled([browser.close(), a.close(), b.close()]);
     for (const each of ended) if (each.status === 'rejected') console.log(String(each.reason));
-    rmSync(directory, { recursive: true });
   }
 }
 

@@ -1,14 +1,12 @@
 // The console without a browser: access control, and escaping of untrusted text.
 
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { get as httpGet, type IncomingMessage, request } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
 import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { certificateQuery } from '../features/acme/console/certificates.ts';
 import { clusterPage, clusterSummary } from '../features/cluster/console/page.ts';
 import type { MemberStatus } from '../features/cluster/schemas.ts';
@@ -23,18 +21,14 @@ import { pageAt } from './page.ts';
 import { UI } from './paths.ts';
 import { ticksFor } from './plots.ts';
 
-let directory = '';
+const directory = tempDir();
 let node: Member;
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-console-'));
   node = await Member.start({ directory, name: 'node' });
   await node.ready();
 });
-test.after(async () => {
-  await node.close();
-  rmSync(directory, { recursive: true });
-});
+test.after(() => node.close());
 
 function get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<Response> {
   const browser = { 'Sec-Fetch-Site': 'none', ...headers };

@@ -2,19 +2,17 @@ import {
   chmodSync,
   chownSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
-  rmSync,
   statSync,
   symlinkSync,
   unlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../core/testing/skip.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { privateCacheDirectory } from './compile-cache.ts';
 
 const UID = process.geteuid!();
@@ -22,10 +20,9 @@ let program: string;
 let cache: string;
 
 test.before.each(() => {
-  program = mkdtempSync(join(tmpdir(), 'akamu-cache-'));
+  program = tempDir();
   cache = join(program, '.compile-cache');
 });
-test.after.each(() => rmSync(program, { recursive: true }));
 
 test('a user who does not own the program, or has no ID, gets no cache and writes nothing', () => {
   for (const uid of [UID + 1, undefined]) assert.is(privateCacheDirectory(program, uid), undefined);

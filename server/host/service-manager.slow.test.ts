@@ -1,12 +1,12 @@
 // The server as systemd runs it. A stand-in for `systemd-notify` records its arguments.
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 
@@ -17,15 +17,14 @@ const CONFIG = `listen_addr = "127.0.0.1:0"\nbase_url = "http://localhost"
 const test = suite<{ directory: string; child: ChildProcess | undefined }>('service manager');
 
 test.before.each((context) => {
-  context.directory = mkdtempSync(join(tmpdir(), 'akamu-service-'));
+  context.directory = tempDir();
 });
-test.after.each(async ({ directory, child }) => {
+test.after.each(async ({ child }) => {
   if (child?.exitCode === null && child.signalCode === null) {
     const exited = new Promise((resolve) => child.once('exit', resolve));
     child.kill('SIGKILL');
     await exited;
   }
-  rmSync(directory, { recursive: true });
 });
 
 /** Starts a server; `log` is what it has written so far. */

@@ -1,23 +1,20 @@
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { get, request, type Server } from 'node:http';
 import { request as requestTls } from 'node:https';
 import { connect, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { drain, listen } from '../../io/http/listen.ts';
 import type { Log } from '../../io/log.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
 import { acceptTlsOnSamePort } from './dual-protocol.ts';
 import { createServer } from './server.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-tls-too-'));
-const files = makeTlsIdentity(directory, Date.now());
+const files = makeTlsIdentity(tempDir(), Date.now());
 const IDENTITY = { cert: readFileSync(files.certificateFile), key: readFileSync(files.keyFile) };
-rmSync(directory, { recursive: true });
 
 async function start(
   warnings: string[] = [],

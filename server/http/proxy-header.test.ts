@@ -1,9 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -11,16 +9,15 @@ import { bytesToIp } from '../../core/lib/names/ip-address.ts';
 import { drain, listen } from '../../io/http/listen.ts';
 import type { Log } from '../../io/log.ts';
 import { LOG_RATE } from '../../io/peer/peer-log.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
 import { readConfig } from '../testing/config.ts';
 import { acceptProxyProtocol, clientAddress } from './client-address.ts';
 import { parseProxyHeader } from './proxy-header.ts';
 import { createServer } from './server.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-proxy-'));
-const files = makeTlsIdentity(directory, Date.now());
+const files = makeTlsIdentity(tempDir(), Date.now());
 const IDENTITY = { cert: readFileSync(files.certificateFile), key: readFileSync(files.keyFile) };
-rmSync(directory, { recursive: true });
 
 const v1 = (rest: string) => Buffer.from(`PROXY ${rest}\r\n`);
 const v2 = (hex: string) =>

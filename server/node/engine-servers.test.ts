@@ -2,9 +2,6 @@
 // server that comes back has lost what it acknowledged. On PostgreSQL and MariaDB, if the
 // environment provides them.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import {
   MARIADB,
@@ -12,6 +9,7 @@ import {
   suiteOn,
   type TestDatabase,
 } from '../../io/store/testing/test-database.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { until } from '../../tools/rig/until.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member, type MemberOptions } from '../testing/member.ts';
@@ -22,7 +20,7 @@ async function withMembers(
   database: TestDatabase,
   run: (start: Start) => Promise<void>,
 ): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-engine-'));
+  const directory = tempDir();
   const members: Member[] = [];
   try {
     await run(async (name, options = {}) => {
@@ -33,7 +31,6 @@ async function withMembers(
   } finally {
     await Promise.all(members.map((member) => member.close().catch(() => {})));
     await database.dispose();
-    rmSync(directory, { recursive: true });
   }
 }
 

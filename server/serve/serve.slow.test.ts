@@ -3,15 +3,15 @@
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { suite, test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { chooseDriver, connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 
@@ -52,7 +52,7 @@ async function withServer(
   rest: string = ADMIN,
   through: readonly string[] = [],
 ): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-serve-'));
+  const directory = tempDir();
   const file = join(directory, 'akamu.toml');
   writeFileSync(file, configuration(acme, rest));
   const { child, log } = launch(directory, through);
@@ -62,7 +62,6 @@ async function withServer(
   } finally {
     child.kill('SIGKILL');
     await exited;
-    rmSync(directory, { recursive: true });
   }
 }
 
@@ -296,15 +295,14 @@ const WITH_CA_LISTENER = `ca_listen_addr = "127.0.0.1:0"\n${ADMIN}`;
 const running = suite<{ child: ChildProcess; log: () => string; file: string }>('a running server');
 
 running.before(async (context) => {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-serve-'));
+  const directory = tempDir();
   context.file = join(directory, 'akamu.toml');
   writeFileSync(context.file, configuration('127.0.0.1:0', WITH_CA_LISTENER));
   Object.assign(context, launch(directory));
   await until(() => context.log().includes('node: listening'), context.log);
 });
-running.after(async ({ child, file }) => {
+running.after(async ({ child }) => {
   if (child.kill('SIGKILL')) await exitOf(child);
-  rmSync(dirname(file), { recursive: true });
 });
 
 running('a node without [gossip] logs that it is standalone, and has no keys', ({ log }) => {

@@ -1,15 +1,14 @@
 // The order in which a server starts: what peers and operators find when it first speaks.
 
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createLog } from '../../io/log.ts';
 import { GOSSIP_PATHS } from '../../io/peer/paths.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import { configOf } from '../testing/member.ts';
@@ -31,7 +30,7 @@ test('a peer that calls back at once reaches the gossip endpoints', async () => 
 });
 
 test('a node that logs that it is ready has all its listeners open, and is ready', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-server-'));
+  const directory = tempDir();
   const shared = configOf(
     directory,
     `[gossip]\nlisten_addr = "127.0.0.1:${await freeStablePort()}"`,
@@ -63,7 +62,6 @@ test('a node that logs that it is ready has all its listeners open, and is ready
     assert.equal(found, [[true, true, true, true], undefined]);
   } finally {
     await server.close();
-    rmSync(directory, { recursive: true });
   }
 });
 

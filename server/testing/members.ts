@@ -1,9 +1,7 @@
 // Starts members in a shared directory, stops them when the test ends, and checks what they have
 // replicated.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { until } from '../../tools/rig/until.ts';
 import type { AcmeClient } from './acme-client.ts';
 import { Member, type MemberOptions } from './member.ts';
@@ -18,7 +16,7 @@ export async function withMembers(
     directory: string,
   ) => Promise<void>,
 ): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-cluster-'));
+  const directory = tempDir();
   const closes: (() => Promise<void>)[] = [];
   try {
     await run(
@@ -32,7 +30,6 @@ export async function withMembers(
     );
   } finally {
     await Promise.all(closes.map((close) => close().catch(() => {})));
-    rmSync(directory, { recursive: true });
   }
 }
 

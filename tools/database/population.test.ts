@@ -2,8 +2,6 @@
 // a node would have written, or compress better than real ones.
 
 import { randomBytes, X509Certificate } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -13,6 +11,7 @@ import { emptyReplica } from '../../core/crdt/replica.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { sha256 } from '../../io/pki/crypto/primitives.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { openCa } from '../../server/features/ca/authority/testing/open-ca.ts';
 import { makeCsr } from '../rig/csr.ts';
 import { DerTemplate } from './der-template.ts';
@@ -153,30 +152,26 @@ function issue(
   identifiers: readonly { type: 'dns'; value: string }[],
   serial: RegExp,
 ) {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-population-'));
-  try {
-    const ca = openCa(
-      {
-        id: 'default',
-        keyFile: join(directory, 'key.pem'),
-        certFile: join(directory, 'cert.pem'),
-        keyType: 'ec:P-256',
-        validityDays: 90,
-        caValidityYears: 10,
-        commonName: 'test',
-      },
-      { nowMs: NOW_MS, random: (length) => new Uint8Array(randomBytes(length)) },
-    );
-    for (let order = 0; order < 10_000; order++) {
-      const request = { ca: 'default', order: `o${order}`, identifiers, csr, notBeforeMs: NOW_MS };
-      const result = ca.issueOwn(request);
-      if (!result.ok) throw new Error(result.detail);
-      if (serial.test(result.certificate.serial)) return result.certificate;
-    }
-    throw new Error(`no serial number is like ${serial}`);
-  } finally {
-    rmSync(directory, { recursive: true });
+  const directory = tempDir();
+  const ca = openCa(
+    {
+      id: 'default',
+      keyFile: join(directory, 'key.pem'),
+      certFile: join(directory, 'cert.pem'),
+      keyType: 'ec:P-256',
+      validityDays: 90,
+      caValidityYears: 10,
+      commonName: 'test',
+    },
+    { nowMs: NOW_MS, random: (length) => new Uint8Array(randomBytes(length)) },
+  );
+  for (let order = 0; order < 10_000; order++) {
+    const request = { ca: 'default', order: `o${order}`, identifiers, csr, notBeforeMs: NOW_MS };
+    const result = ca.issueOwn(request);
+    if (!result.ok) throw new Error(result.detail);
+    if (serial.test(result.certificate.serial)) return result.certificate;
   }
+  throw new Error(`no serial number is like ${serial}`);
 }
 
 test.run();

@@ -1,12 +1,12 @@
 // `npm pack` must include the whole program, and nothing else from the checkout.
 
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const PROGRAM = /^dist\/(?:core|io|server|sim)\/.+\.js$/;
@@ -93,30 +93,26 @@ test('the lock file tells npm not to compile better-sqlite3', () => {
  * npm versions ignore --ignore-scripts here, and `prepare` would recompile while other tests run.
  */
 function packedPaths(): readonly string[] {
-  const folder = mkdtempSync(join(tmpdir(), 'akamu-package-'));
-  try {
-    for (const name of [
-      'dist',
-      'deploy',
-      'docs',
-      'scenarios',
-      'README.md',
-      'LICENSE',
-      'akamu.example.toml',
-    ]) {
-      cpSync(join(ROOT, name), join(folder, name), { recursive: true });
-    }
-    for (const name of ['prod.toml', 'key.pem', 'dist/akamu.db', 'dist/core/notes.txt']) {
-      writeFileSync(join(folder, name), 'secret');
-    }
-    writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...readManifest(), scripts: {} }));
-    const args = ['pack', '--dry-run', '--json'];
-    const text = execFileSync('npm', args, { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
-    const reports: readonly { files: { path: string }[] }[] = Object.values(JSON.parse(text));
-    return reports.flatMap(({ files }) => files.map(({ path }) => path));
-  } finally {
-    rmSync(folder, { recursive: true });
+  const folder = tempDir();
+  for (const name of [
+    'dist',
+    'deploy',
+    'docs',
+    'scenarios',
+    'README.md',
+    'LICENSE',
+    'akamu.example.toml',
+  ]) {
+    cpSync(join(ROOT, name), join(folder, name), { recursive: true });
   }
+  for (const name of ['prod.toml', 'key.pem', 'dist/akamu.db', 'dist/core/notes.txt']) {
+    writeFileSync(join(folder, name), 'secret');
+  }
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...readManifest(), scripts: {} }));
+  const args = ['pack', '--dry-run', '--json'];
+  const text = execFileSync('npm', args, { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
+  const reports: readonly { files: { path: string }[] }[] = Object.values(JSON.parse(text));
+  return reports.flatMap(({ files }) => files.map(({ path }) => path));
 }
 
 function importsOf(path: string): readonly string[] {

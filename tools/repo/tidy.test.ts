@@ -144,6 +144,16 @@ test('every test file runs its tests, and none is silently skipped', () => {
   assert.equal(found, []);
 });
 
+test('tests get their temporary directories from io/testing/temp-dir.ts', () => {
+  const creators = SOURCES.filter(
+    ({ isTest, text }) => isTest && /\bmkdtemp(?:Sync)?\(/.test(text),
+  );
+  assert.equal(
+    creators.map(({ path }) => path),
+    ['io/testing/temp-dir.ts'],
+  );
+});
+
 test('every ACME problem type is provoked by a test', () => {
   const table = readFileSync(join(ROOT, 'core/features/acme/web/problem.ts'), 'utf8');
   const types = [...table.matchAll(/^ {2}(\w+): \d{3},$/gm)].map((match) => match[1]!);

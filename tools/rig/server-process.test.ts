@@ -1,12 +1,11 @@
 // Which failures of a server process are transient, and which exits are its own.
 
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { ServerProcess } from './server-process.ts';
 import { TransientError } from './verdict.ts';
 
@@ -59,7 +58,7 @@ async function withProcess(
     response.writeHead(readiness.status, { 'content-length': 0 }).end();
   });
   await new Promise<void>((resolve) => http.listen(0, '127.0.0.1', resolve));
-  const cwd = mkdtempSync(join(tmpdir(), 'akamu-process-'));
+  const cwd = tempDir();
   const server = new ServerProcess({
     name: 'server',
     command: 'sh',
@@ -74,7 +73,6 @@ async function withProcess(
   } finally {
     await server.kill();
     http.close();
-    rmSync(cwd, { recursive: true });
   }
 }
 

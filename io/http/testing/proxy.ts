@@ -1,15 +1,14 @@
 // An HTTP proxy that sends every tunnel to one local HTTPS server, whose certificate is for localhost.
 
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 import { makeTlsIdentity } from '../../../tools/rig/tls-identity.ts';
 import type { ClientTls } from '../../pki/client-tls.ts';
+import { tempDir } from '../../testing/temp-dir.ts';
 
 interface TestProxy {
   /** The proxy accepts only the password "right". */
@@ -21,10 +20,9 @@ interface TestProxy {
 }
 
 export async function withProxy(run: (proxy: TestProxy) => Promise<void>): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-proxy-'));
+  const directory = tempDir();
   const { certificateFile, keyFile } = makeTlsIdentity(directory, Date.now());
   const [cert, key] = [readFileSync(certificateFile), readFileSync(keyFile)];
-  rmSync(directory, { recursive: true });
   const seen: string[] = [];
   const receiver = createTlsServer({ cert, key }, ({ method, headers, url }, reply) => {
     seen.push(`${method} ${headers.host}${url}`);

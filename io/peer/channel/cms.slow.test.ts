@@ -1,7 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ml_kem512 } from '@noble/post-quantum/ml-kem.js';
 import fc from 'fast-check';
@@ -12,6 +11,7 @@ import { skipIf } from '../../../core/testing/skip.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { encode, sequence, setOf, TAG } from '../../pki/der.ts';
 import { DerReader, readDer } from '../../pki/der-reader.ts';
+import { tempDir } from '../../testing/temp-dir.ts';
 import { type KemSuite, keyIdentifier, ML_KEM_768 } from '../identity/kem.ts';
 import { publicKeyOf, readNodeCertificate } from '../identity/node-certificate.ts';
 import { makeNodeKeys, type NodeKeys, signingKeyOf } from '../identity/node-keys.ts';
@@ -125,30 +125,26 @@ test('content of another type is refused though the octets are signed', () => {
 });
 
 opensslTest('openssl parses and verifies our SignedData', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'akamu-cms-'));
-  try {
-    const file = join(folder, 'message.der');
-    const content = envelop(ML_KEM_768, recipient(BOB), toUtf8('hello'));
-    writeFileSync(file, signContent(signer(ALICE), AUTH_ENVELOPED_DATA, content));
-    const input = ['-inform', 'DER', '-in', file];
-    const printed = openssl('cms', '-cmsout', '-print', ...input).toString();
-    assert.match(printed, /pkcs7-signedData \(1\.2\.840\.113549\.1\.7\.2\)/);
-    assert.match(printed, /ecdsa-with-SHA256/);
-    assert.match(printed, /http:\/\/alice\.test|X509v3 Subject Alternative Name/);
-    const verified = openssl('cms', '-verify', '-noverify', '-binary', ...input);
-    assert.equal(new Uint8Array(verified), content);
-    const inner = join(folder, 'envelope.der');
-    writeFileSync(inner, content);
-    const parsed = openssl('asn1parse', '-inform', 'DER', '-in', inner).toString();
-    assert.match(parsed, /1\.2\.840\.113549\.1\.9\.16\.13\.3|id-smime-ori-kem/);
-    assert.match(parsed, /aes-256-gcm/);
-    const certificate = join(folder, 'node.der');
-    writeFileSync(certificate, certificateOf(ALICE));
-    const shown = openssl('x509', '-inform', 'DER', '-in', certificate, '-noout', '-text');
-    assert.match(shown.toString(), /URI:http:\/\/alice\.test, URI:ni:\/\/\/sha-256;/);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const folder = tempDir();
+  const file = join(folder, 'message.der');
+  const content = envelop(ML_KEM_768, recipient(BOB), toUtf8('hello'));
+  writeFileSync(file, signContent(signer(ALICE), AUTH_ENVELOPED_DATA, content));
+  const input = ['-inform', 'DER', '-in', file];
+  const printed = openssl('cms', '-cmsout', '-print', ...input).toString();
+  assert.match(printed, /pkcs7-signedData \(1\.2\.840\.113549\.1\.7\.2\)/);
+  assert.match(printed, /ecdsa-with-SHA256/);
+  assert.match(printed, /http:\/\/alice\.test|X509v3 Subject Alternative Name/);
+  const verified = openssl('cms', '-verify', '-noverify', '-binary', ...input);
+  assert.equal(new Uint8Array(verified), content);
+  const inner = join(folder, 'envelope.der');
+  writeFileSync(inner, content);
+  const parsed = openssl('asn1parse', '-inform', 'DER', '-in', inner).toString();
+  assert.match(parsed, /1\.2\.840\.113549\.1\.9\.16\.13\.3|id-smime-ori-kem/);
+  assert.match(parsed, /aes-256-gcm/);
+  const certificate = join(folder, 'node.der');
+  writeFileSync(certificate, certificateOf(ALICE));
+  const shown = openssl('x509', '-inform', 'DER', '-in', certificate, '-noout', '-text');
+  assert.match(shown.toString(), /URI:http:\/\/alice\.test, URI:ni:\/\/\/sha-256;/);
 });
 
 test('lengths of every size round-trip', () => {

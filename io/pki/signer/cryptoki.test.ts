@@ -1,11 +1,9 @@
 // Opening a session, against SoftHSM.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../core/testing/skip.ts';
+import { tempDir } from '../../testing/temp-dir.ts';
 import { Session } from './cryptoki.ts';
 import { NO_SOFTHSM, PIN, SoftToken } from './testing/softhsm.ts';
 import { parseTokenUri, type TokenUri } from './token-uri.ts';
@@ -15,8 +13,7 @@ else skip(test, 'opening a PKCS#11 session', NO_SOFTHSM);
 
 function suite(): void {
   test('a token that is missing for a moment still opens', () => {
-    const directory = mkdtempSync(join(tmpdir(), 'akamu-session-'));
-    const token = new SoftToken(directory);
+    const token = new SoftToken(tempDir());
     const { wait } = Atomics;
     token.unplug();
     // The pause between attempts blocks the thread, so no timer could do this.
@@ -30,7 +27,6 @@ function suite(): void {
       session.close();
     } finally {
       Atomics.wait = wait;
-      rmSync(directory, { recursive: true });
     }
   });
 }

@@ -1,8 +1,7 @@
 // A CA whose token stores nothing for Akamu, so that the cluster secret seeds its serial numbers.
 
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -22,6 +21,7 @@ import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { createLog } from '../../log.ts';
 import { ClusterSecret } from '../../peer/identity/cluster-secret.ts';
+import { tempDir } from '../../testing/temp-dir.ts';
 import { isInMemory } from '../x509/keys.ts';
 import { NO_SIGN_ONLY, SoftToken } from './testing/softhsm.ts';
 import { generateTokenKey, hasStableSeed, openTokenKey, tokenAt } from './token-key.ts';
@@ -60,7 +60,7 @@ else skip(test, 'keys in a token that only signs', NO_SIGN_ONLY);
 
 function suite(): void {
   const home = process.cwd();
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-sign-only-'));
+  const directory = tempDir();
   const token = new SoftToken(directory);
   const configure = (keyFile: string, more = ''): void => {
     const admin = `[admin]\nlisten_addr = "unix:${directory}/none.sock"`;
@@ -209,10 +209,7 @@ function suite(): void {
     delete process.env['TEST_MODULE_LOG'];
   });
 
-  test.after(() => {
-    process.chdir(home);
-    rmSync(directory, { recursive: true });
-  });
+  test.after(() => process.chdir(home));
 }
 
 test.run();

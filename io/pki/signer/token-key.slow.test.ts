@@ -2,8 +2,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { randomBytes, X509Certificate } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -16,6 +15,7 @@ import {
   readSecretFile,
   writeSecretFile,
 } from '../../../server/features/ca/authority/files/cluster-secret-file.ts';
+import { tempDir } from '../../testing/temp-dir.ts';
 import { generateCaKey } from '../x509/keys.ts';
 import { SignerUnavailable } from '../x509/signer.ts';
 import { openSigner } from './open.ts';
@@ -32,7 +32,7 @@ else skip(test, 'keys in a PKCS#11 token', NO_SOFTHSM);
 
 function suite(): void {
   const home = process.cwd();
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-token-'));
+  const directory = tempDir();
   const token = new SoftToken(directory);
   const admin = `[admin]\nlisten_addr = "unix:${directory}/none.sock"\n`;
 
@@ -210,10 +210,7 @@ function suite(): void {
     assert.is(readSecretFile(file)!.secret.fingerprint, secret.fingerprint);
   });
 
-  test.after(() => {
-    process.chdir(home);
-    rmSync(directory, { recursive: true });
-  });
+  test.after(() => process.chdir(home));
 }
 
 test.run();

@@ -1,16 +1,8 @@
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  utimesSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { mkdirSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../testing/temp-dir.ts';
 import { readPin } from './token-pin.ts';
 import { parseTokenUri, type TokenUri } from './token-uri.ts';
 
@@ -29,16 +21,14 @@ function write(pin: string, modifiedSecs: number): void {
 }
 
 test.before.each(() => {
-  process.chdir(mkdtempSync(join(tmpdir(), 'akamu-pin-')));
+  process.chdir(tempDir());
   mkdirSync('secrets');
   write('1111', 1);
   read().reject('wrong');
 });
 
 test.after.each(() => {
-  const directory = process.cwd();
   process.chdir(home);
-  rmSync(directory, { recursive: true });
   delete process.env['CREDENTIALS_DIRECTORY'];
 });
 

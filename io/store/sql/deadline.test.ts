@@ -1,12 +1,12 @@
 // Searches that do not finish: on SQLite, on database servers, and on a connection that hangs.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { errorMessage } from '../../../core/lib/errors.ts';
+import { tempDir } from '../../testing/temp-dir.ts';
 import { type Connection, type Reader, ReaderOnDemand } from '../reader.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../testing/test-database.ts';
 import { withDeadline } from './deadline.ts';
@@ -16,10 +16,8 @@ import { readSqlite } from './sqlite-reader.ts';
 
 const ENDLESS = 'WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n FROM c) SELECT max(n) FROM c';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-reader-'));
-const file = join(directory, 'a.db');
+const file = join(tempDir(), 'a.db');
 writeFileSync(file, '');
-test.after(() => rmSync(directory, { recursive: true }));
 
 /** Only the first connection has a short deadline, so the machine's load does not matter. */
 async function assertTimesOut(

@@ -2,8 +2,8 @@
 
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
 import { test } from 'uvu';
@@ -11,6 +11,7 @@ import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../core/modules.ts';
 import { skip } from '../../../core/testing/skip.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
+import { tempDir } from '../../testing/temp-dir.ts';
 import type { DatabaseServer } from '../database-url.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
 import { POSTGRES, suiteOn, type TestDatabase } from '../testing/test-database.ts';
@@ -28,7 +29,7 @@ async function withPgBouncer(
   const schema = (await database.sql('SELECT current_schema()'))[0]![0];
   const { host, port, user = userInfo().username, password } = server;
   const login = password ? `user=${user} password='${password}'` : `user=${user}`;
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-pooler-'));
+  const directory = tempDir();
   const pooled: DatabaseServer = {
     ...server,
     user,
@@ -64,7 +65,6 @@ async function withPgBouncer(
   } finally {
     child.kill('SIGKILL');
     await closed;
-    rmSync(directory, { recursive: true });
     await database.dispose();
   }
 }

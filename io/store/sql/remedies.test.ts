@@ -1,16 +1,16 @@
 // How the files named in a database URL are read.
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { makeTlsIdentity } from '../../../tools/rig/tls-identity.ts';
+import { tempDir } from '../../testing/temp-dir.ts';
 import { type DatabaseServer, readDatabaseUrl } from '../database-url.ts';
 import { StoreError } from '../store.ts';
 import { tlsOptions } from './remedies.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-roots-'));
+const directory = tempDir();
 const at = (name: string): string => join(directory, name);
 const serverWith = (file: string): DatabaseServer => {
   const server = readDatabaseUrl(`postgres://u:geheim@h/d?sslrootcert=${at(file)}`);
@@ -41,7 +41,5 @@ test("an unusable file is reported with the database's name, but not its passwor
   assert.match(errorFor(key), 'has a private key, but no certificate; use the file');
   assert.not.match(errorFor(key), 'geheim');
 });
-
-test.after(() => rmSync(directory, { recursive: true }));
 
 test.run();

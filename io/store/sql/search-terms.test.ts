@@ -1,14 +1,13 @@
 // Search terms are written with their record, or backfilled by a migration from an older schema.
 // Both must give the same result in every database.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { StoredRecord } from '../../../core/crdt/record.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { SCHEMA } from '../../../core/modules.ts';
+import { tempDir } from '../../testing/temp-dir.ts';
 import type { Store } from '../store.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../testing/test-database.ts';
@@ -78,8 +77,7 @@ function judge(written: readonly string[], filled: readonly string[]): void {
 }
 
 test('SQLite: a migration backfills the same search terms that writes produce', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-terms-'));
-  const file = join(directory, 'x.db');
+  const file = join(tempDir(), 'x.db');
   const look = (statements: readonly string[] = []): string[] => {
     const database = connectSqlite(file);
     try {
@@ -89,24 +87,20 @@ test('SQLite: a migration backfills the same search terms that writes produce', 
       database.close();
     }
   };
-  try {
-    const store = await openSqlite(SCHEMA, file);
-    await failTwice(store);
-    const database = connectSqlite(file);
-    assert.equal(database.prepare(FAILED).all(), [['new']]);
-    database.exec('DELETE FROM search_terms');
-    database.close();
-    await store.commit(batchOf(RECORDS));
-    await store.commit(batchOf(RECORDS));
-    await pruneTwo(store);
-    await store.close();
-    const written = look();
-    look(BEFORE);
-    await (await openSqlite(SCHEMA, file)).close();
-    judge(written, look());
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  const store = await openSqlite(SCHEMA, file);
+  await failTwice(store);
+  const database = connectSqlite(file);
+  assert.equal(database.prepare(FAILED).all(), [['new']]);
+  database.exec('DELETE FROM search_terms');
+  database.close();
+  await store.commit(batchOf(RECORDS));
+  await store.commit(batchOf(RECORDS));
+  await pruneTwo(store);
+  await store.close();
+  const written = look();
+  look(BEFORE);
+  await (await openSqlite(SCHEMA, file)).close();
+  judge(written, look());
 });
 
 test.run();

@@ -3,14 +3,13 @@
 // drivers, so each one also recovers the write-ahead log that another left behind.
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../core/modules.ts';
 import { Prng } from '../../../tools/rig/prng.ts';
+import { tempDir } from '../../testing/temp-dir.ts';
 import type { Batch, Store } from '../store.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
 import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
@@ -91,22 +90,17 @@ async function requireIntact(store: Store, acknowledged: number): Promise<number
 }
 
 test('a process killed at any moment has lost nothing that it acknowledged', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-crash-'));
-  const file = join(directory, 'akamu.db');
-  try {
-    let last = 0;
-    for (let round = 0; round < ROUNDS; round += 1) {
-      const acknowledged = await runAndKill(file, driverOf(round));
-      assert.ok(acknowledged > last, 'the child got to commit');
-      const store = await openSqlite(SCHEMA, file, { driver: driverOf(round + 1) });
-      try {
-        last = await requireIntact(store, acknowledged);
-      } finally {
-        await store.close();
-      }
+  const file = join(tempDir(), 'akamu.db');
+  let last = 0;
+  for (let round = 0; round < ROUNDS; round += 1) {
+    const acknowledged = await runAndKill(file, driverOf(round));
+    assert.ok(acknowledged > last, 'the child got to commit');
+    const store = await openSqlite(SCHEMA, file, { driver: driverOf(round + 1) });
+    try {
+      last = await requireIntact(store, acknowledged);
+    } finally {
+      await store.close();
     }
-  } finally {
-    rmSync(directory, { recursive: true });
   }
 });
 

@@ -1,10 +1,10 @@
 // Which SQLite drivers load, and the low-level behavior that they must share.
 
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../testing/temp-dir.ts';
 import type { StoreError } from '../store.ts';
 import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
 import {
@@ -76,7 +76,7 @@ interface Fixture {
 function testEachDriver(title: string, run: (fixture: Fixture) => unknown): void {
   for (const driver of LOADED_DRIVERS) {
     test(`${driver}: ${title}`, async () => {
-      const directory = mkdtempSync(join(tmpdir(), 'akamu-driver-'));
+      const directory = tempDir();
       const opened: SqliteConnection[] = [];
       const connect = (name: string): SqliteConnection => {
         opened.push(connectSqlite(join(directory, name), 0, [driver]));
@@ -86,7 +86,6 @@ function testEachDriver(title: string, run: (fixture: Fixture) => unknown): void
         await run({ driver, directory, connect });
       } finally {
         for (const connection of opened) connection.close();
-        rmSync(directory, { recursive: true });
       }
     });
   }

@@ -1,15 +1,15 @@
 // The messages that operators get for SQLite errors.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../testing/temp-dir.ts';
 import { StoreError } from '../store.ts';
 import { explainSqlite } from './sqlite-remedies.ts';
 
 test('an error names the file, what happened, and what to do', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-remedies-'));
+  const directory = tempDir();
   const path = join(directory, 'akamu.db');
   writeFileSync(path, '');
   const user = process.getuid?.();
@@ -28,7 +28,6 @@ test('an error names the file, what happened, and what to do', () => {
     assert.ok(detail.startsWith(`${path}: ${message}; `), detail);
     assert.match(detail, remedy);
   }
-  rmSync(directory, { recursive: true });
 });
 
 test('an error that already has a remedy is unchanged', () => {

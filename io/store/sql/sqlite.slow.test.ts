@@ -4,18 +4,17 @@ import { spawnSync } from 'node:child_process';
 import {
   copyFileSync,
   existsSync,
-  mkdtempSync,
   readFileSync,
   realpathSync,
   rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../core/modules.ts';
+import { tempDir } from '../../testing/temp-dir.ts';
 import { MAX_PAGE_RECORDS } from '../row.ts';
 import { type Batch, MAX_WAITING, type Store, StoreError } from '../store.ts';
 import { batchOf, sampleRecord } from '../testing/samples.contract.ts';
@@ -28,22 +27,17 @@ import { readSqlite } from './sqlite-reader.ts';
 
 for (const driver of LOADED_DRIVERS) {
   storeContract(driver, async () => {
-    const directory = mkdtempSync(join(realpathSync(tmpdir()), 'akamu-store-'));
+    const directory = realpathSync(tempDir());
     return {
       open: () => openSqlite(SCHEMA, join(directory, 'akamu.db'), { driver }),
-      dispose: async () => rmSync(directory, { recursive: true }),
+      dispose: async () => {},
     };
   });
 }
 
-/** Runs with the path of a database that does not exist yet, in a directory removed afterwards. */
-async function withFile(run: (file: string) => Promise<void>): Promise<void> {
-  const directory = mkdtempSync(join(realpathSync(tmpdir()), 'akamu-store-'));
-  try {
-    await run(join(directory, 'state', 'akamu.db'));
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+/** The path of a database that does not exist yet. */
+function newFile(): string {
+  return join(realpathSync(tempDir()), 'state', 'akamu.db');
 }
 
 async function withStore(
@@ -74,7 +68,7 @@ function testEachDriver(
   run: (file: string, driver: SqliteDriver) => Promise<void>,
 ): void {
   for (const driver of LOADED_DRIVERS) {
-    test(`${driver}: ${title}`, () => withFile((file) => run(file, driver)));
+    test(`${driver}: ${title}`, () => run(newFile(), driver));
   }
 }
 
@@ -89,34 +83,34 @@ testEachDriver('the store reports its driver and the version of SQLite', async (
   );
 });
 
-test("each driver opens the other's database, including a leftover WAL", () =>
-  withFile(async (file) => {
-    const written = [sampleRecord('order', '0', 1)];
-    await withStore(file, (store) => store.commit(batchOf(written)));
-    for (const driver of [...LOADED_DRIVERS, ...LOADED_DRIVERS].reverse()) {
-      const copy = `${file}-${written.length}`;
-      await withStore(
-        file,
-        async (store) => {
-          assert.equal(await store.after('node.1', 0, 99), written);
-          const next = sampleRecord('order', `${written.length}`, written.length + 1);
-          await store.commit(batchOf([next]));
-          written.push(next);
-          // As after a power cut: the last commit is only in the write-ahead log.
-          for (const suffix of ['', '-wal']) copyFileSync(file + suffix, copy + suffix);
-        },
-        { driver },
-      );
-      assert.ok(statSync(`${copy}-wal`).size > 0);
-      for (const other of LOADED_DRIVERS) {
-        const again = `${copy}-${other}`;
-        for (const suffix of ['', '-wal']) copyFileSync(copy + suffix, again + suffix);
-        const read = async (store: Store): Promise<void> =>
-          assert.equal(await store.after('node.1', 0, 99), written);
-        await withStore(again, read, { driver: other });
-      }
+test("each driver opens the other's database, including a leftover WAL", async () => {
+  const file = newFile();
+  const written = [sampleRecord('order', '0', 1)];
+  await withStore(file, (store) => store.commit(batchOf(written)));
+  for (const driver of [...LOADED_DRIVERS, ...LOADED_DRIVERS].reverse()) {
+    const copy = `${file}-${written.length}`;
+    await withStore(
+      file,
+      async (store) => {
+        assert.equal(await store.after('node.1', 0, 99), written);
+        const next = sampleRecord('order', `${written.length}`, written.length + 1);
+        await store.commit(batchOf([next]));
+        written.push(next);
+        // As after a power cut: the last commit is only in the write-ahead log.
+        for (const suffix of ['', '-wal']) copyFileSync(file + suffix, copy + suffix);
+      },
+      { driver },
+    );
+    assert.ok(statSync(`${copy}-wal`).size > 0);
+    for (const other of LOADED_DRIVERS) {
+      const again = `${copy}-${other}`;
+      for (const suffix of ['', '-wal']) copyFileSync(copy + suffix, again + suffix);
+      const read = async (store: Store): Promise<void> =>
+        assert.equal(await store.after('node.1', 0, 99), written);
+      await withStore(again, read, { driver: other });
     }
-  }));
+  }
+});
 
 testEachDriver(
   'a second opener is told which file is in use and what to do',
@@ -140,12 +134,12 @@ testEachDriver(
   },
 );
 
-test('a thread that dies is reported, not waited for', () =>
-  withFile(async (file) => {
-    // Threads inherit this flag and do not accept it.
-    const child = spawnSync(process.execPath, ['--input-type=module', '-e', openingScript(file)]);
-    assert.is(child.stdout.toString().trim(), 'failed', child.stderr.toString());
-  }));
+test('a thread that dies is reported, not waited for', async () => {
+  const file = newFile();
+  // Threads inherit this flag and do not accept it.
+  const child = spawnSync(process.execPath, ['--input-type=module', '-e', openingScript(file)]);
+  assert.is(child.stdout.toString().trim(), 'failed', child.stderr.toString());
+});
 
 /** A program that prints why it could not open `file`. */
 function openingScript(file: string): string {
@@ -179,42 +173,39 @@ test('a path that cannot be created is named in the error', async () => {
 });
 
 for (const suffix of ['', '-wal']) {
-  test(`a database whose file akamu.db${suffix} was deleted acknowledges nothing more`, () =>
-    withFile(async (file) => {
-      await withStore(file, (store) => store.commit(batchOf([sampleRecord('order', 'a', 1)])));
-      await withStore(file, async (store) => {
-        await store.commit(batchOf([sampleRecord('order', 'b', 2)]));
-        rmSync(`${file}${suffix}`);
-        const error = await failureOf(store.commit(batchOf([sampleRecord('order', 'c', 3)])));
-        assert.is(error.fault, 'failed');
-        assert.match(error.message, 'was deleted or replaced');
-      });
-    }));
+  test(`a database whose file akamu.db${suffix} was deleted acknowledges nothing more`, async () => {
+    const file = newFile();
+    await withStore(file, (store) => store.commit(batchOf([sampleRecord('order', 'a', 1)])));
+    await withStore(file, async (store) => {
+      await store.commit(batchOf([sampleRecord('order', 'b', 2)]));
+      rmSync(`${file}${suffix}`);
+      const error = await failureOf(store.commit(batchOf([sampleRecord('order', 'c', 3)])));
+      assert.is(error.fault, 'failed');
+      assert.match(error.message, 'was deleted or replaced');
+    });
+  });
 }
 
-test('a reader does not recreate a deleted database, and an empty file does not replace it', () =>
-  withFile(async (file) => {
-    await withStore(file, async () => undefined);
-    rmSync(file);
-    assert.match(
-      (await failureOf(readSqlite(file).query('SELECT 1', []))).message,
-      'does not exist',
-    );
-    assert.not.ok(existsSync(file));
-    writeFileSync(file, '');
-    const error = await failureOf(openSqlite(SCHEMA, file, { mustExist: true }));
-    assert.match(error.message, 'unexpectedly empty');
-  }));
+test('a reader does not recreate a deleted database, and an empty file does not replace it', async () => {
+  const file = newFile();
+  await withStore(file, async () => undefined);
+  rmSync(file);
+  assert.match((await failureOf(readSqlite(file).query('SELECT 1', []))).message, 'does not exist');
+  assert.not.ok(existsSync(file));
+  writeFileSync(file, '');
+  const error = await failureOf(openSqlite(SCHEMA, file, { mustExist: true }));
+  assert.match(error.message, 'unexpectedly empty');
+});
 
-test('a database that must exist is not created', () =>
-  withFile(async (file) => {
-    const error = await failureOf(openSqlite(SCHEMA, file, { mustExist: true }));
-    assert.is(error.fault, 'failed');
-    assert.match(error.message, 'does not exist');
-    assert.not.ok(existsSync(file));
-    await withStore(file, async () => undefined);
-    await withStore(file, (store) => store.check(), { mustExist: true });
-  }));
+test('a database that must exist is not created', async () => {
+  const file = newFile();
+  const error = await failureOf(openSqlite(SCHEMA, file, { mustExist: true }));
+  assert.is(error.fault, 'failed');
+  assert.match(error.message, 'does not exist');
+  assert.not.ok(existsSync(file));
+  await withStore(file, async () => undefined);
+  await withStore(file, (store) => store.check(), { mustExist: true });
+});
 
 testEachDriver(
   'a full disk fails the whole commit, and everything after it until the store is reopened',
@@ -355,31 +346,31 @@ function metadataBatches(): Batch[] {
   return Array.from({ length: 24 }, (_, at) => batchOf([], [], [[`${at}`, 'x'.repeat(1_000_000)]]));
 }
 
-test('the WAL stays small during insertions, deletions and metadata writes', () =>
-  withFile((file) =>
-    withStore(file, async (store) => {
-      const records = Array.from({ length: 8_000 }, (_, at) =>
-        sampleRecord('order', `${at}`, at + 1, { blob: 'x'.repeat(700) }),
-      );
-      const rounds = Array.from({ length: 40 }, (_, round) => round);
-      const writes = {
-        insertions: rounds.map((round) => batchOf(records.slice(200 * round, 200 * (round + 1)))),
-        // Like pruning, each commit deletes rows that are spread over many pages.
-        deletions: rounds.map((round) =>
-          batchOf(
-            [],
-            records.filter((_, at) => at % rounds.length === round),
-          ),
+test('the WAL stays small during insertions, deletions and metadata writes', async () => {
+  const file = newFile();
+  await withStore(file, async (store) => {
+    const records = Array.from({ length: 8_000 }, (_, at) =>
+      sampleRecord('order', `${at}`, at + 1, { blob: 'x'.repeat(700) }),
+    );
+    const rounds = Array.from({ length: 40 }, (_, round) => round);
+    const writes = {
+      insertions: rounds.map((round) => batchOf(records.slice(200 * round, 200 * (round + 1)))),
+      // Like pruning, each commit deletes rows that are spread over many pages.
+      deletions: rounds.map((round) =>
+        batchOf(
+          [],
+          records.filter((_, at) => at % rounds.length === round),
         ),
-        metadata: metadataBatches(),
-      };
-      for (const [name, batches] of Object.entries(writes)) {
-        const peak = await peakWalBytes(store, file, batches);
-        assert.ok(peak < SMALL_WAL_BYTES, `${name}: ${peak} bytes`);
-      }
-      assert.equal(await store.after('node.1', 0, MAX_PAGE_RECORDS), []);
-    }),
-  ));
+      ),
+      metadata: metadataBatches(),
+    };
+    for (const [name, batches] of Object.entries(writes)) {
+      const peak = await peakWalBytes(store, file, batches);
+      assert.ok(peak < SMALL_WAL_BYTES, `${name}: ${peak} bytes`);
+    }
+    assert.equal(await store.after('node.1', 0, MAX_PAGE_RECORDS), []);
+  });
+});
 
 testEachDriver('a WAL that grew during a long read shrinks afterwards', (file, driver) =>
   withStore(
@@ -397,38 +388,38 @@ testEachDriver('a WAL that grew during a long read shrinks afterwards', (file, d
   ),
 );
 
-test('database work does not block the event loop', () =>
-  withFile(async (file) => {
-    await withStore(file, async (store) => {
-      const records = Array.from({ length: 10_000 }, (_, at) =>
-        sampleRecord('order', `${at}`, at + 1, { blob: 'x'.repeat(500) }),
-      );
-      let turns = 0;
-      let isDone = false;
-      const commit = store.commit(batchOf(records)).then(() => {
-        isDone = true;
-      });
-      while (!isDone) {
-        turns += 1;
-        await new Promise((resolve) => setImmediate(resolve));
-      }
-      await commit;
-      assert.ok(turns > 50, `${turns} turns`);
+test('database work does not block the event loop', async () => {
+  const file = newFile();
+  await withStore(file, async (store) => {
+    const records = Array.from({ length: 10_000 }, (_, at) =>
+      sampleRecord('order', `${at}`, at + 1, { blob: 'x'.repeat(500) }),
+    );
+    let turns = 0;
+    let isDone = false;
+    const commit = store.commit(batchOf(records)).then(() => {
+      isDone = true;
     });
-  }));
+    while (!isDone) {
+      turns += 1;
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    await commit;
+    assert.ok(turns > 50, `${turns} turns`);
+  });
+});
 
-test('requests beyond the queue limit are rejected, and the rest are served', () =>
-  withFile(async (file) => {
-    await withStore(file, async (store) => {
-      const pending = Array.from({ length: MAX_WAITING + 104 }, () =>
-        store.check().catch((e: StoreError) => e),
-      );
-      const answers = await Promise.all(pending);
-      const refused = answers.filter((answer) => answer !== undefined);
-      assert.is(refused.length, 104);
-      assert.ok(refused.every((answer) => answer?.fault === 'overloaded'));
-      await store.check();
-    });
-  }));
+test('requests beyond the queue limit are rejected, and the rest are served', async () => {
+  const file = newFile();
+  await withStore(file, async (store) => {
+    const pending = Array.from({ length: MAX_WAITING + 104 }, () =>
+      store.check().catch((e: StoreError) => e),
+    );
+    const answers = await Promise.all(pending);
+    const refused = answers.filter((answer) => answer !== undefined);
+    assert.is(refused.length, 104);
+    assert.ok(refused.every((answer) => answer?.fault === 'overloaded'));
+    await store.check();
+  });
+});
 
 test.run();

@@ -1,15 +1,13 @@
 // Headless Chromium for page tests: opens URLs, evaluates expressions and collects page errors. It
 // uses the DevTools protocol over a pipe, so it needs no package.
-// Invariant: it visits only the URLs that a test names, and its profile is deleted on close.
+// Invariant: it visits only the URLs that a test names, and its profile is temporary.
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { suite, type Test } from 'uvu';
 import { skip } from '../../../core/testing/skip.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: the protocol has thousands of shapes.
 type Message = { [member: string]: any };
@@ -49,21 +47,20 @@ export class Chromium {
   /** Script errors and Content-Security-Policy violations. */
   readonly troubles: string[] = [];
   readonly #process: ChildProcess;
-  readonly #profile: string;
   readonly #waiting = new Map<number, (message: Message) => void>();
   #isGone = false;
   #session: string | undefined;
   #calls = 0;
 
   private constructor(program: string) {
-    this.#profile = mkdtempSync(join(tmpdir(), 'akamu-chromium-'));
+    const profile = tempDir();
     // The sandbox does not work as root, and Chromium will not start without this flag.
     const more = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
-    const flags = [...FLAGS.split(/\s+/), ...more, `--user-data-dir=${this.#profile}`];
+    const flags = [...FLAGS.split(/\s+/), ...more, `--user-data-dir=${profile}`];
     this.#process = spawn(program, [...flags, 'about:blank'], {
       stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'],
       // Temporary files left after a kill are deleted with the profile.
-      env: { ...process.env, TMPDIR: this.#profile },
+      env: { ...process.env, TMPDIR: profile },
     });
     this.#process.once('exit', () => {
       this.#isGone = true;
@@ -144,7 +141,6 @@ export class Chromium {
     );
     await Promise.race([isRequested, sleep(ATTEMPT_MS, undefined, { ref: false })]);
     if (!this.#isGone && this.#process.kill('SIGKILL')) await ended;
-    rmSync(this.#profile, { recursive: true, force: true, maxRetries: 20, retryDelay: 50 });
   }
 
   call(method: string, params: Message = {}): Promise<Message> {

@@ -1,17 +1,16 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toBase64 } from '../../../core/lib/bytes.ts';
 import { FileError } from '../../../io/files/operator-file.ts';
 import { toPem } from '../../../io/pki/pem.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { attestationPolicy, attestationRoots } from './attestation.ts';
 import { root } from './validate/testing/device.ts';
 
 const NONE = { devices: [], appleRoots: [], stepRoots: [], tpmRoots: [] };
-const home = mkdtempSync(join(tmpdir(), 'akamu-attestation-'));
-test.after(() => rmSync(home, { recursive: true }));
+const home = tempDir();
 
 function keep(name: string, content: string | Uint8Array): string {
   const file = join(home, name);

@@ -1,16 +1,8 @@
 // Delivery of the server's events to a real core, and of all lines to a file or syslog.
 
 import { execFileSync } from 'node:child_process';
-import {
-  appendFileSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { appendFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -22,6 +14,7 @@ import { done, type Result } from '../../../core/runtime/result.ts';
 import { Client } from '../../../core/testing/client.ts';
 import { Rig } from '../../../core/testing/rig.ts';
 import { createLog } from '../../../io/log.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { nodeEvent } from '../../node/events.ts';
@@ -29,9 +22,8 @@ import { AuditLog } from './audit-log.ts';
 import type { AuditSink, PositionedLine, ReadPages } from './feed.ts';
 import { AuditFile } from './file-sink.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-audit-log-'));
+const directory = tempDir();
 const file = join(directory, 'audit.jsonl');
-test.after(() => rmSync(directory, { recursive: true }));
 
 const LOG = createLog({
   ...{ level: 'error', format: 'text', timestamps: false, now: Date.now },

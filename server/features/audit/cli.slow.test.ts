@@ -1,25 +1,24 @@
 // `akamu audit …` on a cluster: every node has all nodes' logs, and a modified line is detected.
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { acmeEvent } from '../../../core/features/acme/events.ts';
 import { caEvent } from '../../../core/features/ca/events.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { Member } from '../../testing/member.ts';
 
-let directory = '';
+const directory = tempDir();
 let a: Member;
 let b: Member;
 let file = '';
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-audit-'));
   file = join(directory, 'audit.jsonl');
   a = await Member.start({ directory, name: 'a', gossip: {}, auditFile: file });
   b = await Member.start({ directory, name: 'b', gossip: { peers: [a.url] } });
@@ -27,7 +26,6 @@ test.before(async () => {
 });
 test.after(async () => {
   await Promise.all([a.close(), b.close()]);
-  rmSync(directory, { recursive: true });
 });
 
 function akamu(member: Member, ...args: readonly string[]): Promise<CommandRun> {

@@ -1,13 +1,11 @@
 // The audit logs of two nodes, paged as one, without duplicates or gaps.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { EMPTY_PAGE, headId, pageId } from '../../../core/features/audit/page.ts';
 import { revocationEvent } from '../../../core/features/revocation/events.ts';
 import { SCHEMA } from '../../../core/modules.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type Position, parseCursor } from '../../api/find.ts';
 import { openReader, openStore } from '../../node/store.ts';
@@ -15,19 +13,17 @@ import { Member } from '../../testing/member.ts';
 import { onEachDatabase } from '../acme/queries/testing/databases.ts';
 import { type AuditLine, findAudit, findHeadless, loadHeads } from './queries.ts';
 
-let directory = '';
+const directory = tempDir();
 let a: Member;
 let b: Member;
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-audit-records-'));
   a = await Member.start({ directory, name: 'a', gossip: {} });
   b = await Member.start({ directory, name: 'b', gossip: { peers: [a.url] } });
   await Promise.all([a.ready(), b.ready()]);
 });
 test.after(async () => {
   await Promise.all([a.close(), b.close()]);
-  rmSync(directory, { recursive: true });
 });
 
 async function find(query: string): Promise<{ items: readonly AuditLine[]; next: string | null }> {

@@ -3,15 +3,14 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server, type Socket as Stream } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../core/testing/skip.ts';
 import { createLog, type Log } from '../../../io/log.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
@@ -160,7 +159,7 @@ test('an outage is a failure until a connection lasts, even if no further line i
 });
 
 test('over TLS, only a syslog that this host trusts gets anything', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'akamu-syslog-'));
+  const folder = tempDir();
   const before = process.env['SSL_CERT_FILE'];
   // Read once by some versions of Node.js.
   process.env['SSL_CERT_FILE'] = join(folder, 'own', 'root.pem');
@@ -196,7 +195,6 @@ test('over TLS, only a syslog that this host trusts gets anything', async () => 
   } finally {
     if (before === undefined) delete process.env['SSL_CERT_FILE'];
     else process.env['SSL_CERT_FILE'] = before;
-    rmSync(folder, { recursive: true });
   }
 });
 
@@ -251,7 +249,7 @@ const hasLogger = (() => {
 if (!hasLogger) skip(test, 'the local syslog', 'logger from util-linux is not installed');
 else {
   test('the local syslog gets lines through logger', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'akamu-syslog-'));
+    const folder = tempDir();
     const listener = new Listener();
     await listener.open(join(folder, 'log'));
     const syslog = new Syslog(`unix:${join(folder, 'log')}`, logTo([]));
@@ -262,7 +260,6 @@ else {
     } finally {
       await syslog.close();
       await listener.close();
-      rmSync(folder, { recursive: true });
     }
   });
 }

@@ -1,8 +1,5 @@
 // Chains that the core wrote, read back from a database: after forks, wrapped rings and lost rows.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { StoredRecord } from '../../../core/crdt/record.ts';
@@ -11,6 +8,7 @@ import { headId, pageId } from '../../../core/features/audit/page.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { Cluster } from '../../../core/testing/cluster.ts';
 import type { Rig } from '../../../core/testing/rig.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { openReader, openStore } from '../../node/store.ts';
 import { positionLines } from './feed.ts';
 import { auditChain, findAudit, findHeadless, loadHeads } from './queries.ts';
@@ -39,7 +37,7 @@ function backUp({ database, metadata }: Rig) {
 /** What a search and a verification find on a node, without the rows in `lost`. */
 async function inspect(rig: Rig, ...lost: readonly string[]) {
   const isKept = ({ kind, id }: StoredRecord) => kind === 'audit' && !lost.includes(id);
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-chains-'));
+  const directory = tempDir();
   const config = { url: `sqlite://${directory}/a.db`, maxConnections: 1, requireTls: false };
   const store = await openStore(SCHEMA, config, { mustExist: false });
   await store.commit({
@@ -72,7 +70,6 @@ async function inspect(rig: Rig, ...lost: readonly string[]) {
     };
   } finally {
     await reader.close();
-    rmSync(directory, { recursive: true });
   }
 }
 

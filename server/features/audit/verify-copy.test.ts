@@ -1,13 +1,13 @@
 // Copies of the audit log in the formats that syslog daemons store.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { forkName, lineHash } from '../../../core/features/audit/page.ts';
 import { auditLine } from '../../../core/features/audit/trail.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { positionLines } from './feed.ts';
 import { MAX_LINE_LENGTH, readLog } from './read-log.ts';
 import { verifyCopy } from './testing/copy.ts';
@@ -63,27 +63,23 @@ test('entries may arrive late or twice, but every copy must be the same', () => 
 });
 
 test('a log may be compressed, in UTF-16, or contain bytes that are not text', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-audit-copy-'));
+  const directory = tempDir();
   const verify = async (bytes: Uint8Array): Promise<unknown> => {
     writeFileSync(join(directory, 'log'), bytes);
     return (await verifyFile(join(directory, 'log'))).verdicts;
   };
   const text = ENTRIES.join('\r\n');
   const latin1 = Buffer.from('Jan  5 10:00:00 ca sshd: Zo\xeb\n', 'latin1');
-  try {
-    assert.equal(await verify(gzipSync(text)), INTACT);
-    assert.equal(await verify(Buffer.from(`\ufeff${text}`, 'utf16le')), INTACT);
-    assert.equal(await verify(Buffer.concat([latin1, Buffer.from(text)])), INTACT);
-    assert.match(
-      String(await verify(gzipSync(text).subarray(0, 40)).catch(String)),
-      /corrupted gzip/,
-    );
-    assert.equal(await verify(gzipSync(`<1> ${'é'.repeat(2 * MAX_LINE_LENGTH)}\n${text}`)), INTACT);
-    for await (const rows of readLog(join(directory, 'log'))) {
-      assert.ok(rows.every(({ length }) => length <= MAX_LINE_LENGTH + 1));
-    }
-  } finally {
-    rmSync(directory, { recursive: true });
+  assert.equal(await verify(gzipSync(text)), INTACT);
+  assert.equal(await verify(Buffer.from(`\ufeff${text}`, 'utf16le')), INTACT);
+  assert.equal(await verify(Buffer.concat([latin1, Buffer.from(text)])), INTACT);
+  assert.match(
+    String(await verify(gzipSync(text).subarray(0, 40)).catch(String)),
+    /corrupted gzip/,
+  );
+  assert.equal(await verify(gzipSync(`<1> ${'é'.repeat(2 * MAX_LINE_LENGTH)}\n${text}`)), INTACT);
+  for await (const rows of readLog(join(directory, 'log'))) {
+    assert.ok(rows.every(({ length }) => length <= MAX_LINE_LENGTH + 1));
   }
 });
 

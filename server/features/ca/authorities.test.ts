@@ -1,8 +1,7 @@
 // What a database stores about its CA, on every kind of database.
 
 import { randomBytes, X509Certificate } from 'node:crypto';
-import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -11,6 +10,7 @@ import { SCHEMA } from '../../../core/modules.ts';
 import { createLog, type Log } from '../../../io/log.ts';
 import type { Store } from '../../../io/store/store.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Config } from '../../config/config.ts';
 import { openStore } from '../../node/store.ts';
 import { readConfig } from '../../testing/config.ts';
@@ -39,7 +39,7 @@ interface Fixture {
 }
 
 async function withFixture(url: string | undefined, run: (fixture: Fixture) => Promise<void>) {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-authorities-'));
+  const directory = tempDir();
   const database = url ?? `sqlite://${join(directory, 'akamu.db')}`;
   const config = configOf(directory, database, ['default']);
   const lines: string[] = [];
@@ -54,7 +54,6 @@ async function withFixture(url: string | undefined, run: (fixture: Fixture) => P
     await run({ directory, config, store, lines, log, open });
   } finally {
     await store.close();
-    rmSync(directory, { recursive: true });
   }
 }
 

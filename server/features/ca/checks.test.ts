@@ -1,11 +1,11 @@
 // The findings and metrics of CAs. watch.slow.test.ts has those of unfinished changes.
 
-import { mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMetrics } from '../../../io/metrics.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { codesOf, runChecks } from '../../testing/checks.ts';
 import { readConfig } from '../../testing/config.ts';
 import { openCa } from './authority/testing/open-ca.ts';
@@ -14,7 +14,7 @@ import { measureCas } from './metrics.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const YEAR_MS = 365.25 * 86_400_000;
-const directory = mkdtempSync(join(tmpdir(), 'akamu-ends-'));
+const directory = tempDir();
 
 const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
 
@@ -102,7 +102,5 @@ test('the root key is reported until it has left the host', async () => {
   rmSync(later);
   assert.equal(await codesOf(CA_CHECKS, context), []);
 });
-
-test.after(() => rmSync(directory, { recursive: true }));
 
 test.run();

@@ -1,7 +1,6 @@
 // Erasing the copy of a key from SQLite's files.
 
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -10,12 +9,12 @@ import { createLog } from '../../../io/log.ts';
 import { openSqlite } from '../../../io/store/sql/sqlite.ts';
 import { chooseDriver } from '../../../io/store/sql/sqlite-driver.ts';
 import { LOADED_DRIVERS } from '../../../io/store/testing/sqlite-drivers.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { saveCopies } from './key-copies.ts';
 
 for (const driver of LOADED_DRIVERS) {
   test(`${driver}: a dropped key is erased once, at the first start that no reader blocks`, async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'akamu-key-copies-'));
-    const file = join(directory, 'akamu.db');
+    const file = join(tempDir(), 'akamu.db');
     const store = await openSqlite(SCHEMA, file, { driver, busyMs: 1 });
     const reader = chooseDriver([driver]).connect(file, 1);
     const start = async (key?: string): Promise<string> => {
@@ -46,7 +45,6 @@ for (const driver of LOADED_DRIVERS) {
     } finally {
       reader.close();
       await store.close();
-      rmSync(directory, { recursive: true });
     }
   });
 }

@@ -1,13 +1,13 @@
 // Copies of keys: none in the database that is weaker than its file, and none in a certificate file.
 
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { encryptWithPassword } from '../../../io/pki/pbes2.ts';
 import { fromPem, toPem } from '../../../io/pki/pem.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { configAt, createCas, enter, put } from '../../cli/testing/node-directory.ts';
 import { loadConfig } from '../../testing/config.ts';
 import { invitationContent } from '../cluster/setup/invitation.ts';
@@ -18,13 +18,10 @@ import { weakerProtection } from './key-protection.ts';
 import { plainConfig } from './plain-config.ts';
 
 const home = process.cwd();
-const directory = mkdtempSync(join(tmpdir(), 'akamu-key-protection-'));
+const directory = tempDir();
 const read = (file: string): string => readFileSync(file, 'utf8');
 
-test.after(() => {
-  process.chdir(home);
-  rmSync(directory, { recursive: true });
-});
+test.after(() => process.chdir(home));
 
 test("no copy of an encrypted key is stored if another CA's key or password would open it", () => {
   const prod = '[[ca]]\nid = "prod"\nkey_file = "prod/key.pem"\ncert_file = "prod/cert.pem"\n';

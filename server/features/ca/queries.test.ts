@@ -1,23 +1,17 @@
 // What operators are told about the CAs of a config file.
 
 import { randomBytes, X509Certificate } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { readConfig } from '../../testing/config.ts';
 import { openCa } from './authority/testing/open-ca.ts';
 import { plainConfig } from './plain-config.ts';
 import { type CaView, describeCas } from './queries.ts';
 
-let directory = '';
-
-test.before(() => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-cas-'));
-});
-test.after(() => rmSync(directory, { recursive: true }));
+const directory = tempDir();
 
 function section(id: string, more: string): string {
   const file = (name: string): string => JSON.stringify(join(directory, id, name));

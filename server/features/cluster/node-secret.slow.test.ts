@@ -2,8 +2,7 @@
 // intermediate, and a revocation.
 
 import { randomBytes } from 'node:crypto';
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -11,6 +10,7 @@ import { activeIssuer } from '../../../core/features/ca/rollover.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { createLog } from '../../../io/log.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { LoadResult } from '../../config/load.ts';
 import { openStore } from '../../node/store.ts';
 import { ServerNode } from '../../serve/node.ts';
@@ -22,8 +22,7 @@ import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { plainConfig } from '../ca/plain-config.ts';
 import { readStoredCas } from '../ca/stored.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-secret-'));
-test.after(() => rmSync(directory, { recursive: true }));
+const directory = tempDir();
 
 /** A node's folder. `ca` holds the files of its CA. */
 class Host {

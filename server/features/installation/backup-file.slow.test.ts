@@ -4,14 +4,12 @@
 import {
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -22,6 +20,7 @@ import { copySqlite, readBackup, writeBackup } from '../../../io/store/sql/sqlit
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
@@ -101,27 +100,23 @@ async function withNode(
     readonly akamu: (...args: string[]) => Promise<{ code: number; out: string; err: string }>;
   }) => Promise<void>,
 ): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-backup-'));
+  const directory = tempDir();
   const path = (name: string): string => join(directory, name);
-  try {
-    const text = `[admin]\nlisten_addr = "unix:${path('none.sock')}"\n[database]\nurl = "sqlite://${path('akamu.db')}"\n[[ca]]
+  const text = `[admin]\nlisten_addr = "unix:${path('none.sock')}"\n[database]\nurl = "sqlite://${path('akamu.db')}"\n[[ca]]
 key_file = "${path('key.pem')}"\ncert_file = "${path('cert.pem')}"\n`;
-    writeFileSync(path('akamu.toml'), text);
-    writeFileSync(path('key.pem'), 'PRIVATE');
-    writeFileSync(path('cert.pem'), 'the certificate');
-    writeFileSync(path('secret'), 'correct horse\n');
-    const read = readConfig(text, 'akamu.toml');
-    assert.ok(read.ok);
-    const { database } = read.config;
-    const store = await openStore(SCHEMA, database, { mustExist: false });
-    await store.commit(batchOf([sampleRecord('order', 'o1', 1)], [], [['node', 'n']]));
-    await store.close();
-    const akamu = (...args: string[]): ReturnType<typeof runCommand> =>
-      runCommand([...args, '--config', path('akamu.toml')]);
-    await run({ path, akamu, database });
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
+  writeFileSync(path('akamu.toml'), text);
+  writeFileSync(path('key.pem'), 'PRIVATE');
+  writeFileSync(path('cert.pem'), 'the certificate');
+  writeFileSync(path('secret'), 'correct horse\n');
+  const read = readConfig(text, 'akamu.toml');
+  assert.ok(read.ok);
+  const { database } = read.config;
+  const store = await openStore(SCHEMA, database, { mustExist: false });
+  await store.commit(batchOf([sampleRecord('order', 'o1', 1)], [], [['node', 'n']]));
+  await store.close();
+  const akamu = (...args: string[]): ReturnType<typeof runCommand> =>
+    runCommand([...args, '--config', path('akamu.toml')]);
+  await run({ path, akamu, database });
 }
 
 test('a short passphrase is refused for a new backup, but still opens an old one', () =>

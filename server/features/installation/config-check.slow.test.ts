@@ -2,14 +2,13 @@
 // runuser. .ci/pages checks a real service.
 
 import { randomBytes } from 'node:crypto';
-import { chmodSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { chmodSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { SCHEMA as RECORDS } from '../../../core/modules.ts';
 import { createProcessLog } from '../../../io/log.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, createCas, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
 import { openStore } from '../../node/store.ts';
@@ -31,13 +30,10 @@ const before = process.cwd();
 let root = '';
 
 test.before.each(() => {
-  root = realpathSync(mkdtempSync(join(tmpdir(), 'akamu-check-')));
+  root = realpathSync(tempDir());
   enter(`${root}/var/lib/akamu`, { 'akamu.toml': HTTPS + TLS });
 });
-test.after.each(() => {
-  process.chdir(before);
-  rmSync(root, { recursive: true });
-});
+test.after.each(() => process.chdir(before));
 
 /** The exit code and the output. */
 async function check(text: string, ...options: readonly string[]): Promise<string> {

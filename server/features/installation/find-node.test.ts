@@ -1,10 +1,9 @@
 // Which node a command finds, with a service in a scratch root. .ci/pages uses a real installation.
 
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { realpathSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { type Invocation, operatorPath } from '../../cli/command.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { enter, put } from '../../cli/testing/node-directory.ts';
@@ -18,7 +17,7 @@ let state = '';
 let stderr = '';
 
 test.before.each(() => {
-  root = realpathSync(mkdtempSync(join(tmpdir(), 'akamu-find-')));
+  root = realpathSync(tempDir());
   config = `${root}/etc/akamu/akamu.toml`;
   state = `${root}/var/lib/akamu`;
   enter(root, {
@@ -28,10 +27,7 @@ test.before.each(() => {
   });
   enter(`${root}/home`, {});
 });
-test.after.each(() => {
-  process.chdir(before);
-  rmSync(root, { recursive: true });
-});
+test.after.each(() => process.chdir(before));
 
 /** What the command would run with; undefined if it does not look for a node. */
 async function find(line: string): Promise<Invocation | undefined> {

@@ -1,10 +1,9 @@
 // `akamu init`, interactive and non-interactive.
 
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { Config } from '../../config/config.ts';
 import { exampleConfig } from '../../config/example.ts';
@@ -14,17 +13,13 @@ import { thisMachine } from '../../host/machine.ts';
 import { loadConfig, SCHEMA } from '../../testing/config.ts';
 import { greeting } from '../acme/welcome/greeting.ts';
 
-const test = suite<{ directory: string; before: string }>('init');
+const test = suite<{ before: string }>('init');
 
 test.before.each((context) => {
   context.before = process.cwd();
-  context.directory = mkdtempSync(join(tmpdir(), 'akamu-init-'));
-  process.chdir(context.directory);
+  process.chdir(tempDir());
 });
-test.after.each((context) => {
-  process.chdir(context.before);
-  rmSync(context.directory, { recursive: true });
-});
+test.after.each((context) => process.chdir(context.before));
 
 /** Runs init with these answers, after which the user cancels. */
 async function initWith(answers: readonly string[], ...options: readonly string[]) {

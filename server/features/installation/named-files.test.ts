@@ -1,18 +1,18 @@
 // What `akamu config check` reports about the files that a configuration names.
 
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { DiagnosticLocator } from '../../config/diagnostic-locator.ts';
 import { readConfig } from '../../testing/config.ts';
 import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { CheckReport } from './check-report.ts';
 import { checkNamedFiles } from './named-files.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-named-'));
+const directory = tempDir();
 const at = (name: string): string => join(directory, name);
 const NOW_MS = Date.now();
 const YEAR_MS = 365.25 * 86_400_000;
@@ -134,9 +134,6 @@ test('checking the files does not complete an interrupted start', async () => {
 
 const cwd = process.cwd();
 test.before(() => process.chdir(directory));
-test.after(() => {
-  process.chdir(cwd);
-  rmSync(directory, { recursive: true });
-});
+test.after(() => process.chdir(cwd));
 
 test.run();

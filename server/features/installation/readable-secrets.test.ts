@@ -1,15 +1,15 @@
 // Which secret files count as readable by other users.
 
-import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { codesOf } from '../../testing/checks.ts';
 import { readConfig } from '../../testing/config.ts';
 import { READABLE_SECRET_CHECK, readableSecrets } from './readable-secrets.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-secrets-'));
+const directory = tempDir();
 const at = (name: string) => join(directory, name);
 const SECRETS = ['ca.key', 'next.key', 'root.key', 'password', 'secret', 'tls.key', 'token'];
 
@@ -39,8 +39,6 @@ function configWith(mode: number) {
   assert.ok(read.ok, JSON.stringify(read));
   return read.config;
 }
-
-test.after(() => rmSync(directory, { recursive: true }));
 
 test('every secret file that all users can read is found, and no certificate', () => {
   const files = readableSecrets(configWith(0o644)).map(({ file }) => file);

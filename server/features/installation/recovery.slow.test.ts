@@ -5,7 +5,6 @@ import { X509Certificate } from 'node:crypto';
 import {
   appendFileSync,
   lstatSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -14,19 +13,19 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { copySqlite } from '../../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { AkamuProcess } from '../../../tools/rig/akamu-process.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { createCas, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
 
 const WITH_KEYS = '--ca-files ../passphrase';
 const home = process.cwd();
-const root = mkdtempSync(join(tmpdir(), 'akamu-recovery-'));
+const root = tempDir();
 let node: AkamuProcess;
 let serial = '';
 let issued = 0;
@@ -64,7 +63,6 @@ test.before.each(() => process.chdir(node.directory));
 test.after(async () => {
   await node.kill();
   process.chdir(home);
-  rmSync(root, { recursive: true });
 });
 
 test('a backup without the right key fails, and keeps the earlier one', async () => {

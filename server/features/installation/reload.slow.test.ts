@@ -1,18 +1,18 @@
 // `akamu reload` against a real server, which it finds through their shared config file.
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../main.js', import.meta.url));
 
-let directory = '';
+const directory = tempDir();
 let file = '';
 let child: ChildProcess;
 let log = '';
@@ -30,7 +30,6 @@ const reload = (...args: string[]): Promise<CommandRun> => {
 };
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-reload-'));
   file = join(directory, 'akamu.toml');
   write('');
   child = spawn(process.execPath, [PROGRAM, 'serve', '-c', file], {
@@ -49,7 +48,6 @@ test.after(async () => {
   const exited = new Promise((resolve) => child.once('exit', resolve));
   child.kill('SIGKILL');
   await exited;
-  rmSync(directory, { recursive: true });
 });
 
 test('an unchanged file changes nothing, and reload says so', async () => {

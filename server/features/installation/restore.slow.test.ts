@@ -7,13 +7,10 @@ import {
   existsSync,
   lchownSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
-  rmSync,
   statSync,
   symlinkSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -22,6 +19,7 @@ import { SCHEMA } from '../../../core/modules.ts';
 import { skip } from '../../../core/testing/skip.ts';
 import { seal } from '../../../io/pki/crypto/sealing.ts';
 import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
 import { openStore } from '../../node/store.ts';
@@ -37,7 +35,7 @@ let [home, root] = ['', ''];
 let files: Record<string, string> = {};
 
 test.before(async () => {
-  [home, root] = [process.cwd(), mkdtempSync(join(tmpdir(), 'akamu-restore-'))];
+  [home, root] = [process.cwd(), tempDir()];
   files = {
     'akamu.toml': `# Zoë's CA\nca_listen_addr = "203.0.113.77:80"\n[admin]\nlisten_addr = "unix:${root}/none.sock"
 [database]\nurl = { file = "secrets/url" }\n[[ca]]\nkey_password_file = "password"\nnext_key_files = ["next.pem", "later.pem"]
@@ -59,10 +57,7 @@ test.before(async () => {
   });
   assert.equal([code, err], [0, '']);
 });
-test.after(() => {
-  process.chdir(home);
-  rmSync(root, { recursive: true });
-});
+test.after(() => process.chdir(home));
 
 test('everything but the key password comes back, with its modes', async () => {
   enter(join(root, 'empty'));

@@ -1,14 +1,14 @@
 // `akamu service install` in a scratch root, with a recorder in place of useradd and the like.
 // .ci/pages runs the real programs, in mount namespaces.
 
-import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { describeError } from '../../../io/operator-error.ts';
 import { toPem } from '../../../io/pki/pem.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { freeStablePorts } from '../../../tools/rig/ports.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
 import { SCHEMA } from '../../testing/config.ts';
@@ -28,7 +28,7 @@ let [root, listeners, port] = ['', '', 0];
 let calls: string[] = [];
 
 test.before.each(async () => {
-  root = realpathSync(mkdtempSync(join(tmpdir(), 'akamu-service-')));
+  root = realpathSync(tempDir());
   const [acme, admin] = await freeStablePorts(2);
   port = admin!;
   listeners = `# Our CA.\nlisten_addr = "127.0.0.1:${acme}"\n[admin]\nlisten_addr = "127.0.0.1:${admin}"\n`;
@@ -36,10 +36,7 @@ test.before.each(async () => {
   enter(root, { ...packageAt('usr/lib/akamu'), 'usr/bin/node': 'node' });
   enter(join(root, 'home/me'), { 'akamu.toml': listeners, ...DATA });
 });
-test.after.each(() => {
-  process.chdir(before);
-  rmSync(root, { recursive: true });
-});
+test.after.each(() => process.chdir(before));
 
 function packageAt(directory: string, dependencies: object = {}): Record<string, string> {
   return {

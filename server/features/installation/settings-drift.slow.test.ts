@@ -2,12 +2,12 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { runCommand } from '../../cli/testing/command.ts';
@@ -18,7 +18,7 @@ const SECRETS = ['A'.repeat(43), `${'B'.repeat(42)}A`] as const;
 const METRIC =
   /^akamu_gossip_peer_setting_differs\{.*setting="server.external_account_required"\} 1$/m;
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-drift-'));
+const directory = tempDir();
 const ports = [await freeStablePort(), await freeStablePort()];
 const urls = ports.map((port) => `http://127.0.0.1:${port}`);
 const children: ChildProcess[] = [];
@@ -63,7 +63,6 @@ test.before(async () => {
 });
 test.after(async () => {
   await Promise.all(children.map((child) => child.kill('SIGKILL') && once(child, 'exit')));
-  rmSync(directory, { recursive: true });
 });
 
 test('reload, status, console and metrics name the setting and the node until both agree', async () => {

@@ -1,11 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { numbered } from '../../../core/features/issuance-log/testing/memory-tiles.ts';
 import { logIdOf } from '../../../core/features/issuance-log/trust-anchor.ts';
 import type { Log } from '../../../io/log.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { Cosigners } from './cosigners.ts';
 import { answerTo } from './endpoints.ts';
 import type { LogReader } from './log-reader.ts';
@@ -27,7 +27,7 @@ interface Context {
 const test = suite<Context>('cosigners');
 
 test.before.each(async (context) => {
-  context.folder = mkdtempSync(join(tmpdir(), 'akamu-cosigners-'));
+  context.folder = tempDir();
   context.served = new ServedLog();
   context.witness = await new Witness(ID, context.served.log.cosigner).start();
   context.logged = [];
@@ -51,10 +51,9 @@ test.before.each(async (context) => {
   };
 });
 
-test.after.each(({ folder, witness, opened }) => {
+test.after.each(({ witness, opened }) => {
   for (const each of opened) each.close();
   witness.stop();
-  rmSync(folder, { recursive: true });
 });
 
 test('a key that is not a cosigner key is rejected, and the error says what to ask for', ({

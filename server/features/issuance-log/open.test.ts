@@ -1,5 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -9,6 +8,7 @@ import type { Log } from '../../../io/log.ts';
 import { fromPem } from '../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../io/pki/x509/certificate.ts';
 import { isCrlSignedBy, parseCrl } from '../../../io/pki/x509/crl-reader.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import {
   readAuthority,
   verifyCertificate,
@@ -33,7 +33,7 @@ const QUIET = { info: () => {}, warn: () => {} } as unknown as Log;
 const test = suite<{ folder: string; config: (more?: string) => Config }>('log of a node');
 
 test.before.each((context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'akamu-node-log-'));
+  const folder = tempDir();
   context.folder = folder;
   context.config = (more = '') => {
     const ca = `[[ca]]\nkey_file = "${folder}/ca/key.pem"\ncert_file = "${folder}/ca/cert.pem"\n`;
@@ -44,7 +44,6 @@ test.before.each((context) => {
     return read.config;
   };
 });
-test.after.each(({ folder }) => rmSync(folder, { recursive: true }));
 
 function authorities(created?: string): Authorities {
   return new Map([['default', { created }]]) as unknown as Authorities;

@@ -1,9 +1,9 @@
-import { mkdirSync, mkdtempSync, renameSync, rmdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Log, LogFields } from '../../../io/log.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { Config } from '../../config/config.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
@@ -25,7 +25,7 @@ const test = suite<Context>('upkeep of the log');
 const OFTEN_MS = 50;
 
 test.before.each((context) => {
-  const folder = mkdtempSync(join(tmpdir(), 'akamu-log-upkeep-'));
+  const folder = tempDir();
   const ca = `[[ca]]\nkey_file = "${folder}/ca/key.pem"\ncert_file = "${folder}/ca/cert.pem"\n`;
   const mtc = '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"\ncheckpoint_interval_secs = 1\n';
   const read = readConfig(`base_url = "${BASE_URL}"\n${mtc}${ca}`, 'test');
@@ -37,7 +37,6 @@ test.before.each((context) => {
   const log = { info: note, warn: note, error: note } as unknown as Log;
   Object.assign(context, { folder, config: read.config, lines, log });
 });
-test.after.each(({ folder }) => rmSync(folder, { recursive: true }));
 
 /** Runs a node with its log and the log's maintenance. */
 async function withNode(

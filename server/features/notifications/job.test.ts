@@ -1,11 +1,8 @@
 // Notifications from a real node to a test webhook and mail server.
 
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import type { AddressInfo, Server } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -14,6 +11,7 @@ import { refusal } from '../../../core/runtime/result.ts';
 import { createLog } from '../../../io/log.ts';
 import { hostTls } from '../../../io/pki/client-tls.ts';
 import type { Reader } from '../../../io/store/reader.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Config } from '../../config/config.ts';
 import type { Check } from '../../health/check.ts';
 import { HealthMonitor } from '../../health/monitor.ts';
@@ -34,7 +32,7 @@ import { buildMessage } from './message.ts';
 
 const MINUTE_MS = 60_000;
 const DISK_SPACE = { freeBytes: 50e9, diskBytes: 100e9 };
-let directory = '';
+const directory = tempDir();
 let member: Member;
 let reader: Reader;
 /** Bodies that the webhook accepted; it rejects them while `isAway`. */
@@ -73,7 +71,6 @@ let byHook: Config;
 let byMail: Config;
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-notices-'));
   member = await Member.start({ directory, name: 'a' });
   await member.ready();
   reader = openReader({ url: `sqlite://${directory}/a.db`, maxConnections: 1, requireTls: false });
@@ -89,7 +86,6 @@ test.after(async () => {
   await member.close();
   for (const server of [hook, post]) server.close();
   hook.closeAllConnections();
-  rmSync(directory, { recursive: true });
 });
 
 /** A process that runs the job at a given time, and returns the codes of its findings. */

@@ -1,13 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { readConfig } from '../../testing/config.ts';
 
 test('the URLs of channels can come from a file or an environment variable', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-notices-'));
-  const file = join(directory, 'smtp');
+  const file = join(tempDir(), 'smtp');
   writeFileSync(file, 'smtp://a:hunter2@h');
   process.env['AKAMU_TEST_WEBHOOK'] = 'https://hooks.test/hunter2';
   try {
@@ -19,7 +18,6 @@ notices.smtp_url = { file = '${file}' }`;
     assert.is(read.config.notices.smtpUrl, 'smtp://a:hunter2@h');
   } finally {
     delete process.env['AKAMU_TEST_WEBHOOK'];
-    rmSync(directory, { recursive: true });
   }
 });
 

@@ -2,16 +2,16 @@
 // every route with every role and with none.
 
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { readFileSync, renameSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { mayAct, ROLES, type Role } from '../../../core/lib/role.ts';
 import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import type { Store } from '../../../io/store/store.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { rendered } from '../../api/answer.ts';
@@ -36,14 +36,13 @@ type Walk = { readonly [status: number]: readonly string[] };
 
 const GUARDED = ROUTES.filter(({ minRole }) => minRole !== 'nobody');
 
-let directory = '';
+const directory = tempDir();
 let a: Member;
 let b: Member;
 /** An operator token for each role. */
 const tokens = new Map<Role, string>();
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-authentication-'));
   a = await Member.start({ directory, name: 'a', gossip: {} });
   b = await Member.start({ directory, name: 'b', gossip: { peers: [a.url] } });
   await Promise.all([a.ready(), b.ready()]);
@@ -51,7 +50,6 @@ test.before(async () => {
 
 test.after(async () => {
   await Promise.all([a.close(), b.close()]);
-  rmSync(directory, { recursive: true });
 });
 
 async function send(

@@ -1,26 +1,25 @@
 // `akamu operator …` against a running server, with and without access to the CA key.
 
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toPem } from '../../../io/pki/pem.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Context } from '../../cli/command.ts';
 import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
 import { Member } from '../../testing/member.ts';
 import { certified, type Holder, root } from '../acme/validate/testing/device.ts';
 
-let directory = '';
+const directory = tempDir();
 let member: Member;
 let config = '';
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-operator-commands-'));
   member = await Member.start({ directory, name: 'a' });
   await member.ready();
   config = join(directory, 'akamu.toml');
@@ -28,10 +27,7 @@ test.before(async () => {
   const ca = `[[ca]]\nkey_file = "${key}"\ncert_file = "${cert}"\n`;
   writeFileSync(config, `${ca}[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
 });
-test.after(async () => {
-  await member.close();
-  rmSync(directory, { recursive: true });
-});
+test.after(() => member.close());
 
 /** On the host, where the key of the CA can be read. */
 const akamu = (...args: string[]): Promise<CommandRun> => runCommand([...args, '--config', config]);

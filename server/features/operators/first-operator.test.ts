@@ -2,11 +2,11 @@
 // certificate. Neither is offered once an operator exists.
 
 import { X509Certificate } from 'node:crypto';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Config } from '../../config/config.ts';
 import { readConfig } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
@@ -15,9 +15,8 @@ import { welcomeFirstOperator } from './first-operator.ts';
 
 let directory = '';
 test.before.each(() => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-first-operator-'));
+  directory = tempDir();
 });
-test.after.each(() => rmSync(directory, { recursive: true }));
 
 function configOf(text: string): Config {
   const read = readConfig(text, 'test');

@@ -3,8 +3,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { suite } from 'uvu';
@@ -16,6 +15,7 @@ import { toPem } from '../../../io/pki/pem.ts';
 import type { CaKeyType } from '../../../io/pki/x509/keys.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
 import { openCa } from '../ca/authority/testing/open-ca.ts';
@@ -23,10 +23,9 @@ import { type OcspAnswer, type OcspOptions, OcspResponses } from './ocsp.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-ocsp-'));
+const directory = tempDir();
 const path = (name: string): string => join(directory, name);
 const random = (length: number): Uint8Array => new Uint8Array(randomBytes(length));
-test.after(() => rmSync(directory, { recursive: true }));
 
 function openssl(...parameters: readonly string[]): string {
   const { stdout, stderr } = spawnSync('openssl', parameters, { encoding: 'utf8' });

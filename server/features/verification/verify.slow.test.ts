@@ -1,19 +1,17 @@
 // Each verdict on a valid certificate is compared with OpenSSL's.
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { fromPem } from '../../../io/pki/pem.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { OpensslPki } from '../../../tools/rig/openssl-pki.ts';
 import { parseCertificates } from '../ca/authority/files/read.ts';
 import { crlFrom } from './offer.ts';
 import { type Offer, verify } from './verify.ts';
 
-const pki = new OpensslPki(mkdtempSync(join(tmpdir(), 'akamu-verify-')));
-test.after(() => rmSync(pki.directory, { recursive: true }));
+const pki = new OpensslPki(tempDir());
 
 const read = (name: string) => readFileSync(pki.path(name), 'utf8');
 const pemOf = (names: readonly string[]) => names.map((name) => read(`${name}.pem`)).join('');

@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -9,11 +8,11 @@ import { SCHEMA } from '../../../core/modules.ts';
 import type { JournalEntries } from '../../../core/runtime/journal.ts';
 import { createProcessLog } from '../../../io/log.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { readJournal } from './reader.ts';
 import { JournalWriter } from './writer.ts';
 
-const root = mkdtempSync(join(tmpdir(), 'akamu-journal-'));
-test.after(() => rmSync(root, { recursive: true }));
+const root = tempDir();
 
 const owner = { host: 'h', config: 'c', address: 'a', database: 'd' };
 const HEADER = { id: 'j', owner, caKeyIds: ['ca'], merged: [], lost: [] };

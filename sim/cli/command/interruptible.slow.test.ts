@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { judge } from '../../scenario/run.ts';
 import { readScenario } from '../../scenario/scenario.ts';
 import { ROOT } from '../revision.ts';
@@ -12,9 +12,7 @@ import { setupOf } from '../setup.ts';
 const FAILING =
   '--seed 1 --workload acme --focus 0 --nodes 2 --clients 1 --safety-secs 4 --liveness-secs 1 ' +
   '--delay-us 900000 --permanent-fault 0 --shrink';
-const folder = mkdtempSync(join(tmpdir(), 'interrupt-'));
-
-test.after(() => rmSync(folder, { recursive: true }));
+const folder = tempDir();
 
 /** Runs the simulator, and sends it the signal at the first progress line that matches `at`. */
 function interrupted(args: string, at: string, signal = 'SIGINT') {

@@ -1,10 +1,9 @@
 // Opens `--html` pages in a real browser.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { type Chromium, suiteInChromium } from '../../../server/console/testing/chromium.ts';
 import { SECOND } from '../../lib/clock.ts';
 import { RunningHash } from '../../lib/hash.ts';
@@ -60,15 +59,12 @@ suiteInChromium('the diagram', (test, start) => {
   let browser: Chromium;
   let directory: string;
   test.before(async () => {
-    directory = mkdtempSync(join(tmpdir(), 'akamu-diagram-'));
+    directory = tempDir();
     browser = await start();
     const screen = { width: 1280, height: 600, deviceScaleFactor: 1, mobile: false };
     await browser.call('Emulation.setDeviceMetricsOverride', screen);
   });
-  test.after(async () => {
-    await browser.close();
-    rmSync(directory, { recursive: true });
-  });
+  test.after(() => browser.close());
 
   /** The text of the panel that describes the selected item. */
   async function selectedIn(file: string): Promise<string> {

@@ -2,12 +2,12 @@
 // is no Chromium.
 
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { type Chromium, suiteInChromium } from '../../../server/console/testing/chromium.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type Arguments, readArguments } from '../command/arguments.ts';
@@ -15,15 +15,6 @@ import { bundle } from './bundle.ts';
 import { writePlayground } from './play.ts';
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
-
-async function inFolder(use: (folder: string) => Promise<void>): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'akamu-play-'));
-  try {
-    await use(folder);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
-}
 
 function simulate(...args: string[]): string {
   const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, ...args], {
@@ -33,45 +24,45 @@ function simulate(...args: string[]): string {
   return stdout;
 }
 
-test('arguments that the playground cannot use are rejected with the fix', () =>
-  inFolder(async (folder) => {
-    const file = join(folder, 'play.html');
-    const cases: readonly (readonly [string[], RegExp])[] = [
-      [['--quiet'], /must end in \.html/],
-      [[join(folder, 'missing/play.html')], /cannot write .*ENOENT/],
-      [[file, '--nodes', '11'], /room for 10 nodes, not 11; lower --nodes/],
-      [[file, '--clients', '0'], /raise --clients/],
-      [[file, '--safety-secs', '3601'], /3600 at most/],
-      [[file, '--buggify-ppm', '1'], /set them by name/],
-      [[file, '--real-crypto'], /omit --real-crypto/],
-      [[file, '--workload', 'kv'], /omit --workload/],
-      [[file, '--seeds', '5'], /cannot be combined with --seeds/],
-    ];
-    for (const [args, message] of cases) {
-      const lines: string[] = [];
-      const given = readArguments(['--play', ...args]) as Arguments;
-      const print = (line: string): void => void lines.push(line);
-      assert.is(
-        await writePlayground({ called: 'sim', arguments: given, print, progress: print }),
-        1,
-      );
-      assert.match(lines.join('\n'), message);
-    }
-    assert.equal(readdirSync(folder), []);
-  }));
+test('arguments that the playground cannot use are rejected with the fix', async () => {
+  const folder = tempDir();
+  const file = join(folder, 'play.html');
+  const cases: readonly (readonly [string[], RegExp])[] = [
+    [['--quiet'], /must end in \.html/],
+    [[join(folder, 'missing/play.html')], /cannot write .*ENOENT/],
+    [[file, '--nodes', '11'], /room for 10 nodes, not 11; lower --nodes/],
+    [[file, '--clients', '0'], /raise --clients/],
+    [[file, '--safety-secs', '3601'], /3600 at most/],
+    [[file, '--buggify-ppm', '1'], /set them by name/],
+    [[file, '--real-crypto'], /omit --real-crypto/],
+    [[file, '--workload', 'kv'], /omit --workload/],
+    [[file, '--seeds', '5'], /cannot be combined with --seeds/],
+  ];
+  for (const [args, message] of cases) {
+    const lines: string[] = [];
+    const given = readArguments(['--play', ...args]) as Arguments;
+    const print = (line: string): void => void lines.push(line);
+    assert.is(
+      await writePlayground({ called: 'sim', arguments: given, print, progress: print }),
+      1,
+    );
+    assert.match(lines.join('\n'), message);
+  }
+  assert.equal(readdirSync(folder), []);
+});
 
-test('the bundle follows imports, re-exports and cycles, and rejects Node.js modules', () =>
-  inFolder(async (folder) => {
-    const write = (name: string, code: string): void => writeFileSync(join(folder, name), code);
-    const entry = pathToFileURL(join(folder, 'a.js'));
-    write('a.js', `import {\n  b,\n} from './b.js';\n// import x from './comment.js';`);
-    write('b.js', `export * from "./c.js";\nexport const b = "from './text.js'";`);
-    write('c.js', `import './a.js';`);
-    const files = Object.keys(bundle(entry).imports).map((name) => name.split('/').at(-1));
-    assert.equal(files, ['a.js', 'b.js', 'c.js']);
-    write('c.js', `import fs from 'node:fs';`);
-    assert.throws(() => bundle(entry), /c\.js imports node:fs, which a browser does not have/);
-  }));
+test('the bundle follows imports, re-exports and cycles, and rejects Node.js modules', async () => {
+  const folder = tempDir();
+  const write = (name: string, code: string): void => writeFileSync(join(folder, name), code);
+  const entry = pathToFileURL(join(folder, 'a.js'));
+  write('a.js', `import {\n  b,\n} from './b.js';\n// import x from './comment.js';`);
+  write('b.js', `export * from "./c.js";\nexport const b = "from './text.js'";`);
+  write('c.js', `import './a.js';`);
+  const files = Object.keys(bundle(entry).imports).map((name) => name.split('/').at(-1));
+  assert.equal(files, ['a.js', 'b.js', 'c.js']);
+  write('c.js', `import fs from 'node:fs';`);
+  assert.throws(() => bundle(entry), /c\.js imports node:fs, which a browser does not have/);
+});
 
 test.run();
 
@@ -130,54 +121,53 @@ async function playThrough(browser: Chromium): Promise<string> {
 }
 
 suiteInChromium('the playground', (test, start) => {
-  test("the user's actions download as a scenario that replays to the same trace hash", () =>
-    inFolder(async (folder) => {
-      const [page, scenario] = [join(folder, 'play.html'), join(folder, 'playground.toml')];
-      simulate('--play', page, '--seed', '7', '--nodes', '3', '--safety-secs', '3600');
-      const browser = await start();
-      try {
-        await browser.call('Page.setDownloadBehavior', { behavior: 'allow', downloadPath: folder });
-        await browser.goTo(pathToFileURL(page).href);
-        const hash = await playThrough(browser);
-        await until(
-          () => existsSync(scenario),
-          () => 'nothing was downloaded',
-        );
-        assert.equal(browser.troubles, []);
-        assert.match(hash, /^[0-9a-f]{16}$/);
-        assert.match(simulate('--replay', scenario), `trace hash ${hash}\n`);
-      } finally {
-        await browser.close();
-      }
-    }));
+  test("the user's actions download as a scenario that replays to the same trace hash", async () => {
+    const folder = tempDir();
+    const [page, scenario] = [join(folder, 'play.html'), join(folder, 'playground.toml')];
+    simulate('--play', page, '--seed', '7', '--nodes', '3', '--safety-secs', '3600');
+    const browser = await start();
+    try {
+      await browser.call('Page.setDownloadBehavior', { behavior: 'allow', downloadPath: folder });
+      await browser.goTo(pathToFileURL(page).href);
+      const hash = await playThrough(browser);
+      await until(
+        () => existsSync(scenario),
+        () => 'nothing was downloaded',
+      );
+      assert.equal(browser.troubles, []);
+      assert.match(hash, /^[0-9a-f]{16}$/);
+      assert.match(simulate('--replay', scenario), `trace hash ${hash}\n`);
+    } finally {
+      await browser.close();
+    }
+  });
 
-  test('a planted bug turns the badge red, and so does opening the link to that run', () =>
-    inFolder(async (folder) => {
-      const page = join(folder, 'play.html');
-      simulate('--play', page, '--seed', '7', '--nodes', '3', '--safety-secs', '3600');
-      const browser = await start();
-      try {
-        await browser.goTo(pathToFileURL(page).href);
-        await browser.run(
-          `bug.value = 'lost-revocation'; bug.dispatchEvent(new Event('change')); speed.value = '20'`,
-        );
-        for (const name of ['order', 'revoke']) {
-          const button = `document.querySelector('[data-do="${name}"]')`;
-          await browser.until(button);
-          await browser.run(`${button}.click()`);
-        }
-        const isRed = `document.querySelector('#checks .bad')`;
-        await browser.until(isRed);
-        const log = await browser.run('log.innerText');
-        // The run has stopped, so the next link that the page writes is final.
-        await browser.run(`history.replaceState(null, '', '#'); window.isOld = true`);
-        await browser.until('location.hash');
-        await browser.call('Page.reload');
-        await browser.until(`!window.isOld && ${isRed}`);
-        assert.equal(await browser.run('[bug.value, log.innerText]'), ['lost-revocation', log]);
-        assert.equal(browser.troubles, []);
-      } finally {
-        await browser.close();
+  test('a planted bug turns the badge red, and so does opening the link to that run', async () => {
+    const page = join(tempDir(), 'play.html');
+    simulate('--play', page, '--seed', '7', '--nodes', '3', '--safety-secs', '3600');
+    const browser = await start();
+    try {
+      await browser.goTo(pathToFileURL(page).href);
+      await browser.run(
+        `bug.value = 'lost-revocation'; bug.dispatchEvent(new Event('change')); speed.value = '20'`,
+      );
+      for (const name of ['order', 'revoke']) {
+        const button = `document.querySelector('[data-do="${name}"]')`;
+        await browser.until(button);
+        await browser.run(`${button}.click()`);
       }
-    }));
+      const isRed = `document.querySelector('#checks .bad')`;
+      await browser.until(isRed);
+      const log = await browser.run('log.innerText');
+      // The run has stopped, so the next link that the page writes is final.
+      await browser.run(`history.replaceState(null, '', '#'); window.isOld = true`);
+      await browser.until('location.hash');
+      await browser.call('Page.reload');
+      await browser.until(`!window.isOld && ${isRed}`);
+      assert.equal(await browser.run('[bug.value, log.innerText]'), ['lost-revocation', log]);
+      assert.equal(browser.troubles, []);
+    } finally {
+      await browser.close();
+    }
+  });
 }).run();

@@ -2,12 +2,12 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { MUTANTS } from '../../mutants/all.ts';
 import { judge } from '../../scenario/run.ts';
 import { readScenario } from '../../scenario/scenario.ts';
@@ -24,9 +24,7 @@ const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url));
 const SMALL = '--workload acme --nodes 2 --clients 1 --safety-secs 5';
 /** No flow can finish in time over such a slow network. */
 const FAILING = `${SMALL} --flows-per-hour 3600 --delay-us 2000000 --liveness-secs 1 --permanent-fault 0`;
-const directory = mkdtempSync(join(tmpdir(), 'hunt.'));
-
-test.after(() => rmSync(directory, { recursive: true }));
+const directory = tempDir();
 
 function argumentsOf(line: string): Arguments {
   const parsed = readArguments(line.trim().split(/ +/));

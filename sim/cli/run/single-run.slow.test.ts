@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DURABILITIES } from '../../../core/gossip/contract.ts';
 import { skipIf } from '../../../core/testing/skip.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { NO_GIT } from '../../../tools/rig/requirements.ts';
 import { type Mutant, onInput } from '../../check/mutant.ts';
 import { MUTANTS } from '../../mutants/all.ts';
@@ -40,15 +41,6 @@ function assertFits({ lines }: Printed, verdict: string): void {
   );
   assert.match(lines.at(-2)!, /^trace hash [0-9a-f]{16}$/);
   assert.is(lines.at(-1), `verdict ${verdict}`);
-}
-
-function inDirectory(use: (directory: string) => void): void {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-story-'));
-  try {
-    use(directory);
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
 }
 
 /** The words that a shell reads from a printed command. */
@@ -97,11 +89,10 @@ test('the report names the machine that a permanent fault hit', () => {
 });
 
 test('the last node of a strict cluster does not have to recover, and the report says why', () => {
-  inDirectory((directory) => {
-    const file = join(directory, 'last-node.toml');
-    writeFileSync(
-      file,
-      `why = "A strict cluster loses one of its two nodes."
+  const file = join(tempDir(), 'last-node.toml');
+  writeFileSync(
+    file,
+    `why = "A strict cluster loses one of its two nodes."
        seed = 1
        expect = "pass"
        options = { nodes = 2, clients = 1, safetySecs = 20, livenessSecs = 60, durability = ${DURABILITIES.indexOf('strict')} }
@@ -109,33 +100,30 @@ test('the last node of a strict cluster does not have to recover, and the report
          { at = "10s", do = "destroy", node = 1 },
          { at = "15s", do = "client", client = 0, operation = "certificate", with = { identifiers = [{ type = "dns", value = "a.example" }] } },
        ]`,
-    );
-    const printed = simulate('--replay', file);
-    assertFits(printed, 'pass');
-    assert.match(printed.text, /^Recovery +not required: only one node is left/m);
-  });
+  );
+  const printed = simulate('--replay', file);
+  assertFits(printed, 'pass');
+  assert.match(printed.text, /^Recovery +not required: only one node is left/m);
 });
 
 test('the trace command and the diagram of a liveness report lead to the event that it quotes', () => {
-  inDirectory((directory) => {
-    const file = join(directory, 'stuck.html');
-    const { text } = simulate(
-      ...SMALL,
-      '--liveness-secs',
-      '1',
-      '--delay-us',
-      '500000',
-      '--html',
-      file,
-    );
-    const event = /^Deadline +passed at 0:00:11.000000; .*?\nEvent +(\d+) /ms.exec(text)![1];
-    assert.match(readFileSync(file, 'utf8'), new RegExp(`"stuck":{[^}]*"event":${event}\\b`));
-    const command = /^Trace +akamu sim (.*)\nDraw/ms.exec(text)![1]!;
-    assert.match(command, new RegExp(`--max-events ${Number(event) + 1}$`));
-    const { lines } = simulate(...shellWords(command));
-    const last = lines.filter((line) => /^ +\d+ +0:00:/.test(line)).slice(-20);
-    assert.ok(last.some((line) => line.trim().startsWith(`${event} `)));
-  });
+  const file = join(tempDir(), 'stuck.html');
+  const { text } = simulate(
+    ...SMALL,
+    '--liveness-secs',
+    '1',
+    '--delay-us',
+    '500000',
+    '--html',
+    file,
+  );
+  const event = /^Deadline +passed at 0:00:11.000000; .*?\nEvent +(\d+) /ms.exec(text)![1];
+  assert.match(readFileSync(file, 'utf8'), new RegExp(`"stuck":{[^}]*"event":${event}\\b`));
+  const command = /^Trace +akamu sim (.*)\nDraw/ms.exec(text)![1]!;
+  assert.match(command, new RegExp(`--max-events ${Number(event) + 1}$`));
+  const { lines } = simulate(...shellWords(command));
+  const last = lines.filter((line) => /^ +\d+ +0:00:/.test(line)).slice(-20);
+  assert.ok(last.some((line) => line.trim().startsWith(`${event} `)));
 });
 
 test('the story names up to three changed limits, and counts more', () => {
@@ -175,32 +163,25 @@ test('a crash of the core is reported with its event, node, input and record', (
 });
 
 test('a failure is shrunk to a file, whose replay says that it fails as expected', () => {
-  inDirectory((directory) => {
-    const [from, to] = [join(directory, 'from.toml'), join(directory, 'to.toml')];
-    const options = 'nodes = 1\nclients = 1\nsafetySecs = 1\nlivenessSecs = 1\ndelayUs = 900000';
-    writeFileSync(from, `why = "x"\nexpect = "pass"\n[options]\n${options}\n`);
-    const unexpected = simulate('--replay', from);
-    assertFits(unexpected, 'liveness');
-    assert.match(unexpected.text, /^Scenario +not as expected/m);
-    assert.is(unexpected.code, 4);
-    assert.is(simulate('--replay', from, '--shrink', '--out', to).code, 4);
-    const saved = readFileSync(to, 'utf8');
-    for (const source of [SMALL, ['--replay', from]]) {
-      assert.throws(
-        () => simulate(...source, '--shrink', '--out', to),
-        /already exists; delete it/,
-      );
-    }
-    assert.is(readFileSync(to, 'utf8'), saved);
-    assert.is(simulate('--replay', to, '--shrink', '--out', `${directory}/./to.toml`).code, 4);
-    const expected = simulate('--replay', to);
-    assert.equal([expected.code, expected.lines.at(-3)], [0, 'Scenario  as expected']);
-    const nowhere = join(directory, 'missing', 'run.html');
-    assert.throws(
-      () => simulate('--replay', to, '--html', nowhere),
-      /cannot write the --html file/,
-    );
-  });
+  const directory = tempDir();
+  const [from, to] = [join(directory, 'from.toml'), join(directory, 'to.toml')];
+  const options = 'nodes = 1\nclients = 1\nsafetySecs = 1\nlivenessSecs = 1\ndelayUs = 900000';
+  writeFileSync(from, `why = "x"\nexpect = "pass"\n[options]\n${options}\n`);
+  const unexpected = simulate('--replay', from);
+  assertFits(unexpected, 'liveness');
+  assert.match(unexpected.text, /^Scenario +not as expected/m);
+  assert.is(unexpected.code, 4);
+  assert.is(simulate('--replay', from, '--shrink', '--out', to).code, 4);
+  const saved = readFileSync(to, 'utf8');
+  for (const source of [SMALL, ['--replay', from]]) {
+    assert.throws(() => simulate(...source, '--shrink', '--out', to), /already exists; delete it/);
+  }
+  assert.is(readFileSync(to, 'utf8'), saved);
+  assert.is(simulate('--replay', to, '--shrink', '--out', `${directory}/./to.toml`).code, 4);
+  const expected = simulate('--replay', to);
+  assert.equal([expected.code, expected.lines.at(-3)], [0, 'Scenario  as expected']);
+  const nowhere = join(directory, 'missing', 'run.html');
+  assert.throws(() => simulate('--replay', to, '--html', nowhere), /cannot write the --html file/);
 });
 
 test('a wrapped command keeps file names whole, and a shell reads the original words', () => {
@@ -215,32 +196,31 @@ test('a wrapped command keeps file names whole, and a shell reads the original w
 });
 
 gitTest('the revision is the commit with a dirty flag, or else the package version', () => {
-  inDirectory((root) => {
-    // A git hook's environment would point these commands at the real repository.
-    const env = { PATH: process.env['PATH'] };
-    const git = (...args: string[]): string => {
-      const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.org'];
-      return execFileSync('git', [...author, ...args], {
-        cwd: root,
-        env,
-        stdio: 'pipe',
-      }).toString();
-    };
-    const installed = join(root, 'installed');
-    mkdirSync(installed);
-    writeFileSync(join(installed, 'package.json'), '{"version":"1.2.3"}');
-    git('init');
-    git('add', '.');
-    git('commit', '-m', 'first');
-    const commit = `commit ${git('rev-parse', 'HEAD').slice(0, 8)}`;
-    assert.is(revisionText(root), commit);
-    writeFileSync(join(installed, 'package.json'), '{"version":"1.2.4"}');
-    assert.is(revisionText(root), `${commit}-dirty`);
-    assert.is(revisionText(installed), 'version 1.2.4');
-    mkdirSync(join(installed, 'dist/server'), { recursive: true });
-    writeFileSync(join(installed, 'dist/server/commit.txt'), '1a2b3c4');
-    assert.is(revisionText(installed), 'version 1.2.4+1a2b3c4');
-  });
+  const root = tempDir();
+  // A git hook's environment would point these commands at the real repository.
+  const env = { PATH: process.env['PATH'] };
+  const git = (...args: string[]): string => {
+    const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.org'];
+    return execFileSync('git', [...author, ...args], {
+      cwd: root,
+      env,
+      stdio: 'pipe',
+    }).toString();
+  };
+  const installed = join(root, 'installed');
+  mkdirSync(installed);
+  writeFileSync(join(installed, 'package.json'), '{"version":"1.2.3"}');
+  git('init');
+  git('add', '.');
+  git('commit', '-m', 'first');
+  const commit = `commit ${git('rev-parse', 'HEAD').slice(0, 8)}`;
+  assert.is(revisionText(root), commit);
+  writeFileSync(join(installed, 'package.json'), '{"version":"1.2.4"}');
+  assert.is(revisionText(root), `${commit}-dirty`);
+  assert.is(revisionText(installed), 'version 1.2.4');
+  mkdirSync(join(installed, 'dist/server'), { recursive: true });
+  writeFileSync(join(installed, 'dist/server/commit.txt'), '1a2b3c4');
+  assert.is(revisionText(installed), 'version 1.2.4+1a2b3c4');
 });
 
 test.run();

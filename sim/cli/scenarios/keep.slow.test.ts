@@ -1,19 +1,18 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { readScenario } from '../../scenario/scenario.ts';
 import { ROOT } from '../revision.ts';
 
 const FILE = 'scenarios/bug.toml';
 const KEPT = readFileSync(join(ROOT, 'scenarios/bugs/the-logs-ca-counts-as-retired.toml'), 'utf8');
 const { undo } = readScenario(KEPT, FILE);
-const folder = mkdtempSync(join(tmpdir(), 'keep-'));
+const folder = tempDir();
 
 test.before(() => void mkdirSync(join(folder, 'scenarios')));
-test.after(() => rmSync(folder, { recursive: true }));
 
 /** Runs a program on a scenario, and returns the file's text afterwards too. */
 function runOn(scenario: string, program: string, ...args: readonly string[]) {

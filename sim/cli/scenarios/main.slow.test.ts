@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { type ActorKind, OPERATIONS } from '../../scenario/operations.ts';
 import { readScenario } from '../../scenario/scenario.ts';
 import { membersOf, VERBS, type Verb } from '../../scenario/verbs.ts';
@@ -35,23 +35,17 @@ function runIn(
   readonly out: string;
   readonly after: (name: string) => string;
 } {
-  const folder = mkdtempSync(join(tmpdir(), 'scenarios-'));
-  try {
-    mkdirSync(join(folder, 'scenarios/bugs'), { recursive: true });
-    for (const [name, text] of Object.entries(files))
-      writeFileSync(join(folder, 'scenarios', name), text);
-    const program = join(HERE, 'main.js');
-    const { status, stdout } = spawnSync(process.execPath, [program, ...argv], {
-      cwd: folder,
-      encoding: 'utf8',
-    });
-    const texts = Object.keys(files).map((name) => {
-      return [name, readFileSync(join(folder, 'scenarios', name), 'utf8')] as const;
-    });
-    return { status, out: stdout, after: (name) => new Map(texts).get(name)! };
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const folder = tempDir();
+  mkdirSync(join(folder, 'scenarios/bugs'), { recursive: true });
+  for (const [name, text] of Object.entries(files))
+    writeFileSync(join(folder, 'scenarios', name), text);
+  const program = join(HERE, 'main.js');
+  const { status, stdout } = spawnSync(process.execPath, [program, ...argv], {
+    cwd: folder,
+    encoding: 'utf8',
+  });
+  const after = (name: string): string => readFileSync(join(folder, 'scenarios', name), 'utf8');
+  return { status, out: stdout, after };
 }
 
 test('an invalid file is reported with its line, and the others still run', () => {

@@ -2,25 +2,24 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
 const MAIL = 'From: alice@example.com\nSubject: Re: ACME: x\n\nhello\n';
-let directory = '';
+const directory = tempDir();
 let member: Member;
 let config = '';
 let mailFile = '';
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-mail-reply-'));
   member = await Member.start({ directory, name: 'a' });
   await member.ready();
   config = join(directory, 'akamu.toml');
@@ -28,10 +27,7 @@ test.before(async () => {
   writeFileSync(config, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
   writeFileSync(mailFile, MAIL);
 });
-test.after(async () => {
-  await member.close();
-  rmSync(directory, { recursive: true });
-});
+test.after(() => member.close());
 
 const handOver = (...args: string[]): Promise<CommandRun> => {
   return runCommand(['mail-reply', ...args, '--config', config]);

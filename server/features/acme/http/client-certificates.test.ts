@@ -1,9 +1,8 @@
 // [tls.client_auth] on real connections: which client certificates are accepted.
 
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { get, type Server } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { test } from 'uvu';
@@ -14,6 +13,7 @@ import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { createServer } from '../../../http/server.ts';
 import type { TlsIdentity } from '../../../http/tls.ts';
 import { ListenerTls } from '../../../http/tls.ts';
@@ -24,8 +24,7 @@ import { issueToOperator } from '../own-certificates/operator-certificate.ts';
 import { identitySource } from '../own-certificates/server-identity.ts';
 import { admitClients, clientTrust } from './client-certificates.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-clients-'));
-test.after(() => rmSync(directory, { recursive: true }));
+const directory = tempDir();
 const NOW_MS = Date.now();
 const [own, others] = [caNamed('own'), caNamed('others')];
 const ofOwn = issueToOperator('client', own, NOW_MS);

@@ -1,9 +1,8 @@
 // The certificate of the listener while the server runs, on real sockets and files.
 
 import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, createSecureContext, type SecureVersion } from 'node:tls';
 import { test } from 'uvu';
@@ -13,6 +12,7 @@ import { drain, listen } from '../../../../io/http/listen.ts';
 import { createLog } from '../../../../io/log.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import type { CaKeyType } from '../../../../io/pki/x509/keys.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import type { Config } from '../../../config/config.ts';
 import { HTTP_LIMITS } from '../../../http/server.ts';
 import { ListenerTls, type TlsIdentity } from '../../../http/tls.ts';
@@ -23,7 +23,7 @@ import { AdminTls } from './admin-tls.ts';
 import { issueToServer } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-tls-'));
+const directory = tempDir();
 const [certFile, keyFile] = [join(directory, 'cert.pem'), join(directory, 'key.pem')];
 const NOW_MS = Date.now();
 const authority = authorityOf('ec:P-256');
@@ -221,8 +221,6 @@ test('only a revoked or recalled certificate of ours is replaced', async () => {
     assert.is(await shown(port), second);
   });
 });
-
-test.after(() => rmSync(directory, { recursive: true }));
 
 test('the admin listener closes a silent connection as quickly as the other listeners', () => {
   const log = createLog({

@@ -1,8 +1,5 @@
 // Runs the same searches over the same records in each database.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { type Callback, suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
@@ -16,6 +13,7 @@ import {
   suiteOn,
   type TestDatabase,
 } from '../../../../io/store/testing/test-database.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { parseCursor } from '../../../api/find.ts';
 import { openReader, openStore } from '../../../node/store.ts';
 import { findRecalls, recalledAfter } from '../../revocation/queries.ts';
@@ -389,13 +387,10 @@ const SETS = [
 ] as const;
 
 for (const [kind, ...set] of SETS) {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-records-'));
+  const directory = tempDir();
   const sqlite = suite(`sqlite: what operators find${kind}`);
   const close = defineOn(sqlite, async () => `sqlite://${directory}/x.db`, set);
-  sqlite.after(async (context) => {
-    await close(context);
-    rmSync(directory, { recursive: true });
-  });
+  sqlite.after((context) => close(context));
   sqlite.run();
 
   for (const host of [POSTGRES, MARIADB]) {

@@ -1,16 +1,17 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import type { Config } from '../../../config/config.ts';
 import type { Machine } from '../../../host/machine.ts';
 import { loadConfig, readConfig } from '../../../testing/config.ts';
 import { greeting } from './greeting.ts';
 
 /** The greeting shows this path, and the usual temporary directory of macOS would fill a line. */
-const directory = mkdtempSync('/tmp/akamu-');
+const directory = tempDir('/tmp');
 const before = process.cwd();
 const root = join(directory, 'root.pem');
 const MACHINE: Machine = {
@@ -123,9 +124,6 @@ test('a user who has a configuration file is not told to write one', () => {
 });
 
 test.before(() => process.chdir(directory));
-test.after(() => {
-  process.chdir(before);
-  rmSync(directory, { recursive: true });
-});
+test.after(() => process.chdir(before));
 
 test.run();

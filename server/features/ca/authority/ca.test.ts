@@ -4,7 +4,6 @@
 import { X509Certificate } from 'node:crypto';
 import {
   chmodSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -12,7 +11,6 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -28,6 +26,7 @@ import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import { type CaKey, generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../../io/pki/x509/name.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import type { CertificateAuthority } from './ca.ts';
 import { type AuthorityConfig, CaError } from './config.ts';
 import { planIntermediate, planRoot } from './profile.ts';
@@ -37,13 +36,11 @@ const NOW_MS = Date.UTC(2026, 8, 1);
 let seed = 1;
 const random = (length: number): Uint8Array => new Uint8Array(length).fill(seed++ % 251);
 const caContext = { nowMs: NOW_MS, random, lockWaitMs: 60 };
-const directories: string[] = [];
 
 function configure(
   changes: Partial<AuthorityConfig> = {},
 ): AuthorityConfig & { directory: string } {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-ca-'));
-  directories.push(directory);
+  const directory = tempDir();
   return {
     directory,
     id: 'default',
@@ -397,10 +394,6 @@ test('the configured URLs appear in the leaf', () => {
     leaf.infoAccess ?? '',
     /OCSP - URI:http:\/\/ca\.test\/ocsp\nCA Issuers - URI:http:\/\/ca\.test\/ca\.der/,
   );
-});
-
-test.after(() => {
-  for (const directory of directories) rmSync(directory, { recursive: true, force: true });
 });
 
 test.run();

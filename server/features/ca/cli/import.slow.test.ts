@@ -2,16 +2,7 @@
 // root certificate that clients had before.
 
 import { randomBytes, X509Certificate } from 'node:crypto';
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { suite } from 'uvu';
@@ -26,6 +17,7 @@ import { basicConstraintsCa } from '../../../../io/pki/x509/extensions.ts';
 import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import { OID } from '../../../../io/pki/x509/oids.ts';
 import { openSqlite } from '../../../../io/store/sql/sqlite.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { type CertifyOptions, OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
@@ -43,7 +35,7 @@ import { rootMetadata } from '../held-roots.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-import-'));
+const directory = tempDir();
 const members: Member[] = [];
 const CONSTRAINED = [
   'nameConstraints=critical,permitted;DNS:test',
@@ -58,7 +50,6 @@ const PATH_LENGTH_1 = { extensions: ['basicConstraints=critical,CA:TRUE,pathlen:
 
 test.after(async () => {
   for (const member of members) await member.close();
-  rmSync(directory, { recursive: true });
 });
 
 /** A host with a CA under the root of `pki`, or with none yet. */

@@ -1,22 +1,14 @@
 // `akamu ca encrypt`, and the commands that write key files with a password.
 // `akamu ca token` is tested in io/pki/signer.
 
-import {
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, renameSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { keyFileText, loadKeyFile } from '../../../../io/pki/signer/key-file.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import { configAt, createCas, enter, filesIn, put } from '../../../cli/testing/node-directory.ts';
 import { openStore } from '../../../node/store.ts';
@@ -29,7 +21,7 @@ import {
 import { loadIfPresent } from '../authority/files/open.ts';
 
 const home = process.cwd();
-const directory = mkdtempSync(join(tmpdir(), 'akamu-ca-keys-'));
+const directory = tempDir();
 const SECRET = 'data/ca/cluster-secret.pem';
 const PROTECTED = '[[ca]]\nkey_password_file = "password"\nrequire_encrypted_key = true\n';
 
@@ -147,9 +139,6 @@ test('a node that joins gets no plain key, and is told to move the password', as
   assert.is(readSecretFile(SECRET, configAt().ca)!.secret.fingerprint, secret.fingerprint);
 });
 
-test.after(() => {
-  process.chdir(home);
-  rmSync(directory, { recursive: true });
-});
+test.after(() => process.chdir(home));
 
 test.run();

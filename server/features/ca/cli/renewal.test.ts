@@ -1,17 +1,17 @@
 // `akamu ca renew` with the server stopped, and `akamu ca root-list` with it running.
 
 import { randomBytes, X509Certificate } from 'node:crypto';
-import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
 import type { OpenedCa } from '../authority/ca.ts';
 import { openCa } from '../authority/testing/open-ca.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-renew-'));
+const directory = tempDir();
 const at = (name: string): string => join(directory, name);
 
 const NAMES = { id: 'default', keyType: 'ec:P-256', commonName: 'CA' } as const;
@@ -91,7 +91,5 @@ test('an issuing certificate is revoked by serial prefix, and an unknown one is 
   assert.not.match(shown.out + shown.err, /.{81}/);
   await member.close();
 });
-
-test.after(() => rmSync(directory, { recursive: true }));
 
 test.run();

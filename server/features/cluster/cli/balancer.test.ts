@@ -1,23 +1,21 @@
 // `akamu cluster balancer`. The real programs run its output in .ci/pages.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { errorMessage } from '../../../../core/lib/errors.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { put } from '../../../cli/testing/node-directory.ts';
 import { type ResolvedHost, resolveCluster, resolveListed } from '../setup/node-addresses.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-balancer-'));
+const directory = tempDir();
 const CLUSTER = `listen_addr = "[::]:8443"
 base_url = "https://ca.test"
 ca_listen_addr = "[::]:8080"
 [[ca]]
 crl_url = "http://ca.test/ca/crl"
 `;
-test.after(() => rmSync(directory, { recursive: true }));
 
 function balancer(
   program: string,

@@ -1,12 +1,12 @@
 // `akamu cluster invite` on one host and `akamu cluster join FILE` on another, each a directory.
 
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, readFileSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { NO_LOOPBACK_RANGE } from '../../../../tools/rig/requirements.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
@@ -21,7 +21,7 @@ const loopbackTest = skipIf(test, NO_LOOPBACK_RANGE);
 
 const EAB_KEY = 'A'.repeat(43);
 const before = process.cwd();
-const top = mkdtempSync(join(tmpdir(), 'akamu-invite-'));
+const top = tempDir();
 const first = join(top, 'first');
 let [count, unusedPort, single, bundle, passphrase] = [0, 0, '', '', ''];
 let invited: CommandRun;
@@ -60,10 +60,7 @@ tpm_roots = ["lab/root.pem"]
   [bundle, passphrase] = [readFileSync('akamu.invite', 'utf8'), invited.out.trim()];
   invitation = openBundle(readBundle(bundle, 'file'), passphrase, Date.now());
 });
-test.after(() => {
-  process.chdir(before);
-  rmSync(top, { recursive: true });
-});
+test.after(() => process.chdir(before));
 
 function newHost(files: Readonly<Record<string, string>> = {}): void {
   enter(join(top, `host${++count}`), { invite: bundle, ...files });

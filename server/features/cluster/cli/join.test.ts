@@ -1,15 +1,15 @@
 // `akamu cluster join` on a new machine, simulated by a separate address.
 
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { answerJoinRequest } from '../../../../io/peer/channel/join-config.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { NO_LOOPBACK_RANGE } from '../../../../tools/rig/requirements.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
@@ -27,7 +27,7 @@ const ELSEWHERE = '127.0.0.2';
 
 test.before(async (context) => {
   context.before = process.cwd();
-  context.directory = mkdtempSync(join(tmpdir(), 'akamu-join-'));
+  context.directory = tempDir();
   context.member = await Member.start({
     directory: context.directory,
     name: 'a',
@@ -46,10 +46,9 @@ test.after.each(({ directory, before }) => {
   process.chdir(before);
   rmSync(join(directory, 'new'), { recursive: true });
 });
-test.after(async ({ directory, member }) => {
+test.after(async ({ member }) => {
   if (NO_LOOPBACK_RANGE !== undefined) return;
   await member.close();
-  rmSync(directory, { recursive: true });
 });
 
 function copyCa(from: string, files: readonly string[] = ['key', 'cert', 'root']): void {

@@ -1,10 +1,10 @@
 // `akamu node …` against a running member of a cluster, and against one that is down.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { Member } from '../../../testing/member.ts';
@@ -12,9 +12,8 @@ import { Member } from '../../../testing/member.ts';
 let directory = '';
 
 test.before.each(() => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-node-'));
+  directory = tempDir();
 });
-test.after.each(() => rmSync(directory, { recursive: true }));
 
 /** Runs a command on the configuration of a member. */
 async function akamu(

@@ -1,10 +1,10 @@
 // `akamu cluster status` and `akamu node remove` against members of a real cluster.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { painter } from '../../../cli/layout.ts';
@@ -17,9 +17,8 @@ import { isHealthy, statusPage } from './status.ts';
 let directory = '';
 
 test.before.each(() => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-status-'));
+  directory = tempDir();
 });
-test.after.each(() => rmSync(directory, { recursive: true }));
 
 async function akamu(
   port: number,

@@ -1,10 +1,8 @@
 // Nodes of a cluster on loopback: what operators see when they work together, and when they do not.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort, freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import type { Driver } from '../../../driver.ts';
@@ -99,13 +97,12 @@ test('a response modified in transit is not used', async () => {
 test('a node of another CA never becomes a member', async () => {
   await withMembers(async (start) => {
     const b = await start('b', { gossip: {} });
-    const caDirectory = mkdtempSync(join(tmpdir(), 'akamu-other-'));
+    const caDirectory = tempDir();
     const outsider = await start('stranger', { caDirectory, gossip: { peers: [b.url] } });
     await outsider.logged(/no KEM key for peer, skipping/);
     await b.logged(/peer handshake failed authentication/);
     assert.match(b.metrics(), 'akamu_gossip_refusals_total{reason="identity"}');
     assert.match(b.metrics(), '\nakamu_gossip_members 0\n');
-    rmSync(caDirectory, { recursive: true });
   });
 });
 

@@ -1,13 +1,11 @@
 // How the gossip endpoints handle malicious or misdirected callers.
 
-import { mkdtempSync, rmSync } from 'node:fs';
 import { request } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { NODE_ID_HEADER, SEALED_TYPE } from '../../../../io/peer/channel/channel.ts';
 import { GOSSIP_PATHS } from '../../../../io/peer/paths.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
@@ -18,13 +16,12 @@ interface Reply {
   readonly text: string;
 }
 
-let directory = '';
+const directory = tempDir();
 let victim: Member;
 let caller: Member;
 let tap: Tap;
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-hostile-'));
   victim = await Member.start({ directory, name: 'victim', gossip: {} });
   tap = await startTap(victim.url);
   caller = await Member.start({ directory, name: 'caller', gossip: { peers: [tap.url] } });
@@ -36,7 +33,6 @@ test.before(async () => {
 
 test.after(async () => {
   await Promise.all([caller.close(), victim.close(), tap.close()]);
-  rmSync(directory, { recursive: true });
 });
 
 test.after.each(async () => {

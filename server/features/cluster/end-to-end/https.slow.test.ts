@@ -2,14 +2,12 @@
 
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { readConfig } from '../../../testing/config.ts';
 import { issueToServer } from '../../acme/own-certificates/own-certificate.ts';
 import { openCa } from '../../ca/authority/testing/open-ca.ts';
@@ -35,7 +33,7 @@ async function called(port: number, root: string | undefined): Promise<string> {
 
 /** Runs with a TLS server that greets requests, and its root certificate. */
 async function withServer(run: (port: number, root: string) => Promise<void>): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-https-'));
+  const directory = tempDir();
   const text = `[[ca]]\nkey_file = "${directory}/key.pem"\ncert_file = "${directory}/cert.pem"\n`;
   const read = readConfig(text, 'test');
   assert.ok(read.ok);
@@ -54,7 +52,6 @@ async function withServer(run: (port: number, root: string) => Promise<void>): P
   } finally {
     server.closeAllConnections();
     server.close();
-    rmSync(directory, { recursive: true });
   }
 }
 

@@ -1,13 +1,11 @@
 // What one member with valid keys can do to the others through the real channel: at worst it is
 // rejected and logged. The nodes stay up, stay connected and keep serving, even after a restart.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Json } from '../../../../core/lib/json.ts';
 import { EMPTY_PAGE, EMPTY_REQUEST } from '../../../../core/testing/empty-page.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Liar } from '../../../testing/byzantine.ts';
@@ -17,7 +15,7 @@ const LATE = 'ffffffffffff-ffff-liar';
 const EARLY = '000000000000-0000-liar';
 const MAX = Number.MAX_SAFE_INTEGER;
 
-let directory = '';
+const directory = tempDir();
 let victim: Member;
 let witness: Member;
 let liar: Liar;
@@ -25,7 +23,6 @@ let victimId = '';
 let sentCount = 0;
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-liar-'));
   victim = await Member.start({ directory, name: 'victim', gossip: {} });
   witness = await Member.start({ directory, name: 'witness', gossip: { peers: [victim.url] } });
   victim.reload({ gossip: { peers: [witness.url] } });
@@ -40,7 +37,6 @@ test.before(async () => {
 
 test.after(async () => {
   await Promise.all([victim.close(), witness.close(), liar.close()]);
-  rmSync(directory, { recursive: true });
 });
 
 /** Pushes records under its own dots. */

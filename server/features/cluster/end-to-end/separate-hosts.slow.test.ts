@@ -3,13 +3,13 @@
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../../core/testing/skip.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { until } from '../../../../tools/rig/until.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
@@ -112,14 +112,13 @@ if (spawnSync('unshare', ['--net', 'true']).status !== 0) {
   skip(test, TITLE, 'network namespaces need root');
 } else {
   test(TITLE, async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'akamu-hosts-'));
+    const directory = tempDir();
     const one = new Host(join(directory, 'one'), '10.9.0.2');
     const two = new Host(join(directory, 'two'), '10.9.0.1');
     try {
       await check(one, two);
     } finally {
       await Promise.all([one.stop(), two.stop()]);
-      rmSync(directory, { recursive: true, force: true });
     }
   });
 }

@@ -2,13 +2,13 @@
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 
@@ -89,7 +89,7 @@ peers = ["http://127.0.0.1:${peerPort}"]
 
 /** Starts the first server, and gives the second its CA. */
 async function withServers(run: (right: Server, skewed: Server) => Promise<void>): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-skew-'));
+  const directory = tempDir();
   const [first, second] = (await freeStablePorts(2)) as [number, number];
   const right = new Server(join(directory, 'right'), first, second);
   const skewed = new Server(join(directory, 'skewed'), second, first);
@@ -102,7 +102,6 @@ async function withServers(run: (right: Server, skewed: Server) => Promise<void>
     await run(right, skewed);
   } finally {
     await Promise.all([right.kill(), skewed.kill()]);
-    rmSync(directory, { recursive: true, force: true });
   }
 }
 

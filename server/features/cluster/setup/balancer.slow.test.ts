@@ -3,16 +3,16 @@
 
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { get, type Server } from 'node:http';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../../core/testing/skip.ts';
 import { createProcessLog } from '../../../../io/log.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import type { Config } from '../../../config/config.ts';
@@ -82,7 +82,7 @@ base_url = "http://ca.test:${acme}"\n[tls]\nenabled = false\n`;
     const read = readConfig(settings, 'akamu.toml');
     assert.ok(read.ok);
     const nodes = HOSTS.map((host, at) => unreadyNode(read.config, at > 0).listen(plain, host));
-    const cwd = mkdtempSync(join(tmpdir(), 'akamu-balancer-'));
+    const cwd = tempDir();
     // Keep off the machine's own log file and Caddy's admin port.
     const contained = render(layoutOf(read.config, HOSTS))
       .replace(/^http \{$/m, '$& access_log off;')
@@ -117,7 +117,6 @@ base_url = "http://ca.test:${acme}"\n[tls]\nenabled = false\n`;
       child.kill();
       await exited;
       for (const node of nodes) node.close();
-      rmSync(cwd, { recursive: true });
     }
   });
 }

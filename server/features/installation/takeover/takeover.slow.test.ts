@@ -3,22 +3,20 @@
 import {
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
-  rmSync,
   statSync,
   symlinkSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
@@ -35,17 +33,14 @@ let directory: string;
 let pki: OpensslPki;
 
 test.before.each(() => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-takeover-'));
+  directory = tempDir();
   pki = new OpensslPki(join(directory, 'workshop'));
   for (const name of ['old', 'node']) mkdirSync(join(directory, name));
   process.chdir(join(directory, 'node'));
   pki.certify('root', { days: 3000 });
   pki.certify('issuing', { by: 'root', serial: '77' });
 });
-test.after.each(() => {
-  process.chdir(home);
-  rmSync(directory, { recursive: true });
-});
+test.after.each(() => process.chdir(home));
 
 /** By path in the old folder: the workshop files to concatenate there. */
 function place(files: { readonly [path: string]: string }): void {

@@ -1,10 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { encodeEntry } from '../../../../core/features/issuance-log/entry.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { type LogAuthority, readLogAuthority } from '../authority-certificate.ts';
 import type { IssuanceLog } from '../issuance-log.ts';
 import { ServedLog, testLog } from '../testing/served-log.ts';
@@ -199,24 +199,19 @@ test('an audit resumes where it left off, at any log size', async () => {
 });
 
 test("the auditor's state round-trips through its file, and a corrupt file is rejected", async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'akamu-seen-'));
-  try {
-    const file = join(folder, 'seen');
-    assert.is(readAuditState(file), undefined);
-    for (const size of [0, 256, 700]) {
-      const seen = await options(served(size));
-      writeAuditState(file, seen);
-      const back = readAuditState(file)!;
-      assert.is(back.note, seen.note);
-      await options(served(800), back);
-    }
-    const text = readFileSync(file, 'utf8');
-    for (const wrong of ['', '{}', text.replace('"edge": [', '"edge": ["AA==",'), text.slice(9)]) {
-      writeFileSync(file, wrong);
-      assert.throws(() => readAuditState(file), /is corrupted.*move it away/);
-    }
-  } finally {
-    rmSync(folder, { recursive: true });
+  const file = join(tempDir(), 'seen');
+  assert.is(readAuditState(file), undefined);
+  for (const size of [0, 256, 700]) {
+    const seen = await options(served(size));
+    writeAuditState(file, seen);
+    const back = readAuditState(file)!;
+    assert.is(back.note, seen.note);
+    await options(served(800), back);
+  }
+  const text = readFileSync(file, 'utf8');
+  for (const wrong of ['', '{}', text.replace('"edge": [', '"edge": ["AA==",'), text.slice(9)]) {
+    writeFileSync(file, wrong);
+    assert.throws(() => readAuditState(file), /is corrupted.*move it away/);
   }
 });
 

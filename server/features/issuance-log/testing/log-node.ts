@@ -1,10 +1,9 @@
 // A fake local server with an issuance log, as auditors see it: the public log endpoints and the
 // admin API. The test controls its certificates and its log.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { toBase64 } from '../../../../core/lib/bytes.ts';
@@ -18,6 +17,7 @@ import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../io/pki/x509/name.ts';
 import { MemoryStore } from '../../../../io/store/memory.ts';
 import { ReaderOnDemand } from '../../../../io/store/reader.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { rendered } from '../../../api/answer.ts';
 import type { RouteRequest } from '../../../api/route.ts';
 import { createRouter } from '../../../api/router.ts';
@@ -59,7 +59,7 @@ export function certificateFrom(
 }
 
 export class LogNode {
-  readonly folder: string = mkdtempSync(join(tmpdir(), 'akamu-log-'));
+  readonly folder: string = tempDir();
   readonly served = new ServedLog();
   readonly store = new MemoryStore(SCHEMA);
   url = '';
@@ -131,7 +131,6 @@ export class LogNode {
   }
 
   async stop(): Promise<void> {
-    rmSync(this.folder, { recursive: true });
     await Promise.all(
       this.#servers.map((server) => {
         server.closeAllConnections();

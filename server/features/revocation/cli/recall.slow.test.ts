@@ -1,9 +1,8 @@
 // `akamu recall …` against a running server, and what happens to the certificates.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -15,6 +14,7 @@ import {
   findExtension,
   readAuthorityKeyIdentifier,
 } from '../../../../io/pki/x509/extension-reader.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { openReader } from '../../../node/store.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
@@ -23,13 +23,12 @@ import { isWithdrawn } from '../own-revocation.ts';
 import { recallTask } from '../recall-job.ts';
 
 const HOUR_MS = 3_600_000;
-let directory = '';
+const directory = tempDir();
 let member: Member;
 let client: AcmeClient;
 let config = '';
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-recalls-'));
   member = await Member.start({ directory, name: 'a' });
   await member.ready();
   config = join(directory, 'akamu.toml');
@@ -38,10 +37,7 @@ test.before(async () => {
   await client.register(member);
   for (const name of ['twin', 'twin', 'other']) await issue(name);
 });
-test.after(async () => {
-  await member.close();
-  rmSync(directory, { recursive: true });
-});
+test.after(() => member.close());
 
 const issue = (name: string): Promise<object> =>
   client.certificate([member], `${name}.example.com`);

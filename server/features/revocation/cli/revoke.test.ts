@@ -1,28 +1,24 @@
 // `akamu revoke`, `akamu account deactivate` and `akamu eab revoke` against a running server.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../../core/lib/time.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
 
-let directory = '';
+const directory = tempDir();
 let member: Member;
 
 test.before(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'akamu-ca-commands-'));
   member = await Member.start({ directory, name: 'a' });
   await member.ready();
 });
-test.after(async () => {
-  await member.close();
-  rmSync(directory, { recursive: true });
-});
+test.after(() => member.close());
 
 async function akamuAt(port: number, args: readonly string[]): Promise<CommandRun> {
   const file = join(directory, `${port}.toml`);

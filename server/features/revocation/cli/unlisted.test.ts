@@ -1,15 +1,15 @@
 // What the commands say about certificates whose CA is no longer configured, and so has no CRL.
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-unlisted-'));
+const directory = tempDir();
 const serials = new Map<string, string>();
 let member: Member;
 
@@ -37,10 +37,7 @@ test.before(async () => {
   await member.close();
   await startWith('new', ['bulk-new']);
 });
-test.after(async () => {
-  await member.close();
-  rmSync(directory, { recursive: true });
-});
+test.after(() => member.close());
 
 test('akamu revoke fails with the fix, each time', async () => {
   for (const _ of ['first', 'again']) {

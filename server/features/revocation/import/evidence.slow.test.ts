@@ -2,21 +2,13 @@
 // where the previous one ended.
 
 import { X509Certificate } from 'node:crypto';
-import {
-  appendFileSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
@@ -115,7 +107,7 @@ async function startNode(directory: string): Promise<void> {
 }
 
 test.before(async () => {
-  pki = new OpensslPki(mkdtempSync(join(tmpdir(), 'akamu-evidence-')));
+  pki = new OpensslPki(tempDir());
   process.chdir(pki.directory);
   for (const directory of ['pki/issued', 'ca']) mkdirSync(directory, { recursive: true });
   writeFileSync('ca/root.pem', pki.certify('root'));
@@ -132,7 +124,6 @@ test.after(async () => {
   if (NO_OPENSSL) return;
   await node.kill();
   process.chdir(home);
-  rmSync(pki.directory, { recursive: true });
 });
 
 test('a CRL covers only its scope, and only while it is fresh', async () => {

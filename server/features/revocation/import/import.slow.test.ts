@@ -5,21 +5,19 @@ import { execFileSync } from 'node:child_process';
 import {
   appendFileSync,
   mkdirSync,
-  mkdtempSync,
   readFileSync,
   rmSync,
   symlinkSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
@@ -90,7 +88,7 @@ async function status(): Promise<string> {
 }
 
 test.before(async () => {
-  pki = new OpensslPki(mkdtempSync(join(tmpdir(), 'akamu-import-')));
+  pki = new OpensslPki(tempDir());
   process.chdir(pki.directory);
   for (const directory of ['issued', 'ca']) mkdirSync(directory);
   writeFileSync('ca/root.pem', pki.certify('root'));
@@ -127,7 +125,6 @@ test.after(async () => {
   if (NO_OPENSSL) return;
   await node.kill();
   process.chdir(home);
-  rmSync(pki.directory, { recursive: true });
 });
 
 test('a dry run and bad input change nothing', async () => {

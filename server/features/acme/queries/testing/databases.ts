@@ -1,8 +1,6 @@
 // Runs search tests on SQLite, PostgreSQL and MariaDB, and builds the records for them.
 // Invariant: each case starts with an empty database.
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Callback, suite } from 'uvu';
 import type { StoredRecord } from '../../../../../core/crdt/record.ts';
@@ -11,6 +9,7 @@ import type { Reader } from '../../../../../io/store/reader.ts';
 import { connectSqlite } from '../../../../../io/store/sql/sqlite-driver.ts';
 import type { Store } from '../../../../../io/store/store.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../../../io/store/testing/test-database.ts';
+import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import { openReader, openStore } from '../../../../node/store.ts';
 
 export interface Database {
@@ -98,8 +97,7 @@ export function createOn(serverUrl: string | undefined): Promise<Location> {
 }
 
 export async function createSqlite(): Promise<Location> {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-records-'));
-  const file = join(directory, 'akamu.db');
+  const file = join(tempDir(), 'akamu.db');
   return {
     url: `sqlite://${file}`,
     sql: async (text) => {
@@ -112,7 +110,7 @@ export async function createSqlite(): Promise<Location> {
         database.close();
       }
     },
-    dispose: async () => rmSync(directory, { recursive: true }),
+    dispose: async () => {},
   };
 }
 

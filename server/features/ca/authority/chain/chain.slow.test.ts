@@ -2,13 +2,13 @@
 // unrelated certificates and legacy quirks. openssl's verdict on a chain is the reference.
 
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../../../core/lib/time.ts';
 import { skipIf } from '../../../../../core/testing/skip.ts';
+import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import { NO_OPENSSL } from '../../../../../tools/rig/requirements.ts';
 import type { OpenedCa } from '../ca.ts';
 import { CaError } from '../config.ts';
@@ -18,7 +18,7 @@ const test = skipIf(suite(), NO_OPENSSL);
 
 /** All certificates created here are valid by this time. */
 const NOW_MS = Date.now() + DAY_MS / 24;
-const directory = mkdtempSync(join(tmpdir(), 'akamu-chain-'));
+const directory = tempDir();
 const at = (name: string): string => join(directory, name);
 
 function openssl(...parameters: readonly string[]): { ok: boolean; output: string } {
@@ -297,7 +297,5 @@ function verifies(cert: string, options: readonly string[]): boolean {
     'leaf.pem',
   ).ok;
 }
-
-test.after(() => rmSync(directory, { recursive: true }));
 
 test.run();

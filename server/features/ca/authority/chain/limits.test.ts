@@ -2,8 +2,7 @@
 // and we must not issue what it would reject.
 
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -14,13 +13,14 @@ import { skipIf } from '../../../../../core/testing/skip.ts';
 import { toPem } from '../../../../../io/pki/pem.ts';
 import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
+import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import { NO_OPENSSL } from '../../../../../tools/rig/requirements.ts';
 import type { CertificateAuthority } from '../ca.ts';
 import { openCa } from '../testing/open-ca.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-limits-'));
+const directory = tempDir();
 const path = (name: string): string => join(directory, name);
 const random = (length: number): Uint8Array => new Uint8Array(length).fill(7);
 const dns = (value: string): Identifier => ({ type: 'dns', value });
@@ -29,7 +29,6 @@ const leafKey = generateCaKey('ec:P-256', random);
 const CA = 'basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign,cRLSign\n';
 
 test.before(() => makeCertificate('root', CA));
-test.after(() => rmSync(directory, { recursive: true }));
 
 function openssl(...parameters: readonly string[]): { ok: boolean; output: string } {
   const { status, stdout, stderr } = spawnSync('openssl', parameters, { encoding: 'utf8' });

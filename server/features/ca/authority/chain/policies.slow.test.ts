@@ -1,15 +1,14 @@
 // Chains from other tools, and constraints of our own. OpenSSL verifies the leaves.
 
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Identifier } from '../../../../../core/lib/names/identifier.ts';
 import { constraintViolation } from '../../../../../core/lib/names/name-constraints.ts';
 import { DAY_MS } from '../../../../../core/lib/time.ts';
 import { skipIf } from '../../../../../core/testing/skip.ts';
+import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import { type CertifyOptions, OpensslPki } from '../../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../../tools/rig/requirements.ts';
 import { issueToServer } from '../../../acme/own-certificates/own-certificate.ts';
@@ -20,13 +19,11 @@ import { openCa } from '../testing/open-ca.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
 
-const pki = new OpensslPki(mkdtempSync(join(tmpdir(), 'akamu-policies-')));
+const pki = new OpensslPki(tempDir());
 const [A, B, C] = ['1.3.6.1.4.1.32473.1', '1.3.6.1.4.1.32473.2', '1.3.6.1.4.1.32473.3'];
 const ANY = '2.5.29.32.0';
 const REQUIRED = 'policyConstraints=critical,requireExplicitPolicy:0';
 const SETTINGS = { id: 'default', commonName: 'CA', keyType: 'ec:P-256' } as const;
-
-test.after(() => rmSync(pki.directory, { recursive: true }));
 
 function open(name: string, more: Partial<AuthorityConfig> = {}): OpenedCa {
   const files = { keyFile: pki.path(`${name}.key`), certFile: pki.path(`${name}.pem`) };

@@ -1,7 +1,6 @@
 // A root's CRL: creating it with the root, loading it, and updating it.
 
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -11,6 +10,7 @@ import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
 import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { readCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { unwrapOrRefuse } from '../../../../../io/pki/x509/refusal.ts';
+import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import { crlsInFiles } from '../history/crl-files.ts';
 import { keyHash } from '../history/derive.ts';
 import { rootListFile } from '../testing/ceremony.ts';
@@ -19,7 +19,7 @@ import { readParentCrls } from './parent-crl.ts';
 import { CRL_LABEL, newestFirst } from './root-crl.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
-const directory = mkdtempSync(join(tmpdir(), 'akamu-root-list-'));
+const directory = tempDir();
 const path = (name: string): string => join(directory, name);
 const random = (length: number): Uint8Array => new Uint8Array(length).fill(7);
 const caContext = { nowMs: NOW_MS, random };
@@ -32,8 +32,6 @@ const config = {
 function findRootCrl(pem: string, root: Certificate) {
   return newestFirst(readParentCrls(crlsInFiles([{ pem, atMs: NOW_MS }]), [root]))[0];
 }
-
-test.after(() => rmSync(directory, { recursive: true }));
 
 test("RFC 5280 §5: the root's CRL exists from the first start, and lasts as long as the root", () => {
   const created = openCa(config, caContext).rootList!;

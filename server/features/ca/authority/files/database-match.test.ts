@@ -1,7 +1,6 @@
 // Which files are accepted as the CA that a database was used with.
 
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -11,6 +10,7 @@ import { signCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import { type Issuer as AnyIssuer, makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { type CaKey, generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../../io/pki/x509/name.ts';
+import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import type { CertificateAuthority } from '../ca.ts';
 import { type AuthorityConfig, CaError } from '../config.ts';
 import { planIntermediate, planRoot } from '../profile.ts';
@@ -21,15 +21,13 @@ type Issuer = AnyIssuer<CaKey>;
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
-const directories: string[] = [];
 
 const newKey = (): CaKey => generateCaKey('ec:P-256', random);
 
 function configure(
   files: { key?: CaKey; cert?: readonly Issuer[]; root?: Issuer } = {},
 ): AuthorityConfig {
-  const directory = mkdtempSync(join(tmpdir(), 'akamu-lineage-'));
-  directories.push(directory);
+  const directory = tempDir();
   const [keyFile, certFile] = [join(directory, 'key.pem'), join(directory, 'cert.pem')];
   if (files.key) writeFileSync(keyFile, files.key.toPem(), { mode: 0o600 });
   if (files.cert) writeFileSync(certFile, files.cert.map(pemOf).join(''));
@@ -138,10 +136,6 @@ test('a root can be replaced while the issuing key stays the same', () => {
   assert.is(after.created, undefined);
   const later = issuingUnder(next);
   assert.is(open(configure({ key: later.key, cert: [later, next] }), after).created, undefined);
-});
-
-test.after(() => {
-  for (const directory of directories) rmSync(directory, { recursive: true });
 });
 
 test.run();

@@ -2,8 +2,6 @@
 
 import { execFile } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js';
@@ -14,13 +12,14 @@ import { fromPem } from '../../../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
+import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import type { AuthorityConfig } from '../config.ts';
 import { openCa } from '../testing/open-ca.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const random = (length: number): Uint8Array => crypto.getRandomValues(new Uint8Array(length));
 const caContext = { nowMs: NOW_MS, random };
-const directory = mkdtempSync(join(tmpdir(), 'akamu-start-'));
+const directory = tempDir();
 
 function configure(
   changes: Pick<AuthorityConfig, 'keyType'> & Partial<AuthorityConfig>,
@@ -85,7 +84,5 @@ test("RFC 5280 appendix A.1: no name is longer than 64 characters, including the
   );
   assert.is(new X509Certificate(rootPem!).subject, `CN=${'x'.repeat(59)} Root`);
 });
-
-test.after(() => rmSync(directory, { recursive: true, force: true }));
 
 test.run();

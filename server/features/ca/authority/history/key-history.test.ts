@@ -1,8 +1,7 @@
 // Renewing a CA with the same key or a new one, through files signed by its root.
 
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -11,6 +10,7 @@ import { fromPem, toPem } from '../../../../../io/pki/pem.ts';
 import { createSigner } from '../../../../../io/pki/signer/open.ts';
 import { parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
+import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import { readConfig } from '../../../../testing/config.ts';
 import { buildPolicy } from '../../../acme/policy.ts';
 import type { OpenedCa } from '../ca.ts';
@@ -22,12 +22,10 @@ import { latestGeneration } from './key-history.ts';
 
 const NOW_MS = Date.UTC(2026, 8, 1);
 const YEAR_MS = 365 * 86_400_000;
-const directory = mkdtempSync(join(tmpdir(), 'akamu-succession-'));
+const directory = tempDir();
 let seed = 1;
 const random = (length: number): Uint8Array => new Uint8Array(length).fill(seed++ % 251);
 const at = (nowMs: number) => ({ nowMs, random });
-
-test.after(() => rmSync(directory, { recursive: true }));
 
 function createConfig(name: string): AuthorityConfig & { readonly rootKeyFile: string } {
   const config = {

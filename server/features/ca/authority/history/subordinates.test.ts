@@ -1,20 +1,17 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Subordinate } from '../../../../../core/features/ca/subordinates.ts';
+import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import type { AuthorityConfig } from '../config.ts';
 import { openCa } from '../testing/open-ca.ts';
 import { subordinateOf } from '../testing/subordinate.ts';
 import { readableCertificates } from './chain-record.ts';
 import { keyHash } from './derive.ts';
 
-const directory = mkdtempSync(join(tmpdir(), 'akamu-subordinates-'));
+const directory = tempDir();
 const context = { nowMs: Date.now(), random: randomBytes };
-
-test.after(() => rmSync(directory, { recursive: true }));
 
 /** A CA with a root of its own. */
 function configOf(id: string): AuthorityConfig {

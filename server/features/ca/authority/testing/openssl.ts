@@ -2,8 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import type { CertificateTerms } from '../../../../../core/features/ca/issuance.ts';
@@ -13,6 +12,7 @@ import { toPem } from '../../../../../io/pki/pem.ts';
 import { readCsr } from '../../../../../io/pki/x509/csr.ts';
 import { type CaKeyType, generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
+import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import type { CertificateAuthority } from '../ca.ts';
 import type { AuthorityConfig } from '../config.ts';
 import { openCa } from './open-ca.ts';
@@ -22,8 +22,7 @@ export const NAMES: readonly Identifier[] = [
   { type: 'dns', value: 'a.test' },
   { type: 'ip', value: '2001:db8::1' },
 ];
-const directory = mkdtempSync(join(tmpdir(), 'akamu-openssl-'));
-process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
+const directory = tempDir();
 export const path = (name: string): string => join(directory, name);
 export const caContext = {
   nowMs: Date.now(),
