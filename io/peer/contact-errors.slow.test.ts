@@ -35,7 +35,7 @@ async function reasons({ url }: Member): Promise<{ readonly [url: string]: strin
 
 test('a node that waits for a peer with another CA says so, and what to do', async () => {
   const other = await start({ name: 'a', caDirectory: join(directory, 'other'), gossip: {} });
-  const node = await start({ name: 'b', gossip: { peers: [other.url] } });
+  const node = await start({ name: 'b', gossip: { peers: [other.url] }, waitUntilReady: false });
   const readiness = async (): Promise<string> => (await fetch(`${node.url}/readyz`)).text();
   let output = '';
   await until(
@@ -55,12 +55,22 @@ test('a node that waits for a peer with another CA says so, and what to do', asy
 test('two nodes that advertise the same URL are distinguished on both sides', async () => {
   const port = await freeStablePort();
   // A node without peers would make no calls, and so notice nothing.
-  const first = await start({ name: 'a', gossip: { peers: [`http://127.0.0.1:${port}`] } });
+  const first = await start({
+    name: 'a',
+    gossip: { peers: [`http://127.0.0.1:${port}`] },
+    waitUntilReady: false,
+  });
   const second = await start({
     name: 'b',
     gossip: { peers: [first.url], advertiseUrl: first.url },
+    waitUntilReady: false,
   });
-  const third = await start({ name: 'c', port, gossip: { peers: [second.url] } });
+  const third = await start({
+    name: 'c',
+    port,
+    gossip: { peers: [second.url] },
+    waitUntilReady: false,
+  });
   await second.logged(/other nodes cannot reach this node .*set \[gossip\] advertise_url/);
   assert.match((await reasons(second))[first.url]!, "another node responds at this node's URL");
   await first.logged(/peer is unreachable .*a different node responds at this URL/);
@@ -81,7 +91,7 @@ test('a URL conflict is reported once, until the URL is free again', () => {
 test('reaching a node clears its error', async () => {
   const port = await freeStablePort();
   const url = `http://127.0.0.1:${port}`;
-  const node = await start({ name: 'b', gossip: { peers: [url] } });
+  const node = await start({ name: 'b', gossip: { peers: [url] }, waitUntilReady: false });
   await until(
     async () => (await reasons(node))[url] === 'connection refused',
     () => node.lines.join('\n'),
@@ -95,13 +105,16 @@ test('a rebuilt node has no error for its own URL once its old identity is repla
   const port = await freeStablePort();
   const url = `http://127.0.0.1:${port}`;
   // Unless the machine is slow, the rebuilt node has time to call its old identity at its own URL.
-  const peer = await start({ name: 'a', gossip: { peers: [url], intervalSecs: 1 } });
+  const peer = await start({
+    name: 'a',
+    gossip: { peers: [url], intervalSecs: 1 },
+    waitUntilReady: false,
+  });
   const gossip = { peers: [peer.url] };
   const former = await Member.start({ directory, name: 'b', port, gossip });
-  await Promise.all([former.ready(), peer.ready()]);
+  await peer.ready();
   await former.close();
   const rebuilt = await start({ name: 'c', port, gossip });
-  await rebuilt.ready();
   await until(
     () => rebuilt.engine.running?.node.gauges?.lags.size === 1,
     () => rebuilt.lines.join('\n'),

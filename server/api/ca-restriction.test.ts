@@ -32,7 +32,6 @@ test('the API and the console reveal nothing about certificates of other CAs', a
     return text;
   };
   try {
-    await node.ready();
     const root = await create('root', 'administrator');
     const lab = await create('lab', 'ca_ra', ['lab']);
     const observe = async (serial: string) => {

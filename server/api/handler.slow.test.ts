@@ -14,7 +14,6 @@ let node: Member;
 
 test.before(async () => {
   node = await Member.start({ directory, name: 'node' });
-  await node.ready();
 });
 
 test.after(() => node.close());
@@ -113,7 +112,6 @@ test('any node can revoke a certificate, even before it has replicated there', a
   const a = await start('a', []);
   const b = await start('b', [a.url]);
   try {
-    await Promise.all([a.ready(), b.ready()]);
     const client = new AcmeClient();
     await client.register(a);
     const { url } = await client.certificate([a], 'b.example.com');

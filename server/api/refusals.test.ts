@@ -89,7 +89,6 @@ async function headersOf(
 test('a rejection is audited before the response is sent, in both the API and the console', () => {
   return withMembers(async (start) => {
     const member = await start('a', {});
-    await member.ready();
     const boss = await headersOf(member, 'boss', 'administrator');
     const jane = await headersOf(member, 'jane', 'auditor');
     const lab = await headersOf(member, 'lab', 'ca_ra', 'default');

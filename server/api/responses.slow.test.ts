@@ -77,7 +77,6 @@ test('responses about certificates, accounts, orders and the logs match their sc
   return withMembers(async (start, _, directory) => {
     const auditFile = join(directory, 'audit.jsonl');
     const node = await start('a', { gossip: {}, validate, auditFile, logFounder: 'a' });
-    await node.ready();
     const api = await administratorOf(node);
 
     const client = new AcmeClient();
@@ -156,11 +155,13 @@ test('responses about certificates, accounts, orders and the logs match their sc
 test('responses about the cluster match their schemas', () => {
   return withMembers(async (start) => {
     const a = await start('a', { gossip: {} });
-    await a.ready();
     const api = await administratorOf(a);
     await api.ok('POST', '/admin/gossip/rotate');
     await api.ok('POST', '/admin/clock/confirm', { timeMs: Date.now() });
-    const invited = await start('invited', { gossip: { existingCluster: true } });
+    const invited = await start('invited', {
+      gossip: { existingCluster: true },
+      waitUntilReady: false,
+    });
     const path = '/admin/gossip/stop-waiting';
     const ofInvited = new ApiClient(invited.url, coverage, invited.asHost('POST', path));
     await until(
@@ -169,7 +170,6 @@ test('responses about the cluster match their schemas', () => {
     );
     await ofInvited.ok('POST', path);
     const b = await start('b', { gossip: { peers: [a.url] } });
-    await b.ready();
     await poll(api, '/admin/gossip/status', ({ members }) => members[0]?.lagEvents);
     b.reload({ settings: '[server]\nexternal_account_required = true' });
     await poll(api, '/admin/gossip/status', ({ settingsDrift }) => settingsDrift[0]);
@@ -185,7 +185,6 @@ test('responses about the cluster match their schemas', () => {
 test('responses about operators match their schemas', () => {
   return withMembers(async (start) => {
     const node = await start('a', {});
-    await node.ready();
     const api = await administratorOf(node);
     const jane = { name: 'jane', role: 'ca_ra', cas: ['default'] };
     const { token } = await api.ok('POST', '/admin/operators', jane);
@@ -212,7 +211,6 @@ test('responses about operators match their schemas', () => {
 test('errors have a code, including those that no route produces', () => {
   return withMembers(async (start) => {
     const node = await start('a', {});
-    await node.ready();
     const anonymous = new ApiClient(node.url, coverage);
     const jane = { name: 'jane', role: 'auditor' };
     await anonymous.fails('credentials_required', 'POST', '/admin/operators', jane);
@@ -258,7 +256,6 @@ test('responses about pruning match their schemas', () => {
   return withMembers(async (start) => {
     const settings = '[server]\ncertificate_retention_days = 30';
     const node = await start('a', { gossip: {}, settings });
-    await node.ready();
     const api = await administratorOf(node);
     await api.ok('POST', '/admin/retention/prune', { before: '2020-01-01' });
     for (const before of ['2999-01-01', 'May', '']) {

@@ -14,7 +14,6 @@ let pem = '';
 
 test.before(async () => {
   node = await Member.start({ directory, name: 'node' });
-  await node.ready();
   const client = new AcmeClient();
   await client.register(node, { contact: ['mailto:ops@example.com'] });
   account = client.kid.split('/').at(-1)!;

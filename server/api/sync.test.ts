@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runCommand } from '../cli/testing/command.ts';
 import type { Member } from '../testing/member.ts';
-import { untilReady, withMembers } from '../testing/members.ts';
+import { withMembers } from '../testing/members.ts';
 import { UNREACHABLE_HEADER } from './headers.ts';
 import { ApiClient, Coverage } from './testing/api-client.ts';
 
@@ -19,7 +19,6 @@ test('every answer from the records names the members that it leaves out', async
   await withMembers(async (start) => {
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });
-    await untilReady([a, b]);
     await a.kill();
     for (const path of SEARCHES) {
       const { status, headers } = await get(b, path);

@@ -21,7 +21,6 @@ let account = '';
 
 test.before(async () => {
   member = await Member.start({ directory, name: 'a' });
-  await member.ready();
   config = join(directory, 'akamu.toml');
   writeFileSync(config, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
   const client = new AcmeClient();

@@ -34,7 +34,6 @@ async function withCluster(start: () => Promise<Chromium>, run: Fixture): Promis
   const b = await open('b', [a.url]);
   const browser = await start();
   try {
-    await Promise.all([a.ready(), b.ready()]);
     await run(browser, a, b, directory);
   } finally {
     // Even if one fails to close, the others must not keep the process alive.

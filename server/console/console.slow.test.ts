@@ -26,7 +26,6 @@ let node: Member;
 
 test.before(async () => {
   node = await Member.start({ directory, name: 'node' });
-  await node.ready();
 });
 test.after(() => node.close());
 

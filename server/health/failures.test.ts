@@ -22,7 +22,6 @@ test('an audit file that cannot be written is a finding until it has caught up',
   withMembers(async (start, _, directory) => {
     const auditFile = join(directory, 'audit.jsonl');
     const member = await start('a', { auditFile });
-    await member.ready();
     const isFound = async (): Promise<boolean> => {
       await member.audit.settled();
       await member.health.refresh();

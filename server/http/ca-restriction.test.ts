@@ -27,7 +27,6 @@ async function operatorFor(member: Member, name: string, ...cas: string[]): Prom
 test('a restricted operator works with certificates of its CAs, and nothing else', () => {
   return withMembers(async (start) => {
     const member = await start('a', {});
-    await member.ready();
     const client = new AcmeClient();
     await client.register(member, { contact: ['mailto:ops@example.com'] });
     await client.certificate([member], 'www.example.com');

@@ -128,8 +128,6 @@ for (const host of [POSTGRES, MARIADB]) {
         const a = await start('a', { gossip: {} });
         const gossip = { peers: [a.url] };
         const b = await start('b', { databaseUrl: database.url, gossip });
-        await a.ready();
-        await b.ready();
         const client = new AcmeClient();
         await client.register(b);
         await keep(database);

@@ -39,7 +39,6 @@ test('a recovery uses up a start, and waits until the budget allows one', async 
 test('a node whose commit hangs turns away clients and peers, and resumes without a restart', async () => {
   await withMembers(async (start) => {
     const member = await start('a', { gossip: {} });
-    await member.ready();
     const { engine } = member;
     const store = storeOf(member);
     const commit = store.commit.bind(store);
@@ -75,7 +74,6 @@ test('a node whose commit hangs turns away clients and peers, and resumes withou
 test('the cluster status of a node that is about to stop agrees with /readyz', async () => {
   await withMembers(async (start) => {
     const member = await start('a', { gossip: {} });
-    await member.ready();
     member.engine.announceStop();
     const response = await fetch(`${member.url}/admin/gossip/status`);
     assert.match(await response.text(), /"ready": ?false,\s*"reason": ?"stopping"/);

@@ -24,7 +24,7 @@ test('a peer that calls back at once reaches the gossip endpoints', async () => 
   await once(peer.listen(0, '127.0.0.1'), 'listening');
   const peers = [`http://127.0.0.1:${(peer.address() as AddressInfo).port}`];
   await withMembers(async (start) => {
-    await start('a', { port, gossip: { peers } });
+    await start('a', { port, gossip: { peers }, waitUntilReady: false });
     assert.match(await (await callBack).text(), 'the body must be');
   }).finally(() => peer.close());
 });

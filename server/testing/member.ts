@@ -53,6 +53,8 @@ export interface MemberOptions {
   readonly logFounder?: string;
   /** By default every challenge passes. */
   readonly validate?: Validator['validate'];
+  /** False for a node that is not expected to become ready by itself. Default: true. */
+  readonly waitUntilReady?: boolean;
 }
 
 type Options = MemberOptions & { host: string; port: number };
@@ -88,7 +90,7 @@ export class Member {
   /** Stands for the configuration file: the server rereads it at a reload. */
   readonly #options: Options;
 
-  /** Starts a node. With `port`, it replaces the node that used that port. */
+  /** Starts a node and waits until it is ready. With `port`, it replaces the node on that port. */
   static async start(given: MemberOptions): Promise<Member> {
     const options = { host: '127.0.0.1', ...given, port: given.port ?? (await freeStablePort()) };
     prepareFolder(options);
@@ -108,11 +110,13 @@ export class Member {
     try {
       await server.start();
       await server.node.shareCopies();
+      const member = new Member(server, options, lines);
+      if (options.waitUntilReady ?? true) await member.ready();
+      return member;
     } catch (error) {
       await server.close();
       throw error;
     }
-    return new Member(server, options, lines);
   }
 
   private constructor(server: Server, options: Options, lines: readonly string[]) {
@@ -169,6 +173,7 @@ export class Member {
     return this.lines.find((line) => pattern.test(line))!;
   }
 
+  /** Waits until the node is ready, as after a failure. */
   async ready(): Promise<void> {
     await until(
       () => this.engine.unreadyReason === undefined,

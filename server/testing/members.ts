@@ -33,10 +33,6 @@ export async function withMembers(
   }
 }
 
-export async function untilReady(members: readonly Member[]): Promise<void> {
-  for (const member of members) await member.ready();
-}
-
 /** Whether a node can serve a certificate. */
 export async function serves(
   client: AcmeClient,

@@ -2,7 +2,7 @@
 
 import { AcmeClient } from './acme-client.ts';
 import type { Member } from './member.ts';
-import { type Start, untilReady } from './members.ts';
+import type { Start } from './members.ts';
 
 /** An interval that is much longer than an exchange, however busy the machine is. */
 export const INTERVAL = { intervalSecs: 2 };
@@ -12,7 +12,6 @@ export async function three(start: Start): Promise<Member[]> {
   const b = await start('b', { gossip: { ...INTERVAL, peers: [a.url] } });
   const c = await start('c', { gossip: { ...INTERVAL, peers: [a.url, b.url] } });
   const members = [a, b, c];
-  await untilReady(members);
   // The first exchanges are slow, because their code is still being compiled.
   for (const member of members) await new AcmeClient().register(member);
   return members;

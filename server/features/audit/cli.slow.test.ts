@@ -22,7 +22,6 @@ test.before(async () => {
   file = join(directory, 'audit.jsonl');
   a = await Member.start({ directory, name: 'a', gossip: {}, auditFile: file });
   b = await Member.start({ directory, name: 'b', gossip: { peers: [a.url] } });
-  await Promise.all([a.ready(), b.ready()]);
 });
 test.after(async () => {
   await Promise.all([a.close(), b.close()]);
@@ -172,7 +171,6 @@ test('after a crash the file continues, and verifies despite duplicate lines', a
   assert.is((await akamu(a, 'operator', 'token', 'jane')).code, 0);
   await a.kill();
   a = await Member.start({ directory, name: 'a', gossip: {}, port, auditFile: file });
-  await a.ready();
   const before = readFileSync(file, 'utf8').split('\n').length;
   assert.is((await akamu(a, 'operator', 'token', 'jane')).code, 0);
   const rows = readFileSync(file, 'utf8').split('\n').slice(0, -1);
@@ -214,7 +212,6 @@ test('a modified or removed line is detected', async () => {
   database.exec(change);
   database.close();
   a = await Member.start({ directory, name: 'a', gossip: {}, port });
-  await a.ready();
   const { code, out } = await akamu(a, 'audit', 'verify');
   assert.is(code, 1, out);
   assert.match(out, /one of lines 1 to \d+ was changed/);
@@ -224,7 +221,6 @@ test('a modified or removed line is detected', async () => {
 test('an export has every entry, verifies, and overwrites no file', async () => {
   const single = await Member.start({ directory, name: 'single' });
   try {
-    await single.ready();
     for (let n = 1; n <= 12_000; n++) {
       single.audit.report(acmeEvent({ kind: 'eab-listed', kid: String(n) }));
       if (n % 4_000 === 0) await single.audit.settled();

@@ -20,7 +20,6 @@ let b: Member;
 test.before(async () => {
   a = await Member.start({ directory, name: 'a', gossip: {} });
   b = await Member.start({ directory, name: 'b', gossip: { peers: [a.url] } });
-  await Promise.all([a.ready(), b.ready()]);
 });
 test.after(async () => {
   await Promise.all([a.close(), b.close()]);

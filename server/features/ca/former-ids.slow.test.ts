@@ -213,15 +213,12 @@ test('a key that was replaced under the former ID is not moved to a token', () =
 test('a node that still has the old ID, and one that joins later, learn both IDs', () =>
   withMembers(async (start) => {
     const a = await start('a', { gossip: { peers: [], discovery: true } });
-    await a.ready();
     const gossip = { peers: [a.url], discovery: true };
     const before = await start('b', { gossip });
-    await before.ready();
     const old = await issue(a);
     await old.revoke(a);
     await before.close();
     const b = await start('b', { gossip, port: before.port, settings: PROD });
-    await b.ready();
     const fresh = await issue(b);
     await fresh.revoke(b);
     const c = await start('c', { gossip, settings: PROD });

@@ -45,7 +45,6 @@ function withHosts(use: (start: StartHost, directory: string) => Promise<void>):
         file,
         `${configText(directory, settings)}\n[admin]\nlisten_addr = "127.0.0.1:${node.port}"`,
       );
-      await node.ready();
       await until(
         () => node.engine.running!.node.hasFeature('ca-records'),
         () => 'the gate stays closed',

@@ -15,7 +15,6 @@ import { withMembers } from '../../testing/members.ts';
 test('a node finds a new share behind a page of others, and the largest share is valid', () => {
   return withMembers(async (start) => {
     const member = await start('a', { gossip: {} });
-    await member.ready();
     const { command, cluster } = member.engine.operator() as OperatorSide;
     const store = (fingerprint: string, share: string) => {
       const shares = { [member.node]: share };

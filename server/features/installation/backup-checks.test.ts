@@ -20,7 +20,6 @@ import type { RestorePlan } from './restore-plan.ts';
 test('a backup counts on every node, until a key or the cluster secret changes', () =>
   withMembers(async (start, _, directory) => {
     const member = await start('a');
-    await member.ready();
     const { authorities, engine, secret } = member;
     const config = configOf(directory);
     const context = {
@@ -48,7 +47,6 @@ test('a backup counts on every node, until a key or the cluster secret changes',
 test('a restored backup counts for the keys that it has written, and for no newer key', () =>
   withMembers(async (start, _, directory) => {
     const member = await start('a');
-    await member.ready();
     const { authorities, engine, secret } = member;
     const config = configOf(directory);
     const context = {
@@ -82,7 +80,6 @@ async function findingsAfter(
   const found: string[] = [];
   await withMembers(async (start, atEnd, directory) => {
     const member = await start('a');
-    await member.ready();
     const client = new AcmeClient();
     await client.register(member);
     await client.certificate([member], 'a.example.com');

@@ -43,7 +43,6 @@ async function drill(databaseOf: (directory: string, use: string) => string): Pr
     };
     const a = await start('a', { gossip: {}, databaseUrl: databaseOf(directory, 'before') });
     const b = await start('b', { gossip: { peers: [a.url] } });
-    await Promise.all([a.ready(), b.ready()]);
     const client = new AcmeClient();
     await client.register(a);
     const early = await client.certificate([a], 'early.test');
@@ -71,7 +70,6 @@ async function drill(databaseOf: (directory: string, use: string) => string): Pr
       gossip: { peers: [b.url] },
       databaseUrl: databaseOf(directory, 'after'),
     });
-    await again.ready();
     for (const { url, pem } of [early, late]) await receives(client, again, url, pem);
     const next = await client.certificate([again], 'next.test');
     await receives(client, b, next.url, next.pem);

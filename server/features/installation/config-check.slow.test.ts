@@ -208,7 +208,6 @@ common_name = "Ours"
     assert.match(await at(expiresMs + 1, () => check(text)), /^1 .*expired/);
     const member = await Member.start({ directory: root, name: 'a' });
     try {
-      await member.ready();
       put({ 'akamu.toml': `${text}[admin]\nlisten_addr = "127.0.0.1:${member.port}"` });
       const { code, err } = await runCommand(['ca', ...change.split(' ')]);
       assert.is(code, 0, err);

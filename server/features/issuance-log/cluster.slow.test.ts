@@ -39,7 +39,6 @@ test('nodes agree on a log over HTTP and backfill earlier certificates', () => {
   return withMembers(async (start) => {
     const first = await start('a', { gossip: {} });
     const second = await start('b', { gossip: { peers: [first.url] } });
-    for (const member of [first, second]) await member.ready();
     const client = new AcmeClient();
     await client.register(first);
     await client.certificate([first], 'before.test');
@@ -48,7 +47,6 @@ test('nodes agree on a log over HTTP and backfill earlier certificates', () => {
     const a = await start('a', { ...LOG, port: first.port, gossip: {} });
     const b = await start('b', { ...LOG, port: second.port, gossip: { peers: [a.url] } });
     const members = [a, b];
-    for (const member of members) await member.ready();
     await client.certificate([b], 'after.test');
     await haveLogged(members, 2);
     assert.equal(await loggedOn(a), await loggedOn(b));
@@ -70,7 +68,6 @@ test('another node takes over the log as soon as the writer shuts down gracefull
     const b = await start('b', { ...LOG, gossip: { ownershipTtlSecs, peers: [a.url] } });
     const c = await start('c', { ...LOG, gossip: { ownershipTtlSecs, peers: [a.url, b.url] } });
     const members = [a, b, c];
-    for (const member of members) await member.ready();
     const client = new AcmeClient();
     await client.register(a);
     await client.certificate([a], 'before.test');

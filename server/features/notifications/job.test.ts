@@ -72,7 +72,6 @@ let byMail: Config;
 
 test.before(async () => {
   member = await Member.start({ directory, name: 'a' });
-  await member.ready();
   reader = openReader({ url: `sqlite://${directory}/a.db`, maxConnections: 1, requireTls: false });
   const client = new AcmeClient();
   await client.register(member);

@@ -39,7 +39,6 @@ suiteInChromium('single sign-on', (test, startBrowser) => {
       const b = await start('b', { settings, port, gossip: { peers: [a.url] } });
       const browser = await startBrowser();
       atEnd(() => browser.close());
-      await Promise.all([a.ready(), b.ready()]);
       await untilShown(b, '/admin/gossip/status', '"single-sign-on","enabled":true');
       const shows = (selector: string, text: string) => {
         return browser.until(

@@ -85,7 +85,6 @@ test('a login stays on this site, and its session ends when [oidc] is removed', 
     assert.match(await sessionOf(node, login), '"name":"oidc:jane","role":"ca_ra"');
     await node.close();
     const restarted = await start('a');
-    await restarted.ready();
     assert.match(await sessionOf(restarted, login), 'session_expired');
     assert.is((await logIn(restarted)).status, 404);
   }));

@@ -45,7 +45,6 @@ const tokens = new Map<Role, string>();
 test.before(async () => {
   a = await Member.start({ directory, name: 'a', gossip: {} });
   b = await Member.start({ directory, name: 'b', gossip: { peers: [a.url] } });
-  await Promise.all([a.ready(), b.ready()]);
 });
 
 test.after(async () => {
@@ -133,7 +132,12 @@ test('before the first operator, local programs cannot grant access, or change a
 
 test('a node that is still joining shows local programs only its cluster membership', async () => {
   const peers = [`http://127.0.0.1:${await freeStablePort()}`];
-  const joining = await Member.start({ directory, name: 'joining', gossip: { peers } });
+  const joining = await Member.start({
+    directory,
+    name: 'joining',
+    gossip: { peers },
+    waitUntilReady: false,
+  });
   try {
     const open = ['GET /admin/gossip/status', 'GET /admin/gossip/identity'];
     assert.equal(await walk(joining), allBut(503, { 200: open, 403: NEED_CREDENTIALS }));

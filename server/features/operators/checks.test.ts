@@ -12,7 +12,6 @@ import { newToken } from './token.ts';
 test('a token is judged by its own lifetime, until it is replaced or long expired', () =>
   withMembers(async (start) => {
     const member = await start('a');
-    await member.ready();
     const node = member.engine.operator() as OperatorSide;
     const after = (days: number) =>
       codesOf(OPERATOR_CHECKS, { node, nowMs: Date.now() + days * DAY_MS });

@@ -21,7 +21,6 @@ let config = '';
 
 test.before(async () => {
   member = await Member.start({ directory, name: 'a' });
-  await member.ready();
   config = join(directory, 'akamu.toml');
   const [key, cert] = ['key', 'cert'].map((name) => join(directory, 'ca', `${name}.pem`));
   const ca = `[[ca]]\nkey_file = "${key}"\ncert_file = "${cert}"\n`;

@@ -60,7 +60,6 @@ test('a disk is low below 10% free space, and recovers above 12%', async () => {
 test('a clock jump is reported until it is corrected', () =>
   withMembers(async (start) => {
     const member = await start('a');
-    await member.ready();
     const { engine } = member;
     const codes = async () => {
       // The core reads the clock at its next step.

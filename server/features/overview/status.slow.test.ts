@@ -19,7 +19,6 @@ import { clusterHealthOf, statusText } from './status.ts';
 type Akamu = (...args: string[]) => Promise<CommandRun>;
 
 async function operatorOf(member: Member, role: Role, cas?: readonly string[]): Promise<Akamu> {
-  await member.ready();
   const { text, operator, credential } = newToken();
   const command = { kind: 'create-operator', operator, name: role, role, credential } as const;
   await (member.engine.operator() as OperatorSide).command({ ...command, ...(cas && { cas }) });

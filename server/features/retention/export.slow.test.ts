@@ -39,7 +39,6 @@ async function startMock(
 test('a mistyped filter fails an export, but an empty period or a removed CA does not', () =>
   withMembers(async (start, _, directory) => {
     const member = await start('a');
-    await member.ready();
     const client = new AcmeClient();
     await client.register(member);
     await client.certificate([member], 'a.example.com');
@@ -85,7 +84,6 @@ test('a mistyped filter fails an export, but an empty period or a removed CA doe
 test('errors about pruning name the setting in their fix', () =>
   withMembers(async (start, _, directory) => {
     const member = await start('a');
-    await member.ready();
     for (const args of [[], ['--retention', '30']]) {
       const { err } = await commandsFor(member, directory)('cert', 'prune', ...args);
       assert.match(err, /; .*certificate_retention_days/);
@@ -95,7 +93,6 @@ test('errors about pruning name the setting in their fix', () =>
 test('an archive has the PEM and the revocation, and is selected by expiry', () =>
   withMembers(async (start, _, directory) => {
     const member = await start('a');
-    await member.ready();
     const file = join(directory, 'all.jsonl.gz');
     const akamu = commandsFor(member, directory);
     const client = new AcmeClient();
@@ -155,7 +152,6 @@ test('a cutoff from before the first audit entry has pruned nothing', () =>
   withMembers(async (start, atEnd, directory) => {
     const beforeMs = Date.now() - 1_000;
     const member = await start('a');
-    await member.ready();
     const database = `[database]\nurl = "sqlite://${directory}/a.db"`;
     const reader = openReader(configOf(directory, database).database);
     atEnd(() => reader.close());

@@ -24,7 +24,6 @@ test('a retention is suggested for a long history, unless one is set', () =>
     assert.not.match(await check(), SUGGESTION);
     assert.not.ok(existsSync(file));
     let member = await start('a');
-    await member.ready();
     const overview = async (): Promise<string> => (await fetch(member.url)).text();
     assert.not.match((await check()) + (await overview()), SUGGESTION);
 
@@ -36,7 +35,6 @@ test('a retention is suggested for a long history, unless one is set', () =>
     // The server caches its answer.
     await member.close();
     member = await start('a');
-    await member.ready();
     assert.match(await overview(), SUGGESTION);
     assert.not.match(await check('[server]\ncertificate_retention_days = 3650'), SUGGESTION);
   }));

@@ -80,7 +80,6 @@ async function check(
 test('an odd CSR is signed with every difference reported, or refused with its real cause', () =>
   withMembers(async (start) => {
     const node = await start('a');
-    await node.ready();
     const anonymous = new ApiClient(node.url, new Coverage());
     const first = node.first.open(Date.now());
     const api = anonymous.as((await anonymous.ok('POST', '/admin/session', { first }))['token']);

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
-import { untilReady, withMembers } from '../../../testing/members.ts';
+import { withMembers } from '../../../testing/members.ts';
 import { RECOVERY } from '../outcomes/tally.ts';
 
 /** How many of `count` new clients get a certificate. */
@@ -32,7 +32,6 @@ test('a node whose validations fail compares itself with its peer, and stays rea
       validate: async () =>
         isBroken ? { ok: false, problem: 'dns', detail: 'no reply' } : { ok: true },
     });
-    await untilReady([a, b]);
     assert.equal([await issue(a, 3), await issue(b, 3)], [3, 0]);
     await until(
       async () => /fail on b, but pass on another node/.test((await failureOf(b))?.message ?? ''),
@@ -48,7 +47,6 @@ test('a single node and a cluster node report orders that they cannot sign', asy
   for (const gossip of [undefined, {}]) {
     await withMembers(async (start) => {
       const member = await start('a', { gossip });
-      await member.ready();
       const sign = () => {
         throw new Error('the signer is broken');
       };
@@ -62,7 +60,6 @@ test('a single node and a cluster node report orders that they cannot sign', asy
 test('the public listener counts its responses', () =>
   withMembers(async (start) => {
     const member = await start('a');
-    await member.ready();
     const { driver } = member.engine.running!;
     let status = 500;
     driver.request = (_, answered) => {

@@ -11,7 +11,6 @@ import { LISTENER_CHECK } from './listener.ts';
 test('a certificate that is for another host or about to expire is reported', () =>
   withMembers(async (start) => {
     const member = await start('a');
-    await member.ready();
     const client = new AcmeClient();
     await client.register(member);
     const config = {

@@ -40,7 +40,6 @@ function withNode(body: (tools: Awaited<ReturnType<typeof toolsOf>>) => Promise<
 
 async function toolsOf(start: Parameters<Parameters<typeof withMembers>[0]>[0], directory: string) {
   const node = await start('a', { settings: SETTINGS });
-  await node.ready();
   const anonymous = new ApiClient(node.url, new Coverage());
   const { token } = await anonymous.ok('POST', '/admin/session', {
     first: node.first.open(Date.now()),

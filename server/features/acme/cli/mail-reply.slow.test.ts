@@ -21,7 +21,6 @@ let mailFile = '';
 
 test.before(async () => {
   member = await Member.start({ directory, name: 'a' });
-  await member.ready();
   config = join(directory, 'akamu.toml');
   mailFile = join(directory, 'answer.eml');
   writeFileSync(config, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);

@@ -35,7 +35,6 @@ test('a signed CSR is replicated, audited, logged, watched for expiry and revoca
   withMembers(async (start, _, directory) => {
     const a = await start('a', { gossip: {}, logFounder: 'a' });
     const b = await start('b', { gossip: { peers: [a.url] }, logFounder: 'a' });
-    await Promise.all([a.ready(), b.ready()]);
     const key = generateCaKey('ec:P-256', () => new Uint8Array());
     const der = makeCsr({ key, names: [], commonName: 'ilo.example.com' });
     const file = join(directory, 'ilo.req');
@@ -93,7 +92,6 @@ test('a signed CSR is replicated, audited, logged, watched for expiry and revoca
 test('a created key goes to private files only, and no file is overwritten by accident', () =>
   withMembers(async (start, _, directory) => {
     const node = await start('a');
-    await node.ready();
     const { token } = await loadOperators(node);
     const api = new ApiClient(node.url, new Coverage()).as(token);
     const out = join(directory, 'out');

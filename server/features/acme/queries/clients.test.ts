@@ -11,7 +11,6 @@ test("a client's address and user agent survive forwarding, and find all that it
   withMembers(async (start) => {
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });
-    for (const member of [a, b]) await member.ready();
     const find = async (path: string): Promise<Items> => {
       return ((await (await fetch(`${a.url}/admin/${path}`)).json()) as { items: Items }).items;
     };

@@ -34,7 +34,6 @@ interface Fixture {
 function withNode(run: (fixture: Fixture) => Promise<void>): Promise<void> {
   return withMembers(async (start, _, directory) => {
     const node = await start('a');
-    await node.ready();
     const [config, file] = [caConfigIn(directory), join(directory, 'akamu.toml')];
     writeFileSync(
       file,

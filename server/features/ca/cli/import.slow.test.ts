@@ -83,7 +83,6 @@ class Host {
   async start(): Promise<void> {
     const member = await Member.start({ directory: this.pki.directory, name: 'a' });
     members.push(member);
-    await member.ready();
     this.#port = member.port;
   }
 

@@ -63,7 +63,6 @@ test("a renewed root replaces the old one, not another CA's", async () => {
 
 test('an issuing certificate is revoked by serial prefix, and an unknown one is reported', async () => {
   const member = await Member.start({ directory: at('running'), name: 'a' });
-  await member.ready();
   const files = join(at('running'), 'ca');
   writeFileSync(
     at('running.toml'),

@@ -21,9 +21,7 @@ const PATH = '/admin/ca/default/subordinates';
 test('every node lists a subordinate CA, and warns until it is replaced or revoked', () =>
   withMembers(async (start, _, directory) => {
     const a = await start('a', { gossip: { discovery: true } });
-    await a.ready();
     const b = await start('b', { gossip: { peers: [a.url], discovery: true } });
-    await b.ready();
     const anonymous = new ApiClient(a.url, new Coverage());
     const { token } = await anonymous.ok('POST', '/admin/session', {
       first: a.first.open(Date.now()),

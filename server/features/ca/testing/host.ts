@@ -44,7 +44,6 @@ export class Host {
 
   async start(): Promise<Member> {
     this.#node = await this.#start('a', { settings: this.settings });
-    await this.#node.ready();
     await this.#node.caWatch.refresh();
     return this.#node;
   }

@@ -88,7 +88,6 @@ export class OldRoot {
   /** Commands go to the node that was started last. */
   async start(name = 'a', options: Partial<MemberOptions> = {}): Promise<Member> {
     this.#node = await this.#start(name, { settings: this.settings, ...options });
-    await this.#node.ready();
     return this.#node;
   }
 

@@ -16,7 +16,6 @@ import { resolveName } from './changes.ts';
 test('nodes are shown and selected by name, but undoing without questions needs an ID', () =>
   withMembers(async (start) => {
     const member = await start('alpha', { gossip: {} });
-    await member.ready();
     const { text, operator, credential } = newToken();
     const jane = { operator, credential, name: 'jane', role: 'administrator' } as const;
     await (member.engine.operator() as OperatorSide).command({ kind: 'create-operator', ...jane });
@@ -31,7 +30,6 @@ test('nodes are shown and selected by name, but undoing without questions needs 
 test('too many CA changes to check are kept, and do not hold up the other changes', () =>
   withMembers(async (start, _, directory) => {
     const member = await start('alpha', { gossip: undefined });
-    await member.ready();
     const { command } = member.engine.operator() as OperatorSide;
     const issuers = Array.from({ length: 1001 }, (_, number) => {
       return {

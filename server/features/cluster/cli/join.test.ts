@@ -35,7 +35,6 @@ test.before(async (context) => {
     // A joining node copies this setting, and accepts only whole seconds.
     gossip: { intervalSecs: 1 },
   });
-  await context.member.ready();
 });
 test.before.each(({ directory }) => {
   const machine = join(directory, 'new');

@@ -39,7 +39,7 @@ test('a node that was never started has no identity, and the fix is named', asyn
 test('an invited node whose peer is lost serves once it is told to stop waiting', async () => {
   const lost = `http://127.0.0.1:${await freeStablePort()}`;
   const gossip = { peers: [lost], existingCluster: true };
-  const member = await Member.start({ directory, name: 'a', gossip });
+  const member = await Member.start({ directory, name: 'a', gossip, waitUntilReady: false });
   const at = { name: 'a', port: member.port, host: member };
   await member.logged(/no KEM key for peer/);
   assert.match((await akamu(at, 'cluster', 'status')).out, 'akamu node stop-waiting');
@@ -56,7 +56,6 @@ test('an invited node whose peer is lost serves once it is told to stop waiting'
 test('the node reports its own readiness, with the reason if it is not ready', async () => {
   const member = await Member.start({ directory, name: 'a' });
   const at = { name: 'a', port: member.port };
-  await member.ready();
   assert.equal(await akamu(at, 'ready'), { code: 0, out: 'ready\n', err: '' });
   await member.engine.close();
   const stopped = { code: 1, out: '', err: 'akamu ready: error: not ready: stopping\n' };
@@ -69,7 +68,12 @@ test('the node reports its own readiness, with the reason if it is not ready', a
 
 test('akamu ready prints each detail on a line of its own', async () => {
   const peer = `http://127.0.0.1:${await freeStablePort()}`;
-  const member = await Member.start({ directory, name: 'a', gossip: { peers: [peer] } });
+  const member = await Member.start({
+    directory,
+    name: 'a',
+    gossip: { peers: [peer] },
+    waitUntilReady: false,
+  });
   try {
     await member.logged(/no KEM key for peer/);
     const { err } = await akamu({ name: 'a', port: member.port }, 'ready');
@@ -133,7 +137,6 @@ test('the identity is the same from a running server and from its database', asy
 test('a rotation shows the new identity, which persists after the server stops', async () => {
   const member = await Member.start({ directory, name: 'a', gossip: {} });
   const at = { name: 'a', port: member.port };
-  await member.ready();
   const before = JSON.parse((await akamu(at, 'node', 'identity', '--json')).out);
   const rotated = await akamu(at, 'node', 'rotate', '--json');
   assert.is(rotated.code, 0, rotated.err);

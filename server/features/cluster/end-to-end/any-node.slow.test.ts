@@ -122,7 +122,6 @@ test('flows keep succeeding while a node is killed and restarted', async () => {
     await Promise.race([more(3), sleep(10_000)]);
     const { port } = c;
     const again = await start('c', { port, gossip: { ...INTERVAL, peers: [a.url, b.url] } });
-    await again.ready();
     up = [a, b, again];
     await more(10);
     isOver = true;

@@ -7,7 +7,7 @@ import { until } from '../../../../tools/rig/until.ts';
 import type { OperatorView } from '../../../node/engine.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
-import { untilReady, withMembers } from '../../../testing/members.ts';
+import { withMembers } from '../../../testing/members.ts';
 import { relays, three } from '../../../testing/three-members.ts';
 
 test('a leaving node accepts no forwarded requests, and its peers have all its writes', async () => {
@@ -33,7 +33,6 @@ test('an older node gets no forwarded requests, and its nonces are redeemed with
   await withMembers(async (start) => {
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });
-    await untilReady([a, b]);
     const view = b.engine.gossip();
     if (typeof view === 'string') throw new Error(view);
     const { channel } = view;

@@ -8,14 +8,14 @@ import { until } from '../../../../tools/rig/until.ts';
 import type { Driver } from '../../../driver.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
-import { receives, serves, untilReady, withMembers } from '../../../testing/members.ts';
+import { receives, serves, withMembers } from '../../../testing/members.ts';
 import { startTap } from '../../../testing/tap.ts';
 
 test('a peer that is down is skipped, and found once it is up', async () => {
   await withMembers(async (start) => {
     const port = await freeStablePort();
     const url = `http://127.0.0.1:${port}`;
-    const a = await start('a', { gossip: { peers: [url] } });
+    const a = await start('a', { gossip: { peers: [url] }, waitUntilReady: false });
     const line = await a.logged(/no KEM key for peer, skipping/);
     assert.match(
       line,
@@ -33,7 +33,11 @@ test('new nodes serve after their first contact, whatever names they have for ea
       const others = ports.filter((_, other) => other !== at);
       const peers = others.map((port) => `http://localhost:${port}`);
       // No node here can become ready just by waiting for a round.
-      return start(`n${at}`, { port: ports[at]!, gossip: { peers, intervalSecs: 3600 } });
+      return start(`n${at}`, {
+        port: ports[at]!,
+        gossip: { peers, intervalSecs: 3600 },
+        waitUntilReady: false,
+      });
     };
     const [a, b] = [await launch(0), await launch(1)];
     for (const member of [a, b]) {
@@ -82,7 +86,7 @@ test('a response modified in transit is not used', async () => {
       changed[changed.length >> 1]! ^= 1;
       return changed;
     });
-    const a = await start('a', { gossip: { peers: [tap.url] } });
+    const a = await start('a', { gossip: { peers: [tap.url] }, waitUntilReady: false });
     const line = await a.logged(/verify_and_open/);
     assert.match(line, `WARN gossip: verify_and_open response failed peer="${tap.url}" reason="`);
     await until(() => /peer_reachable\{[^}]*\} 0/.test(a.metrics()), a.metrics);
@@ -98,7 +102,11 @@ test('a node of another CA never becomes a member', async () => {
   await withMembers(async (start) => {
     const b = await start('b', { gossip: {} });
     const caDirectory = tempDir();
-    const outsider = await start('stranger', { caDirectory, gossip: { peers: [b.url] } });
+    const outsider = await start('stranger', {
+      caDirectory,
+      gossip: { peers: [b.url] },
+      waitUntilReady: false,
+    });
     await outsider.logged(/no KEM key for peer, skipping/);
     await b.logged(/peer handshake failed authentication/);
     assert.match(b.metrics(), 'akamu_gossip_refusals_total{reason="identity"}');
@@ -111,7 +119,6 @@ test('a certificate ordered on one node can be downloaded from the others', asyn
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });
     const c = await start('c', { gossip: { peers: [a.url] } });
-    for (const member of [a, b, c]) await member.ready();
     const client = new AcmeClient();
     await client.register(a);
     const { url, pem } = await client.certificate([a], 'shared.test');
@@ -134,7 +141,6 @@ test('every step of an order can go to a different node without a badNonce', asy
     const b = await start('b', { gossip: { peers: [a.url] } });
     const c = await start('c', { gossip: { peers: [a.url, b.url] } });
     const members = [a, b, c];
-    await untilReady(members);
     const clients = await Promise.all(
       members.map(async (member) => {
         const client = new AcmeClient();
@@ -157,14 +163,12 @@ test('every step of an order can go to a different node without a badNonce', asy
 test('a standalone node brings its data into a cluster', async () => {
   await withMembers(async (start) => {
     const alone = await start('a');
-    await alone.ready();
     const client = new AcmeClient();
     await client.register(alone);
     const { url, pem } = await client.certificate([alone], 'early.test');
     await alone.close();
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });
-    await b.ready();
     await receives(client, b, url, pem);
     assert.ok(await serves(client, a, url, pem));
     const diverged = [...a.lines, ...b.lines].filter((line) =>
@@ -177,7 +181,6 @@ test('a standalone node brings its data into a cluster', async () => {
 test('a new node logs that it has caught up, in the wording that operators expect', async () => {
   await withMembers(async (start) => {
     const a = await start('a', { gossip: {} });
-    await a.ready();
     const client = new AcmeClient();
     await client.register(a);
     await client.certificate([a], 'one.test');
@@ -189,14 +192,16 @@ test('a new node logs that it has caught up, in the wording that operators expec
       `INFO gossip: first-contact merge complete peer="${a.url}" ` +
         'accounts=1 orders=2 certificates=2 authorizations=2 cluster_nodes=2',
     );
-    await b.ready();
   });
 });
 
 test('a new node that reaches no peer is not ready', async () => {
   await withMembers(async (start) => {
     const port = await freeStablePort();
-    const lonely = await start('lonely', { gossip: { peers: [`http://127.0.0.1:${port}`] } });
+    const lonely = await start('lonely', {
+      gossip: { peers: [`http://127.0.0.1:${port}`] },
+      waitUntilReady: false,
+    });
     await lonely.logged(/no KEM key/);
     assert.match(lonely.engine.unreadyReason ?? '', 'first sync with a peer');
     await start('b', { port, gossip: {} });
@@ -208,7 +213,6 @@ test('a node that fails at runtime restarts and syncs again', async () => {
   await withMembers(async (start) => {
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });
-    await b.ready();
     const client = new AcmeClient();
     await client.register(b);
     const view = b.engine.gossip();

@@ -11,7 +11,6 @@ import { withMembers } from '../../../testing/members.ts';
 test('a clone does not start while the original is running, and replaces it afterwards', () =>
   withMembers(async (start, _, directory) => {
     const a = await start('a', { gossip: {} });
-    await a.ready();
     await copySqlite(join(directory, 'a.db'), join(directory, 'copy.db'));
     const refused = await start('copy', { gossip: {} }).then(
       () => 'it started',
@@ -22,7 +21,6 @@ test('a clone does not start while the original is running, and replaces it afte
     const { node } = a;
     await a.close();
     const successor = await start('copy', { gossip: {} });
-    await successor.ready();
     assert.is(successor.node, node);
   }));
 
@@ -31,13 +29,11 @@ test('the old host of a moved node stops, and serves again once it is the only o
     const peer = await start('peer', { gossip: {} });
     const gossip = { peers: [peer.url] };
     const first = await start('old', { gossip });
-    await first.ready();
     await copySqlite(join(directory, 'old.db'), join(directory, 'new.db'));
     await first.close();
     const moved = await start('new', { gossip });
-    await moved.ready();
     const before = { gossip: { ...gossip, advertiseUrl: first.url } };
-    const old = await start('old', before);
+    const old = await start('old', { ...before, waitUntilReady: false });
     await until(
       () => old.engine.unreadyReason === DUPLICATE_REASON,
       () => old.lines.join('\n'),
@@ -46,17 +42,20 @@ test('the old host of a moved node stops, and serves again once it is the only o
     assert.match(old.lines.join('\n'), 'keep this database');
     await moved.close();
     await old.close();
-    await (await start('old', before)).ready();
+    await start('old', before);
   }));
 
 test('the old host stops when the new one calls it, even without a peer', () =>
   withMembers(async (start, _, directory) => {
     const first = await start('old', { gossip: {} });
-    await first.ready();
     await copySqlite(join(directory, 'old.db'), join(directory, 'new.db'));
     await first.close();
-    await start('new', { gossip: { peers: [first.url] } });
-    const old = await start('old', { gossip: {}, port: Number(new URL(first.url).port) });
+    await start('new', { gossip: { peers: [first.url] }, waitUntilReady: false });
+    const old = await start('old', {
+      gossip: {},
+      port: Number(new URL(first.url).port),
+      waitUntilReady: false,
+    });
     await until(
       () => old.engine.unreadyReason === DUPLICATE_REASON,
       () => old.lines.join('\n'),

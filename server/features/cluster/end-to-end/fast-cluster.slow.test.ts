@@ -11,13 +11,12 @@ import { until } from '../../../../tools/rig/until.ts';
 import type { Driver } from '../../../driver.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
-import { type Start, untilReady, withMembers } from '../../../testing/members.ts';
+import { type Start, withMembers } from '../../../testing/members.ts';
 import { startTap } from '../../../testing/tap.ts';
 
 async function pair(start: Start): Promise<readonly [Member, Member]> {
   const a = await start('a', { gossip: {} });
   const b = await start('b', { gossip: { peers: [a.url] } });
-  await untilReady([a, b]);
   return [a, b];
 }
 
@@ -27,7 +26,6 @@ test('writes between rounds are pushed by fast call, or sealed if there is no ke
     const tap = await startTap(a.url);
     atEnd(tap.close);
     const b = await start('b', { gossip: { peers: [tap.url], intervalSecs: 600 } });
-    for (const member of [a, b]) await member.ready();
     const calls = (name: GossipPathName): number => {
       return tap.passed.filter(({ path }) => path === GOSSIP_PATHS[name].path).length;
     };
@@ -93,7 +91,7 @@ test('a recovered node causes no badNonce once its peer has reconnected', async 
     if (typeof view === 'string') throw new Error(view);
     (view.driver as Driver).fail(new Error('its thread died'));
     await b.logged(/INFO node: recovered/);
-    await untilReady([a, b]);
+    await b.ready();
     const fresh = new AcmeClient();
     await fresh.register(b);
     for (let n = 0; n < 5; n++) await fresh.certificate([a, b], `anew${n}.test`);
@@ -110,7 +108,6 @@ test('the nonces of a node restarted at the same address are redeemed', async ()
     const { port } = b;
     await b.close();
     const again = await start('b', { port, gossip: { peers: [a.url] } });
-    await untilReady([a, again]);
     const fresh = new AcmeClient();
     await fresh.register(again);
     for (let n = 0; n < 5; n++) await fresh.certificate([a, again], `after${n}.test`);

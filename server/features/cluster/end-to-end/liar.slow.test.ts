@@ -26,7 +26,6 @@ test.before(async () => {
   victim = await Member.start({ directory, name: 'victim', gossip: {} });
   witness = await Member.start({ directory, name: 'witness', gossip: { peers: [victim.url] } });
   victim.reload({ gossip: { peers: [witness.url] } });
-  await Promise.all([victim.ready(), witness.ready()]);
   liar = new Liar(directory);
   victimId = await liar.join(victim.url);
   await until(

@@ -31,7 +31,7 @@ test('a node that was removed while down is notified when it returns, and stops 
     const c = await start('c', { gossip: { ...gossip, peers: [a.url, b.url] } });
     for (const member of [a, b, c]) {
       await until(
-        () => /\nakamu_gossip_members 2\n/.test(member.metrics()) && !member.engine.unreadyReason,
+        () => /\nakamu_gossip_members 2\n/.test(member.metrics()),
         () => member.lines.join('\n'),
       );
     }
@@ -44,11 +44,19 @@ test('a node that was removed while down is notified when it returns, and stops 
       () => b.lines.join('\n'),
     );
     assert.not.match(a.metrics(), `peer="${node}"`, 'its alerts clear');
-    const back = await start('c', { port, gossip: { ...gossip, peers: [b.url] } });
+    const back = await start('c', {
+      port,
+      gossip: { ...gossip, peers: [b.url] },
+      waitUntilReady: false,
+    });
     assert.is(back.node, node);
     await servesNoMore(back);
     await back.close();
-    const again = await start('c', { port, gossip: { ...gossip, peers: [b.url] } });
+    const again = await start('c', {
+      port,
+      gossip: { ...gossip, peers: [b.url] },
+      waitUntilReady: false,
+    });
     await servesNoMore(again);
     assert.equal([a.engine.unreadyReason, b.engine.unreadyReason], [undefined, undefined]);
   });
@@ -70,7 +78,11 @@ test('a removed node is notified by members that it has never met', async () => 
       () => d.lines.join('\n'),
     );
     await a.close();
-    const back = await start('c', { port, gossip: { ...gossip, peers: [d.url] } });
+    const back = await start('c', {
+      port,
+      gossip: { ...gossip, peers: [d.url] },
+      waitUntilReady: false,
+    });
     await servesNoMore(back);
     assert.match(d.metrics(), '\nakamu_gossip_members 1\n', 'a, which may come back');
   });

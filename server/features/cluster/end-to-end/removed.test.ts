@@ -11,11 +11,10 @@ test('a removed passive node is notified by the member that finds it', async () 
     const a = await start('a', { gossip });
     const b = await start('b', { gossip: { ...gossip, peers: [a.url] } });
     await served(b);
-    await a.ready();
     const { node, port } = a;
     await a.close();
     await remove(b, node);
-    const back = await start('a', { port, gossip });
+    const back = await start('a', { port, gossip, waitUntilReady: false });
     // It cannot be notified until a peer finds it.
     await until(
       () => /this node was removed from its cluster/.test(back.engine.unreadyReason ?? ''),

@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
-import { untilReady, withMembers } from '../../../testing/members.ts';
+import { withMembers } from '../../../testing/members.ts';
 import { descriptorOf, exchange, rotate } from '../../../testing/rotation.ts';
 
 /** Messages a node has refused, by reason. */
@@ -20,7 +20,6 @@ test('a peer that has only a retired key reconnects, if both nodes know each oth
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });
     const c = await start('c', { gossip: { peers: [a.url] } });
-    await untilReady([a, b, c]);
     await exchange(b, c, 'before');
     const ports = [b.port, c.port];
     await b.close();
@@ -34,7 +33,6 @@ test('a peer that has only a retired key reconnects, if both nodes know each oth
       await start('b', { port: ports[0]!, ...again }),
       await start('c', { port: ports[1]!, ...again }),
     ];
-    for (const member of [newB, newC]) await member.ready();
     await exchange(newB, newC, 'after');
   });
 });
@@ -46,7 +44,6 @@ test('the cluster keeps working while one node rotates, and clients see no error
     const c = await start('c', { gossip: { peers: [a.url, b.url] } });
     a.reload({ gossip: { peers: [b.url, c.url] } });
     const members = [a, b, c];
-    await untilReady(members);
     const before = members.map(refusals);
     let isOver = false;
     const clients = await Promise.all(
@@ -124,7 +121,6 @@ for (const caller of ['it calls', 'it is called'] as const) {
       const peers = caller === 'it calls' ? [b.url] : [];
       const restored = await start('a', { port, gossip: { peers } });
       await restored.logged(/the database predates this node's latest KEM key/);
-      await restored.ready();
       await exchange(restored, b, 'after');
     });
   });

@@ -37,7 +37,6 @@ async function whilePeersWait<T>(at: Member, run: () => Promise<T>): Promise<T> 
 test('rotation is rejected on a standalone node, from a browser and with a wrong method', async () => {
   await withMembers(async (start) => {
     const [alone, a] = [await start('alone'), await start('a', { gossip: {} })];
-    await a.ready();
     const before = descriptorOf(a);
     const none = await post(alone);
     assert.is(none.status, 409);
@@ -54,7 +53,6 @@ test('a second rotation waits for a live member that has not received the first'
     // Nodes call each other only to push writes.
     const a = await start('a', { gossip: { intervalSecs: 3600 } });
     const b = await start('b', { gossip: { peers: [a.url], intervalSecs: 3600 } });
-    await b.ready();
     const rotateAfterNews = (rotation: () => Promise<boolean>): Promise<void> => {
       return until(
         async () => {
@@ -85,7 +83,6 @@ test('a second rotation waits for a live member that has not received the first'
 
 /** Joins as a member that never applies what it receives. The result sends another sync request. */
 async function joinDeaf(deaf: Liar, at: Member): Promise<() => Promise<unknown>> {
-  await at.ready();
   const id = await deaf.join(at.url);
   const sync = (): Promise<unknown> => deaf.sync(at.url, id, EMPTY_REQUEST, null);
   await until(
@@ -123,7 +120,6 @@ test('a node restarted after a rotation reconnects as usual', async () => {
   await withMembers(async (start) => {
     const a = await start('a', { gossip: {} });
     const b = await start('b', { gossip: { peers: [a.url] } });
-    await b.ready();
     await rotate(a);
     const rotated = descriptorOf(a);
     const { node, port } = a;

@@ -68,16 +68,7 @@ class Host {
 }
 
 function onHost(run: (start: Start, host: Host) => Promise<void>): Callback {
-  return () => withMembers((start, _, directory) => run(whenReady(start), new Host(directory)));
-}
-
-/** A member that has just started answers 503 until its start-up tasks have read the database. */
-function whenReady(start: Start): Start {
-  return async (name, options) => {
-    const member = await start(name, options);
-    await member.ready();
-    return member;
-  };
+  return () => withMembers((start, _, directory) => run(start, new Host(directory)));
 }
 
 async function issue(member: Member): Promise<string> {
@@ -478,7 +469,7 @@ for (const writesFirst of [false, true]) {
         try {
           await withMembers(async (start) => {
             await goesBackWhileRunning(
-              await whenReady(start)('a', { databaseUrl: database.url }),
+              await start('a', { databaseUrl: database.url }),
               { kind: server.kind, sql: database.sql },
               writesFirst,
             );

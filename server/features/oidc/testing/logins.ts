@@ -20,7 +20,6 @@ export function withProvider(
     await provider.start();
     atEnd(() => provider.close());
     const node = await start('a', { settings: oidcSettings(provider.issuer, CONSOLE) });
-    await node.ready();
     await run(node, provider, start);
   });
 }

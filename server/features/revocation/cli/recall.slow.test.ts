@@ -30,7 +30,6 @@ let config = '';
 
 test.before(async () => {
   member = await Member.start({ directory, name: 'a' });
-  await member.ready();
   config = join(directory, 'akamu.toml');
   writeFileSync(config, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
   client = new AcmeClient();

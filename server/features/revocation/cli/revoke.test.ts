@@ -16,7 +16,6 @@ let member: Member;
 
 test.before(async () => {
   member = await Member.start({ directory, name: 'a' });
-  await member.ready();
 });
 test.after(() => member.close());
 
@@ -121,7 +120,6 @@ test('a missed renewal is dismissed by revoking the expired certificate', async 
   const missed = (...args: string[]) =>
     akamuAt(alone.port, ['cert', ...args, '--renewal', 'missed']);
   try {
-    await alone.ready();
     const client = new AcmeClient();
     await client.register(alone);
     await client.certificate([alone], 'retired.example.com');
@@ -152,7 +150,6 @@ test('an external account key is revoked, whatever its identifier', async () => 
   const settings = `[server.eab_keys]\n"${kid}" = "${'A'.repeat(43)}"`;
   const alone = await Member.start({ directory, name: 'eab', port, settings });
   try {
-    await alone.ready();
     const first = await akamuAt(port, ['eab', 'revoke', kid]);
     const expected = `EAB key ${kid} is revoked\naccounts registered with it stay active, without any grants; to find them, run: akamu account list --eab-key ${kid}\n`;
     assert.equal(first, { code: 0, out: '', err: expected });

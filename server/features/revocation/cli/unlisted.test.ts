@@ -16,7 +16,6 @@ let member: Member;
 async function startWith(id: string, names: readonly string[]): Promise<void> {
   const caDirectory = join(directory, id);
   member = await Member.start({ directory, name: 'a', caDirectory, settings: `id = "${id}"` });
-  await member.ready();
   const client = new AcmeClient();
   await client.register(member);
   for (const name of names) {
