@@ -144,7 +144,7 @@ export function openReader(config: DatabaseConfig): Reader {
     if (target === undefined || target.kind === 'memory') {
       throw new StoreError('failed', 'an in-memory database cannot be searched; use a file');
     }
-    if (target.kind === 'sqlite') return readSqlite(target.path);
+    if (target.kind === 'sqlite') return (config.readSqlite ?? readSqlite)(target.path);
     return withDeadline(() => openSession(target));
   });
 }

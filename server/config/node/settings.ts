@@ -3,6 +3,7 @@
 
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { LOG_FORMATS, LOG_LEVELS } from '../../../io/log.ts';
+import type { Connection } from '../../../io/store/reader.ts';
 import type { Config, RustSettings, Settings } from '../config.ts';
 import { ignored, only, replaced } from '../rust-settings.ts';
 import type { SettingTable, Values } from '../setting/setting.ts';
@@ -339,6 +340,8 @@ declare module '../config.ts' {
 
 export interface DatabaseConfig extends Omit<Values<typeof DATABASE>, 'password'> {
   readonly password?: string | undefined;
+  /** Not a setting: connects to a SQLite file for searches. Default: through a child process. */
+  readonly readSqlite?: (file: string) => Connection;
 }
 export interface TlsConfig extends Values<typeof TLS> {}
 

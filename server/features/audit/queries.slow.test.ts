@@ -9,6 +9,7 @@ import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { type Position, parseCursor } from '../../api/find.ts';
 import { openReader, openStore } from '../../node/store.ts';
+import { databaseConfig } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
 import { onEachDatabase } from '../acme/queries/testing/databases.ts';
 import { type AuditLine, findAudit, findHeadless, loadHeads } from './queries.ts';
@@ -84,7 +85,7 @@ test('search covers the logs of all past and present nodes, and matches anywhere
     const fields = { page: { at: 'stamp', value } };
     return { kind: 'audit', id: `head/${node}`, fields, dot: { origin: 'node.1', seq: n + 1 } };
   });
-  const config = { url: `sqlite://${directory}/many.db`, maxConnections: 1, requireTls: false };
+  const config = databaseConfig(`sqlite://${directory}/many.db`);
   const store = await openStore(SCHEMA, config, { mustExist: false });
   await store.commit({ records, forget: [], meta: new Map() });
   await store.close();

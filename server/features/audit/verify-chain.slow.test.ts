@@ -10,6 +10,7 @@ import { Cluster } from '../../../core/testing/cluster.ts';
 import type { Rig } from '../../../core/testing/rig.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { openReader, openStore } from '../../node/store.ts';
+import { databaseConfig } from '../../testing/config.ts';
 import { positionLines } from './feed.ts';
 import { auditChain, findAudit, findHeadless, loadHeads } from './queries.ts';
 import { verifyCopy } from './testing/copy.ts';
@@ -38,7 +39,7 @@ function backUp({ database, metadata }: Rig) {
 async function inspect(rig: Rig, ...lost: readonly string[]) {
   const isKept = ({ kind, id }: StoredRecord) => kind === 'audit' && !lost.includes(id);
   const directory = tempDir();
-  const config = { url: `sqlite://${directory}/a.db`, maxConnections: 1, requireTls: false };
+  const config = databaseConfig(`sqlite://${directory}/a.db`);
   const store = await openStore(SCHEMA, config, { mustExist: false });
   await store.commit({
     records: [...rig.database.values()].filter(isKept),

@@ -19,7 +19,7 @@ import type { OperatorSide, OperatorView } from '../../node/engine.ts';
 import { openReader } from '../../node/store.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { checkContext, codesOf } from '../../testing/checks.ts';
-import { readConfig } from '../../testing/config.ts';
+import { databaseConfig, readConfig } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
 import { CERTIFICATE_CHECK } from '../acme/checks/certificates.ts';
 import { MailServer } from '../acme/validate/testing/mail-server.ts';
@@ -72,7 +72,7 @@ let byMail: Config;
 
 test.before(async () => {
   member = await Member.start({ directory, name: 'a' });
-  reader = openReader({ url: `sqlite://${directory}/a.db`, maxConnections: 1, requireTls: false });
+  reader = openReader(databaseConfig(`sqlite://${directory}/a.db`));
   const client = new AcmeClient();
   await client.register(member);
   await client.certificate([member], 'a.example.com');

@@ -2,6 +2,7 @@ import * as assert from 'uvu/assert';
 import { CrlScan } from '../../../core/features/revocation/crl-entries.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { openStore } from '../../node/store.ts';
+import { databaseConfig } from '../../testing/config.ts';
 import { certificateOf, NOW, onEachDatabase } from '../acme/queries/testing/databases.ts';
 
 onEachDatabase('revoked terms', {
@@ -11,7 +12,7 @@ onEachDatabase('revoked terms', {
     await store.close();
     await exec("DELETE FROM search_terms WHERE id = '000001'");
     await exec("UPDATE search_terms SET at_ms = 1 WHERE id = '000002'");
-    const config = { url, maxConnections: 1, requireTls: false };
+    const config = databaseConfig(url);
     const reopened = await openStore(SCHEMA, config, { mustExist: true });
     const scan = new CrlScan({ ca: 'default', shownMs: NOW, thisUpdateMs: NOW });
     const page = await reopened.select(scan.query!).finally(() => reopened.close());

@@ -16,6 +16,7 @@ import {
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { parseCursor } from '../../../api/find.ts';
 import { openReader, openStore } from '../../../node/store.ts';
+import { databaseConfig } from '../../../testing/config.ts';
 import { findRecalls, recalledAfter } from '../../revocation/queries.ts';
 import { findAccounts, showAccount } from './accounts.ts';
 import { type CertificateSearch, findCertificates, showCertificate } from './certificates.ts';
@@ -369,7 +370,7 @@ function defineOn(
   let reader: Reader | undefined;
   const opened = async (): Promise<Reader> => {
     if (reader !== undefined) return reader;
-    const config = { url: await url(), maxConnections: 1, requireTls: false };
+    const config = databaseConfig(await url());
     const store: Store = await openStore(SCHEMA, config, { mustExist: false });
     await store.commit({ records, forget: [], meta: new Map() });
     await store.close();

@@ -25,6 +25,7 @@ import { openTestbed } from '../../../../tools/rig/testbed.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { openStore } from '../../../node/store.ts';
+import { databaseConfig } from '../../../testing/config.ts';
 import { readSecretFile } from '../../ca/authority/files/cluster-secret-file.ts';
 import { readChainRecords } from '../../ca/authority/history/chain-record.ts';
 import { unsealKey } from '../../ca/authority/history/sealed-key.ts';
@@ -283,7 +284,7 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
 
   // Even with a copy of another node's database, the old secret opens nothing new.
   await b.stop();
-  const database = { url: `sqlite://${b.databaseFile}`, maxConnections: 1, requireTls: false };
+  const database = databaseConfig(`sqlite://${b.databaseFile}`);
   const store = await openStore(SCHEMA, database, { mustExist: true });
   const [meta, files, keys] = [
     await store.meta(),

@@ -18,6 +18,7 @@ import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { openReader } from '../../../node/store.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
+import { databaseConfig } from '../../../testing/config.ts';
 import { Member } from '../../../testing/member.ts';
 import { isWithdrawn } from '../own-revocation.ts';
 import { recallTask } from '../recall-job.ts';
@@ -87,11 +88,7 @@ function listLengths(recall: string): Promise<number[]> {
 
 /** Runs the lease holder's job, as if this much time had passed. */
 async function onDuty(aheadMs = 0): Promise<void> {
-  const reader = openReader({
-    url: `sqlite://${directory}/a.db`,
-    maxConnections: 1,
-    requireTls: false,
-  });
+  const reader = openReader(databaseConfig(`sqlite://${directory}/a.db`));
   const node = member.engine.operator();
   if (node === 'stopped') throw new Error(node);
   await recallTask(reader, aheadMs).run(node);

@@ -1,13 +1,16 @@
 // Runs search tests on SQLite, PostgreSQL and MariaDB, and builds the records for them.
 // Invariant: each case starts with an empty database.
 
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Callback, suite } from 'uvu';
 import type { StoredRecord } from '../../../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../../../core/modules.ts';
 import type { Reader } from '../../../../../io/store/reader.ts';
 import { connectSqlite } from '../../../../../io/store/sql/sqlite-driver.ts';
+import { readSqlite } from '../../../../../io/store/sql/sqlite-reader.ts';
 import type { Store } from '../../../../../io/store/store.ts';
+import { readSqliteInProcess } from '../../../../../io/store/testing/in-process-reader.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../../../io/store/testing/test-database.ts';
 import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import { openReader, openStore } from '../../../../node/store.ts';
@@ -59,7 +62,7 @@ function define(
   let opened: ReturnType<typeof open> | undefined;
   for (const [title, run] of Object.entries(cases)) {
     test(title, async () => {
-      opened ??= create().then(open);
+      opened ??= create().then((location) => open(location, readSqliteInProcess));
       const database = await opened;
       await database.clear();
       await run(database);
@@ -68,8 +71,9 @@ function define(
   return async () => (await opened)?.close();
 }
 
-export async function open({ url, sql, dispose }: Location) {
-  const config = { url, maxConnections: 1, requireTls: false };
+/** By default it searches SQLite as a node does, which the benchmarks measure. */
+export async function open({ url, sql, dispose }: Location, read = readSqlite) {
+  const config = { url, maxConnections: 1, requireTls: false, readSqlite: read };
   const store = await openStore(SCHEMA, config, { mustExist: false });
   const reader = openReader(config);
   return {
@@ -97,7 +101,8 @@ export function createOn(serverUrl: string | undefined): Promise<Location> {
 }
 
 export async function createSqlite(): Promise<Location> {
-  const file = join(tempDir(), 'akamu.db');
+  const directory = tempDir();
+  const file = join(directory, 'akamu.db');
   return {
     url: `sqlite://${file}`,
     sql: async (text) => {
@@ -110,7 +115,8 @@ export async function createSqlite(): Promise<Location> {
         database.close();
       }
     },
-    dispose: async () => {},
+    // A benchmark's database is too large to keep until the process exits.
+    dispose: async () => rmSync(directory, { recursive: true }),
   };
 }
 
