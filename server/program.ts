@@ -23,7 +23,6 @@ const context: Context = {
     print: process.stdout.hasColors?.() ?? false,
     stderr: process.stderr.hasColors?.() ?? false,
   },
-  isTerminal: process.stdout.isTTY === true,
   widths: { print: widthOf(process.stdout), stderr: widthOf(process.stderr) },
   canRedraw: process.stderr.isTTY === true && process.env['TERM'] !== 'dumb',
   isRead: () => !left.has(process.stdout),

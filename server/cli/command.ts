@@ -96,8 +96,6 @@ export interface Context {
   readonly prompt?: Prompt | undefined;
   /** Whether `print` and `stderr` write to a terminal with colours enabled. */
   readonly hasColors: { readonly print: boolean; readonly stderr: boolean };
-  /** Whether stdout is a terminal. Tools such as `grep` need one unwrapped line per item. */
-  readonly isTerminal: boolean;
   /** The columns of the terminals that `print` and `stderr` write to; undefined for a pipe or a file. */
   readonly widths?: { readonly print: number | undefined; readonly stderr: number | undefined };
   /** Whether `stderr` is a terminal on which a line can be redrawn. */
@@ -187,4 +185,9 @@ export function lazy(load: () => Promise<Command['run']>): Command['run'] {
 /** The user who runs the command, for the audit log. */
 export function systemUser({ env }: Context): string {
   return env['SUDO_USER'] || env['LOGNAME'] || `uid ${process.getuid?.()}`;
+}
+
+/** Whether stdout is a terminal. Tools such as `grep` need one unwrapped line per item. */
+export function printsToTerminal({ widths }: Context): boolean {
+  return widths?.print !== undefined;
 }

@@ -5,7 +5,13 @@ import type { Page } from '../api/find.ts';
 import type { Api } from '../api/route.ts';
 import { parseTimeParameter } from '../api/search.ts';
 import { type AdminServer, callRoute } from './admin-client.ts';
-import { type Context, type OptionValues, textOption, UsageError } from './command.ts';
+import {
+  type Context,
+  type OptionValues,
+  printsToTerminal,
+  textOption,
+  UsageError,
+} from './command.ts';
 import { columns, definitions, WIDTH, wrapLine } from './layout.ts';
 import { findServer, show } from './server-command.ts';
 
@@ -76,7 +82,7 @@ export function showFound<T>(
   const rowsOf = (item: T) => [rowOf(item), ...moreOf(item).map((line) => [...blanks, line])];
   show(values, context, found, ({ items }) => {
     if (items.length === 0) return '';
-    return `${table([titles, ...items.flatMap(rowsOf)], context.isTerminal).join('\n')}\n`;
+    return `${table([titles, ...items.flatMap(rowsOf)], printsToTerminal(context)).join('\n')}\n`;
   });
   if (values.has('json')) return;
   if (found.items.length === 0) context.stderr('no results\n');

@@ -12,10 +12,15 @@ export interface CommandRun {
   readonly err: string;
 }
 
+interface RunOptions extends Partial<Context> {
+  /** Whether stdout and stderr are terminals of the default width. */
+  readonly isTerminal?: boolean;
+}
+
 /** `context` overrides the defaults. Its `print` sees each write, and can throw to stop the run. */
 export async function runCommand(
   args: readonly string[],
-  { print = () => {}, ...context }: Partial<Context> = {},
+  { print = () => {}, isTerminal, ...context }: RunOptions = {},
 ): Promise<CommandRun> {
   let out = '';
   let err = '';
@@ -24,8 +29,7 @@ export async function runCommand(
       err += text;
     },
     hasColors: { print: false, stderr: false },
-    isTerminal: false,
-    ...(context.isTerminal && { widths: { print: WIDTH, stderr: WIDTH } }),
+    ...(isTerminal && { widths: { print: WIDTH, stderr: WIDTH } }),
     isRead: () => true,
     isJournal: false,
     version: '1.2.3',

@@ -12,6 +12,7 @@ import {
   EXIT,
   type ExitCode,
   type OptionValues,
+  printsToTerminal,
   textOption,
   UsageError,
 } from '../../cli/command.ts';
@@ -112,7 +113,7 @@ function showVerdicts(
   if (values.has('json')) context.print(`${plainJson(verdicts)}\n`);
   else {
     for (const verdict of verdicts) {
-      context.print(`${wrapLine(verdictText(verdict, names), context.isTerminal)}\n`);
+      context.print(`${wrapLine(verdictText(verdict, names), printsToTerminal(context))}\n`);
     }
   }
   if (verdicts.length === 0) context.stderr('there is no audit log yet\n');

@@ -7,7 +7,12 @@ import { readIfPresent } from '../../../io/files/durable-files.ts';
 import { requireLength } from '../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
-import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
+import {
+  type Context,
+  type OptionValues,
+  printsToTerminal,
+  textOption,
+} from '../../cli/command.ts';
 import { readPassphraseFile } from '../../cli/passphrase-file.ts';
 import { withProgress } from '../../cli/progress.ts';
 import { requireThisHost } from '../../cli/remote.ts';
@@ -41,7 +46,7 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
     if (config.ca.some(({ keyFile, certFile }) => existsSync(keyFile) || existsSync(certFile)))
       await auditKeyExport(config, context, 'backup', file);
     sealed = sealFiles(thisSystem(), loaded, passphrase, (message) => warn(context, message));
-  } else if (context.isTerminal) {
+  } else if (printsToTerminal(context)) {
     warn(context, 'without --ca-files, this backup has neither the CA keys nor the config file');
   }
   const lossIn = await prepareLossCheck(config, (message) => warn(context, message));

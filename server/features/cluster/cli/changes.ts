@@ -6,7 +6,13 @@ import { pluralize } from '../../../../core/lib/time.ts';
 import { printable, quote } from '../../../../io/printable.ts';
 import { groupBy, type Page } from '../../../api/find.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
-import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
+import {
+  type Context,
+  type OptionValues,
+  printsToTerminal,
+  textOption,
+  UsageError,
+} from '../../../cli/command.ts';
 import { columns, wrapLine } from '../../../cli/layout.ts';
 import { confirm, findServer, show, warn } from '../../../cli/server-command.ts';
 import { writerName } from '../../audit/node-names.ts';
@@ -101,7 +107,7 @@ export async function reviewChanges(values: OptionValues, context: Context): Pro
   }
   const items = await fetchChanges(server, filters);
   if (filters.node && cluster) checkNode(filters.node, cluster, items);
-  show(values, context, { items }, () => formatChanges(items, names, context.isTerminal));
+  show(values, context, { items }, () => formatChanges(items, names, printsToTerminal(context)));
   if (isFiltered)
     warn(context, 'a stolen node can forge times and origins; also review the full list');
   if (!values.has('undo')) return;
