@@ -92,9 +92,14 @@ export function nextStep({ fix, command }: Pick<Finding, 'fix' | 'command'>): st
   return command === undefined ? fix : `${fix}: ${command}`;
 }
 
+/** A node's name, or its ID if it has none. A server of an earlier release sends no names. */
+export function nodeName(names: NodeNames | undefined, node: string): string {
+  return names?.[node] ?? node;
+}
+
 /** The command that removes a node. `names` has the ID itself where a name would be ambiguous. */
 export function removalCommand(names: NodeNames | undefined, node: string): string {
-  return `akamu node remove ${shellWord(names?.[node] ?? node)}`;
+  return `akamu node remove ${shellWord(nodeName(names, node))}`;
 }
 
 /** Defines a check, and type-checks its findings against its codes. */

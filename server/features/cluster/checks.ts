@@ -3,8 +3,8 @@
 
 import { DUPLICATE_FIX } from '../../../core/gossip/members/duplicates.ts';
 import { capitalized } from '../../console/format.ts';
-import { type Check, check, type Finding, type FindingType } from '../../health/check.ts';
-import { healthOf, nodeName, type Problem, type ProblemCode } from './console/health.ts';
+import { type Check, check, type Finding, type FindingType, nodeName } from '../../health/check.ts';
+import { healthOf, type Problem, type ProblemCode } from './console/health.ts';
 import { VALUES_ROLE } from './drift-values.ts';
 import type { ClusterSide } from './join.ts';
 import { withRestartGrace } from './restart-grace.ts';
@@ -134,7 +134,7 @@ export function clusterFindings(status: ClusterStatus): readonly Finding<Code>[]
 function outageAlert(status: ClusterStatus, { subject: id, text }: Problem) {
   return {
     alertId: `member/${id}`,
-    message: `Node ${nodeName(status, id)} is unreachable`,
+    message: `Node ${nodeName(status.names, id)} is unreachable`,
     details: [text],
   };
 }

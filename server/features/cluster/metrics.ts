@@ -9,6 +9,7 @@ import { labelOf } from '../../../core/runtime/labels.ts';
 import { hostNow } from '../../../io/host.ts';
 import type { Metrics } from '../../../io/metrics.ts';
 import type { ChannelStats } from '../../../io/peer/channel/channel.ts';
+import { nodeName } from '../../health/check.ts';
 import { growthMeter } from '../../node/meter.ts';
 
 export function countPeerInput(metrics: Metrics, input: Input): void {
@@ -71,7 +72,7 @@ export function showSecretRotations(
 export function showPeerNames(metrics: Metrics, { lags }: Gauges, names: NodeNames): void {
   metrics.clear('akamu_gossip_peer_info');
   for (const peer of lags.keys())
-    metrics.set('akamu_gossip_peer_info', 1, { peer, name: names[peer] ?? peer });
+    metrics.set('akamu_gossip_peer_info', 1, { peer, name: nodeName(names, peer) });
 }
 
 function showGauges(metrics: Metrics, { lags, leases, origins, setAside }: Gauges): void {

@@ -14,7 +14,7 @@ import { type ClusterSecret, SEED_BYTES } from '../../../io/peer/identity/cluste
 import { openShare, sealShare } from '../../../io/peer/identity/secret-share.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Driver } from '../../driver.ts';
-import { removalCommand } from '../../health/check.ts';
+import { nodeName, removalCommand } from '../../health/check.ts';
 import { scanRecords } from '../../node/scan-records.ts';
 import type { ClusterConnection } from './join.ts';
 import { MAKE_WRITABLE, type NodeSecret } from './node-secret.ts';
@@ -140,7 +140,7 @@ export class SecretRotation {
       if (reason === undefined) return undefined;
       const status = await this.#options.driver.command({ kind: 'status' });
       const names = status?.ok ? status.value.names : {};
-      const name = names[node] ?? node;
+      const name = nodeName(names, node);
       const fix = `start it, or remove it with: ${removalCommand(names, node)}`;
       return refusal('conflict', `cannot reach node ${name} at ${url} (${reason})`, fix);
     });

@@ -1,6 +1,6 @@
 // The checks of retention: whether pruning is held up, or should be turned on.
 
-import { type Check, check } from '../../health/check.ts';
+import { type Check, check, nodeName } from '../../health/check.ts';
 import { fetchNodeNames } from '../cluster/node-names.ts';
 import { isWorthPruning } from './queries.ts';
 import { waitingText } from './waiting.ts';
@@ -23,7 +23,7 @@ const stalled = check({
     const { waitsFor } = status.value;
     if (waitsFor === null) return [];
     const names = await fetchNodeNames(node);
-    const nodes = waitsFor.nodes.map((id) => names[id] ?? id);
+    const nodes = waitsFor.nodes.map((id) => nodeName(names, id));
     return [
       {
         code: 'pruning-stalled',

@@ -4,6 +4,7 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import { route } from '../../api/route.ts';
 import { found, parseTimeParameter } from '../../api/search.ts';
 import { SUGGESTED_RETENTION_DAYS } from '../../config/starter.ts';
+import { nodeName } from '../../health/check.ts';
 import { fetchNodeNames } from '../cluster/node-names.ts';
 import { RETENTION_DAYS } from './limits.ts';
 import { countPrunable, isWorthPruning, mayHavePruned } from './queries.ts';
@@ -38,7 +39,10 @@ export const RETENTION_ROUTES = [
           beforeMs !== null && (await mayHavePruned(server.reader, beforeMs).catch(() => true)),
         wasWithdrawn,
         isPruning,
-        waitsFor: waitsFor && { ...waitsFor, nodes: waitsFor.nodes.map((id) => names[id] ?? id) },
+        waitsFor: waitsFor && {
+          ...waitsFor,
+          nodes: waitsFor.nodes.map((id) => nodeName(names, id)),
+        },
         isSuggested:
           retentionMs === null && (await server.statistics.get(isWorthPruning, RECOUNT_MS)),
       });

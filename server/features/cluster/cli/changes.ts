@@ -15,6 +15,7 @@ import {
 } from '../../../cli/command.ts';
 import { columns, wrapLine } from '../../../cli/layout.ts';
 import { confirm, findServer, show, warn } from '../../../cli/server-command.ts';
+import { nodeName } from '../../../health/check.ts';
 import { writerName } from '../../audit/node-names.ts';
 import {
   approve,
@@ -302,7 +303,8 @@ function formatChanges(items: readonly Change[], names: NodeNames, isTerminal: b
   if (items.length === 0) return 'no changes found\n';
   const rows = items.map(({ atMs, node, type, id, summary }) => {
     const time = atMs === null ? '-' : new Date(atMs).toISOString();
-    const text = type === 'node' ? summary.replace(id, () => printable(names[id] ?? id)) : summary;
+    const text =
+      type === 'node' ? summary.replace(id, () => printable(nodeName(names, id))) : summary;
     return [time, node === null ? '-' : printable(writerName(node, names)), type, text];
   });
   return columns([['TIME', 'BY NODE', 'TYPE', 'CHANGE'], ...rows])

@@ -14,7 +14,7 @@ import { findServer, show, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { renderErrors } from '../../../config/error.ts';
 import { loadConfig } from '../../../config/load.ts';
-import { nodeName } from '../console/health.ts';
+import { nodeName } from '../../../health/check.ts';
 import type { ClusterStatus } from '../schemas.ts';
 
 export const LOG_ENDED = 'the issuance log has lost its majority; start a new log';
@@ -52,7 +52,7 @@ export async function removeNode(values: OptionValues, context: Context): Promis
   if (endsLog) warn(context, LOG_ENDED);
   if (successor !== undefined) {
     context.stderr(
-      `node ${printable(nodeName(status, successor))} now uses its URL, so there is nothing more to do\n`,
+      `node ${printable(nodeName(status.names, successor))} now uses its URL, so there is nothing more to do\n`,
     );
     return;
   }

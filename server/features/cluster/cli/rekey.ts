@@ -12,6 +12,7 @@ import {
 } from '../../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
 import { confirm, findServer, show } from '../../../cli/server-command.ts';
+import { nodeName } from '../../../health/check.ts';
 import { fetchNodeNames } from '../../audit/download.ts';
 import { exposedKeysText, fetchCas } from '../../ca/cli/exposed-keys.ts';
 import type { SecretStatus } from '../schemas.ts';
@@ -79,6 +80,6 @@ async function statusOf(server: AdminServer): Promise<SecretStatus> {
 
 function listOf(members: Members, names: NodeNames): string {
   return members
-    .map(({ node, url }) => `  ${printable(names[node] ?? node)}  ${printable(url)}\n`)
+    .map(({ node, url }) => `  ${printable(nodeName(names, node))}  ${printable(url)}\n`)
     .join('');
 }

@@ -10,11 +10,11 @@ import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../c
 import { columns, definitions, type Paint, painter, WIDEST, WIDTH } from '../../../cli/layout.ts';
 import { reportFailure } from '../../../cli/run.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
+import { nodeName } from '../../../health/check.ts';
 import {
   healthOf,
   lastSyncText,
   type NodeState,
-  nodeName,
   type Problem,
   reachableText,
 } from '../console/health.ts';
@@ -105,7 +105,7 @@ function nodeTable(nodes: readonly NodeState[], paint: Paint): readonly string[]
 
 function detailRows(status: ClusterStatus): readonly Row[] {
   const { node, url, replaced = {} } = status;
-  const name = (id: string): string => nodeName(status, id);
+  const name = (id: string): string => nodeName(status.names, id);
   return [
     ['this node', `${node} at ${url}`],
     ...Object.entries(replaced).map(([id, by]): Row => ['replaced', `${name(id)} by ${name(by)}`]),
@@ -120,7 +120,7 @@ function waitingFeatureRows(status: ClusterStatus): readonly Row[] {
     return waitsFor.map((peer): Row => {
       const member = members.find(({ node }) => node === peer);
       const what = member
-        ? `${nodeName(status, peer)} to be upgraded`
+        ? `${nodeName(status.names, peer)} to be upgraded`
         : `first contact with ${peer}`;
       return ['not enabled', `the feature ${feature} waits for ${what}`];
     });

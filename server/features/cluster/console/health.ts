@@ -7,7 +7,7 @@ import { DUPLICATE_FIX, DUPLICATE_REASON } from '../../../../core/gossip/members
 import { formatDuration, formatOffset, pluralize } from '../../../../core/lib/time.ts';
 import { ONE_WAY_FIX, oneWayText } from '../../../../io/peer/one-way-links.ts';
 import { hostOf, type Tone } from '../../../console/format.ts';
-import { removalCommand } from '../../../health/check.ts';
+import { nodeName, removalCommand } from '../../../health/check.ts';
 import type { ClusterStatus, MemberStatus } from '../schemas.ts';
 import { driftText, oddNodes } from './drift.ts';
 
@@ -80,7 +80,13 @@ export function healthOf(status: ClusterStatus): Health {
   const unconfirmed = answered.filter(({ syncOverdue }) => syncOverdue).map(({ url }) => url);
   const peers = members.map((member): NodeState => {
     const { node, url, version } = member;
-    return { name: nodeName(status, node), url, version, member, ...judgeMember(status, member) };
+    return {
+      name: nodeName(status.names, node),
+      url,
+      version,
+      member,
+      ...judgeMember(status, member),
+    };
   });
   const self = ownState(status);
   const nodes = [
@@ -101,11 +107,6 @@ export function healthOf(status: ClusterStatus): Health {
   };
 }
 
-/** A server of an earlier release sends no names. */
-export function nodeName({ names }: ClusterStatus, node: string): string {
-  return names?.[node] ?? node;
-}
-
 export function reachableText({ reachable, nodes }: Health): string {
   return `${reachable} of ${pluralize(nodes.length, 'node')} reachable`;
 }
@@ -121,7 +122,7 @@ export function skewText(secs: number): string {
 
 function ownState(status: ClusterStatus): NodeState {
   const { node, url, version, ready, reason } = status;
-  const self = { name: nodeName(status, node), url, version };
+  const self = { name: nodeName(status.names, node), url, version };
   if (ready && hasOddSetting(status, node)) return { ...self, ...SETTINGS_DIFFER };
   if (ready) return { ...self, text: 'ready', tone: 'good' };
   const text = `this node is not ready${reason === null ? '' : `: ${reason}`}`;
@@ -155,7 +156,7 @@ function unknownPeerState(status: ClusterStatus, url: string): NodeState {
 
 function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
   const { node, url, blocked, reachable, lagEvents } = member;
-  const name = nodeName(status, node);
+  const name = nodeName(status.names, node);
   if (blocked) {
     const text = oneWayText(withUrl(name, url), blocked, status.reasons?.[url]);
     const problem: Problem = { code: 'one-way-link', subject: node, text, fix: ONE_WAY_FIX };
@@ -188,7 +189,7 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
 }
 
 function outage(status: ClusterStatus, { node, url, lastExchangeMs }: MemberStatus): Problem {
-  const name = nodeName(status, node);
+  const name = nodeName(status.names, node);
   const state =
     lastExchangeMs === null
       ? 'is unreachable'
@@ -226,12 +227,12 @@ function setupProblems(status: ClusterStatus): readonly Problem[] {
       ({ node, clockSkewSecs }): Problem => ({
         code: 'clock-skew',
         subject: node,
-        text: `the clock of ${nodeName(status, node)} is ${skewText(clockSkewSecs!)}`,
+        text: `the clock of ${nodeName(status.names, node)} is ${skewText(clockSkewSecs!)}`,
         fix: 'check time synchronization (NTP) on that node and on this one',
       }),
     ),
     ...settingsDrift.map((drift): Problem => {
-      const words = driftText(drift, status.node, (node) => nodeName(status, node));
+      const words = driftText(drift, status.node, (node) => nodeName(status.names, node));
       return { code: 'settings-differ', subject: drift.setting, ...words, fix: DRIFT_FIX };
     }),
   ];

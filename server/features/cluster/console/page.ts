@@ -14,12 +14,12 @@ import {
   renderDetails,
   renderTable,
 } from '../../../console/tables.ts';
+import { nodeName } from '../../../health/check.ts';
 import type { ClusterStatus, MemberStatus } from '../schemas.ts';
 import {
   type Health,
   healthOf,
   lastSyncText,
-  nodeName,
   type Problem,
   reachableText,
   skewText,
@@ -73,7 +73,9 @@ ${empty(html`This node runs in single-node mode. For high availability, add a <c
     const hasRow = health.nodes.some(({ problem }) => problem === each);
     return hasRow ? { text: each.text } : each;
   });
-  const removed = status.removed.map((id) => html`<li title="${id}">${nodeName(status, id)}</li>`);
+  const removed = status.removed.map(
+    (id) => html`<li title="${id}">${nodeName(status.names, id)}</li>`,
+  );
   return html`<div id="live" data-live="${REFRESH_SECS}">
 ${heading(html`Cluster ${verdictOf(health)}`, { lead: `${reachableText(health)}, as seen from this node.` })}
 ${problemList(problems)}
