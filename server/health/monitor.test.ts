@@ -91,6 +91,7 @@ test('the result of a paused check keeps its date', async () => {
   await codesAfter(() => FOUND);
   assert.equal([monitor.findings[0]!.asOfMs, monitor.coverage.asOfMs], [1_000, 1_000]);
   state.monoMs = 200_000;
+  assert.is(monitor.coverage.asOfMs, 1_000, 'the end of the pause must not make it current');
   await codesAfter(() => FOUND);
   assert.is(monitor.findings[0]!.asOfMs, 200_000);
   assert.equal(monitor.coverage, { asOfMs: undefined, unfinished: 0 });

@@ -118,9 +118,9 @@ export class HealthMonitor {
   }
 
   get coverage(): Coverage {
-    const monoMs = this.#options.monoMs();
-    const behind = this.#states.filter(({ check, running, startedMs, pauseMs }) => {
-      return !isAdvice(check) && (running !== undefined || monoMs < startedMs + pauseMs);
+    // A result stays old after its pause has ended, until the next run resets `pauseMs`.
+    const behind = this.#states.filter(({ check, running, pauseMs }) => {
+      return !isAdvice(check) && (running !== undefined || pauseMs > 0);
     });
     const times = behind.flatMap(({ asOfMs }) => asOfMs ?? []);
     const asOfMs = times.length === 0 ? undefined : Math.min(...times);
