@@ -1,12 +1,12 @@
 // Runs the scripts of .ci on made-up stages: which stages are chosen, and which run a second time.
 
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../core/testing/skip.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import type { Counts } from '../rig/verdict.ts';
 import { ROOT } from './testing/sources.ts';
 
@@ -30,24 +30,20 @@ function firstThen(first: string, second: string): string {
 }
 
 function runStages(rows: readonly string[], ...words: string[]) {
-  const work = mkdtempSync(join(tmpdir(), 'akamu-stages-'));
+  const work = tempDir();
   const script = `set -uo pipefail; source .ci/stage.sh
     stages=$(choose "$@") || exit 2; perform_all "$stages"; conclude`;
-  try {
-    const { status, stdout, stderr } = spawnSync(
-      'bash',
-      ['-c', script, '-', rows.join('\n'), ...words],
-      {
-        cwd: ROOT,
-        env: { ...process.env, work, root: work, clone: work, covered: '' },
-        encoding: 'utf8',
-      },
-    );
-    const started = [...stdout.matchAll(/^== ([\w-]+): /gm)].map(([, name]) => name);
-    return { status, stdout, stderr, started };
-  } finally {
-    rmSync(work, { recursive: true });
-  }
+  const { status, stdout, stderr } = spawnSync(
+    'bash',
+    ['-c', script, '-', rows.join('\n'), ...words],
+    {
+      cwd: ROOT,
+      env: { ...process.env, work, root: work, clone: work, covered: '' },
+      encoding: 'utf8',
+    },
+  );
+  const started = [...stdout.matchAll(/^== ([\w-]+): /gm)].map(([, name]) => name);
+  return { status, stdout, stderr, started };
 }
 
 ciTest('a tier or a name chooses stages, and those that they need', () => {

@@ -1,12 +1,12 @@
 // Runs the test runner on small made-up projects.
 
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import { compiledPath } from './files.ts';
 
 const MAIN = fileURLToPath(new URL('./main.js', import.meta.url));
@@ -18,19 +18,15 @@ import { runs } from '${import.meta.resolve('../../core/testing/property-runs.js
 test('draws', () => console.log('\\ndrew', fc.sample(fc.nat(), runs(3)).join(' ')));`;
 
 function runOn(files: Record<string, string>, ...args: string[]) {
-  const cwd = mkdtempSync(join(tmpdir(), 'akamu-runner-'));
-  try {
-    writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }');
-    for (const [file, body] of Object.entries(files)) {
-      for (const path of [join(cwd, file), join(cwd, compiledPath(file))]) {
-        mkdirSync(dirname(path), { recursive: true });
-        writeFileSync(path, `${IMPORTS}\n${body}\ntest.run();`);
-      }
+  const cwd = tempDir();
+  writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }');
+  for (const [file, body] of Object.entries(files)) {
+    for (const path of [join(cwd, file), join(cwd, compiledPath(file))]) {
+      mkdirSync(dirname(path), { recursive: true });
+      writeFileSync(path, `${IMPORTS}\n${body}\ntest.run();`);
     }
-    return spawnSync(process.execPath, [MAIN, ...args], { cwd, encoding: 'utf8' });
-  } finally {
-    rmSync(cwd, { recursive: true });
   }
+  return spawnSync(process.execPath, [MAIN, ...args], { cwd, encoding: 'utf8' });
 }
 
 test('each way for a file to fail is reported, and the other files still run', () => {
