@@ -23,7 +23,7 @@ export interface Entry {
 type Chunks = AsyncIterable<Buffer>;
 
 /** A file with such a name is never skipped as unrelated. */
-const CRL_NAME = /^(.*[-_.])?crl\d*(\.pem|\.der)?(\.gz)?$/i;
+const CRL_NAME = /^(?!\._)(.*[-_.])?crl\d*(\.pem|\.der)?(\.gz)?$/i;
 const PKCS7_NAME = /\.p7[bc]$/i;
 
 /** The regular files below a directory, and errors for what cannot be listed. Follows links. */
@@ -42,21 +42,12 @@ export function* filesBelow(
   }
 }
 
-/**
- * "-" is standard input. Throws FileError, also for a file without entries unless `mayHaveNone`.
- * A metadata file of macOS yields only "metadata".
- */
-export async function* readEntries(
-  file: string,
-  mayHaveNone = false,
-): AsyncGenerator<Entry | 'metadata'> {
+/** "-" is standard input. Throws FileError, also for a file without entries unless `mayHaveNone`. */
+export async function* readEntries(file: string, mayHaveNone = false): AsyncGenerator<Entry> {
   const stream = file === '-' ? process.stdin : createReadStream(file);
   try {
     const { head, chunks } = await decompress(stream);
-    if (isAppleDouble(head)) {
-      yield 'metadata';
-      return;
-    }
+    if (isAppleDouble(head)) return;
     if (isTar(head))
       throw new FileError(file, 'is a tar archive', 'unpack it, and import the directory');
     let isEmpty = true;

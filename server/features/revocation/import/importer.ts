@@ -2,6 +2,7 @@
 // their entries find the certificates. A file that cannot be read does not stop the others.
 // Invariant: if revocations may have been left behind, there is a warning or an error.
 
+import { basename } from 'node:path';
 import { IMPORT_PAGE } from '../../../../core/features/revocation/import.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
@@ -51,7 +52,6 @@ export class Importer {
       let isEmpty = true;
       const lines: string[] = [];
       for await (const entry of readEntries(file, isInDirectory)) {
-        if (entry === 'metadata') return;
         if (entry.type === 'index line' && isInDirectory && isStaleIndex(file)) break;
         isEmpty = false;
         if (entry.type === 'CRL') this.#crls.set(entry.text, file);
@@ -59,7 +59,8 @@ export class Importer {
         else await this.#addToBatch(file, entry);
       }
       if (lines.length > 0) this.#indexes.set(file, lines);
-      if (isEmpty) this.#summary.add('file', 'other-file', { file });
+      if (isEmpty && !basename(file).startsWith('._'))
+        this.#summary.add('file', 'other-file', { file });
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
       this.#summary.errors.push(error.message);
