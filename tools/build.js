@@ -11,13 +11,17 @@ process.chdir(`${import.meta.dirname}/..`);
 process.exitCode = existsSync('node_modules/esbuild') ? await build() : explain();
 
 async function build() {
-  if (process.argv.includes('--clean')) rmSync('dist', { recursive: true, force: true });
   try {
+    if (process.argv.includes('--clean')) rmSync('dist', { recursive: true, force: true });
     await updateDist({ withTests: !process.argv.includes('--no-tests') });
     recordCommit();
     return 0;
   } catch (error) {
-    process.stderr.write(`Akamu was not built: ${/** @type {Error} */ (error).message}\n`);
+    const { message, code } = /** @type {NodeJS.ErrnoException} */ (error);
+    console.error(`Akamu was not built: ${message}`);
+    if (code === 'EACCES') {
+      console.error('  fix: build as the user who owns that file, or change its owner with chown');
+    }
     return 1;
   }
 }

@@ -13,7 +13,7 @@ const TEST_CODE = /\.(?:test|contract)\.ts$|\/testing\//;
 const BUNDLED_CODE = /^(?:core|io|server)\//;
 /** Other files in dist/ are not the build's to delete. */
 const GENERATED = /\.(?:js|js\.map|d\.ts|tsbuildinfo)$/;
-/** For each output, a hash of everything that it was built from. */
+/** For each output, a hash of its inputs and of its content, which another build may overwrite. */
 const MANIFEST = 'dist/manifest.json';
 
 /**
@@ -25,28 +25,30 @@ const MANIFEST = 'dist/manifest.json';
 export async function updateDist({ withTests }) {
   const targets = listTargets(withTests);
   const present = new Set(filesUnder('dist'));
-  const built = readManifest();
-  const wanted = Object.fromEntries(targets.map(({ path, digest }) => [path, digest]));
-  const outdated = targets.filter(
-    ({ path, digest }) => built[path] !== digest || !present.has(path),
-  );
+  const manifest = readManifest();
+  const outdated = targets.filter(({ path, digest }) => {
+    return !present.has(path) || manifest[path] !== digestOf([digest, readText(path)]);
+  });
+  const wanted = new Set(targets.map(({ path }) => path));
   const stale = [...present].filter((path) => {
-    return GENERATED.test(path) && !(path.replace(/\.map$/, '') in wanted);
+    return GENERATED.test(path) && !wanted.has(path.replace(/\.map$/, ''));
   });
   if (outdated.length + stale.length === 0) return;
 
   const outputs = await Promise.all(
-    outdated.map(async ({ path, make }) => ({ path, ...(await make()) })),
+    outdated.map(async (target) => ({ ...target, ...(await target.make()) })),
   );
-  // If this is interrupted, the next build trusts no output.
-  fs.rmSync(MANIFEST, { force: true });
-  for (const path of stale) remove(path);
-  for (const { path, code, map } of outputs) {
+  for (const path of stale) {
+    remove(path);
+    delete manifest[path];
+  }
+  for (const { path, digest, code, map } of outputs) {
     fs.mkdirSync(dirname(path), { recursive: true });
     fs.writeFileSync(path, code);
     if (map !== undefined) fs.writeFileSync(`${path}.map`, map);
+    manifest[path] = digestOf([digest, code]);
   }
-  fs.writeFileSync(MANIFEST, JSON.stringify(wanted));
+  fs.writeFileSync(MANIFEST, JSON.stringify(manifest));
 }
 
 /**
@@ -59,11 +61,11 @@ function listTargets(withTests) {
     'tsconfig.base.json',
     ...filesUnder('tools/build'),
   ];
-  const toolsDigest = digestOf(tools.map((path) => fs.readFileSync(path, 'utf8')));
+  const toolsDigest = digestOf(tools.map(readText));
   const modules = FOLDERS.flatMap(filesUnder)
     .filter((source) => source.endsWith('.ts') && (withTests || !TEST_CODE.test(source)))
     .map((source) => {
-      const text = fs.readFileSync(source, 'utf8');
+      const text = readText(source);
       const digest = digestOf([toolsDigest, source, text]);
       return {
         source,
@@ -84,7 +86,7 @@ function listTargets(withTests) {
 /** @returns {Record<string, string>} */
 function readManifest() {
   try {
-    return { ...JSON.parse(fs.readFileSync(MANIFEST, 'utf8')) };
+    return { ...JSON.parse(readText(MANIFEST)) };
   } catch {
     return {};
   }
@@ -112,6 +114,14 @@ function remove(path) {
   fs.rmSync(path, { recursive: true, force: true });
   const folder = dirname(path);
   if (folder !== 'dist' && fs.readdirSync(folder).length === 0) remove(folder);
+}
+
+/**
+ * Drops a byte order mark, which esbuild rejects before a `#!` line.
+ * @param {string} path
+ */
+function readText(path) {
+  return fs.readFileSync(path, 'utf8').replace(/^\uFEFF/, '');
 }
 
 /** @param {string[]} parts */

@@ -5,13 +5,13 @@ import { existsSync, readFileSync } from 'node:fs';
 
 /**
  * The files that differ from the last commit that this branch shares with `base`, committed or not.
- * A renamed file is listed under both names.
+ * A renamed file is listed under both names. Hidden files count only once git tracks them.
  */
 export function changedSince(base: string): readonly string[] {
   const common = git('merge-base', '--end-of-options', base, 'HEAD').trim();
   return [
     ...listPaths('diff', '--name-only', '--no-renames', common),
-    ...listPaths('ls-files', '--others', '--exclude-standard'),
+    ...listPaths('ls-files', '--others', '--exclude-standard', '--exclude=.*'),
   ];
 }
 
@@ -32,5 +32,7 @@ function git(...args: readonly string[]): string {
   if (status === 0) return stdout;
   // merge-base fails silently if it finds no commit.
   const reason = error?.message ?? (stderr.trim() || 'no commit in common');
-  throw new Error(`git ${args[0]} failed: ${reason}`);
+  throw new Error(
+    `git ${args[0]} failed:\n  ${reason}\nRun this in a clone that has the base commit. You may need git fetch.`,
+  );
 }

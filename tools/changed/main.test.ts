@@ -43,7 +43,7 @@ gitTest(
     write('io/new.slow.test.ts', '');
     const uncommitted = run('HEAD');
     assert.is(uncommitted.status, 2);
-    assert.match(uncommitted.stderr, 'Commit or stash io/new.slow.test.ts');
+    assert.match(uncommitted.stderr, 'git stash -u:\n  io/new.slow.test.ts');
     const listed = run('HEAD', '--list');
     assert.is(listed.status, 0);
     assert.match(listed.stdout, '  io/new.slow.test.ts\n');
@@ -55,6 +55,7 @@ gitTest('CI runs what was touched, also by a rename, and decides the exit code',
   git('mv', 'docs/vpn.md', 'notes.md');
   write('io/new.slow.test.ts', '');
   commit();
+  write('.DS_Store', '');
   const { status, stdout } = run('HEAD~');
   assert.is(status, 7);
   assert.match(stdout, 'ran pages vpn io/new.slow.test.ts\n');

@@ -44,7 +44,9 @@ function parseOptions(args: readonly string[]): { changed: readonly string[]; is
   const changed = changedSince(base);
   const [uncommitted] = changedSince('HEAD');
   if (!values.list && uncommitted !== undefined) {
-    throw new Error(`CI tests only what is committed. Commit or stash ${uncommitted}`);
+    throw new Error(
+      `CI tests only what is committed. Commit this file, or run git stash -u:\n  ${uncommitted}`,
+    );
   }
   return { changed, isListing: values.list };
 }

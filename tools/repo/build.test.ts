@@ -88,19 +88,20 @@ test('a renamed or deleted source leaves nothing stale, and other files in dist/
   assert.is(checkout.output('node dist/server/bundle.js'), 'two');
 });
 
-test('a build restores missing output, and leaves current output alone', () => {
+test('a build restores missing or overwritten output, and leaves current output alone', () => {
   const checkout = new Checkout().build();
   const bundle = checkout.path('dist/server/bundle.js');
   fs.utimesSync(bundle, 1, 1);
   fs.rmSync(checkout.path('dist/core'), { recursive: true });
-  checkout.write({ 'core/word.test.ts': '' });
+  checkout.write({ 'core/word.test.ts': '', 'dist/server/program.js': '' });
   assert.is(checkout.build().output('node dist/server/program.js'), 'one');
   assert.is(fs.statSync(bundle).mtimeMs, 1000);
 });
 
 test('every form of import names the compiled file, and stack traces name the source', () => {
   const checkout = new Checkout({
-    'sim/main.ts': `import '../core/word.ts';
+    'sim/main.ts': `\uFEFF#!/usr/bin/env node
+      import '../core/word.ts';
       import {
         word,
       } from '../core/word.ts';
@@ -110,7 +111,7 @@ test('every form of import names the compiled file, and stack traces name the so
   }).build();
   const output = checkout.output('node --enable-source-maps dist/sim/main.js');
   assert.match(output, 'one one copied from "./word.ts"');
-  assert.match(output, `${fs.realpathSync(checkout.path('sim/main.ts'))}:7:`);
+  assert.match(output, `${fs.realpathSync(checkout.path('sim/main.ts'))}:8:`);
 });
 
 test('--no-tests leaves out the tests and their fixtures', () => {
@@ -120,9 +121,9 @@ test('--no-tests leaves out the tests and their fixtures', () => {
 });
 
 test('installing a checkout builds it from scratch', () => {
-  const checkout = new Checkout().build();
-  checkout.write({ 'dist/server/bundle.js': `console.log('edited');` });
+  const checkout = new Checkout({ 'dist/core/notes.txt': '' });
   checkout.output(SCRIPTS['prepare']!);
+  assert.equal(checkout.list('dist/core'), ['word.js', 'word.js.map']);
   assert.is(checkout.output('node dist/server/bundle.js'), 'one');
 });
 
