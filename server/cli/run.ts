@@ -112,7 +112,7 @@ export function reportFailure(words: readonly string[], error: unknown, context:
   );
 }
 
-/** The version and, if the build knew it, the commit: `0.6.0+1a2b3c4`. */
+/** The version and, if the build knew it, the commit: `0.7.0+1a2b3c4`. */
 export function programVersion(): string {
   const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
   const { version } = JSON.parse(read('../../../package.json')) as { version: string };

@@ -310,9 +310,10 @@ export const RUN_OPTIONS = {
   olderRelease: {
     default: 1,
     min: 1,
-    max: 5,
+    max: 6,
+    // Not 6 while 0.6 has the current schema and protocol.
     swarm: [1, 1, 4, 3, 5, 2],
-    about: 'Their release, from 1 for 0.1 to 5 for 0.5.',
+    about: 'Their release, from 1 for 0.1 to 6 for 0.6.',
   },
   upgradeSecs: {
     default: 0,

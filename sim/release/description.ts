@@ -33,7 +33,7 @@ export function withFields({ kinds }: AkamuRelease, changes: FieldChanges): read
   return kinds.map((old) => ({ ...old, fields: { ...old.fields, ...changes[old.name] } }));
 }
 
-/** No earlier release has a journal. */
+/** Peers cannot see a journal, so a release that has one keeps it by the current rules. */
 export function releasedKind(
   name: string,
   spec: Omit<KindSpec<Kind['fields'], string>, 'journal'>,

@@ -6,6 +6,7 @@ import { FORMAT_6 } from './format-6.ts';
 import { PROTOCOL_1 } from './protocol-1.ts';
 import { PROTOCOL_2 } from './protocol-2.ts';
 import { PROTOCOL_3 } from './protocol-3.ts';
+import { PROTOCOL_4 } from './protocol-4.ts';
 
 /** The values of the option `olderRelease` count from 1. */
 export const RELEASES: readonly AkamuRelease[] = [
@@ -14,4 +15,5 @@ export const RELEASES: readonly AkamuRelease[] = [
   PROTOCOL_1,
   PROTOCOL_2,
   PROTOCOL_3,
+  PROTOCOL_4,
 ];

@@ -22,7 +22,7 @@ import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
 import type { Changes, CrashPoint, DiskExchange } from './observation.ts';
 import { machineAt, peersOf } from './peer-urls.ts';
-import { releaseAt } from './release.ts';
+import { hasFeature, releaseAt } from './release.ts';
 import { replicaAtStart } from './replica.ts';
 import type { Services } from './shell.ts';
 import { type Platform, Process } from './shell.ts';
@@ -317,9 +317,9 @@ export class Machine implements NodeView, Platform {
     return application.inEffect?.(policy, this, options) ?? policy;
   }
 
-  /** Earlier releases leave the file alone. */
+  /** A release without a journal leaves the file alone. */
   get #keepsJournal(): boolean {
-    return this.#env.options.journal === 1 && this.release === undefined;
+    return this.#env.options.journal === 1 && hasFeature(this, 'journal');
   }
 
   #openJournal(): void {

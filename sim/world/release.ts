@@ -19,6 +19,7 @@ const UNGATED = {
   'hardware-tokens': 1,
   'reverse-syncs': 2,
   checkpoints: 2,
+  journal: 4,
 } as const;
 const SINCE = { ...FEATURES, ...UNGATED };
 

@@ -12,6 +12,7 @@ import { recordFinding, recordText } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import { perWrite, type Reply } from '../../../check/writes.ts';
 import type { RowChange } from '../../../world/ledger-view.ts';
+import { hasFeature } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { isBehind } from '../../operators/rights.ts';
 import { refusalBy, undoneField, withdraws } from './in-force.ts';
@@ -90,7 +91,7 @@ export function withdrawals(): Checker {
 }
 
 function hasJournal({ node }: { readonly node: number }, { options, nodes }: WorldView): boolean {
-  return options.journal === 1 && nodes[node]!.release === undefined;
+  return options.journal === 1 && hasFeature(nodes[node]!, 'journal');
 }
 
 function begin(host: Host, { node, disk }: Observed<'start'>, world: WorldView) {
