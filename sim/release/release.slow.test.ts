@@ -1,10 +1,6 @@
-// Compares the description of each release with its compiled code in .ci/released.
+// Compares the description of each release with its code, built from the git history.
 
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { type Delta, encodeDelta, encodeRequest } from '../../core/crdt/delta.ts';
@@ -16,56 +12,53 @@ import type { Schema } from '../../core/crdt/schema.ts';
 import { vectorToJson } from '../../core/crdt/version-vector.ts';
 import { PROTOCOL, protocolNames, withProtocol } from '../../core/gossip/versions/protocol.ts';
 import type { Json } from '../../core/lib/json.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
+import { installRelease } from '../../tools/rig/release-build.ts';
+import { releaseNamed } from '../../tools/rig/releases.ts';
 import { asReadBy, asSentBy, isReadable } from '../world/older-messages.ts';
+import type { AkamuRelease } from './description.ts';
 import { FORMAT_2 } from './format-2.ts';
 import { FORMAT_6 } from './format-6.ts';
 import { schemaOf } from './modules.ts';
 import { PROTOCOL_1 } from './protocol-1.ts';
 import { PROTOCOL_2 } from './protocol-2.ts';
-import { PROTOCOL_3 } from './protocol-3.ts';
+import { RELEASES } from './releases.ts';
 import { sampleRecords, variants } from './testing/samples.ts';
 
 const SINCE_PROTOCOL_1 = 'modules crdt/lattice crdt/merge crdt/delta';
 const VALIDATION = 'features/acme/contract/validation';
-const COMPILED = [
-  [FORMAT_2, 'fdf05c6.tgz', 'crdt/schema crdt/merge crdt/page acme/contents acme/validation'],
-  [
-    FORMAT_6,
-    '06a60a9-wire.tgz',
-    'record/schema record/merge replica/page object/contents contract/validation',
-  ],
-  [PROTOCOL_1, 'aaf30c9-wire.tgz', `${SINCE_PROTOCOL_1} gossip/protocol contract/validation`],
-  [PROTOCOL_2, '84fd95a-wire.tgz', `${SINCE_PROTOCOL_1} gossip/protocol ${VALIDATION}`],
-  [PROTOCOL_3, '2d32f56-wire.tgz', `${SINCE_PROTOCOL_1} gossip/versions/protocol ${VALIDATION}`],
-] as const;
+const CORE_MODULES = `${SINCE_PROTOCOL_1} gossip/versions/protocol ${VALIDATION}`;
+/** The releases in which those modules had other paths. */
+const FORMER_CORE_MODULES = new Map([
+  [FORMAT_2, 'crdt/schema crdt/merge crdt/page acme/contents acme/validation'],
+  [FORMAT_6, 'record/schema record/merge replica/page object/contents contract/validation'],
+  [PROTOCOL_1, `${SINCE_PROTOCOL_1} gossip/protocol contract/validation`],
+  [PROTOCOL_2, `${SINCE_PROTOCOL_1} gossip/protocol ${VALIDATION}`],
+]);
 
-/** The exports of these core modules and of the call decoder, in one object. */
-async function load(archive: string, modules: string, protocol: number) {
-  const folder = mkdtempSync(join(tmpdir(), 'akamu-release-'));
-  try {
-    const path = fileURLToPath(new URL(`../../../.ci/released/${archive}`, import.meta.url));
-    execFileSync('tar', ['xzf', path, '-C', folder]);
-    const calls = protocol < 2 ? 'io/channel/fast-call' : 'io/peer/channel/fast-call';
-    const files = [...modules.split(' ').map((name) => `core/${name}`), calls];
-    const urls = files.map((file) => pathToFileURL(join(folder, 'dist', `${file}.js`)).href);
-    const real = Object.assign({}, ...(await Promise.all(urls.map((url) => import(url)))));
-    if (protocol === 0) return real;
-    // Later releases have a schema object. Give its methods the names of the earlier functions.
-    const schema: Schema = real.SCHEMA;
-    return {
-      ...real,
-      SCHEMA: latticesOf(schema.kinds, real.LATTICES),
-      DELETABLE: schema.deletable,
-      isUrgent: schema.isUrgent.bind(schema),
-      expiresMsOf: schema.expiresMsOf.bind(schema),
-      refuseRecord: schema.malformed.bind(schema),
-      faultOf: schema.invalid.bind(schema),
-      joinFields: real.joinFields.bind(null, schema),
-      readPage: real.decodeDelta.bind(null, schema),
-    };
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+/** The exports of a release's core modules and of its call decoder, in one object. */
+async function load(release: AkamuRelease) {
+  const { commit, protocol } = release;
+  const modules = FORMER_CORE_MODULES.get(release) ?? CORE_MODULES;
+  const entryPoint = pathToFileURL(await installRelease(releaseNamed(commit), tempDir()));
+  const calls = protocol < 2 ? 'io/channel/fast-call' : 'io/peer/channel/fast-call';
+  const files = [...modules.split(' ').map((name) => `core/${name}`), calls];
+  const urls = files.map((file) => new URL(`../${file}.js`, entryPoint).href);
+  const real = Object.assign({}, ...(await Promise.all(urls.map((url) => import(url)))));
+  if (protocol === 0) return real;
+  // Later releases have a schema object. Give its methods the names of the earlier functions.
+  const schema: Schema = real.SCHEMA;
+  return {
+    ...real,
+    SCHEMA: latticesOf(schema.kinds, real.LATTICES),
+    DELETABLE: schema.deletable,
+    isUrgent: schema.isUrgent.bind(schema),
+    expiresMsOf: schema.expiresMsOf.bind(schema),
+    refuseRecord: schema.malformed.bind(schema),
+    faultOf: schema.invalid.bind(schema),
+    joinFields: real.joinFields.bind(null, schema),
+    readPage: real.decodeDelta.bind(null, schema),
+  };
 }
 
 /** By kind and field: the values of a status, or the name of another lattice. */
@@ -95,8 +88,8 @@ const ANNOUNCING = { encode: vectorToJson, knows: protocolNames(PROTOCOL) };
 const HEADER = { exchange: 1, boot: 1, issuedMs: 0 } as const;
 const samples = sampleRecords();
 
-for (const [release, archive, modules] of COMPILED) {
-  const real = await load(archive, modules, release.protocol);
+for (const release of RELEASES) {
+  const real = await load(release);
   const schema = schemaOf(release);
 
   test(`${release.commit} has the kinds, lattices and challenge types of its description`, () => {

@@ -50,8 +50,9 @@ export const RULES: readonly Rule[] = [
       'server/features/ca/',
       'tools/chaos/',
       'tools/release/',
+      'tools/rig/',
     ],
-    stages: ['open-all', 'rolling'],
+    stages: ['open-all', 'rolling', 'rolling-24'],
   },
   { paths: ['server/', 'io/metrics', 'tools/release/'], stages: ['interface-all'] },
   {

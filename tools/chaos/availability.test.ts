@@ -13,17 +13,22 @@ const FAILURE: FlowOutcome = { error: new Error('HTTP 404'), outages: new Map() 
 const RETRIED: FlowOutcome = { error: undefined, outages: new Map([['unavailable', 'HTTP 503']]) };
 
 /** Runs one flow for each outcome in a window. `undefined` is a flow that never ends. */
-async function judge(allowed: readonly Outage[], outcomes: readonly (FlowOutcome | undefined)[]) {
+async function judge(
+  allowed: readonly Outage[],
+  outcomes: readonly (FlowOutcome | undefined)[],
+  detail?: string,
+) {
   const violations: Error[] = [];
   const availability = new Availability(violations, LIMITS);
   const endEarlierFlow = await availability.beginFlow();
-  const summary = await availability.require(allowed, async () => {
+  const action = async () => {
     endEarlierFlow(FAILURE);
     for (const outcome of outcomes) {
       const end = await availability.beginFlow();
       if (outcome !== undefined) end(outcome);
     }
-  });
+  };
+  const summary = await availability.require(allowed, action, detail);
   return { summary, violations: violations.map(describe) };
 }
 
@@ -45,6 +50,12 @@ test('a retry after a 503 is a violation unless retries are allowed', async () =
     summary: '2 of 2 flows succeeded, 1 of them after an outage',
     violations: [],
   });
+});
+
+test('a 503 can be allowed for one cause only', async () => {
+  const lost: FlowOutcome = { ...SUCCESS, outages: new Map([['unavailable', 'HTTP 503 lost']]) };
+  const { violations } = await judge(['unavailable'], [lost, RETRIED], 'lost');
+  assert.equal(violations, ['transient: a flow that had to succeed failed: HTTP 503']);
 });
 
 test('an allowed 503 does not hide a broken connection in the same flow', async () => {

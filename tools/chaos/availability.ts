@@ -20,6 +20,7 @@ export interface Limits {
 
 interface Window {
   readonly allowed: readonly Outage[];
+  readonly detail: string;
   started: number;
   ended: number;
   failed: number;
@@ -75,10 +76,15 @@ export class Availability implements FlowObserver {
   /**
    * Judges the flows that start while `action` runs, waits for their end, and returns a summary.
    * A flow may retry after the `allowed` outages. Any other fails it, as it would most real clients.
+   * So does an outage whose response does not contain `detail`.
    */
-  async require(allowed: readonly Outage[], action: () => Promise<unknown>): Promise<string> {
+  async require(
+    allowed: readonly Outage[],
+    action: () => Promise<unknown>,
+    detail = '',
+  ): Promise<string> {
     const { minFlows, windowPauseMs } = this.#limits;
-    const window: Window = { allowed, started: 0, ended: 0, failed: 0, retried: 0 };
+    const window: Window = { allowed, detail, started: 0, ended: 0, failed: 0, retried: 0 };
     [this.#window, this.#pauseMs] = [window, windowPauseMs];
     try {
       await action();
@@ -100,7 +106,9 @@ export class Availability implements FlowObserver {
   /** Records a failure at once, because the window's action may throw before it ends. */
   #judge(window: Window, { error, outages }: FlowOutcome): void {
     window.ended++;
-    const forbidden = [...outages].find(([kind]) => !window.allowed.includes(kind));
+    const forbidden = [...outages].find(([kind, response]) => {
+      return !window.allowed.includes(kind) || !response.includes(window.detail);
+    });
     const failure = error ?? (forbidden && new TransientError(forbidden[1]));
     if (failure === undefined) {
       if (outages.size > 0) window.retried++;

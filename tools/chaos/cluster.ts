@@ -5,14 +5,16 @@
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { runAkamu } from '../rig/akamu-command.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
 import { TestCluster } from '../rig/cluster.ts';
-import { untilSettled } from '../rig/cluster-status.ts';
+import { untilSettled, untilStatusPasses } from '../rig/cluster-status.ts';
 import { missingFor } from '../rig/databases.ts';
 import { Prng } from '../rig/prng.ts';
+import { installRelease } from '../rig/release-build.ts';
 import type { Testbed } from '../rig/testbed.ts';
 import { holdsWithin } from '../rig/until.ts';
-import { unpackRelease, upgradeNode } from '../rig/upgrade.ts';
+import { upgradeNode } from '../rig/upgrade.ts';
 import { TransientError } from '../rig/verdict.ts';
 import { Availability } from './availability.ts';
 import { Gate } from './gate.ts';
@@ -29,6 +31,8 @@ const FLOW_LIMIT_MS = 1_000;
 const START_LIMIT_MS = 60_000;
 /** For one fault and its examination, without the grace period. */
 const ROUND_LIMIT_MS = 300_000;
+/** From the 503 for a request that was forwarded to a node as it stopped. */
+const LOST_RESPONSE = 'may or may not have been applied';
 
 export class Cluster implements Target {
   readonly baseUrl: string;
@@ -74,7 +78,7 @@ export class Cluster implements Target {
       seed,
       roundTripMs,
       each: {
-        program: from && unpackRelease(from, directory),
+        program: from && (await installRelease(from, directory)),
         gossip: { interval_secs: intervalSecs },
         hasShutdownDelay: isEachOnce || seconds > 0,
       },
@@ -87,7 +91,7 @@ export class Cluster implements Target {
   async *rounds(workload: Workload): AsyncIterable<Round> {
     yield await this.#withoutFaults(workload);
     if (this.#options.from !== undefined) yield* this.#upgrades();
-    // Not before the upgrade: release fdf05c6 has no /readyz on its ACME listener.
+    // Not before the upgrade: release 0.1 has no /readyz on its ACME listener.
     this.#cluster.balancer.startHealthChecks();
     yield* this.#faults();
   }
@@ -118,17 +122,28 @@ export class Cluster implements Target {
     return { description: 'no fault', everything: true, maxRetries };
   }
 
-  /** Clients keep running. Each may get badNonce and one 503, but no connection may break. */
+  /**
+   * Clients keep running, and every flow must succeed. While a node is replaced, each client may get
+   * one 503 for a lost response. Once the node is back, no client may get any.
+   */
   async *#upgrades(): AsyncIterable<Round> {
     for (const node of this.nodes.keys()) {
-      await upgradeNode(this.#cluster, node);
-      await this.observer.burst();
+      await this.observer.require(
+        ['unavailable'],
+        () => upgradeNode(this.#cluster, node),
+        LOST_RESPONSE,
+      );
+      await this.observer.require([], () => this.observer.burst());
       yield {
         description: `upgrade of node ${node}`,
         everything: true,
         maxRetries: { unavailable: this.#options.clients, broken: 0 },
       };
     }
+    await this.gate.close();
+    const { directory } = this.nodes[0]!;
+    await untilStatusPasses(() => runAkamu(['cluster', 'status'], directory));
+    this.gate.open();
   }
 
   async *#faults(): AsyncIterable<Round> {

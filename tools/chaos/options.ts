@@ -4,6 +4,7 @@
 import { parseArgs } from 'node:util';
 import { integerOption } from '../rig/command-line.ts';
 import { DATABASE_KINDS, type DatabaseKind } from '../rig/databases.ts';
+import { type ReleaseSource, releaseSource } from '../rig/release-build.ts';
 import { FAULT_GROUPS, FAULT_NAMES } from './nemesis.ts';
 
 export type Options = ClusterOptions | CrashOptions;
@@ -27,8 +28,8 @@ export interface ClusterOptions extends CommonOptions {
   readonly intervalSecs: number;
   readonly roundTripMs: number;
   readonly databases: readonly DatabaseKind[];
-  /** The package of an earlier release, which the nodes are upgraded from. */
-  readonly from: string | undefined;
+  /** The release that the nodes are upgraded from. */
+  readonly from: ReleaseSource | undefined;
 }
 
 export interface CrashOptions extends CommonOptions {
@@ -52,7 +53,8 @@ Injects faults into a cluster under load.
   --interval N      seconds between gossip rounds (default: 1)
   --latency N       round-trip time between nodes, in milliseconds (default: 0)
   --databases LIST  each node's database (default: sqlite,postgres,mariadb)
-  --from FILE.tgz   start the nodes on this release, and upgrade them
+  --from RELEASE    start the nodes on this release, and upgrade them; a version
+                    such as 0.6, or a .tgz file of a build
   --seed N          repeat the faults of an earlier run`;
 
 const CRASH_USAGE = `Usage: npm run crash -- [OPTIONS]
@@ -119,7 +121,7 @@ export function parseOptions([test, ...args]: readonly string[]): Options {
     intervalSecs,
     roundTripMs: integer('latency', 0, 0, 1_000),
     databases: databases.map((name) => oneOf('databases', name, DATABASE_KINDS)),
-    from: values.from,
+    from: values.from === undefined ? undefined : releaseSource(values.from),
   };
 }
 

@@ -19,7 +19,7 @@ const LABEL_WIDTH = 16;
 
 export class Report {
   readonly #print: (line: string) => void;
-  readonly #startedMs: number = performance.now();
+  #startedMs: number = performance.now();
   readonly #counts = { passed: 0, failed: 0, skipped: 0, transient: 0 };
   readonly #tallies = new Map<string, Map<string, number>>();
   readonly #timesMs = new Map<string, number[]>();
@@ -83,6 +83,7 @@ export class Report {
     this.#timesMs.set(label, timesMs);
   }
 
+  /** Ends a run. Only the counts carry over to the next. */
   summary({ ledger, flows, replays }: Totals): void {
     for (const { kind } of ledger.resources.values()) this.count('acknowledged', `${kind}s`);
     this.count('acknowledged', 'accounts', ledger.accounts.size);
@@ -98,6 +99,9 @@ export class Report {
     this.row('checks', `${ledger.checks}, including ${replays} replayed requests`);
     for (const [label, timesMs] of this.#timesMs) this.row(label, percentiles(timesMs));
     this.row('time', `${((performance.now() - this.#startedMs) / 1000).toFixed(1)} s`);
+    this.#tallies.clear();
+    this.#timesMs.clear();
+    this.#startedMs = performance.now();
   }
 }
 

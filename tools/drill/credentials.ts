@@ -1,7 +1,6 @@
 // The credentials that the drill hands out, and how their holders try them on a node.
 // Invariant: only a client error counts as a refusal.
 
-import { createHmac } from 'node:crypto';
 import type { AcmeClient } from '../rig/acme-client.ts';
 import type { AcmeResponse } from '../rig/session.ts';
 import { SigningKey } from '../rig/signing-key.ts';
@@ -27,13 +26,7 @@ export function operatorToken(site: Site, name: string, token: string): Credenti
 export function eabKey(site: Site, kid: string, secret: string): Credential {
   const register = async (client: AcmeClient): Promise<AcmeResponse> => {
     const { newAccount: url } = await client.session.directory();
-    const [header, payload] = [{ alg: 'HS256', kid, url }, client.key.jwk].map((part) =>
-      Buffer.from(JSON.stringify(part)).toString('base64url'),
-    );
-    const signature = createHmac('sha256', Buffer.from(secret, 'base64url'))
-      .update(`${header}.${payload}`)
-      .digest('base64url');
-    const externalAccountBinding = { protected: header, payload, signature };
+    const externalAccountBinding = await client.bindingFor(kid, secret);
     return client.session.post(client, url, { termsOfServiceAgreed: true, externalAccountBinding });
   };
   const use = async (node: Endpoint) =>

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { ENTRY_POINT } from '../rig/akamu-process.ts';
 import { integerOption } from '../rig/command-line.ts';
+import { type ReleaseSource, releaseSource } from '../rig/release-build.ts';
 import { type Command, parseCommand, STEPS } from './run.ts';
 import { readSequence, type Setup } from './sequence.ts';
 
@@ -20,7 +21,8 @@ Replays these sequences, or all in tools/drill/sequences.
   --jobs N        sequences to run at once (default: 2)
   --checkout DIR  test this built checkout
   --verbose       print every command and its output
-  --from FILE     instead, upgrade from this release and roll over under load
+  --from RELEASE  instead, upgrade from this release and roll over under load;
+                  a version such as 0.2, or a .tgz file of a build
 
 Steps:
 ${STEPS.map(({ name }) => `  ${name}`).join('\n')}`;
@@ -41,7 +43,7 @@ export interface Options {
   readonly jobs: number;
   readonly program: string;
   readonly isVerbose: boolean;
-  readonly release: string | undefined;
+  readonly release: ReleaseSource | undefined;
 }
 
 const KEPT = fileURLToPath(new URL('../../../tools/drill/sequences', import.meta.url));
@@ -80,7 +82,7 @@ export function readOptions(args: readonly string[]): Options {
     jobs: integerOption('jobs', values.jobs ?? '2', 1, 32),
     program,
     isVerbose: values.verbose ?? false,
-    release: values.from,
+    release: values.from === undefined ? undefined : releaseSource(values.from),
   };
 }
 

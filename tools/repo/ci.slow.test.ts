@@ -98,24 +98,6 @@ ciTest('no other failure is retried, even beside a timeout', () => {
   }
 });
 
-test('a rolling upgrade failed transiently only if requests timed out or could be retried', () => {
-  const flows = (...errors: string[]) =>
-    JSON.stringify({ ok: 9, why: Object.fromEntries(errors.map((error) => [error, 1])) });
-  const isTransient = (...outputs: string[]) => {
-    const args = ['.ci/released-verdict.mjs', '1', ...outputs];
-    const { status, stdout } = spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' });
-    assert.is(status, 1);
-    return stdout.startsWith('every failure was a timeout');
-  };
-  const busy = '{"type":"urn:ietf:params:acme:error:serverInternal","detail":"busy","status":503}';
-  assert.ok(isTransient(flows(busy, 'socket hang up', 'timeout http://localhost/acme/order')));
-  assert.not(isTransient(flows(busy, busy.replace('503', '404'))));
-  assert.not(isTransient(flows('never settled http://localhost/acme/order')));
-  assert.not(isTransient(`the nodes do not agree\n${flows(busy)}`));
-  assert.not(isTransient(flows(busy), 'certificates on node 2 differ'));
-  assert.not(isTransient(flows()));
-});
-
 test('the page on CI names every stage that is only in the full tier', () => {
   const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
   const names = [...read('.ci/run').matchAll(/^full (\S+) /gm)].map(([, name]) => name);

@@ -1,6 +1,7 @@
 // The ACME client of the tests and benchmarks: one account, and the steps of an order (RFC 8555 §7).
 // Invariant: an error response ends the order, with a message that names the step.
 
+import { createHmac } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type AcmeResponse, Session, type SessionOptions, unexpected } from './session.ts';
 import { SigningKey } from './signing-key.ts';
@@ -56,6 +57,8 @@ interface Order {
   readonly authorizations: readonly string[];
   readonly finalize: string;
   readonly certificate?: string;
+  /** In place of `certificate`, if the order renews itself (RFC 8739). */
+  readonly 'star-certificate'?: string;
 }
 
 const MAX_POLL_MS = 100;
@@ -89,6 +92,18 @@ export class AcmeClient {
     return response;
   }
 
+  /** The external account binding for an EAB key, whose secret is in base64url (§7.3.4). */
+  async bindingFor(kid: string, secret: string): Promise<object> {
+    const { newAccount: url } = await this.session.directory();
+    const [header, payload] = [{ alg: 'HS256', kid, url }, this.key.jwk].map((part) =>
+      Buffer.from(JSON.stringify(part)).toString('base64url'),
+    );
+    const signature = createHmac('sha256', Buffer.from(secret, 'base64url'))
+      .update(`${header}.${payload}`)
+      .digest('base64url');
+    return { protected: header, payload, signature };
+  }
+
   async newOrder(order: object): Promise<AcmeResponse> {
     const response = await this.#post((await this.session.directory()).newOrder, order);
     if (response.status !== 201) throw unexpected('new-order', response);
@@ -104,13 +119,8 @@ export class AcmeClient {
     // Most clients read the order again even if it is already valid.
     const interim = this.#pollsOrder ? ['pending', 'ready', 'processing'] : ['ready', 'processing'];
     const firstMs = status === 'valid' ? 0 : this.#firstPollMs;
-    const { certificate: url = '' } = await this.#poll(
-      'order',
-      orderUrl,
-      interim,
-      'valid',
-      firstMs,
-    );
+    const valid = await this.#poll('order', orderUrl, interim, 'valid', firstMs);
+    const url = valid.certificate ?? valid['star-certificate'] ?? '';
     const chain = await this.step('certificate', url);
     if (!chain.body.startsWith('-----BEGIN CERTIFICATE-----'))
       throw unexpected('certificate', chain);
@@ -151,7 +161,7 @@ export class AcmeClient {
     interim: readonly string[],
     goal: string,
     firstMs: number = this.#firstPollMs,
-  ): Promise<Pick<Order, 'certificate'>> {
+  ): Promise<Partial<Order>> {
     const endMs = performance.now() + POLL_TIMEOUT_MS;
     const longer = (ms: number) => Math.min(Math.max(2 * ms, this.#firstPollMs), MAX_POLL_MS);
     for (let pauseMs = firstMs; ; pauseMs = longer(pauseMs)) {

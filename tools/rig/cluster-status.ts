@@ -16,6 +16,8 @@ interface Node {
 }
 
 const POLL_MS = 50;
+const COMMAND_POLL_MS = 2_000;
+const COMMAND_LIMIT_MS = 30_000;
 
 export async function statusOf({ adminUrl }: Node): Promise<Status | undefined> {
   const text = await getText(`${adminUrl}/admin/gossip/status`);
@@ -36,6 +38,21 @@ export function untilSettled(nodes: readonly Node[], limitMs: number): Promise<n
     return members.every(({ lagEvents }) => lagEvents?.there === 0 && lagEvents.here === 0);
   };
   return untilSameDigest(nodes, hasNoLag, limitMs);
+}
+
+/** Repeats `run`, which runs `akamu cluster status` and rejects unless that exits with 0. */
+export async function untilStatusPasses(run: () => Promise<unknown>): Promise<void> {
+  let outcome: unknown;
+  const passes = async (): Promise<boolean> => {
+    outcome = await run().catch((error: Error) => error);
+    return !(outcome instanceof Error);
+  };
+  await until(
+    passes,
+    () => `the nodes do not agree: ${outcome}`,
+    COMMAND_LIMIT_MS,
+    COMMAND_POLL_MS,
+  );
 }
 
 async function untilSameDigest(

@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { hostTls } from '../../../io/pki/client-tls.ts';
+import type { Faults } from '../../../tools/rig/faulty-provider.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { OperatorSide } from '../../node/engine.ts';
@@ -12,7 +13,6 @@ import { configOf, type Member } from '../../testing/member.ts';
 import { newToken } from '../operators/token.ts';
 import { OIDC_CHECKS } from './checks.ts';
 import { CALLBACK_PATH } from './login.ts';
-import type { Faults } from './testing/faulty-provider.ts';
 import { CONSOLE, logIn, sessionOf, withProvider } from './testing/logins.ts';
 import { CLIENT_SECRET, oidcSettings } from './testing/settings.ts';
 

@@ -3,11 +3,11 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Faults } from '../../../tools/rig/faulty-provider.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import type { Member } from '../../testing/member.ts';
 import { newToken } from '../operators/token.ts';
-import type { Faults } from './testing/faulty-provider.ts';
 import { CONSOLE, logIn, sessionOf, withProvider } from './testing/logins.ts';
 import { oidcSettings } from './testing/settings.ts';
 

@@ -7,8 +7,9 @@ import { join } from 'node:path';
 import { TestCluster } from '../../rig/cluster.ts';
 import { areTransient, unexpectedExits } from '../../rig/failures.ts';
 import { OpensslPki } from '../../rig/openssl-pki.ts';
+import { installRelease, type ReleaseSource } from '../../rig/release-build.ts';
 import type { Testbed } from '../../rig/testbed.ts';
-import { unpackRelease, upgradeNode } from '../../rig/upgrade.ts';
+import { upgradeNode } from '../../rig/upgrade.ts';
 import type { Counts } from '../../rig/verdict.ts';
 import { Clients, type Trust } from './clients.ts';
 import { Drill } from './drill.ts';
@@ -17,9 +18,9 @@ import { Drill } from './drill.ts';
 const DELAY = '--delay 10';
 const MAX_SHOWN = 20;
 
-export async function drillUpgrade(testbed: Testbed, archive: string): Promise<Counts> {
+export async function drillUpgrade(testbed: Testbed, source: ReleaseSource): Promise<Counts> {
   const pki = new OpensslPki(join(testbed.directory, 'pki'));
-  const release = unpackRelease(archive, testbed.directory);
+  const release = await installRelease(source, testbed.directory);
   const cluster = await TestCluster.start({
     directory: testbed.directory,
     databases: ['sqlite', 'sqlite', 'sqlite'],
@@ -46,7 +47,7 @@ export async function drillUpgrade(testbed: Testbed, archive: string): Promise<C
 
   const errors: Error[] = [];
   try {
-    await drill.step(`start from ${archive}`, async () => {});
+    await drill.step('start on the earlier release', async () => {});
     await upgrade(drill, release);
     await rollOver(drill, oldRoot);
   } catch (error) {

@@ -1,23 +1,22 @@
 // A node of release 0.5 that is upgraded in the middle of a loss, and rolled back and forth.
 
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
-import { unpackRelease } from '../../../../tools/rig/upgrade.ts';
+import { installRelease } from '../../../../tools/rig/release-build.ts';
+import { releaseNamed } from '../../../../tools/rig/releases.ts';
 
-const RELEASE = fileURLToPath(new URL('../../../../../.ci/released/2d32f56.tgz', import.meta.url));
-const root = mkdtempSync(join(tmpdir(), 'akamu-marker-'));
+const root = tempDir();
 const validation = { dnsAddress: '127.0.0.1:1', httpPort: 1, tlsAlpnPort: 1 };
 const OLD = {
   directory: join(root, 'node'),
   validation,
-  program: unpackRelease(RELEASE, root),
+  program: await installRelease(releaseNamed('0.5'), root),
   tls: false,
 } as const;
 let node: AkamuProcess;
@@ -41,10 +40,7 @@ function markerFiles(): string[][] {
   return names.map((name) => [name, readFileSync(join(node.caDirectory, name), 'latin1')]);
 }
 
-test.after(async () => {
-  await node.kill();
-  rmSync(root, { recursive: true });
-});
+test.after(() => node.kill());
 
 test('what the marker reported is repaired or stays reported, and its files stay', async () => {
   node = await AkamuProcess.create(OLD);

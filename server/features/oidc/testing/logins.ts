@@ -1,10 +1,10 @@
 // A node with single sign-on, and a browser's part of a login at the faulty provider.
 
 import * as assert from 'uvu/assert';
+import { type Faults, FaultyProvider } from '../../../../tools/rig/faulty-provider.ts';
 import type { Member } from '../../../testing/member.ts';
 import { type Start, withMembers } from '../../../testing/members.ts';
 import { CALLBACK_PATH, START_PATH } from '../login.ts';
-import { type Faults, FaultyProvider } from './faulty-provider.ts';
 import { oidcSettings } from './settings.ts';
 
 /** As if a proxy terminated TLS. */

@@ -1,0 +1,55 @@
+// A release's fixture: a directory with the stored data of three nodes, the results that the release
+// gave for that data, and its interface. record.ts writes one.
+// Invariant: a missing file is an error, unless it is listed here as never recorded.
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Release } from '../rig/releases.ts';
+
+const TESTDATA = fileURLToPath(new URL('../../../tools/release/testdata', import.meta.url));
+
+/** Releases before 0.5 could not import CRLs, and 0.1 had no operators or audit log. */
+const NEVER_RECORDED = new Map([
+  ['0.1', ['crl.txt', 'answers.json', 'interface.txt']],
+  ['0.2', ['crl.txt']],
+  ['0.3', ['crl.txt']],
+  ['0.4', ['crl.txt']],
+]);
+
+/** Runs and reports one check, which fails by throwing. */
+export type Check = (title: string, run: () => Promise<unknown>) => Promise<void>;
+
+export class Fixture {
+  readonly name: string;
+  readonly directory: string;
+
+  constructor(directory: string, name: string = resolve(directory)) {
+    this.name = name;
+    this.directory = resolve(directory);
+  }
+
+  static of({ version }: Release): Fixture {
+    return new Fixture(join(TESTDATA, version), version);
+  }
+
+  has(file: string): boolean {
+    return !NEVER_RECORDED.get(this.name)?.includes(file);
+  }
+
+  path(file: string): string {
+    return join(this.directory, file);
+  }
+
+  read(file: string): string {
+    return readFileSync(this.path(file), 'utf8');
+  }
+
+  readLines(file: string): readonly string[] {
+    return this.read(file).trim().split('\n');
+  }
+
+  writeLines(file: string, lines: readonly string[]): void {
+    writeFileSync(this.path(file), `${lines.join('\n')}\n`);
+  }
+}

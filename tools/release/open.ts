@@ -1,0 +1,83 @@
+// Starts this build on a release's stored data, and checks that every node still shows all of it.
+// Invariant: the nodes' clock is set by the fixture, so the result does not depend on today's date.
+
+import { execFileSync } from 'node:child_process';
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Json } from '../../core/lib/json.ts';
+import { lostValues, requireNone, requireSameLines } from './compare.ts';
+import { loadDump } from './dump.ts';
+import type { Check, Fixture } from './fixture.ts';
+import { type FixtureCluster, type FixtureNode, untilAgreed, VIEWS, withCluster } from './nodes.ts';
+
+/** How long the nodes seem to have been stopped. */
+const DOWNTIME_MS = 3_600_000;
+
+export function checkStoredData(fixture: Fixture, check: Check): Promise<void> {
+  return withCluster(async (cluster) => {
+    const { nodes } = cluster;
+    await load(fixture, cluster);
+    await Promise.all(nodes.map((node) => node.start()));
+    for (const node of nodes) await checkNode(node, fixture, check);
+    await check('the nodes agree', () => untilAgreed(cluster));
+    if (fixture.has('answers.json')) await checkOperatorFiles(cluster, fixture, check);
+  });
+}
+
+async function load(fixture: Fixture, { directory, nodes, clock }: FixtureCluster): Promise<void> {
+  execFileSync('tar', ['-xzf', fixture.path('files.tgz'), '--no-same-owner', '-C', directory]);
+  const stoppedMs = Math.round(statSync(join(directory, 'node1/akamu.db')).mtimeMs);
+  await clock.skip(stoppedMs + DOWNTIME_MS - clock.nowMs);
+  for (const node of nodes) {
+    node.configure(fixture.read(`${node.name}.toml`));
+    if (node.database) await loadDump(node.database, fixture.path(node.dumpFile));
+  }
+}
+
+async function checkNode(node: FixtureNode, fixture: Fixture, check: Check): Promise<void> {
+  for (const view of VIEWS) {
+    const released = fixture.readLines(`${view.name}.txt`);
+    await check(`${node.name} has the ${released.length} ${view.name}`, async () => {
+      requireSameLines(released, await node.rows(view));
+    });
+  }
+  if (fixture.has('crl.txt')) {
+    await check(`${node.name} has the imported revocations in its CRL`, async () => {
+      const imported = fixture.readLines('crl.txt');
+      const listed = (await crlSerials(node)).filter((serial) => imported.includes(serial));
+      requireSameLines(imported, listed);
+    });
+  }
+  if (!fixture.has('answers.json')) return;
+  const outputs: Record<string, Json> = JSON.parse(fixture.read('answers.json'));
+  for (const [command, released] of Object.entries(outputs)) {
+    await check(`${node.name} keeps the output of akamu ${command}`, async () => {
+      requireNone('missing', lostValues(released, await node.json(command)));
+    });
+  }
+}
+
+/** Uses the token, the state of a log auditor and the backup that the release wrote. */
+async function checkOperatorFiles(
+  { nodes }: FixtureCluster,
+  fixture: Fixture,
+  check: Check,
+): Promise<void> {
+  const [, second, third] = nodes;
+  await check('a stored token works', () => third.remoteCommand('cert list', 'token.txt'));
+  await check('the audit log verifies', () => second.command('audit verify'));
+  await check('the issuance log verifies', () => third.command(`log verify ${third.origin}`));
+  await check('the backup can be restored', async () => {
+    await second.stop();
+    second.configure(fixture.read('node2.toml'), 'sqlite://restored.db');
+    await second.command('restore node2.backup');
+  });
+}
+
+async function crlSerials({ origin }: FixtureNode): Promise<readonly string[]> {
+  const response = await fetch(`${origin}/ca/default/crl`);
+  if (!response.ok) throw new Error(`HTTP ${response.status} ${await response.text()}`);
+  const input = Buffer.from(await response.arrayBuffer());
+  const text = execFileSync('openssl', ['crl', '-inform', 'DER', '-noout', '-text'], { input });
+  return [...String(text).matchAll(/Serial Number: (\w+)/g)].map((match) => match[1]!);
+}

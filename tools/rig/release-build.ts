@@ -1,0 +1,109 @@
+// Builds an earlier release from its commit. The build uses this checkout's dependencies.
+// Invariant: a commit that is missing from the clone is an error, never a reason to skip a check.
+
+import { execFileSync, spawnSync } from 'node:child_process';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { type Release, releaseNamed } from './releases.ts';
+
+/** A release, or the path of an archive with the `dist` and `package.json` of any build. */
+export type ReleaseSource = Release | string;
+
+/** tools/build/compile.js, which is not part of the build output. */
+interface Compiler {
+  compile(source: string, text: string): Promise<{ code: string }>;
+  compiledName(source: string): string;
+}
+
+const CHECKOUT = new URL('../../../', import.meta.url);
+const SERVER_CODE = /^(?:core|io|server)\/.*\.ts$/;
+const TEST_CODE = /\.(?:test|contract)\.ts$|\/testing\//;
+
+/**
+ * Stands in for better-sqlite3, which release 0.1 imports unconditionally. The version that we
+ * depend on crashes Node.js 20, so this shim must shadow it. Later releases choose their own driver.
+ */
+const SQLITE = `import Database from 'libsql';
+const { prototype } = new Database(':memory:').prepare('SELECT 1').constructor;
+prototype.pluck = function () {
+  return { get: (...values) => this.raw().get(...values)?.[0] };
+};
+export default Database;
+`;
+
+/** Reads the value of `--from`. Throws unless it names a file or a release. */
+export function releaseSource(name: string): ReleaseSource {
+  return existsSync(name) ? name : releaseNamed(name);
+}
+
+/** Builds or unpacks a release in the folder `release` of `parent`, and returns its entry point. */
+export async function installRelease(source: ReleaseSource, parent: string): Promise<string> {
+  const directory = join(parent, 'release');
+  mkdirSync(directory, { recursive: true });
+  if (typeof source === 'string') {
+    execFileSync('tar', ['-xzf', source, '-C', directory]);
+    linkDependencies(directory);
+  } else await build(source, directory);
+  if (!existsSync(join(directory, 'dist/io/store/sql/sqlite-driver.js'))) {
+    const sqlite = join(directory, 'dist/node_modules/better-sqlite3');
+    write(join(sqlite, 'package.json'), '{ "type": "module", "exports": "./index.js" }');
+    write(join(sqlite, 'index.js'), SQLITE);
+  }
+  return join(directory, 'dist/server/main.js');
+}
+
+async function build(release: Release, directory: string): Promise<void> {
+  execFileSync('tar', ['-xf', '-', '-C', directory], { input: archiveOf(release) });
+  const files = readdirSync(directory, { recursive: true, encoding: 'utf8' });
+  linkDependencies(directory);
+  const runScript = (...args: readonly string[]): void => {
+    const env = { ...process.env, AKAMU_COMMIT: release.commit };
+    execFileSync(process.execPath, args, { cwd: directory, env });
+  };
+  if (files.includes('tools/build')) return runScript('tools/build.js', '--no-tests');
+  // Up to 0.6, a release's own build also checks types, which takes most of its time.
+  await compileServer(directory, files);
+  if (!files.includes('tools/bundle.js')) return;
+  // That script does nothing unless it finds such a file from the TypeScript compiler.
+  write(join(directory, 'dist/server.tsbuildinfo'), '');
+  runScript('tools/bundle.js');
+}
+
+function archiveOf({ version, commit }: Release): Buffer {
+  const options = { cwd: CHECKOUT, maxBuffer: 2 ** 30 };
+  const { status, stdout, stderr, error } = spawnSync('git', ['archive', commit], options);
+  if (status === 0) return stdout;
+  throw new Error(
+    `cannot read release ${version} from the git history: ${error?.message ?? String(stderr).trim()}
+  fix: use a full clone; in a shallow one, run git fetch --unshallow`,
+  );
+}
+
+async function compileServer(directory: string, files: readonly string[]): Promise<void> {
+  const compiler: Compiler = await import(new URL('tools/build/compile.js', CHECKOUT).href);
+  const sources = files.filter((file) => SERVER_CODE.test(file) && !TEST_CODE.test(file));
+  await Promise.all(
+    sources.map(async (source) => {
+      const text = readFileSync(join(directory, source), 'utf8');
+      const { code } = await compiler.compile(source, text);
+      write(join(directory, 'dist', compiler.compiledName(source)), code);
+    }),
+  );
+}
+
+function linkDependencies(directory: string): void {
+  symlinkSync(fileURLToPath(new URL('node_modules', CHECKOUT)), join(directory, 'node_modules'));
+}
+
+function write(file: string, text: string): void {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, text);
+}

@@ -1,0 +1,26 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { tempDir } from '../../io/testing/temp-dir.ts';
+import { RELEASES as SIMULATED } from '../../sim/release/releases.ts';
+import { installRelease } from './release-build.ts';
+import { RELEASES, releaseNamed } from './releases.ts';
+
+test('an unknown release is refused, with the known ones', () => {
+  for (const name of ['', 'a', '0.0']) assert.throws(() => releaseNamed(name), /one of 0.1, 0.2/);
+});
+
+test('a commit that the clone lacks is an error that names the fix', async () => {
+  const release = { version: '0.0', commit: '1'.repeat(40) };
+  const outcome = await installRelease(release, tempDir()).catch(String);
+  assert.match(outcome, 'cannot read release 0.0 from the git history');
+  assert.match(outcome, 'git fetch --unshallow');
+});
+
+test('the simulator describes every release', () => {
+  assert.equal(
+    SIMULATED.map(({ commit }) => releaseNamed(commit)),
+    RELEASES,
+  );
+});
+
+test.run();
