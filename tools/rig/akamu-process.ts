@@ -65,6 +65,9 @@ export interface AkamuOptions {
 /** The program `akamu`. */
 export const ENTRY_POINT: string = fileURLToPath(new URL('../../server/main.js', import.meta.url));
 
+/** Limits V8's young generation, as `npm start` and the files in deploy/ do. */
+export const HEAP_FLAG = '--max-semi-space-size=16';
+
 export class AkamuProcess extends ServerProcess {
   readonly directory: string;
   /** The node's own ACME listener, whatever `baseUrl` points to. */
@@ -153,7 +156,12 @@ export class AkamuProcess extends ServerProcess {
 
   override launch(nodeArguments: readonly string[] = this.#options.nodeArguments ?? []): void {
     const { program = ENTRY_POINT } = this.#options;
-    super.launch([...nodeArguments, ...profilingFlags(basename(this.directory)), program]);
+    super.launch([
+      HEAP_FLAG,
+      ...nodeArguments,
+      ...profilingFlags(basename(this.directory)),
+      program,
+    ]);
   }
 
   /** Starts the server and waits until it listens. A cluster node gets ready only after a sync. */

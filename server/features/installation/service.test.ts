@@ -104,7 +104,7 @@ test('the node moves to the service, with its write-ahead log and its votes', as
   );
   assert.match(
     unit(),
-    'ExecStart=/usr/bin/node --enable-source-maps /usr/lib/akamu/dist/server/main.js serve',
+    'ExecStart=/usr/bin/node --enable-source-maps --max-semi-space-size=16 /usr/lib/akamu/dist/server/main.js serve',
   );
 });
 
@@ -138,6 +138,16 @@ test('a second run changes no file, and reloads systemd if it is running', async
   assert.match(await install({ failing: /^useradd/ }), /next: systemctl restart akamu\n$/);
   assert.equal(filesIn(root), files);
   assert.is(calls.at(-1), 'systemctl daemon-reload');
+});
+
+test('a unit that an earlier installation wrote gets the current options', async () => {
+  await install();
+  const current = unit();
+  const earlier = current.replace(/ --max-semi-space-size=\d+/, '');
+  assert.is.not(earlier, current);
+  put({ [`${root}/etc/systemd/system/akamu.service`]: earlier });
+  await install({ failing: /^useradd/ });
+  assert.is(unit(), current);
 });
 
 test('a program in a home directory is copied with the versions of its dependencies', async () => {
