@@ -8,6 +8,7 @@ import { renderCrl, runCrl } from './crl.ts';
 import { runGossip } from './gossip.ts';
 import { renderGossip } from './gossip-report.ts';
 import { renderGrowth, runGrowth } from './growth.ts';
+import { renderIdle, runIdle } from './idle.ts';
 import { renderImport, runImport } from './import.ts';
 import { runIssuance } from './issuance.ts';
 import { failuresOf, renderIssuance, summarize } from './issuance-report.ts';
@@ -26,6 +27,8 @@ import { renderSim, runSim } from './sim.ts';
 const EXIT_FAILURE = 1;
 const EXIT_USAGE = 2;
 
+// Every Node.js process that a benchmark starts would parse these certificates first.
+delete process.env['NODE_EXTRA_CA_CERTS'];
 process.exitCode = await main(process.argv.slice(2));
 
 async function main(args: readonly string[]): Promise<number> {
@@ -62,6 +65,11 @@ async function run(options: Options): Promise<number> {
   if (options.command === 'cpu') {
     const rows = await runCpu(options, print);
     process.stdout.write(options.asJson ? toJson({ options, rows }) : renderCpu(rows));
+    return 0;
+  }
+  if (options.command === 'idle') {
+    const rows = await runIdle(options, print);
+    process.stdout.write(options.asJson ? toJson({ options, rows }) : renderIdle(rows));
     return 0;
   }
   if (options.command === 'crl') {

@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util';
 import type { Budget } from '../load/load.ts';
 import type { CpuBenchOptions } from './cpu.ts';
 import type { CrlBenchOptions } from './crl.ts';
+import type { IdleBenchOptions } from './idle.ts';
 import type { ImportBenchOptions } from './import.ts';
 import type { JournalBenchOptions } from './journal.ts';
 import type { OverloadBenchOptions } from './overload.ts';
@@ -115,6 +116,7 @@ export type Options =
   | JoinOptions
   | RepairBenchOptions
   | CpuBenchOptions
+  | IdleBenchOptions
   | CrlBenchOptions
   | JournalBenchOptions
   | ImportBenchOptions
@@ -130,6 +132,7 @@ export class UsageError extends Error {}
 
 export const usage = `Usage: npm run bench -- issuance [options]
        npm run bench -- cpu [options]
+       npm run bench -- idle [options]
        npm run bench -- growth [options]
        npm run bench -- sim [options]
        npm run bench -- join [options]
@@ -161,6 +164,11 @@ cpu: CPU time of a command, a start, an idle minute and a certificate (takes --d
   --seconds 60         length of the idle part
   --records 0          records to fill a single node with; a certificate has three
   --flows 200          certificates in a round; as many rounds again come first, as a warm-up
+
+idle: an idle node with many certificates, relative to an empty one (takes --dir and --json too)
+  --entries 100000     certificates of each kind: valid, revoked, and imported without a CRL
+  --seconds 300        length of the measurement
+  --before CHECKOUT    also measure another built checkout
 
 growth: database size, memory, join time and the overview's latency over years of operation
   --years 3            years to play
@@ -292,6 +300,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'warmup-seconds',
   ],
   cpu: ['before', 'only', 'nodes', 'records', 'rounds', 'seconds', 'flows', 'dir', 'json'],
+  idle: ['entries', 'seconds', 'before', 'dir', 'json'],
   growth: ['years', 'hosts', 'retention', 'dir', 'json'],
   sim: ['seeds', 'rounds', 'json'],
   join: ['records', 'nodes', 'clients', 'seconds', 'database', 'max-seconds', 'dir', 'json'],
@@ -333,6 +342,8 @@ export function parseOptions(args: readonly string[]): Options {
       return issuanceOptions(values);
     case 'cpu':
       return cpuOptions(values);
+    case 'idle':
+      return idleOptions(values);
     case 'growth':
       return growthOptions(values);
     case 'sim':
@@ -419,6 +430,16 @@ function cpuOptions(values: Values): CpuBenchOptions {
     rounds: parseInteger('rounds', values.rounds ?? '7', 1, 100),
     idleSeconds: parseInteger('seconds', values.seconds ?? '60', 1, 3600),
     flows: parseInteger('flows', values.flows ?? '200', 10, 100_000),
+    before: values.before,
+    ...outputOptions(values),
+  };
+}
+
+function idleOptions(values: Values): IdleBenchOptions {
+  return {
+    command: 'idle',
+    entries: parseInteger('entries', values.entries ?? '100000', 100, 1_000_000),
+    seconds: parseInteger('seconds', values.seconds ?? '300', 1, 86_400),
     before: values.before,
     ...outputOptions(values),
   };

@@ -10,21 +10,18 @@ import { SCHEMA } from '../../core/modules.ts';
 import { recordToRow, termRowsOf } from '../../io/store/changes.ts';
 import { rowToRecord } from '../../io/store/row.ts';
 import { connectSqlite, type SqliteConnection } from '../../io/store/sql/sqlite-driver.ts';
-import { type Models, populate } from './population.ts';
+import { type Models, type PopulationOptions, populate } from './population.ts';
 
-export interface FillOptions {
+export interface FillOptions extends Omit<PopulationOptions, 'models' | 'nowMs'> {
   readonly file: string;
-  readonly count: number;
-  readonly seed: number;
   readonly hash: KeyedHash;
-  readonly isRevoked?: boolean;
 }
 
 const CACHE_KIB = 400_000;
 const KINDS = ['account', 'authorization', 'order', 'certificate'] as const;
 
 /** Adds records modelled on the existing ones; the file must hold one of each kind. */
-export function fillDatabase({ file, count, seed, hash, isRevoked = false }: FillOptions): void {
+export function fillDatabase({ file, hash, ...population }: FillOptions): void {
   const database = connectSqlite(file);
   try {
     database.exec('PRAGMA synchronous = OFF');
@@ -48,7 +45,7 @@ export function fillDatabase({ file, count, seed, hash, isRevoked = false }: Fil
       database.exec('COMMIT');
     };
     let after = before;
-    const options = { models: modelsIn(database), count, seed, isRevoked, nowMs: Date.now() };
+    const options = { ...population, models: modelsIn(database), nowMs: Date.now() };
     for (const { state, records } of populate(options, before, hash)) {
       insertAll(records);
       after = state;

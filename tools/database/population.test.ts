@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert';
 import { advance, digestFrom, EMPTY_DIGEST, keyedHash } from '../../core/crdt/digest.ts';
 import type { StoredRecord } from '../../core/crdt/record.ts';
 import { emptyReplica } from '../../core/crdt/replica.ts';
+import { isImported } from '../../core/features/ca/imported.ts';
 import { toBase64Url } from '../../core/lib/bytes.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { sha256 } from '../../io/pki/crypto/primitives.ts';
@@ -48,6 +49,16 @@ test('every record is one that a peer would accept', () => {
     SCHEMA.malformed(kind, id, fields),
   );
   assert.equal(refused, []);
+});
+
+test('a mixed population has as many valid as revoked and imported certificates', () => {
+  const mixed = { ...options(31, 1), isMixed: true };
+  const [batch] = populate(mixed, emptyReplica(SCHEMA, `${NODE}.1`, 'boot'), HASH);
+  const certificates = batch!.records.filter(({ kind }) => kind === 'certificate');
+  assert.is(certificates.length, 30);
+  assert.is(certificates.filter(isImported).length, 10);
+  assert.is(certificates.filter(({ fields }) => fields['status'] === 'revoked').length, 10);
+  assert.not(certificates.some(({ kind, id, fields }) => SCHEMA.malformed(kind, id, fields)));
 });
 
 test('the digest is that of the records', () => {

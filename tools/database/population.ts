@@ -8,6 +8,7 @@ import { createCipheriv } from 'node:crypto';
 import type { KeyedHash } from '../../core/crdt/digest.ts';
 import type { StoredRecord } from '../../core/crdt/record.ts';
 import { type Change, type ReplicaState, write } from '../../core/crdt/replica.ts';
+import { IMPORTED } from '../../core/features/ca/imported.ts';
 import { fromBase64, fromBase64Url, toBase64, toBase64Url, toHex } from '../../core/lib/bytes.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { readCertificate } from '../../io/pki/x509/certificate.ts';
@@ -27,6 +28,11 @@ export interface PopulationOptions {
   readonly count: number;
   /** Whether every certificate is revoked, as superseded. */
   readonly isRevoked?: boolean;
+  /**
+   * In place of recent issuances: valid, revoked and imported certificates in turn, whose expiries are
+   * spread over one lifetime. Their orders and authorizations have been removed.
+   */
+  readonly isMixed?: boolean;
   readonly seed: number;
   /** When the last record was created, in Unix ms. The others span the preceding hours. */
   readonly nowMs: number;
@@ -34,7 +40,9 @@ export interface PopulationOptions {
 
 type Object = { readonly [name: string]: Json };
 type Fields = StoredRecord['fields'];
+type Variant = (typeof VARIANTS)[number];
 
+const VARIANTS = ['valid', 'revoked', 'imported'] as const;
 const ISSUANCES_PER_ACCOUNT = 100;
 /** Less than a day, after which orders expire. */
 const SPAN_MS = 20 * 3_600_000;
@@ -85,15 +93,25 @@ class RecordFactory {
   readonly #csr: DerTemplate;
   readonly #der: DerTemplate;
   readonly #isRevoked: boolean;
+  readonly #isMixed: boolean;
   #createdCount = 0;
   #account = '';
 
-  constructor({ models, count, seed, nowMs, isRevoked = false }: PopulationOptions) {
+  constructor({
+    models,
+    count,
+    seed,
+    nowMs,
+    isRevoked = false,
+    isMixed = false,
+  }: PopulationOptions) {
     this.#isRevoked = isRevoked;
+    this.#isMixed = isMixed;
     this.#models = models;
     this.#random = new RandomBytes(seed);
-    this.#firstMs = nowMs - SPAN_MS;
-    this.#stepMs = SPAN_MS / Math.max(1, count / 3);
+    const spanMs = isMixed ? lifetimeMsOf(models.certificate) : SPAN_MS;
+    this.#firstMs = nowMs - spanMs;
+    this.#stepMs = spanMs / Math.max(1, isMixed ? count : count / 3);
     const order = valueOf(models.order, 'made');
     const name = (order['identifiers'] as readonly Object[])[0]!['value'] as string;
     const csr = valueOf(models.order, 'csr')['csr'] as string;
@@ -108,7 +126,12 @@ class RecordFactory {
     const createdMs = Math.floor(this.#firstMs + this.#createdCount * this.#stepMs);
     const accounts =
       this.#createdCount % ISSUANCES_PER_ACCOUNT === 0 ? [this.#newAccount(createdMs)] : [];
-    return [...accounts, ...this.#issuance(createdMs, nameOf(this.#createdCount++))];
+    const variant = VARIANTS[this.#isMixed ? this.#createdCount % 3 : Number(this.#isRevoked)]!;
+    const issuance = this.#issuance(createdMs, nameOf(this.#createdCount++), variant);
+    return [
+      ...accounts,
+      ...issuance.filter(({ kind }) => !this.#isMixed || kind === 'certificate'),
+    ];
   }
 
   #newAccount(createdMs: number): Change {
@@ -131,7 +154,7 @@ class RecordFactory {
     return { kind: 'account', id: this.#account, before: undefined, fields };
   }
 
-  #issuance(createdMs: number, name: string): readonly Change[] {
+  #issuance(createdMs: number, name: string, variant: Variant): readonly Change[] {
     const { authorization, order, certificate } = this.#models;
     const authorizationId = this.#id(16);
     const orderId = this.#id(16);
@@ -146,8 +169,7 @@ class RecordFactory {
     const provedMs = createdMs + 15;
     const issuedMs = createdMs + 22;
     const notBeforeMs = 1000 * Math.floor(createdMs / 1000);
-    const { notBeforeMs: fromMs, notAfterMs: toMs } = valueOf(certificate, 'made');
-    const notAfterMs = notBeforeMs + (toMs as number) - (fromMs as number);
+    const notAfterMs = notBeforeMs + lifetimeMsOf(certificate);
     const parts = { name, point, random: (length: number) => this.#random.take(length) };
     const der = this.#der.fill({ ...parts, serial, times: [notBeforeMs, notAfterMs] });
     const csr = this.#csr.fill(parts);
@@ -172,8 +194,9 @@ class RecordFactory {
           notBeforeMs,
           notAfterMs,
           spkiHash: spkiHashOf(der),
+          ...(variant === 'imported' && { order: IMPORTED, account: IMPORTED, operator: 'bench' }),
         }),
-        ...(this.#isRevoked && {
+        ...(variant === 'revoked' && {
           status: 'revoked',
           revocation: {
             ...stamped(certificate, 'made', issuedMs),
@@ -198,6 +221,11 @@ class RecordFactory {
   #id(bytes: number): string {
     return toBase64Url(this.#random.take(bytes));
   }
+}
+
+function lifetimeMsOf(certificate: StoredRecord): number {
+  const { notBeforeMs, notAfterMs } = valueOf(certificate, 'made');
+  return Number(notAfterMs) - Number(notBeforeMs);
 }
 
 /** The key hash, which nodes check in a replicated certificate. */

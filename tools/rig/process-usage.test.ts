@@ -1,5 +1,7 @@
 // Tests of reading /proc.
 
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../core/testing/skip.ts';
@@ -9,7 +11,9 @@ import {
   cpuMsOf,
   cpuTicksIn,
   ownCpuMs,
+  peakResidentBytesOf,
   residentBytesOf,
+  threadUsageOf,
 } from './process-usage.ts';
 import { NO_PROC } from './requirements.ts';
 
@@ -44,6 +48,30 @@ procTest('the kernel and the process itself agree on the CPU time used', () => {
   const difference = cpuMsOf(process.pid) - ticksBefore - (ownCpuMs() - before);
   assert.ok(Math.abs(difference) <= 30, `they differ by ${difference} ms`);
   assert.ok(residentBytesOf(process.pid) > 1_000_000);
+});
+
+procTest("a child's CPU time and memory count, and its CPU time stays after it exits", async () => {
+  const child = `globalThis.held = Buffer.alloc(50e6, 1);
+    while (process.cpuUsage().user < 150_000) JSON.stringify(process.versions);
+    console.log('busy');
+    process.stdin.once('data', () => process.exit());`;
+  const shell = spawn('sh', [
+    '-c',
+    '"$0" -e "$1"; echo exited; read line',
+    process.execPath,
+    child,
+  ]);
+  const pid = shell.pid!;
+  try {
+    await once(shell.stdout, 'data');
+    assert.ok(Math.min(cpuMsOf(pid), threadUsageOf([pid]).cpuMs) > 100);
+    assert.ok(Math.min(residentBytesOf(pid), peakResidentBytesOf(pid)) > 50e6);
+    shell.stdin.write('\n');
+    await once(shell.stdout, 'data');
+    assert.ok(cpuMsOf(pid) > 100);
+  } finally {
+    shell.stdin.end();
+  }
 });
 
 test.run();

@@ -1,14 +1,20 @@
 // What the kernel knows about a process: CPU time and memory, from /proc (proc(5)). Linux only.
-// Invariant: unless noted, figures cover all threads, including those that have exited.
+// Invariant: unless noted, figures cover all threads and child processes, such as a node's search
+// process, including those that have exited.
 
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { errorCode } from '../../core/lib/errors.ts';
 
 const ticksPerSecond = Number(execFileSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }));
 
 /** User and system CPU time so far, in ms; the kernel counts in steps of 10 ms. */
 export function cpuMsOf(pid: number): number {
-  return cpuTicksIn(readFileSync(`/proc/${pid}/stat`, 'latin1')) * (1000 / ticksPerSecond);
+  const ticksOf = (id: number): number => {
+    const stat = readProc(id, 'stat');
+    return cpuTicksIn(stat) + cpuTicksIn(stat, 'children');
+  };
+  return (sum(mapChildren(pid, ticksOf)) + ticksOf(pid)) * (1000 / ticksPerSecond);
 }
 
 /** The same for the children of this process that have exited. */
@@ -18,24 +24,26 @@ export function childrenCpuMs(): number {
   );
 }
 
-/** Exact CPU time and voluntary context switches of these processes, without exited threads. */
+/** Exact CPU time and voluntary context switches of the threads that are still running. */
 export function threadUsageOf(pids: readonly number[]): { cpuMs: number; wakeUps: number } {
   const usage = { cpuMs: 0, wakeUps: 0 };
-  for (const pid of pids) {
+  const add = (pid: number): void => {
     for (const thread of readdirSync(`/proc/${pid}/task`)) {
-      const read = (file: string) => readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'latin1');
+      const read = (file: string) => readProc(pid, `task/${thread}/${file}`);
       usage.cpuMs += Number.parseInt(read('schedstat'), 10) / 1e6;
       usage.wakeUps += Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(read('status'))?.[1]);
     }
+  };
+  for (const pid of pids) {
+    add(pid);
+    mapChildren(pid, add);
   }
   return usage;
 }
 
 /** User and system time in a /proc/PID/stat line, in clock ticks. */
 export function cpuTicksIn(stat: string, of: 'self' | 'children' = 'self'): number {
-  // The command name is in parentheses and may contain anything, even spaces and parentheses.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  const [user, system] = fields.slice(of === 'self' ? 11 : 13);
+  const [user, system] = fieldsIn(stat).slice(of === 'self' ? 11 : 13);
   const ticks = Number(user) + Number(system);
   if (!Number.isInteger(ticks)) throw new Error(`unreadable process statistics: ${stat}`);
   return ticks;
@@ -56,17 +64,19 @@ export function busyTicksIn(stat: string): number {
 
 /** Resident memory now, in bytes. */
 export function residentBytesOf(pid: number): number {
-  return bytesIn(readFileSync(`/proc/${pid}/status`, 'latin1'), 'VmRSS');
+  return memoryOf(pid, 'VmRSS');
 }
 
-/** Peak resident memory since the last reset, in bytes. */
+/** Peak resident memory since the last reset, in bytes: the sum of the running processes' peaks. */
 export function peakResidentBytesOf(pid: number): number {
-  return bytesIn(readFileSync(`/proc/${pid}/status`, 'latin1'), 'VmHWM');
+  return memoryOf(pid, 'VmHWM');
 }
 
 /** Resets the peak to the current resident size. */
 export function resetPeakResident(pid: number): void {
-  writeFileSync(`/proc/${pid}/clear_refs`, '5');
+  const reset = (id: number): void => writeFileSync(`/proc/${id}/clear_refs`, '5');
+  reset(pid);
+  mapChildren(pid, reset);
 }
 
 /** One line of a /proc/PID/status, in bytes. */
@@ -80,4 +90,40 @@ export function bytesIn(status: string, name: string): number {
 export function ownCpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
+}
+
+/** A child shares its mapped files, mostly Node.js itself, with its parent, so they count once. */
+function memoryOf(pid: number, name: 'VmRSS' | 'VmHWM'): number {
+  const ofChildren = mapChildren(pid, (child) => {
+    const status = readProc(child, 'status');
+    // A zombie has no memory.
+    return status.includes(name) ? bytesIn(status, name) - bytesIn(status, 'RssFile') : 0;
+  });
+  return bytesIn(readProc(pid, 'status'), name) + sum(ofChildren);
+}
+
+/** Skips a process that exits meanwhile. Not every kernel has /proc/PID/task/TID/children. */
+function mapChildren<T>(parent: number, visit: (pid: number) => T): readonly T[] {
+  const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
+  return pids.flatMap((pid) => {
+    try {
+      return Number(fieldsIn(readProc(pid, 'stat'))[1]) === parent ? [visit(pid)] : [];
+    } catch (error) {
+      if (errorCode(error) === 'ENOENT' || errorCode(error) === 'ESRCH') return [];
+      throw error;
+    }
+  });
+}
+
+/** The fields after the command name, which may contain anything, even spaces and parentheses. */
+function fieldsIn(stat: string): readonly string[] {
+  return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+}
+
+function readProc(pid: number, file: string): string {
+  return readFileSync(`/proc/${pid}/${file}`, 'latin1');
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
 }
