@@ -12,3 +12,15 @@ export async function within<T>(timeoutMs: number, work: Promise<T>): Promise<T 
     clearTimeout(timer);
   }
 }
+
+/** Rejects with the signal's reason if it aborts first. The work itself continues. */
+export function unlessAborted<T>(signal: AbortSignal, work: T | Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason);
+    if (signal.aborted) abort();
+    signal.addEventListener('abort', abort);
+    void Promise.resolve(work)
+      .then(resolve, reject)
+      .finally(() => signal.removeEventListener('abort', abort));
+  });
+}

@@ -5,7 +5,7 @@
 import type { MetricTable } from '../io/metrics.ts';
 import type { Route } from './api/route.ts';
 import type { Command } from './cli/command.ts';
-import type { Settings } from './config/config.ts';
+import type { Config, Settings } from './config/config.ts';
 import type { ConsolePage } from './console/page.ts';
 import type { Check } from './health/check.ts';
 import type { JobContext, Task } from './node/jobs.ts';
@@ -27,4 +27,6 @@ export interface Feature {
   readonly pages?: () => Promise<readonly ConsolePage[]>;
   /** Its part of akamu.toml. */
   readonly settings?: () => Promise<Settings>;
+  /** Whether it is configured to connect over TLS to a server other than a peer. */
+  readonly usesOutboundTls?: (config: Config) => boolean;
 }

@@ -3,6 +3,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { errorMessage } from '../../core/lib/errors.ts';
+import { freeStablePort } from '../../tools/rig/ports.ts';
 import { hostTls } from '../pki/client-tls.ts';
 import { sendRequest } from './outgoing.ts';
 
@@ -23,6 +24,21 @@ test('an invalid header or a response that switches protocols fails, and closes 
   assert.match(String(await send('valid')), /without a response|hang up/);
   // This waits until no connection is open.
   await once(server.close(), 'close');
+});
+
+test('the signal also ends the wait for the TLS options', async () => {
+  const controller = new AbortController();
+  const response = sendRequest({
+    url: new URL(`https://127.0.0.1:${await freeStablePort()}`),
+    method: 'GET',
+    headers: {},
+    body: undefined,
+    tls: () => new Promise(() => {}),
+    proxy: undefined,
+    signal: controller.signal,
+  });
+  controller.abort(new Error('too late'));
+  assert.is(await response.catch(errorMessage), 'too late');
 });
 
 test.run();

@@ -8,6 +8,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { connectionError } from '../connection-error.ts';
 import type { ClientTls } from '../pki/client-tls.ts';
+import { unlessAborted } from '../timeout.ts';
 import { openTunnel, ProxyError, proxyAt } from './proxy.ts';
 
 export interface OutgoingRequest {
@@ -61,7 +62,7 @@ export async function sendRequest(outgoing: OutgoingRequest): Promise<IncomingMe
 async function openConnection({ url, proxy, tls, signal }: OutgoingRequest): Promise<Socket> {
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const port = Number(url.port || defaultPort(url));
-  const trust = url.protocol === 'https:' ? tls() : undefined;
+  const trust = url.protocol === 'https:' ? await unlessAborted(signal, tls()) : undefined;
   const socket = proxy && (await tunnel(proxy, `${url.hostname}:${port}`, signal));
   if (trust === undefined) return socket ?? connect({ host, port });
   return connectTls({ host, port, socket, ...trust, ...(!isIP(host) && { servername: host }) });

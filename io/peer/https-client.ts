@@ -63,13 +63,18 @@ export class PeerClient {
       // Each call has its own timer.
       headersTimeout: 0,
       bodyTimeout: 0,
-      connect: (options, done) => {
-        const secure = options.protocol === 'https:' && tls();
-        buildConnector({ ...limits, ...secure })(options, (...outcome) => {
-          const [, socket] = outcome;
-          if (socket) this.#addresses = { own: socket.localAddress, peer: socket.remoteAddress };
-          done(...outcome);
-        });
+      connect: async (options, done) => {
+        try {
+          const secure = options.protocol === 'https:' && (await tls());
+          limits.signal.throwIfAborted();
+          buildConnector({ ...limits, ...secure })(options, (...outcome) => {
+            const [, socket] = outcome;
+            if (socket) this.#addresses = { own: socket.localAddress, peer: socket.remoteAddress };
+            done(...outcome);
+          });
+        } catch (error) {
+          done(error as Error, null);
+        }
       },
     });
   }

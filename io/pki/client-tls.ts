@@ -10,8 +10,11 @@ import {
 } from 'node:tls';
 import { systemRoots } from './system-roots.ts';
 
-/** Returns the trusted CAs and the client certificate for a new connection. Never throws. */
-export type ClientTls = () => Pick<ConnectionOptions, 'secureContext' | 'checkServerIdentity'>;
+/** The trusted CAs and the client certificate for one connection. */
+export type ClientTlsOptions = Pick<ConnectionOptions, 'secureContext' | 'checkServerIdentity'>;
+
+/** Call it for each new connection. It may wait for revocations to load, but never fails. */
+export type ClientTls = () => ClientTlsOptions | Promise<ClientTlsOptions>;
 
 /** Trusts the host's CAs, and presents no certificate. */
 export const hostTls: ClientTls = () => ({ secureContext: trustingContext('') });

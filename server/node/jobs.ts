@@ -23,7 +23,7 @@ export interface ClusterTask {
   /** Completes the log message `cannot …` when the job fails. */
   readonly what: string;
   /** False if there is no work. Then no lease is taken, so an idle cluster writes nothing. */
-  readonly isWanted: () => Promise<boolean>;
+  readonly isWanted: (node: OperatorSide) => Promise<boolean>;
   readonly run: (node: OperatorSide) => Promise<void>;
 }
 
@@ -78,7 +78,7 @@ export function runSingletonJobs(
     if (isPolling || node === 'stopped') return;
     isPolling = true;
     try {
-      const wanted = await wantedOf(clusterTasks);
+      const wanted = await wantedOf(clusterTasks, node);
       const isOurs = !isStopped && wanted.length > 0 && (await holdsLease(node));
       for (const task of clusterTasks) {
         if (isOurs && wanted.includes(task)) start(task, () => task.run(node));
@@ -107,7 +107,10 @@ function failureOf({ what }: Task, reason: string): Failure {
 }
 
 /** Ignores database errors, which the node reports itself. */
-async function wantedOf(tasks: readonly ClusterTask[]): Promise<readonly ClusterTask[]> {
-  const wanted = await Promise.all(tasks.map(({ isWanted }) => isWanted().catch(() => false)));
+async function wantedOf(
+  tasks: readonly ClusterTask[],
+  node: OperatorSide,
+): Promise<readonly ClusterTask[]> {
+  const wanted = await Promise.all(tasks.map(({ isWanted }) => isWanted(node).catch(() => false)));
   return tasks.filter((_, at) => wanted[at]);
 }

@@ -2,7 +2,6 @@
 // supervisor (node/supervisor.ts) asks for, and tells from all of them whether the node is ready.
 
 import { randomBytes } from 'node:crypto';
-import type { StoredRecord } from '../../core/crdt/record.ts';
 import type { Policy } from '../../core/features/acme/policy.ts';
 import { respondWithoutNode } from '../../core/features/acme/routes.ts';
 import type { GossipOptions } from '../../core/gossip/gossip.ts';
@@ -19,6 +18,7 @@ import { entropy, hostNow } from '../../io/host.ts';
 import type { LogFields } from '../../io/log.ts';
 import { Handover } from '../../io/peer/handover.ts';
 import { PeerLog, writeLogEffect } from '../../io/peer/peer-log.ts';
+import type { Batch } from '../../io/store/store.ts';
 import { Driver, type Ports, type Watch } from '../driver.ts';
 import {
   type OwnCertificate,
@@ -68,8 +68,8 @@ export interface EngineOptions extends Pick<SupervisorOptions<Running>, 'open' |
   readonly validator: Validator;
   readonly audited: Ports['audited'];
   readonly watch: Watch;
-  /** Sees each record that is stored, whichever node wrote it. `self` is this node's ID. */
-  readonly onStored: (record: StoredRecord, self: string) => void;
+  /** Sees each commit of the core, whichever node wrote its records. `self` is this node's ID. */
+  readonly onCommit: (batch: Batch, self: string) => void;
   /** Undefined in single-node mode. */
   readonly cluster: ClusterOptions | undefined;
   /** Where the flight recorder writes; undefined: nothing is recorded. */
@@ -349,7 +349,7 @@ export class ServerEngine implements Engine {
     identity: NodeIdentity,
     membership: ClusterConnection | undefined,
   ): Ports {
-    const { authorities, validator, log, audited, watch, onStored } = this.#options;
+    const { authorities, validator, log, audited, watch, onCommit } = this.#options;
     const { logSigner } = this;
     const notices = new PeerLog(log);
     return {
@@ -357,9 +357,7 @@ export class ServerEngine implements Engine {
       now: hostNow,
       entropy,
       store,
-      onCommit: (batch) => {
-        for (const record of batch.records) onStored(record, identity.node);
-      },
+      onCommit: (batch) => onCommit(batch, identity.node),
       ...(membership && { peers: membership.calls }),
       validate: (request) => validator.validate(request),
       permit: (questions) => validator.permit(questions),

@@ -68,7 +68,9 @@ import { Journal } from '../features/installation/journal/journal.ts';
 import { logReader } from '../features/issuance-log/log-signer.ts';
 import { LOG_DESTINATION } from '../features/issuance-log/settings.ts';
 import { LogUpkeep } from '../features/issuance-log/upkeep.ts';
-import { isWithdrawn, revokedSerials } from '../features/revocation/own-revocation.ts';
+import { isWithdrawn } from '../features/revocation/own-revocation.ts';
+import { RevocationCache } from '../features/revocation/revocation-cache.ts';
+import { FEATURES } from '../features.ts';
 import type { Check, CheckContext } from '../health/check.ts';
 import { HealthMonitor } from '../health/monitor.ts';
 import { ServiceManager } from '../host/service-manager.ts';
@@ -133,6 +135,7 @@ export class ServerNode {
   onConfigure: (config: Config) => void = () => {};
   /** Set once the ACME listener has TLS. */
   listenerTls: ListenerTls | undefined;
+  readonly #revocations: RevocationCache;
   readonly #outbound: OutboundTls;
   readonly #attestation: Attestation | undefined;
   #policy: Policy;
@@ -172,6 +175,7 @@ export class ServerNode {
     this.secret = secret;
     this.journal = journal;
     this.metrics = createMetrics(ALL_METRICS, options.sampleProcess);
+    this.#revocations = new RevocationCache(store);
     this.#outbound = new OutboundTls({
       config,
       authorities,
@@ -180,10 +184,7 @@ export class ServerNode {
       issued: (own) => this.engine.record(own),
       isClockWrong: () => this.engine.isClockWrong(),
       isRevoked: (serial) => isWithdrawn(this.engine.operator(), serial),
-      revokedSerials: () => {
-        const view = this.engine.operator();
-        return revokedSerials(view === 'stopped' ? store : view.records, Date.now());
-      },
+      revocations: this.#revocations,
     });
     const audit = openAuditLog(config, log, this.#outbound.to('syslog'));
     this.audit = audit;
@@ -213,6 +214,7 @@ export class ServerNode {
     this.components = [
       journal,
       secret,
+      this.#revocations,
       this.#outbound,
       this.issuanceLog,
       this.engine.recorder,
@@ -234,8 +236,15 @@ export class ServerNode {
 
   /** Boots the core, once everything else that it needs to serve is in place. */
   async start(hooks: StartHooks = {}): Promise<void> {
-    await this.#outbound.loadRevocations();
+    this.#preloadRevocations(this.config);
     await this.engine.start({ ...hooks, beforeRun: () => this.#prepare().then(hooks.beforeRun) });
+  }
+
+  /** The first connection would load them too, but it may be an alert that the database is down. */
+  #preloadRevocations(config: Config): void {
+    if (FEATURES.some(({ usesOutboundTls }) => usesOutboundTls?.(config))) {
+      void this.#revocations.load();
+    }
   }
 
   /** Runs late, so that a start that is refused leaves the database as it was. */
@@ -276,6 +285,7 @@ export class ServerNode {
     this.validator.allowPrivateIps(allowedBy(config.server));
     this.validator.sendBy(createMailTransport(config, this.#outbound.to('smtp'), this.log));
     this.#outbound.reload();
+    this.#preloadRevocations(config);
     this.onConfigure(config);
   }
 
@@ -383,9 +393,12 @@ export class ServerNode {
         log,
         audited: this.audit.audited,
         watch: watchCore(this.metrics),
-        onStored: (record, self) => {
-          this.requestOutcomes.noteRecord(record, self, Date.now());
-          this.validationOutcomes.noteRecord(record, self, Date.now());
+        onCommit: (batch, self) => {
+          this.#revocations.noteCommit(batch);
+          for (const record of batch.records) {
+            this.requestOutcomes.noteRecord(record, self, Date.now());
+            this.validationOutcomes.noteRecord(record, self, Date.now());
+          }
         },
         cluster: this.#clusterOptions(),
         recordDir: config.debug.recordDir,
@@ -398,7 +411,9 @@ export class ServerNode {
   async #reopen(): Promise<Store> {
     const store = await openStore(SCHEMA, this.config.database, { mustExist: true });
     try {
-      return await this.journal.open(store);
+      const replayed = await this.journal.open(store);
+      this.#revocations.noteReopened(replayed);
+      return replayed;
     } catch (error) {
       await store.close().catch(() => {});
       throw error;

@@ -14,8 +14,8 @@ import {
 import { countAll } from '../../server/features/acme/queries/statistics.ts';
 import { type Database, NOW } from '../../server/features/acme/queries/testing/databases.ts';
 import { findUnrenewed } from '../../server/features/acme/queries/unrenewed.ts';
-import { revokedSerials } from '../../server/features/revocation/own-revocation.ts';
 import { recalledAfter } from '../../server/features/revocation/queries.ts';
+import { readRevocations } from '../../server/features/revocation/revocation-cache.ts';
 
 export interface Site {
   readonly hosts: number;
@@ -45,7 +45,7 @@ export const DAILY_TASKS: { readonly [what: string]: Task } = {
     while (scan.query) count += scan.take(await store.select(scan.query)).length;
     return count;
   },
-  'revoked TLS servers': async (_, store) => (await revokedSerials(store, NOW)).size,
+  'revoked TLS servers': async (_, store) => (await readRevocations(store, NOW)).size,
   'recall job': async (reader) => (await recalledAfter(reader, undefined, NOW)).records.length,
   'full hostname': searchTask({ name: 'host7.example.com' }),
   'unknown hostname': searchTask({ name: 'unknown.example.com' }),

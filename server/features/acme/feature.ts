@@ -25,4 +25,5 @@ export const acmeFeature: Feature = {
     ...(await import('./api/mail.ts')).MAIL_ROUTES,
   ],
   pages: async () => (await import('./console/pages.ts')).ACME_PAGES,
+  usesOutboundTls: ({ emailChallenge }) => emailChallenge.domains.length > 0,
 };

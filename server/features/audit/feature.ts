@@ -10,4 +10,5 @@ export const auditFeature: Feature = {
   settings: async () => (await import('./settings.ts')).settings,
   routes: async () => (await import('./routes.ts')).AUDIT_ROUTES,
   pages: async () => (await import('./pages.ts')).AUDIT_PAGES,
+  usesOutboundTls: ({ server: { auditSyslog = '' } }) => /^tls:/i.test(auditSyslog),
 };

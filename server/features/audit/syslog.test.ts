@@ -11,6 +11,7 @@ import * as assert from 'uvu/assert';
 import { skip } from '../../../core/testing/skip.ts';
 import { createLog, type Log } from '../../../io/log.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { hostTls } from '../../../io/pki/client-tls.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
@@ -172,8 +173,14 @@ test('over TLS, only a syslog that this host trusts gets anything', async () => 
     );
     const [listener, logged] = [new Listener(), [] as string[]];
     const port = await listener.open(0, issueToServer([`https://${HOST}`], ca, 30, Date.now()));
-    const syslog = new Syslog(`tls://${HOST}:${port}`, logTo(logged));
-    void syslog.take(numbered(1));
+    let connections = 0;
+    const tls = async () => {
+      connections++;
+      return hostTls();
+    };
+    const syslog = new Syslog(`tls://${HOST}:${port}`, logTo(logged), tls);
+    for (const line of [1, 2]) void syslog.take(numbered(line));
+    assert.is(connections, 1, 'lines must queue while the TLS options are pending');
     await until(
       () => logged.length > 0 || listener.got !== '',
       () => 'nothing happened',

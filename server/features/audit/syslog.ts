@@ -17,8 +17,8 @@ import { parseSyslogAddress, type SyslogAddress } from '../../../io/address.ts';
 import { CLIENT_CERTIFICATE_FIX, connectionError } from '../../../io/connection-error.ts';
 import type { Failure } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
-import { type ClientTls, hostTls } from '../../../io/pki/client-tls.ts';
-import { within } from '../../../io/timeout.ts';
+import { type ClientTls, type ClientTlsOptions, hostTls } from '../../../io/pki/client-tls.ts';
+import { unlessAborted, within } from '../../../io/timeout.ts';
 import type { AuditSink, PositionedLine } from './feed.ts';
 
 /** RFC 5424 §6.2.1: facility 13, "log audit", and severity 5, "notice". */
@@ -58,6 +58,8 @@ export class Syslog implements AuditSink {
   #error: string | undefined;
   #tries = 0;
   #pause: NodeJS.Timeout | undefined;
+  #isOpening = false;
+  #isClosed = false;
 
   /** `address`: the validated setting. `nowMs`: a monotonic clock. */
   constructor(
@@ -107,6 +109,7 @@ export class Syslog implements AuditSink {
     const endMs = performance.now() + CLOSE_MS;
     const isInProgress = (): boolean => this.#waiting.length > 0 && this.#pause === undefined;
     while (isInProgress() && performance.now() < endMs) await sleep(10);
+    this.#isClosed = true;
     clearTimeout(this.#pause);
     const stream = this.#stream;
     this.#stream = undefined;
@@ -125,8 +128,11 @@ export class Syslog implements AuditSink {
   #next(): void {
     const [line] = this.#waiting;
     if (line === undefined || this.#writeMonoMs !== undefined || this.#pause !== undefined) return;
-    this.#stream ??= this.#open();
     const stream = this.#stream;
+    if (stream === undefined) {
+      this.#open().catch((error: unknown) => this.#lose(connectionError(error)));
+      return;
+    }
     this.#writeMonoMs = this.#nowMs();
     stream.write(encodeFrame(this.#target, line), (error) => {
       // After an error the line stays queued, and a `close` event follows.
@@ -138,13 +144,19 @@ export class Syslog implements AuditSink {
     });
   }
 
-  #open(): Writable {
-    const stream = openStream(this.#target, this.#tls);
+  async #open(): Promise<void> {
+    if (this.#isOpening) return;
+    this.#isOpening = true;
+    const tls = this.#target.transport === 'tls' ? await this.#tls() : {};
+    this.#isOpening = false;
+    if (this.#isClosed) return;
+    const stream = openStream(this.#target, tls);
     onClose(stream, (reason) => {
       if (stream === this.#stream) this.#lose(reason);
     });
     this.#openedMonoMs = this.#nowMs();
-    return stream;
+    this.#stream = stream;
+    this.#next();
   }
 
   #lose(reason: string): void {
@@ -200,14 +212,15 @@ export class Syslog implements AuditSink {
  * Sends one message over a connection of its own. Syslog has no acknowledgments, so this resolves
  * once the connection has outlived the message for a while, and otherwise rejects with the reason.
  */
-export function sendOnce(
+export async function sendOnce(
   address: string,
   tls: ClientTls,
   text: string,
   signal: AbortSignal,
 ): Promise<void> {
   const target = parseSyslogAddress(address)!;
-  const stream = addAbortSignal(signal, openStream(target, tls));
+  const options = target.transport === 'tls' ? await unlessAborted(signal, tls()) : {};
+  const stream = addAbortSignal(signal, openStream(target, options));
   return new Promise<void>((resolve, reject) => {
     onClose(stream, (reason) => reject(new Error(reason)));
     stream.write(encodeFrame(target, { atMs: Date.now(), text }), (error) => {
@@ -242,7 +255,7 @@ export function encodeFrame(
   return transport === 'udp' ? message : `${Buffer.byteLength(message)} ${message}`;
 }
 
-function openStream(target: SyslogAddress, tls: ClientTls): Writable {
+function openStream(target: SyslogAddress, tls: ClientTlsOptions): Writable {
   switch (target.transport) {
     case 'tcp':
     case 'tls': {
@@ -250,7 +263,7 @@ function openStream(target: SyslogAddress, tls: ClientTls): Writable {
       const to = { host, port };
       // RFC 6066 §3: SNI must not be an IP address.
       const sni = isIP(host) === 0 && { servername: host };
-      const socket = transport === 'tcp' ? connect(to) : connectTls({ ...to, ...sni, ...tls() });
+      const socket = transport === 'tcp' ? connect(to) : connectTls({ ...to, ...sni, ...tls });
       socket.setKeepAlive(true, KEEP_ALIVE_MS);
       // No data is expected, but a close by the other end is only noticed when reading.
       return socket.resume().unref();

@@ -21,7 +21,7 @@ import type { Reader } from '../../../io/store/reader.ts';
 import { type Store, StoreError } from '../../../io/store/store.ts';
 import { recordsWhere } from '../../api/find.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
-import type { OperatorSide } from '../../node/engine.ts';
+import { type ChangeSource, QueryCache } from '../../node/query-cache.ts';
 import { scanRecords } from '../../node/scan-records.ts';
 import { openReader } from '../../node/store.ts';
 
@@ -56,19 +56,10 @@ export function filesUnder(ids: readonly string[], files: readonly CaFile[]): re
 
 /** Reads from a running node, but queries its database only after a change or a restart. */
 export class StoredCasCache {
-  #last: { store: OperatorSide['records']; changes: number; stored: StoredCas } | undefined;
+  readonly #cache = new QueryCache<StoredCas>([CA_FILE, CA_SUBORDINATE, ...RECORD_KINDS]);
 
-  async read(node: Pick<OperatorSide, 'records' | 'changeCount'>): Promise<StoredCas> {
-    const { records: store, changeCount } = node;
-    // Counted first, so that a commit during the read causes another read.
-    const changes = [CA_FILE, CA_SUBORDINATE, ...RECORD_KINDS].reduce(
-      (sum, { name }) => sum + changeCount(name),
-      0,
-    );
-    if (this.#last?.store !== store || this.#last.changes !== changes) {
-      this.#last = { store, changes, stored: await readStoredCas(store) };
-    }
-    return this.#last.stored;
+  read(node: ChangeSource): Promise<StoredCas> {
+    return this.#cache.read(node, {}, (previous) => previous ?? readStoredCas(node.records));
   }
 }
 

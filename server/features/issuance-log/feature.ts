@@ -12,4 +12,5 @@ export const issuanceLogFeature: Feature = {
   settings: async () => (await import('./settings.ts')).settings,
   routes: async () => (await import('./routes.ts')).LOG_ROUTES,
   pages: async () => (await import('./pages.ts')).LOG_PAGES,
+  usesOutboundTls: ({ mtc }) => mtc.enabled && mtc.cosigners.length > 0,
 };

@@ -10,4 +10,6 @@ export const notificationsFeature: Feature = {
   commands: NOTIFICATION_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
   routes: async () => (await import('./routes.ts')).NOTIFICATION_ROUTES,
+  usesOutboundTls: ({ notices: { smtpUrl, webhookUrl = '' } }) =>
+    smtpUrl !== undefined || /^https:/i.test(webhookUrl),
 };

@@ -7,4 +7,5 @@ export const oidcFeature: Feature = {
   checks: async () => (await import('./checks.ts')).OIDC_CHECKS,
   settings: async () => (await import('./settings.ts')).settings,
   singleSignOn: async () => (await import('./login.ts')).OIDC_LOGIN,
+  usesOutboundTls: ({ oidc }) => oidc !== undefined,
 };

@@ -15,7 +15,7 @@ export const RECALL_CHECK = check({
   isCostly: true,
   run: async ({ node, reader, nowMs }) => {
     if (node === 'stopped') return 'unknown';
-    if (reader === undefined || !(await mayHaveActiveRecall(reader, nowMs))) return [];
+    if (reader === undefined || !(await mayHaveActiveRecall(reader, node, nowMs))) return [];
     const { items } = await findRecalls(reader, nowMs);
     return items.flatMap((recall) => deadlineFinding(recall, nowMs) ?? []);
   },

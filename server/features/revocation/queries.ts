@@ -23,6 +23,7 @@ import {
 import type { Reader } from '../../../io/store/reader.ts';
 import { groupBy, loadRecords, oneOf } from '../../api/find.ts';
 import type { Infer } from '../../api/schema.ts';
+import { type ChangeSource, QueryCache } from '../../node/query-cache.ts';
 import { REPLACED, REVOKED, WAITING } from '../acme/queries/certificates.ts';
 import { resolveTerms } from '../acme/queries/patterns.ts';
 import { namesOf, queryHits } from '../acme/queries/renewals.ts';
@@ -49,6 +50,9 @@ const SAMPLES = 10;
 /** The result for a name with more certificates than this is kept for the following pages. */
 const CACHED_FROM = 10;
 const BEYOND = `${TERMS.recall.slice(0, -1)};`;
+
+/** The last page that the search for an active recall has read. */
+const LAST_PAGE = new QueryCache<RecalledPage>([CERTIFICATE]);
 
 /** All recalls, the newest first. */
 export async function findRecalls(
@@ -173,8 +177,16 @@ export async function recalledAfter(
 }
 
 /** False if no valid certificate is recalled. It does not read the history of past recalls. */
-export async function mayHaveActiveRecall(reader: Reader, nowMs: number): Promise<boolean> {
-  const { records, next } = await recalledAfter(reader, undefined, nowMs);
+export async function mayHaveActiveRecall(
+  reader: Reader,
+  node: ChangeSource,
+  nowMs: number,
+): Promise<boolean> {
+  const { records, next } = await LAST_PAGE.read(node, { nowMs }, (previous) => {
+    if (previous?.records.length !== 0) return recalledAfter(reader, undefined, nowMs);
+    // Time alone recalls no certificate, so the search continues after an empty page.
+    return previous.next ? recalledAfter(reader, previous.next, nowMs) : previous;
+  });
   // A page can be empty if it covered only recalls that have ended.
   return records.length > 0 || next !== undefined;
 }

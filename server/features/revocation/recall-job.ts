@@ -21,7 +21,7 @@ const MIN_PAUSE_MS = 50;
 export function recallTask(reader: Reader, aheadMs = 0): ClusterTask {
   return {
     what: 'process recalled certificates',
-    isWanted: () => mayHaveActiveRecall(reader, Date.now()),
+    isWanted: (node) => mayHaveActiveRecall(reader, node, Date.now()),
     run: (node) => goThrough(node, reader, aheadMs),
   };
 }

@@ -5,12 +5,14 @@ import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { createMetrics } from '../../../../io/metrics.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import type { CheckContext } from '../../../health/check.ts';
+import { runChecks } from '../../../testing/checks.ts';
 import { countCertificates } from '../queries/certificate-total.ts';
 import { findCertificates } from '../queries/certificates.ts';
 import { countAll } from '../queries/statistics.ts';
 import {
   certificateOf,
   counting,
+  type Database,
   HOUR,
   NOW,
   onEachDatabase,
@@ -21,11 +23,14 @@ import { CERTIFICATE_CHECK } from './certificates.ts';
 const OVERDUE = { from: -23, to: 1 };
 const EXPIRED = { from: -25, to: -1 };
 
+/** The first run on a new node. */
 async function run(reader: Reader | undefined, hours = 0, metrics = createMetrics()) {
-  const context = { nowMs: NOW + hours * HOUR, node: {}, reader, metrics } as CheckContext;
-  const findings = await CERTIFICATE_CHECK.run(context, []);
-  assert.ok(findings !== 'unknown');
-  return findings;
+  const node = { records: {}, changeCount: () => 0 };
+  return runChecks([CERTIFICATE_CHECK], { nowMs: NOW + hours * HOUR, node, reader, metrics });
+}
+
+function runAgain({ reader, node }: Database, hours: number) {
+  return runChecks([CERTIFICATE_CHECK], { nowMs: NOW + hours * HOUR, node, reader });
 }
 
 async function codesAt(reader: Reader, hours: number): Promise<string> {
@@ -179,5 +184,61 @@ onEachDatabase('certificate check', {
     assert.is(message, '60 certificates expired unrenewed in the last 7 days');
     assert.is(details![0], '2027-01-31  host7  (000008)');
     assert.equal(details!.slice(50), ['and 10 more']);
+  },
+
+  'an idle node reads only the certificates that time has affected': async (database) => {
+    const overdue = Array.from({ length: 200 }, (_, at) => ({
+      names: [`h${at}`],
+      from: -2000,
+      to: at + 1,
+    }));
+    await database.write(...certificates(...overdue));
+    await runAgain(database, 0);
+    const reader = counting(database.reader);
+    assert.match((await runAgain({ ...database, reader }, 0.5))[0]!.message, /^200 /);
+    assert.is(reader.count, 0);
+    assert.match((await runAgain({ ...database, reader }, 1))[0]!.message, /^199 /);
+    assert.ok(reader.count < 10, `one expiry must not take ${reader.count} rows`);
+  },
+
+  'later runs agree with a new search, as time passes or goes back': async (database) => {
+    await database.write(
+      starOrder('star', 30),
+      ...certificates(
+        { names: ['short'], from: 0, to: 24 },
+        { names: ['distant'], from: -8000, to: 350 },
+        { names: ['star'], renewalOf: 'star', ...OVERDUE },
+        { names: ['outlives its renewal'], from: -2000, to: 100 },
+        { names: ['outlives its renewal', 'other'], from: -1, to: 11 },
+        { names: ['revoked renewal'], from: -50, to: 5 },
+        { names: ['revoked renewal'], from: -1, to: 60, isRevoked: true },
+      ),
+    );
+    const steps = [0, 1, 5, 9, 11, 13, 14, 20, 24, 29, 30, 100, 179, 350, 518];
+    for (const hours of [...steps, 0, 200, 0, 400, 0, 900]) {
+      assert.equal(
+        await runAgain(database, hours),
+        await run(database.reader, hours),
+        `${hours} h`,
+      );
+    }
+  },
+
+  'a renewal, a deactivation or a canceled order shows at the next run': async (database) => {
+    const resolutions = [
+      certificateOf(2, { names: ['a'], from: 0, to: 24 }),
+      recordOf('account', 'ann', { status: 'deactivated' }),
+      starOrder('star', 99, { canceled: { at: 'stamp', value: { atMs: NOW } } }),
+    ];
+    for (const resolution of resolutions) {
+      await database.clear();
+      await database.write(
+        starOrder('star', 99),
+        certificateOf(1, { names: ['a'], renewalOf: 'star', ...OVERDUE }),
+      );
+      assert.is((await runAgain(database, 0)).length, 1);
+      await database.write(resolution);
+      assert.equal(await runAgain(database, 0), []);
+    }
   },
 }).run();

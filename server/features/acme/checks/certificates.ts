@@ -2,16 +2,25 @@
 // Invariant: a finding's command and page list exactly the certificates that it counts.
 
 import { compareText } from '../../../../core/crdt/canonical.ts';
+import { ACCOUNT, CERTIFICATE, ORDER } from '../../../../core/features/acme/records/kinds.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, truncateList } from '../../../../io/printable.ts';
 import { check, type Finding } from '../../../health/check.ts';
+import { QueryCache } from '../../../node/query-cache.ts';
 import { type Named, shownNames } from '../queries/names.ts';
 import { MISSED_DAYS, type RenewalState } from '../queries/states.ts';
-import { findUnrenewed, needingRenewal, type Unrenewed } from '../queries/unrenewed.ts';
+import {
+  needingRenewal,
+  scanUnrenewed,
+  type Unrenewed,
+  type UnrenewedScan,
+} from '../queries/unrenewed.ts';
 
 const HOUR_MS = 3_600_000;
 const MAX_LISTED = 50;
 const MAX_NAMES = 3;
+
+const SCAN = new QueryCache<UnrenewedScan>([CERTIFICATE, ACCOUNT, ORDER]);
 
 export const CERTIFICATE_CHECK = check({
   finds: {
@@ -30,7 +39,9 @@ export const CERTIFICATE_CHECK = check({
   run: async ({ node, reader, metrics, nowMs }) => {
     if (node === 'stopped') return 'unknown';
     if (reader === undefined) return [];
-    const found = await findUnrenewed(reader, nowMs);
+    const { found } = await SCAN.read(node, { nowMs }, (previous) =>
+      scanUnrenewed(reader, nowMs, previous),
+    );
     // Unlike the finding, the gauge includes the certificates that need no renewal.
     const gauge = found.filter(({ renewal }) => renewal === 'overdue').length;
     metrics.set('akamu_certificates_renewal_overdue', gauge);
@@ -75,8 +86,10 @@ function describe(found: readonly Unrenewed[], state: RenewalState, nowMs: numbe
   const sorted = found.toSorted(
     (a, b) => distanceMs(a) - distanceMs(b) || compareText(a.serial, b.serial),
   );
+  const lines = sorted.slice(0, MAX_LISTED).map(certificateLine);
+  const omitted = sorted.length - lines.length;
   return {
-    details: truncateList(sorted.map(certificateLine), MAX_LISTED),
+    details: omitted > 0 ? [...lines, `and ${omitted} more`] : lines,
     fix: 'renew each one, or revoke it if its host is retired. List them',
     command: `akamu cert list --renewal ${state}`,
     page: `/certificates?renewal=${state}${state === 'overdue' ? '&soonest=true' : ''}`,

@@ -10,7 +10,9 @@ import { OID } from '../../../../io/pki/x509/oids.ts';
 import type { CheckContext, Finding } from '../../../health/check.ts';
 import {
   certificateOf,
+  counting,
   type Database,
+  HOUR,
   NOW,
   onEachDatabase,
   type Sample,
@@ -39,18 +41,17 @@ function imposing(name: string): Partial<Policy> {
   return { rules: { profile: name, excluded: {}, bindings: new Map(), accounts: new Map() } };
 }
 
-async function run({ reader, store }: Database, changes: Partial<Policy> = {}) {
+async function run({ reader, node }: Database, changes: Partial<Policy> = {}, nowMs = NOW) {
   const policy = { ...POLICY, ...changes };
   const limits = { allowsPurpose: () => true };
   const cas = policy.cas.map(
     ({ id }) => [id, { id, limits, successors: [], formerIds: [] }] as const,
   );
-  const node = { records: store };
   const context = {
     reader,
     node,
     engine: {},
-    nowMs: NOW,
+    nowMs,
     authorities: new Map(cas),
     policy: () => policy,
   };
@@ -107,5 +108,14 @@ onEachDatabase('open client certificates', {
       const [finding] = await run(database, { cas: [CA, { ...retired, ...change }] });
       assert.is(finding!.ca, 'vpn');
     }
+  },
+
+  'an idle node keeps its example until that expires': async (database) => {
+    await database.write(person(1));
+    const findings = await run(database);
+    const reader = counting(database.reader);
+    assert.equal(await run({ ...database, reader }, {}, NOW + HOUR), findings);
+    assert.is(reader.count, 1, 'it must read only the list of keys');
+    assert.equal(await run(database, {}, NOW + 9 * HOUR), []);
   },
 }).run();

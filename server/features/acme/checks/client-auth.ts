@@ -17,12 +17,13 @@ import type { Reader } from '../../../../io/store/reader.ts';
 import { findDistinctTerms } from '../../../../io/store/sql/distinct-terms.ts';
 import { loadRecords } from '../../../api/find.ts';
 import { check, type Finding } from '../../../health/check.ts';
+import { QueryCache } from '../../../node/query-cache.ts';
 import { type Authorities, findAuthority } from '../../ca/issuers.ts';
 import { REVOKED } from '../queries/certificates.ts';
 import { holderIndex } from '../queries/holder-index.ts';
 import { termPattern } from '../queries/patterns.ts';
 import { namedAs } from '../queries/renewals.ts';
-import { hasUntrustedChain } from '../queries/untrusted.ts';
+import { brokenIssuers, hasUntrustedChain } from '../queries/untrusted.ts';
 import { certificateLine } from './certificates.ts';
 
 declare module '../../../health/check.ts' {
@@ -38,11 +39,20 @@ interface Opening {
   readonly profile?: string;
 }
 
+/** A valid client certificate. */
+interface Example {
+  readonly line: string;
+  readonly notAfterMs: number;
+}
+
 const CLIENT_PURPOSES: readonly string[] = [OID.clientAuth, OID.anyExtendedKeyUsage];
 /** Far more than the CAs of a cluster ever have. */
 const MAX_KEYS = 1_000;
 /** If this many certificates of a key are untrusted, so are those that expire before them. */
 const MAX_EXAMINED = 1_000;
+
+/** By search term. A search has to skip every revoked certificate that expires later. */
+const EXAMPLES = new QueryCache<Map<string, Example | undefined>>([CERTIFICATE]);
 
 export const CLIENT_AUTH_CHECK = check({
   finds: {
@@ -63,6 +73,8 @@ export const CLIENT_AUTH_CHECK = check({
     const openings = openingsOf(policy, authorities);
     if (openings.length === 0) return [];
     const findings = new Map<string, Finding<'client-auth-open'>>();
+    const inputs = { nowMs, key: brokenIssuers(policy.issuers ?? [], nowMs) };
+    const examples = await EXAMPLES.read(node, inputs, (previous) => previous ?? new Map());
     const terms = await findDistinctTerms(reader, termPattern(TERMS.client, '*'), MAX_KEYS);
     for (const term of terms.toSorted()) {
       const key = term.slice(TERMS.client.length);
@@ -70,8 +82,11 @@ export const CLIENT_AUTH_CHECK = check({
       const ca = caById(policy, key) ?? caById(policy, key.split('.', 1)[0]!);
       if (ca === undefined || findings.has(configuredId(ca))) continue;
       const open = openings.filter((opening) => isTrustedAlike(opening.ca, ca));
-      const example = open.length > 0 && (await findExample(reader, term, policy, nowMs));
-      if (example) findings.set(configuredId(ca), findingOf(configuredId(ca), open, example));
+      if (open.length === 0) continue;
+      if (!examples.has(term)) examples.set(term, await findExample(reader, term, policy, nowMs));
+      const example = examples.get(term);
+      if (example === undefined || example.notAfterMs <= nowMs) continue;
+      findings.set(configuredId(ca), findingOf(configuredId(ca), open, example.line));
     }
     return [...findings.values()];
   },
@@ -107,7 +122,7 @@ async function findExample(
   term: string,
   { issuers = [] }: Policy,
   nowMs: number,
-): Promise<string | undefined> {
+): Promise<Example | undefined> {
   const untrusted = hasUntrustedChain(reader, issuers, nowMs);
   const sql = `SELECT t.id FROM (SELECT t.at_ms, t.id FROM search_terms t
       WHERE t.term = ? AND t.at_ms > ? AND NOT ${REVOKED}
@@ -118,7 +133,8 @@ async function findExample(
   const [record] = (await loadRecords(reader, CERTIFICATE.name, serials)).values();
   if (record === undefined) return undefined;
   const { notAfterMs } = certificateSpec(record);
-  return certificateLine({ ...namedAs(record), notAfterMs, serial: record.id });
+  const line = certificateLine({ ...namedAs(record), notAfterMs, serial: record.id });
+  return { line, notAfterMs };
 }
 
 function findingOf(

@@ -4,12 +4,14 @@ import * as assert from 'uvu/assert';
 import { timestampBound } from '../../../../core/crdt/hlc.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
-import type { CheckContext } from '../../../health/check.ts';
+import { runChecks } from '../../../testing/checks.ts';
 import { findCertificates } from '../queries/certificates.ts';
 import { CERTIFICATE_STATES } from '../queries/states.ts';
 import { countAll } from '../queries/statistics.ts';
 import {
   certificateOf,
+  counting,
+  type Database,
   HOUR,
   NOW,
   onEachDatabase,
@@ -33,6 +35,12 @@ function issued(seq: number, name: string, from: number, more: Partial<Sample> =
   const record = certificateOf(seq, { names: [name], from, to: 100 - seq, ...more });
   const made = { at: `${timestampBound(NOW + from * HOUR)}-n`, value: certificateSpec(record) };
   return { ...record, fields: { ...record.fields, made } };
+}
+
+function findingsAt({ reader, node }: Database, hours: number) {
+  const history = { issuers: issuers.map((each) => ({ ...each, formerIds: [] })) };
+  const authorities = new Map([['default', { history }]]);
+  return runChecks([UNTRUSTED_CHECK], { nowMs: NOW + hours * HOUR, node, reader, authorities });
 }
 
 onEachDatabase('untrusted certificates', {
@@ -91,17 +99,28 @@ onEachDatabase('untrusted certificates', {
     assert.equal([ending, notRenewed, due, overdue], [1, 1, 1, 1]);
   },
 
-  'the finding lasts until the host has renewed': async ({ reader, write }) => {
-    const authorities = new Map([
-      ['default', { history: { issuers: issuers.map((each) => ({ ...each, formerIds: [] })) } }],
-    ]);
-    const context = { nowMs: NOW, node: {}, reader, authorities } as unknown as CheckContext;
+  'the finding lasts until the host has renewed': async (database) => {
+    const { write } = database;
     await write(issued(1, 'a', -9), issued(2, 'own', -9, { account: 'server' }));
-    const findings = await UNTRUSTED_CHECK.run(context, []);
-    assert.ok(findings !== 'unknown');
+    const findings = await findingsAt(database, 0);
     assert.is(findings[0]?.code, 'certificates-untrusted');
     assert.match(findings[0]!.message, '1 unrenewed certificate');
     await write(issued(3, 'a', -1, { ca: 'default.2' }));
-    assert.equal(await UNTRUSTED_CHECK.run(context, []), []);
+    assert.equal(await findingsAt(database, 0), []);
+    assert.is(
+      (await findingsAt(database, 1)).length,
+      1,
+      'the second chain must count once it expires',
+    );
+  },
+
+  'an idle node counts again only when one of them or its renewal expires': async (database) => {
+    await database.write(issued(1, 'a', -9, { to: 5 }), issued(2, 'a', -1, { ca: 'new', to: 3 }));
+    assert.equal(await findingsAt(database, 1), []);
+    const reader = counting(database.reader);
+    assert.equal(await findingsAt({ ...database, reader }, 2), []);
+    assert.is(reader.count, 0);
+    assert.is((await findingsAt(database, 3)).length, 1);
+    assert.equal(await findingsAt(database, 5), []);
   },
 }).run();

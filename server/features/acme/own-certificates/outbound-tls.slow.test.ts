@@ -25,7 +25,7 @@ import { verifyCopy } from '../../audit/testing/copy.ts';
 import type { OpenedCa } from '../../ca/authority/ca.ts';
 import { openCa } from '../../ca/authority/testing/open-ca.ts';
 import { MailServer } from '../validate/testing/mail-server.ts';
-import { type OutboundOptions, OutboundTls } from './outbound-tls.ts';
+import { type OutboundOptions, OutboundTls, type Revocations } from './outbound-tls.ts';
 import { issueToServer } from './own-certificate.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
@@ -94,14 +94,20 @@ function outboundOf(settings: string, changes: Partial<OutboundOptions> = {}): O
     issuing: () => ca,
     issued: () => {},
     isRevoked: async () => false,
-    revokedSerials: async () => new Map(),
+    revocations: revokedBy(),
     log: { error: () => {} } as unknown as Log,
     ...changes,
   });
 }
 
-function revokedBy(issuer: string): Map<string, string[]> {
-  return new Map([[new X509Certificate(identity.cert).serialNumber.toLowerCase(), [issuer]]]);
+/** These issuers have revoked the webhook's certificate. */
+function revokedBy(...issuers: readonly string[]): Revocations {
+  const serial = new X509Certificate(identity.cert).serialNumber.toLowerCase();
+  return {
+    load: async () => {},
+    refresh: () => {},
+    issuersOf: (each) => (each === serial ? issuers : []),
+  };
 }
 
 test.before(async () => {
@@ -142,21 +148,15 @@ test('a server under a revoked intermediate is rejected, unless it is a peer', a
   assert.match(await call(outbound, 'peers'), /^localhost /);
 });
 
-test('a revoked server is rejected, also during a database outage, unless it is a peer', async () => {
-  const lists = [revokedBy('default')];
-  const revokedSerials = async () => lists.pop() ?? Promise.reject(new Error('unavailable'));
-  const outbound = outboundOf('', { revokedSerials });
-  for (const database of ['available', 'unavailable']) {
-    await outbound.loadRevocations();
-    assert.match(await call(outbound, 'cosigners'), /certificate \w+ was revoked/, database);
-  }
+test('a revoked server is rejected, unless it is a peer', async () => {
+  const outbound = outboundOf('', { revocations: revokedBy('default') });
+  assert.match(await call(outbound, 'cosigners'), /certificate \w+ was revoked/);
   assert.match(await call(outbound, 'peers'), /^localhost /);
 });
 
 test("another CA's revocation of the same serial number does not count", async () => {
   const authorities = new Map([['default', ca]]);
-  const outbound = outboundOf('', { authorities, revokedSerials: async () => revokedBy('other') });
-  await outbound.loadRevocations();
+  const outbound = outboundOf('', { authorities, revocations: revokedBy('other') });
   assert.match(await call(outbound, 'cosigners'), 'was revoked', 'it may be a former ID');
   authorities.set('other', { ...open('other'), id: 'other' });
   assert.match(await call(outbound, 'cosigners'), /^localhost /);

@@ -49,6 +49,16 @@ declare module '../../../health/check.ts' {
   }
 }
 
+/** The serial numbers that this node's CAs have revoked. */
+export interface Revocations {
+  /** Resolves once the list is current, or has failed to load. */
+  load(): Promise<void>;
+  /** Retries a failed load and drops expired entries, unless the list was never needed. */
+  refresh(): void;
+  /** The issuers that have revoked a serial number. Undefined while the list is incomplete. */
+  issuersOf(serial: string): readonly string[] | undefined;
+}
+
 export interface OutboundOptions {
   readonly config: Config;
   readonly authorities: ReadonlyMap<string, OpenedCa>;
@@ -57,12 +67,11 @@ export interface OutboundOptions {
   readonly issued: (own: OwnCertificate) => void;
   readonly isRevoked: Withdrawn;
   readonly isClockWrong?: () => boolean;
-  /** The serial numbers of all revoked certificates that have not expired, with their issuers. */
-  readonly revokedSerials: () => Promise<ReadonlyMap<string, readonly string[]>>;
+  readonly revocations: Revocations;
   readonly log: Log;
 }
 
-/** How often revocations and the client certificate are checked, and the pause after a failed renewal. */
+/** How often the client certificate is checked, and a failed renewal or load is retried. */
 const CHECK_MS = 60_000;
 
 export class OutboundTls {
@@ -73,8 +82,6 @@ export class OutboundTls {
   readonly #timer: NodeJS.Timeout;
   #identity: TlsIdentity | undefined;
   #revoked: TlsIdentity | undefined;
-  /** Kept in memory, because a handshake cannot wait for the database. */
-  #revokedSerials: ReadonlyMap<string, readonly string[]> = new Map();
   #failedMs = 0;
   #failure: Failure | undefined;
 
@@ -91,7 +98,7 @@ export class OutboundTls {
       this.#source = identitySource({ ...config, tls }, issuing, issued, isClockWrong);
     }
     this.#timer = setInterval(() => {
-      void this.loadRevocations();
+      options.revocations.refresh();
       // A connection can outlast its certificate, which would then be reported as not renewed.
       if (this.#identity || this.#failure) this.#currentIdentity();
     }, CHECK_MS).unref();
@@ -103,14 +110,17 @@ export class OutboundTls {
 
   to(destination: Destination): ClientTls {
     const isPresented = this.#options.config.outbound.clientCertFor.includes(destination);
-    return () => {
+    // Gossip authenticates peers by itself, and must bring them the key that replaces a revoked one.
+    const isPeer = destination === 'peers';
+    return async () => {
+      if (!isPeer) await this.#options.revocations.load();
       const identity = isPresented ? this.#currentIdentity() : undefined;
-      // Gossip authenticates peers by itself, and must bring them the key that replaces a revoked one.
-      const cas = destination === 'peers' ? [] : [...this.#options.authorities.values()];
+      const cas = isPeer ? [] : [...this.#options.authorities.values()];
       const secureContext =
         this.#contexts.get(destination) ??
         trustingContext(tlsDistrust(revokedIssuers(cas)) + this.#ownTrust(), identity);
       this.#contexts.set(destination, secureContext);
+      if (isPeer) return { secureContext };
       return {
         secureContext,
         checkServerIdentity: (host, leaf) =>
@@ -119,16 +129,10 @@ export class OutboundTls {
     };
   }
 
-  /** Keeps the last list while the database is unavailable, so that alerts about it still go out. */
-  async loadRevocations(): Promise<void> {
-    this.#revokedSerials = await this.#options.revokedSerials().catch(() => this.#revokedSerials);
-  }
-
-  /** Makes new connections reread the system trust store, the node's CAs and their revocations. */
+  /** Makes new connections reread the system trust store and the node's CAs. */
   reload(): void {
     this.#contexts.clear();
     this.#failedMs = 0;
-    void this.loadRevocations();
   }
 
   close(): void {
@@ -138,7 +142,10 @@ export class OutboundTls {
   #checkLeaf({ raw }: PeerCertificate, cas: readonly OpenedCa[]): Error | undefined {
     const leaf = new X509Certificate(raw);
     const serial = leaf.serialNumber.toLowerCase();
-    const issuers = this.#revokedSerials.get(serial) ?? [];
+    const issuers = this.#options.revocations.issuersOf(serial);
+    if (issuers === undefined) {
+      return new Error("cannot check the certificate for revocation; check this node's database");
+    }
     if (!isRevokedBy(issuers, leaf, cas) || !isOwnLeaf(leaf, cas)) return undefined;
     return new Error(`certificate ${serial} was revoked; renew the server's certificate`);
   }

@@ -16,7 +16,14 @@ import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
 import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import { groupBy, paddedChunks, placeholders, type Sql } from '../../../api/find.ts';
+import {
+  groupBy,
+  LONG_LIST,
+  loadRecords,
+  paddedChunks,
+  placeholders,
+  type Sql,
+} from '../../../api/find.ts';
 import type { Named } from './names.ts';
 
 /** A row of `search_terms` for a certificate; `atMs` is its expiry. */
@@ -129,6 +136,30 @@ export class Renewals {
     };
     return hits.toSorted((a, b) => b.atMs - a.atMs).filter(isRenewed);
   }
+}
+
+/**
+ * The serial numbers of the certificates that have expired since `sinceMs`, and of the unexpired ones
+ * that share a name with those. Time alone cannot change whether any other counts as renewed.
+ * Undefined if so many have expired that the caller should search again.
+ */
+export async function affectedByExpiries(
+  reader: Reader,
+  sinceMs: number,
+  nowMs: number,
+): Promise<ReadonlySet<string> | undefined> {
+  const sql = `SELECT id FROM search_terms WHERE term = ? AND at_ms > ? AND at_ms <= ?
+    LIMIT ${LONG_LIST + 1}`;
+  const expired = (await reader.rows(sql, [TERMS.ends, sinceMs, nowMs])).map(([id]) => String(id));
+  if (expired.length > LONG_LIST) return undefined;
+  const records = await loadRecords(reader, 'certificate', expired);
+  const names = new Set([...records.values()].flatMap(nameHits).map(({ term }) => term));
+  const affected = new Set(expired);
+  for (const terms of paddedChunks([...names])) {
+    const hits = await queryHits(reader, allOfNames(terms), [...terms, nowMs]);
+    for (const { id } of hits) affected.add(id);
+  }
+  return affected;
 }
 
 export function namesOf(record: StoredRecord): readonly string[] {

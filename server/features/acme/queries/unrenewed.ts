@@ -15,7 +15,7 @@ import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { LONG_LIST, loadRecords, type Position } from '../../../api/find.ts';
 import type { Named } from './names.ts';
-import { DIALECTS, namedAs, nameHits, Renewals } from './renewals.ts';
+import { affectedByExpiries, DIALECTS, namedAs, nameHits, Renewals } from './renewals.ts';
 import { MISSED_DAYS, type RenewalState } from './states.ts';
 
 export interface Unrenewed extends Named {
@@ -28,7 +28,26 @@ export interface Unrenewed extends Named {
   readonly sinceMs: number;
   /** False if no client or operator is expected to renew it. */
   readonly needsRenewal: boolean;
+  /** When its STAR order ends. Infinity if it has none. */
+  readonly orderEndMs: number;
 }
+
+/** A certificate that will be overdue from `overdueMs` on, unless it has been renewed. */
+interface Candidate {
+  readonly serial: string;
+  readonly overdueMs: number;
+  readonly notAfterMs: number;
+}
+
+/** The result of a search, and what it takes to bring that up to date. */
+export interface UnrenewedScan {
+  readonly asOfMs: number;
+  readonly found: readonly Unrenewed[];
+  /** Those that had not expired by `asOfMs`. */
+  readonly candidates: readonly Candidate[];
+}
+
+const NO_SCAN: UnrenewedScan = { asOfMs: -Infinity, found: [], candidates: [] };
 
 /** Clients renew in the last third of a lifetime, so one that has not by the last sixth is broken. */
 const LIFETIME_DIVISOR = 6;
@@ -37,7 +56,39 @@ const MAX_OVERDUE_MS = 14 * DAY_MS;
 const SCAN_BATCH = 2_000;
 
 export async function findUnrenewed(reader: Reader, nowMs: number): Promise<readonly Unrenewed[]> {
-  return unrenewedAmong(reader, await findCandidates(reader, 'missed', nowMs), nowMs);
+  return (await scanUnrenewed(reader, nowMs)).found;
+}
+
+/**
+ * Pass `previous` if no certificate, account or order has changed since. Then it reads only the
+ * certificates that the time in between has affected.
+ */
+export async function scanUnrenewed(
+  reader: Reader,
+  nowMs: number,
+  previous?: UnrenewedScan,
+): Promise<UnrenewedScan> {
+  const affected = previous && (await affectedByExpiries(reader, previous.asOfMs, nowMs));
+  const known = previous && affected ? previous : NO_SCAN;
+  const hasJustPassed = (atMs: number): boolean => known.asOfMs < atMs && atMs <= nowMs;
+  const { afterMs } = expiryRange('missed', nowMs);
+  const scannedToMs = Math.max(afterMs, known.asOfMs + MAX_OVERDUE_MS);
+  const candidates = (await findCandidates(reader, scannedToMs, nowMs)).concat(known.candidates);
+  const changed = [
+    ...candidates.filter(({ serial, overdueMs }) => {
+      return hasJustPassed(overdueMs) || (overdueMs <= nowMs && affected?.has(serial));
+    }),
+    ...known.found.filter(({ orderEndMs }) => hasJustPassed(orderEndMs)),
+  ];
+  const serials = new Set(changed.map(({ serial }) => serial));
+  const found = known.found
+    .filter(({ serial }) => !serials.has(serial))
+    .concat(await unrenewedAmong(reader, [...serials], nowMs));
+  return {
+    asOfMs: nowMs,
+    found: found.filter(({ notAfterMs }) => notAfterMs > afterMs),
+    candidates: candidates.filter(({ notAfterMs }) => notAfterMs > nowMs),
+  };
 }
 
 /** The certificates in one state that need an operator's attention. */
@@ -62,9 +113,12 @@ export async function renewalFilter(
   nowMs: number,
   cas: readonly string[] | undefined,
 ) {
-  const candidates = new Set(await findCandidates(reader, state, nowMs, cas));
+  const candidates = await findCandidates(reader, expiryRange(state, nowMs).afterMs, nowMs, cas);
+  const due = new Set(
+    candidates.filter(({ overdueMs }) => overdueMs <= nowMs).map(({ serial }) => serial),
+  );
   return async <T extends Position>(batch: readonly T[]): Promise<readonly T[]> => {
-    const serials = batch.map(({ id }) => id).filter((id) => candidates.has(id));
+    const serials = batch.map(({ id }) => id).filter((id) => due.has(id));
     const found = await unrenewedAmong(reader, serials, nowMs, cas);
     const kept = new Set(needingRenewal(found, state).map(({ serial }) => serial));
     return batch.filter(({ id }) => kept.has(id));
@@ -77,22 +131,21 @@ function overdueFromMs(notBeforeMs: number, notAfterMs: number): number {
 }
 
 /**
- * The serial numbers of the unrevoked certificates that should have been renewed by now, going back to
- * those in the state `oldest`. Most short-lived ones have a successor with the same account and names,
- * and are ruled out here without loading their records.
+ * The unrevoked certificates that expire after `afterMs`, and soon enough that they may be overdue.
+ * Most short-lived ones have a successor with the same account and names, and are ruled out here
+ * without loading their records.
  */
 async function findCandidates(
   reader: Reader,
-  oldest: RenewalState,
+  afterMs: number,
   nowMs: number,
   cas?: readonly string[],
-): Promise<readonly string[]> {
-  const { afterMs } = expiryRange(oldest, nowMs);
+): Promise<readonly Candidate[]> {
   const sql = `SELECT id, expires_ms, ${DIALECTS[reader.dialect].notBeforeMs}, owner, name
     FROM records WHERE kind = 'certificate' AND state <> 'revoked' AND expires_ms > ?
       AND expires_ms <= ? AND (expires_ms < ? OR id < ?)
     ORDER BY expires_ms DESC, id DESC LIMIT ${SCAN_BATCH}`;
-  const serials: string[] = [];
+  const candidates: Candidate[] = [];
   const latest = new Map<string, { readonly notBeforeMs: number; readonly notAfterMs: number }>();
   let cursor: Position = { atMs: nowMs + MAX_OVERDUE_MS + 1, id: '' };
   for (;;) {
@@ -108,9 +161,10 @@ async function findCandidates(
       if (next && next.notBeforeMs > notBeforeMs && next.notAfterMs > notAfterMs) continue;
       // These rows do not show whether a successor belongs to one of `cas`.
       if (cas === undefined) latest.set(key, { notBeforeMs, notAfterMs });
-      if (overdueFromMs(notBeforeMs, notAfterMs) <= nowMs) serials.push(cursor.id);
+      const overdueMs = overdueFromMs(notBeforeMs, notAfterMs);
+      candidates.push({ serial: cursor.id, overdueMs, notAfterMs });
     }
-    if (rows.length < SCAN_BATCH) return serials;
+    if (rows.length < SCAN_BATCH) return candidates;
   }
 }
 
@@ -149,8 +203,8 @@ async function classify(
   return records.map((record) => {
     const { account, ca, renewalOf, notBeforeMs, notAfterMs } = certificateSpec(record);
     const isExpired = notAfterMs <= nowMs;
-    const isLastOfOrder =
-      renewalOf !== undefined && endsBy(orders.get(renewalOf), Math.max(nowMs, notAfterMs));
+    const orderEndMs = renewalOf === undefined ? Infinity : endMsOf(orders.get(renewalOf));
+    const isLastOfOrder = orderEndMs <= Math.max(nowMs, notAfterMs);
     return {
       serial: record.id,
       ...namedAs(record),
@@ -161,6 +215,7 @@ async function classify(
       sinceMs: isExpired ? notAfterMs : overdueFromMs(notBeforeMs, notAfterMs),
       // Akamu renews its own certificates, and leaves one behind when a node or a name is removed.
       needsRenewal: account !== SERVER && !isClosed(accounts.get(account)) && !isLastOfOrder,
+      orderEndMs,
     };
   });
 }
@@ -170,8 +225,8 @@ function isClosed(account: StoredRecord | undefined): boolean {
   return account !== undefined && ACCOUNT.read(account, 'status') !== 'valid';
 }
 
-/** Whether a STAR order is over by `atMs`. Its record is deleted some time after it ends. */
-function endsBy(order: StoredRecord | undefined, atMs: number): boolean {
-  if (order === undefined || canceledMsOf(order) !== undefined) return true;
-  return (orderSpec(order).autoRenewal?.endMs ?? 0) <= atMs;
+/** When a STAR order ends, or 0 if it is over. Its record is deleted some time after it ends. */
+function endMsOf(order: StoredRecord | undefined): number {
+  if (order === undefined || canceledMsOf(order) !== undefined) return 0;
+  return orderSpec(order).autoRenewal?.endMs ?? 0;
 }

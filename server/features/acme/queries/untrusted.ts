@@ -29,6 +29,14 @@ const FIELDS = {
 
 const NEVER: Sql = { sql: '(1 = 0)', values: [] };
 
+/** The issuers with a chain that no longer verifies, each with only the periods of such chains. */
+export function brokenIssuers(issuers: Issuers, nowMs: number): Issuers {
+  return issuers.flatMap(({ id, untrusted }) => {
+    const broken = untrusted.filter((period) => isBroken(period, nowMs));
+    return broken.length > 0 ? { id, untrusted: broken } : [];
+  });
+}
+
 /** The condition that the certificate with the serial number `t.id` has an untrusted chain. */
 export function hasUntrustedChain(reader: Reader, issuers: Issuers, nowMs: number): Sql {
   const untrusted = inPeriods(reader, issuers, nowMs);
@@ -57,9 +65,8 @@ export async function countUntrusted(
 
 function inPeriods({ dialect }: Reader, issuers: Issuers, nowMs: number): Sql {
   const { ca, issued } = FIELDS[dialect];
-  const periods = issuers.flatMap(({ id, untrusted }) => {
-    const broken = untrusted.filter((period) => isBroken(period, nowMs));
-    return broken.map(({ fromMs, untilMs = MAX_TIMESTAMP_MS }) => {
+  const periods = brokenIssuers(issuers, nowMs).flatMap(({ id, untrusted }) => {
+    return untrusted.map(({ fromMs, untilMs = MAX_TIMESTAMP_MS }) => {
       return [id, fromMs, untilMs, timestampBound(fromMs), timestampBound(untilMs)];
     });
   });

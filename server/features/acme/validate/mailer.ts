@@ -61,7 +61,7 @@ export async function sendMail(
     greetingTimeout: TIMEOUT_MS,
     socketTimeout: TIMEOUT_MS,
     requireTLS: isStartTls && url.username !== '' && !isLocal,
-    tls: { ...server.tls(), rejectUnauthorized: !isLocal },
+    tls: { ...(await server.tls()), rejectUnauthorized: !isLocal },
     disableFileAccess: true,
     disableUrlAccess: true,
   });

@@ -1,17 +1,19 @@
 // Reports the imported certificates that no CRL covers, until one does or an administrator vouches.
 
+import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { IMPORT_EVIDENCE } from '../../../../core/features/revocation/evidence.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import { type Position, parseCursor } from '../../../api/find.ts';
 import { check } from '../../../health/check.ts';
-import type { Authorities } from '../../ca/issuers.ts';
+import { QueryCache } from '../../../node/query-cache.ts';
+import { brokenIssuers } from '../../acme/queries/untrusted.ts';
+import { type Authorities, issuerStandings } from '../../ca/issuers.ts';
 import { addCoverage, type IssuerCoverage, uncoveredText } from './coverage-counts.ts';
 import { knownIssuers } from './issuers.ts';
-import { findCoverage } from './queries.ts';
+import { findUncovered, type Uncovered } from './queries.ts';
 
-const PAGE = 1000;
+const UNCOVERED = new QueryCache<readonly Uncovered[]>([CERTIFICATE, IMPORT_EVIDENCE]);
 
 /** The state of each database when everything was last found to be covered. */
 const coveredStates = new WeakMap<Reader, string>();
@@ -28,17 +30,31 @@ export const COVERAGE_CHECK = check({
   run: async ({ node, reader, authorities, nowMs }) => {
     if (node === 'stopped') return 'unknown';
     if (reader === undefined) return [];
-    const state = await stateOf(reader, authorities);
-    if (coveredStates.get(reader) === state) return [];
-    const findings = (await countCoverage(reader, authorities, nowMs)).flatMap((issuer) => {
+    const issuerIds = knownIssuers(authorities).map(({ ids }) => ids);
+    const key = [issuerIds, brokenIssuers(issuerStandings(authorities), nowMs)];
+    const uncovered = await UNCOVERED.read(node, { nowMs, key }, (previous) => {
+      return previous ?? searchUnlessCovered(reader, authorities, nowMs);
+    });
+    return countUnexpired(uncovered, nowMs).flatMap((issuer) => {
       const text = uncoveredText(issuer);
       const { ca } = issuer;
       return text ? { code: 'imports-uncovered' as const, subject: ca, ca, ...text } : [];
     });
-    if (findings.length === 0) coveredStates.set(reader, state);
-    return findings;
   },
 });
+
+/** Once everything is covered, the certificates that Akamu issues cause no further search. */
+async function searchUnlessCovered(
+  reader: Reader,
+  authorities: Authorities,
+  nowMs: number,
+): Promise<readonly Uncovered[]> {
+  const state = await stateOf(reader, authorities);
+  if (coveredStates.get(reader) === state) return [];
+  const uncovered = await findUncovered(reader, authorities, nowMs);
+  if (uncovered.length === 0) coveredStates.set(reader, state);
+  return uncovered;
+}
 
 /** A cheap checksum of the inputs that can uncover a certificate. Time alone cannot. */
 async function stateOf(reader: Reader, authorities: Authorities): Promise<string> {
@@ -48,17 +64,11 @@ async function stateOf(reader: Reader, authorities: Authorities): Promise<string
   return [...sums, ...knownIssuers(authorities).map(({ id }) => id)].join(' ');
 }
 
-async function countCoverage(
-  reader: Reader,
-  authorities: Authorities,
-  nowMs: number,
-): Promise<readonly IssuerCoverage[]> {
+function countUnexpired(uncovered: readonly Uncovered[], nowMs: number): readonly IssuerCoverage[] {
   const issuers: IssuerCoverage[] = [];
-  let after: Position | undefined;
-  do {
-    const { items, next } = await findCoverage(reader, authorities, { after, limit: PAGE }, nowMs);
-    for (const item of items) addCoverage(issuers, item);
-    after = next === null ? undefined : parseCursor(next);
-  } while (after !== undefined);
+  for (const { coverage, expiriesMs } of uncovered) {
+    const count = expiriesMs.findLastIndex((notAfterMs) => notAfterMs > nowMs) + 1;
+    if (count > 0) addCoverage(issuers, coverage, count);
+  }
   return issuers;
 }

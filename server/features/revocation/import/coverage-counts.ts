@@ -29,6 +29,7 @@ export const GAP_TEXTS: { readonly [gap in Gap]: string } = {
 export function addCoverage(
   issuers: IssuerCoverage[],
   { ca, gap, asOfMs }: Coverage & { readonly ca: string },
+  count = 1,
 ): void {
   const issuer =
     issuers.find((each) => each.ca === ca) ??
@@ -37,12 +38,12 @@ export function addCoverage(
     const group =
       issuer.uncovered.find((each) => each.gap === gap) ??
       appended(issuer.uncovered, { gap, count: 0, asOfMs: null });
-    group.count++;
+    group.count += count;
     if (asOfMs !== undefined) group.asOfMs = Math.min(asOfMs, group.asOfMs ?? asOfMs);
   } else if (asOfMs !== undefined) {
-    issuer.covered++;
+    issuer.covered += count;
     issuer.asOfMs = Math.min(asOfMs, issuer.asOfMs ?? asOfMs);
-  } else issuer.vouched++;
+  } else issuer.vouched += count;
 }
 
 /** What is wrong with an issuer's certificates; undefined if all are covered. */

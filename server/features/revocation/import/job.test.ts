@@ -1,8 +1,8 @@
 import * as assert from 'uvu/assert';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
-import { certificateOf, onEachDatabase } from '../../acme/queries/testing/databases.ts';
-import { revokedSerials } from '../own-revocation.ts';
+import { certificateOf, counting, onEachDatabase } from '../../acme/queries/testing/databases.ts';
+import { RevocationCache } from '../revocation-cache.ts';
 import { importedRevocationsTask } from './job.ts';
 
 function revokedSerial(seq: number): StoredRecord {
@@ -11,11 +11,10 @@ function revokedSerial(seq: number): StoredRecord {
 }
 
 onEachDatabase('imported revocations', {
-  'the job applies only those whose certificate is still valid': async ({
-    reader,
-    store,
-    write,
-  }) => {
+  'the job applies only those whose certificate is still valid': async (database) => {
+    const { store, write } = database;
+    const node = database.node as OperatorSide;
+    const reader = counting(database.reader);
     const sample = { names: ['a'], from: -1, to: 1 };
     const task = importedRevocationsTask(reader);
     await write(
@@ -24,10 +23,15 @@ onEachDatabase('imported revocations', {
       certificateOf(2, { ...sample, ca: 'other' }),
       certificateOf(4, sample),
     );
-    assert.equal((await revokedSerials(store, 0)).get('000002'), ['default']);
-    assert.not(await task.isWanted());
+    const revocations = new RevocationCache(store);
+    await revocations.load();
+    assert.equal(revocations.issuersOf('000002'), ['default']);
+    assert.not(await task.isWanted(node));
+    const { queries } = reader;
+    assert.not(await task.isWanted(node));
+    assert.is(reader.queries, queries, 'an idle node must not search again');
     await write(certificateOf(3, sample));
-    assert.ok(await task.isWanted());
+    assert.ok(await task.isWanted(node));
     const commands: unknown[] = [];
     await task.run({ command: async (command) => void commands.push(command) } as OperatorSide);
     const item = { ca: 'default', serial: '000003', revocation: { atMs: 1000, reason: 4 } };

@@ -1,6 +1,7 @@
 // Marks a certificate as revoked if its revocation was imported on a node that did not have it yet,
 // as in a partition. CRLs and OCSP show such a revocation at once; lists and ARI wait for this job.
 
+import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import {
   REVOKED_SERIAL,
@@ -10,6 +11,7 @@ import { IMPORT_PAGE, type ImportItem } from '../../../../core/features/revocati
 import type { Reader } from '../../../../io/store/reader.ts';
 import { loadRecords } from '../../../api/find.ts';
 import type { ClusterTask } from '../../../node/jobs.ts';
+import { QueryCache } from '../../../node/query-cache.ts';
 
 /** A scalar subquery looks up one certificate for each row, where a join might scan them all. */
 const CANDIDATES = `SELECT s.id FROM records s WHERE s.kind = '${REVOKED_SERIAL.name}' AND s.id > ?
@@ -17,9 +19,11 @@ const CANDIDATES = `SELECT s.id FROM records s WHERE s.kind = '${REVOKED_SERIAL.
   ORDER BY s.id LIMIT ${IMPORT_PAGE}`;
 
 export function importedRevocationsTask(reader: Reader): ClusterTask {
+  const wanted = new QueryCache<boolean>([CERTIFICATE, REVOKED_SERIAL]);
+  const hasUnapplied = async () => !(await unapplied(reader).next()).done;
   return {
     what: 'apply imported revocations',
-    isWanted: async () => !(await unapplied(reader).next()).done,
+    isWanted: (node) => wanted.read(node, {}, (previous) => previous ?? hasUnapplied()),
     run: async (node) => {
       // The next pass retries a page that failed.
       for await (const items of unapplied(reader))

@@ -1,6 +1,7 @@
 // Reads what imports have stored: the coverage of certificates, and revocations without a certificate.
 // It only reads; core/features/revocation/coverage.ts decides what is covered.
 
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import {
@@ -9,13 +10,19 @@ import {
   revokingIssuers,
 } from '../../../../core/features/acme/records/revoked-serial.ts';
 import { ARCHIVED, IMPORTED } from '../../../../core/features/ca/imported.ts';
-import { IssuerEvidence } from '../../../../core/features/revocation/coverage.ts';
+import { type Coverage, IssuerEvidence } from '../../../../core/features/revocation/coverage.ts';
 import { IMPORT_EVIDENCE } from '../../../../core/features/revocation/evidence.ts';
 import { reasonName } from '../../../../core/lib/revocation-reason.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import { formatCursor, loadRecords, type Page, recordsWhere } from '../../../api/find.ts';
+import {
+  formatCursor,
+  loadRecords,
+  type Page,
+  type Position,
+  recordsWhere,
+} from '../../../api/find.ts';
 import type { Paging } from '../../../api/search.ts';
 import { findPositions } from '../../acme/queries/certificates.ts';
 import { shownNames } from '../../acme/queries/names.ts';
@@ -25,32 +32,89 @@ import { certificateFacts } from './facts.ts';
 import { knownIssuers } from './issuers.ts';
 import type { CoverageItem, RevokedSerial } from './schemas.ts';
 
+type CaCoverage = Coverage & { readonly ca: string };
+
+/** The certificates of one CA that have the same gap. */
+export interface Uncovered {
+  readonly coverage: CaCoverage;
+  /** The expiry of each, the latest first. */
+  readonly expiriesMs: number[];
+}
+
+type Evidence = Awaited<ReturnType<typeof evidenceByIssuer>>;
+
+const SCAN_PAGE = 1000;
+
 /** The valid imported certificates, each with its coverage. A page can be empty. */
 export async function findCoverage(
   reader: Reader,
   authorities: Authorities,
-  { after, limit }: Paging,
+  paging: Paging,
   nowMs: number,
 ): Promise<Page<CoverageItem>> {
+  const { records, next } = await findImported(reader, authorities, paging, nowMs);
+  const evidence = await evidenceByIssuer(reader, authorities);
+  const items = records.flatMap((record): CoverageItem[] => {
+    const coverage = coverageOf(record, evidence);
+    if (coverage === undefined) return [];
+    const names = shownNames(namedAs(record));
+    return [{ serial: record.id, names, importedAt: importedAtOf(record), ...coverage }];
+  });
+  return { items, next: next ? formatCursor(next) : null };
+}
+
+/** All valid imported certificates that no CRL covers. */
+export async function findUncovered(
+  reader: Reader,
+  authorities: Authorities,
+  nowMs: number,
+): Promise<readonly Uncovered[]> {
+  const evidence = await evidenceByIssuer(reader, authorities);
+  const groups = new Map<string, Uncovered>();
+  let after: Position | undefined;
+  do {
+    const page = await findImported(reader, authorities, { after, limit: SCAN_PAGE }, nowMs);
+    for (const record of page.records) {
+      const coverage = coverageOf(record, evidence);
+      if (coverage?.gap === undefined) continue;
+      const key = JSON.stringify(coverage);
+      const group = groups.get(key) ?? { coverage, expiriesMs: [] };
+      group.expiriesMs.push(certificateSpec(record).notAfterMs);
+      groups.set(key, group);
+    }
+    after = page.next;
+  } while (after !== undefined);
+  for (const { expiriesMs } of groups.values()) expiriesMs.sort((a, b) => b - a);
+  return [...groups.values()];
+}
+
+async function findImported(
+  reader: Reader,
+  authorities: Authorities,
+  { after, limit }: Paging,
+  nowMs: number,
+) {
   const issuers = issuerStandings(authorities);
   const search = { account: IMPORTED, state: 'valid', issuers, after, limit } as const;
   const found = await findPositions(reader, search, nowMs);
-  const positions = found.slice(0, limit);
-  const serials = positions.map(({ id }) => id);
-  const records = await loadRecords(reader, CERTIFICATE.name, serials);
-  const evidence = await evidenceByIssuer(reader, authorities);
-  const items = [...records.values()].flatMap((record): CoverageItem[] => {
-    const { ca: id, order, der } = certificateSpec(record);
-    const issuer = evidence.find(({ ids }) => ids.includes(id));
-    // The scrub reports a damaged record.
-    const certificate = unlessMalformed(() => parseCertificate(Buffer.from(der, 'base64')));
-    if (issuer === undefined || certificate === undefined || order === ARCHIVED) return [];
-    const importedAt = CERTIFICATE.stored(record, 'made')!.at;
-    const coverage = issuer.evidence.coverageOf(certificateFacts(certificate, importedAt));
-    const names = shownNames(namedAs(record));
-    return [{ serial: record.id, ca: issuer.id, names, importedAt, ...coverage }];
-  });
-  return { items, next: found.length > limit ? formatCursor(positions.at(-1)!) : null };
+  const serials = found.slice(0, limit).map(({ id }) => id);
+  const records = [...(await loadRecords(reader, CERTIFICATE.name, serials)).values()];
+  return { records, next: found.length > limit ? found[limit - 1] : undefined };
+}
+
+/** Undefined if the certificate needs no evidence, or its CA has been removed. */
+function coverageOf(record: StoredRecord, evidence: Evidence): CaCoverage | undefined {
+  const { ca: id, order, der } = certificateSpec(record);
+  const issuer = evidence.find(({ ids }) => ids.includes(id));
+  // The scrub reports a damaged record.
+  const certificate = unlessMalformed(() => parseCertificate(Buffer.from(der, 'base64')));
+  if (issuer === undefined || certificate === undefined || order === ARCHIVED) return undefined;
+  const facts = certificateFacts(certificate, importedAtOf(record));
+  return { ca: issuer.id, ...issuer.evidence.coverageOf(facts) };
+}
+
+function importedAtOf(record: StoredRecord) {
+  return CERTIFICATE.stored(record, 'made')!.at;
 }
 
 async function evidenceByIssuer(reader: Reader, authorities: Authorities) {

@@ -13,12 +13,15 @@ import type { Store } from '../../../../../io/store/store.ts';
 import { readSqliteInProcess } from '../../../../../io/store/testing/in-process-reader.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../../../io/store/testing/test-database.ts';
 import { tempDir } from '../../../../../io/testing/temp-dir.ts';
+import type { ChangeSource } from '../../../../node/query-cache.ts';
 import { openReader, openStore } from '../../../../node/store.ts';
 
 export interface Database {
   readonly url: string;
   readonly store: Store;
   readonly reader: Reader;
+  /** Counts the changes that `write` and `clear` make, as a running node would. */
+  readonly node: ChangeSource;
   /** Commits records through the store, in one batch. */
   write(...records: readonly StoredRecord[]): Promise<void>;
   /** Runs a statement behind the store's back. */
@@ -76,15 +79,21 @@ export async function open({ url, sql, dispose }: Location, read = readSqlite) {
   const config = { url, maxConnections: 1, requireTls: false, readSqlite: read };
   const store = await openStore(SCHEMA, config, { mustExist: false });
   const reader = openReader(config);
+  const changes = new Map<string, number>();
+  const changeCount = (kind: string): number => changes.get(kind) ?? 0;
   return {
     url,
     store,
     reader,
-    write: (...records: readonly StoredRecord[]) =>
-      store.commit({ records, forget: [], meta: new Map() }),
+    node: { records: store, changeCount },
+    write: async (...records: readonly StoredRecord[]) => {
+      await store.commit({ records, forget: [], meta: new Map() });
+      for (const { kind } of records) changes.set(kind, changeCount(kind) + 1);
+    },
     exec: sql,
     clear: async () => {
       for (const table of ['records', 'search_terms']) await sql(`DELETE FROM ${table}`);
+      for (const [kind, count] of changes) changes.set(kind, count + 1);
     },
     close: async () => {
       await reader.close();
@@ -120,14 +129,16 @@ export async function createSqlite(): Promise<Location> {
   };
 }
 
-/** Counts the rows that pass through a reader, as a measure of work. */
-export function counting(reader: Reader): Reader & { count: number } {
+/** Counts the rows that pass through a reader, and its queries, as a measure of work. */
+export function counting(reader: Reader): Reader & { count: number; queries: number } {
   const counted = {
     count: 0,
+    queries: 0,
     dialect: reader.dialect,
     close: () => reader.close(),
     rows: async (...question: Parameters<Reader['rows']>) => {
       const rows = await reader.rows(...question);
+      counted.queries++;
       counted.count += rows.length;
       return rows;
     },

@@ -1,0 +1,80 @@
+// The finding about imported certificates that no CRL covers, on each database.
+
+import { randomBytes } from 'node:crypto';
+import * as assert from 'uvu/assert';
+import { IMPORT_EVIDENCE } from '../../../../core/features/revocation/evidence.ts';
+import { toBase64 } from '../../../../core/lib/bytes.ts';
+import { signCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { subjectAltName } from '../../../../io/pki/x509/extensions.ts';
+import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
+import { encodeName } from '../../../../io/pki/x509/name.ts';
+import { runChecks } from '../../../testing/checks.ts';
+import {
+  certificateOf,
+  counting,
+  type Database,
+  HOUR,
+  NOW,
+  onEachDatabase,
+} from '../../acme/queries/testing/databases.ts';
+import { COVERAGE_CHECK } from './check.ts';
+
+const key = generateCaKey('ec:P-256', randomBytes);
+const PLAN = {
+  serial: Uint8Array.of(1),
+  issuer: encodeName({ commonName: 'Old CA' }),
+  subject: encodeName({ commonName: 'a' }),
+  notBeforeMs: NOW - HOUR,
+  notAfterMs: NOW + HOUR,
+  spki: key.publicKey.spki,
+  extensions: [subjectAltName([{ type: 'dns', value: 'a' }], 'not critical')],
+};
+const IMPORTED = {
+  names: ['a'],
+  from: -1,
+  account: 'imported',
+  der: toBase64(signCertificate(PLAN, key)),
+};
+/** Its chain breaks after ten hours. */
+const ISSUER = {
+  id: 'default',
+  formerIds: [],
+  untrusted: [{ fromMs: 0, expiresMs: NOW + 10 * HOUR }],
+};
+const authorities = new Map([['default', { issuer: { key }, history: { issuers: [ISSUER] } }]]);
+
+async function countAt({ reader, node }: Database, hours: number): Promise<number> {
+  const context = { reader, node, authorities, nowMs: NOW + hours * HOUR };
+  const [finding] = await runChecks([COVERAGE_CHECK], context);
+  return finding ? Number(/has (\d+)/.exec(finding.message)![1]) : 0;
+}
+
+onEachDatabase('coverage check', {
+  'the count falls as certificates expire, without a query': async (database) => {
+    await database.write(...[2, 1, 3].map((to, at) => certificateOf(at + 1, { ...IMPORTED, to })));
+    assert.is(await countAt(database, 0), 3);
+    const reader = counting(database.reader);
+    for (const hours of [0, 1, 2, 3])
+      assert.is(await countAt({ ...database, reader }, hours), 3 - hours);
+    assert.is(reader.queries, 0);
+  },
+
+  'an import, a revocation and a broken chain show at the next run': async (database) => {
+    const sample = { ...IMPORTED, to: 99 };
+    assert.is(await countAt(database, 0), 0);
+    await database.write(certificateOf(1, sample), certificateOf(2, sample));
+    assert.is(await countAt(database, 0), 2);
+    await database.write(certificateOf(1, { ...sample, isRevoked: true }));
+    assert.is(await countAt(database, 9), 1);
+    assert.is(await countAt(database, 10), 0);
+  },
+
+  'new evidence ends the finding at the next run': async (database) => {
+    await database.write(certificateOf(1, { ...IMPORTED, to: 5 }));
+    assert.is(await countAt(database, 0), 1);
+    const made = { at: 'stamp', value: { ca: 'default', addedMs: NOW, vouchedUpTo: 'stamp' } };
+    const dot = { origin: 'n.1', seq: 2 };
+    await database.write({ kind: IMPORT_EVIDENCE.name, id: 'e', dot, fields: { made } });
+    assert.is(await countAt(database, 0), 0);
+  },
+}).run();
