@@ -7,7 +7,7 @@ import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fillDatabase } from '../database/fill.ts';
-import { hashOf, issueOnce } from '../database/model-database.ts';
+import { hashOf, issueModel } from '../database/model-database.ts';
 import { createNode, programIn, sumOfMetric } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { issueAt } from '../load/load.ts';
@@ -95,8 +95,8 @@ export function renderIdle(rows: readonly IdleRow[]): string {
 
 /** A node verifies its newest valid and its newest revoked certificate, so those two are real. */
 async function fill(testbed: Testbed, node: AkamuProcess, certificates: number): Promise<void> {
-  await issueOnce(testbed, node);
   await node.start();
+  await issueModel(testbed, node);
   const pem = await issueAt(testbed, node, new CsrPool('revoked').take());
   const output = await node.command('revoke', new X509Certificate(pem).serialNumber);
   if (!output.includes('is revoked')) throw new Error(output);

@@ -18,8 +18,13 @@ import { nameOf } from './population.ts';
 /** Starts the node, issues one certificate, stops it. */
 export async function issueOnce(testbed: Testbed, node: AkamuProcess): Promise<void> {
   await node.start();
+  await issueModel(testbed, node).finally(() => node.stop());
+}
+
+/** Issues a certificate whose records can serve as models. */
+export async function issueModel(testbed: Testbed, node: AkamuProcess): Promise<void> {
   const prefix = nameOf(0).replace(/0\..*$/, '');
-  await issueAt(testbed, node, new CsrPool(prefix).take()).finally(() => node.stop());
+  await issueAt(testbed, node, new CsrPool(prefix).take());
 }
 
 /** The file of a node that has issued one certificate, in the testbed's directory. */

@@ -30,7 +30,7 @@ export interface PopulationOptions {
   readonly isRevoked?: boolean;
   /**
    * In place of recent issuances: valid, revoked and imported certificates in turn, whose expiries are
-   * spread over one lifetime. Their orders and authorizations have been removed.
+   * spread over the model's lifetime. Their orders and authorizations have been removed.
    */
   readonly isMixed?: boolean;
   readonly seed: number;
@@ -110,7 +110,8 @@ class RecordFactory {
     this.#models = models;
     this.#random = new RandomBytes(seed);
     const spanMs = isMixed ? lifetimeMsOf(models.certificate) : SPAN_MS;
-    this.#firstMs = nowMs - spanMs;
+    const lastMs = isMixed ? Number(valueOf(models.certificate, 'made')['notBeforeMs']) : nowMs;
+    this.#firstMs = lastMs - spanMs;
     this.#stepMs = spanMs / Math.max(1, isMixed ? count : count / 3);
     const order = valueOf(models.order, 'made');
     const name = (order['identifiers'] as readonly Object[])[0]!['value'] as string;
