@@ -38,8 +38,8 @@ const POLL_MS = 10_000;
 const MAX_START_MS = 3_600_000;
 /** A scan makes more queries than this between two polls. */
 const QUIET_READS = 5;
-/** V8 shrinks its heap some time after the work has ended. */
-const SETTLE_MS = 60_000;
+/** A slow health check pauses for up to this long, which would hide its later runs. */
+const SETTLE_MS = 300_000;
 /** The findings of the two slowest checks. */
 const FINDINGS = ['imports-uncovered', 'certificates-overdue'];
 

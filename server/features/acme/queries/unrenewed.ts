@@ -176,7 +176,8 @@ async function unrenewedAmong(
 ): Promise<readonly Unrenewed[]> {
   const found: Unrenewed[] = [];
   for (let at = 0; at < candidates.length; at += LONG_LIST) {
-    const records = await loadRecords(reader, 'certificate', candidates.slice(at, at + LONG_LIST));
+    const serials = candidates.slice(at, at + LONG_LIST);
+    const records = await loadRecords(reader, 'certificate', serials);
     const hits = [...records.values()].flatMap(nameHits);
     const valid = hits.filter(({ atMs }) => atMs > nowMs);
     const expired = hits.filter(({ atMs }) => atMs <= nowMs);
@@ -185,8 +186,10 @@ async function unrenewedAmong(
       // Revoking a retired host's last certificate must not bring up the one before it.
       ...(await new Renewals(reader, nowMs, cas, { countsRevoked: true }).notRenewed(expired)),
     ];
-    const unrenewed = new Set(left.map(({ id }) => records.get(id)!));
-    found.push(...(await classify(reader, [...unrenewed], nowMs)));
+    const unrenewed = new Set(left.map(({ id }) => id));
+    // Keeping the candidates' order, which is by expiry, makes the result cheap to sort.
+    const ordered = serials.filter((id) => unrenewed.has(id)).map((id) => records.get(id)!);
+    found.push(...(await classify(reader, ordered, nowMs)));
   }
   return found;
 }
@@ -207,7 +210,6 @@ async function classify(
     const isLastOfOrder = orderEndMs <= Math.max(nowMs, notAfterMs);
     return {
       serial: record.id,
-      ...namedAs(record),
       ca,
       issuedMs: issuedMsOf(record),
       notAfterMs,
@@ -216,6 +218,7 @@ async function classify(
       // Akamu renews its own certificates, and leaves one behind when a node or a name is removed.
       needsRenewal: account !== SERVER && !isClosed(accounts.get(account)) && !isLastOfOrder,
       orderEndMs,
+      ...namedAs(record),
     };
   });
 }
