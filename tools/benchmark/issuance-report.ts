@@ -117,11 +117,11 @@ function legend({ options }: IssuanceResult): string {
       'new-order to the last chain.',
     'p50, p99: from sending new-order to holding the chain; the pauses before polls are ' +
       'part of it: first 0.8 ms per client, at least 2, then doubled up to 100.',
-    'server CPU ms: utime + stime of the server process, all threads, from /proc/PID/stat, ' +
+    'server CPU ms: utime + stime of the server and its children, from /proc/PID/stat, ' +
       'per certificate.',
     'client CPU ms: getrusage of the load client, per certificate, with its DNS and ' +
       'http-01 servers in the same process.',
-    'peak RSS: VmHWM of the server process, reset before each measured part.',
+    'peak RSS: VmHWM of the server and its children (shared files once), reset before each measured part.',
     'others: share of all cores that neither server nor client used, from /proc/stat, ' +
       'interrupts included; good to a few percent.',
     'requests: JWS posts per certificate; 7 is the least: new-order, authorization, ' +
