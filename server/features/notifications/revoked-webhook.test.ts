@@ -12,7 +12,7 @@ import { REVOKED_SERIAL } from '../../../core/features/acme/records/revoked-seri
 import { StoreError } from '../../../io/store/store.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { Member } from '../../testing/member.ts';
-import { type Start, untilReady, withMembers } from '../../testing/members.ts';
+import { type Start, withMembers } from '../../testing/members.ts';
 import { issueToServer } from '../acme/own-certificates/own-certificate.ts';
 
 interface Site {
@@ -26,7 +26,6 @@ interface Site {
 function withWebhook(run: (site: Site) => Promise<void>): Promise<void> {
   return withMembers(async (start, atEnd) => {
     const member = await start('a', { gossip: {} });
-    await member.ready();
     const identity = issueToServer(['https://127.0.0.1'], member.authority, 30, Date.now());
     const server = createServer(identity, (_, reply) => reply.end());
     await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -97,7 +96,6 @@ test('the list that was loaded at the start still applies while the database is 
     await member.close();
     for (const outcome of ['HTTP 200', 'was revoked']) {
       const restarted = await start('a', { settings, gossip: {} });
-      await restarted.ready();
       await importRevocation(restarted, outcome === 'was revoked' ? serial : '01');
       await restarted.engine.close();
       assert.match(await notify(restarted), outcome);
@@ -108,7 +106,6 @@ test('the list that was loaded at the start still applies while the database is 
 test("a peer's revocation applies as soon as it is stored", () =>
   withWebhook(async ({ member, settings, serial, start }) => {
     const peer = await start('b', { settings, gossip: { peers: [member.url] } });
-    await untilReady([member, peer]);
     assert.match(await notify(peer), 'HTTP 200');
     await importRevocation(member, serial);
     await until(

@@ -3,10 +3,9 @@
 
 import { randomBytes, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo, Server } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { fileURLToPath } from 'node:url';
@@ -14,6 +13,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Log } from '../../../../io/log.ts';
 import { PeerClient } from '../../../../io/peer/https-client.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { ServerProcess } from '../../../../tools/rig/server-process.ts';
 import { until } from '../../../../tools/rig/until.ts';
@@ -29,7 +29,7 @@ import { type OutboundOptions, OutboundTls, type Revocations } from './outbound-
 import { issueToServer } from './own-certificate.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
-const directory = mkdtempSync(join(tmpdir(), 'akamu-outbound-'));
+const directory = tempDir();
 const file = join(directory, 'akamu.toml');
 const closers: (() => unknown)[] = [];
 let ca: OpenedCa;
@@ -122,7 +122,6 @@ test.before(async () => {
 });
 test.after(async () => {
   for (const close of closers.reverse()) await close();
-  rmSync(directory, { recursive: true });
 });
 
 test("the node's own CAs are trusted, also without their root, and another CA is not", async () => {
