@@ -8,9 +8,9 @@ import { Availability } from './availability.ts';
 import type { FlowOutcome } from './client.ts';
 
 const LIMITS = { minFlows: 2, timeoutMs: 0, windowPauseMs: 0, gracePauseMs: 0 };
-const SUCCESS: FlowOutcome = { error: undefined, outages: new Map() };
-const FAILURE: FlowOutcome = { error: new Error('HTTP 404'), outages: new Map() };
-const RETRIED: FlowOutcome = { error: undefined, outages: new Map([['unavailable', 'HTTP 503']]) };
+const SUCCESS: FlowOutcome = { error: undefined, outages: [] };
+const FAILURE: FlowOutcome = { error: new Error('HTTP 404'), outages: [] };
+const RETRIED: FlowOutcome = { error: undefined, outages: [['unavailable', 'HTTP 503']] };
 
 /** Runs one flow for each outcome in a window. `undefined` is a flow that never ends. */
 async function judge(
@@ -53,13 +53,13 @@ test('a retry after a 503 is a violation unless retries are allowed', async () =
 });
 
 test('a 503 can be allowed for one cause only', async () => {
-  const lost: FlowOutcome = { ...SUCCESS, outages: new Map([['unavailable', 'HTTP 503 lost']]) };
+  const lost: FlowOutcome = { ...SUCCESS, outages: [['unavailable', 'HTTP 503 lost']] };
   const { violations } = await judge(['unavailable'], [lost, RETRIED], 'lost');
   assert.equal(violations, ['transient: a flow that had to succeed failed: HTTP 503']);
 });
 
 test('an allowed 503 does not hide a broken connection in the same flow', async () => {
-  const outages = new Map(RETRIED.outages).set('broken', 'a reset');
+  const outages = [...RETRIED.outages, ['broken', 'a reset']] as const;
   const { violations } = await judge(['unavailable'], [SUCCESS, { ...SUCCESS, outages }]);
   assert.equal(violations, ['transient: a flow that had to succeed failed: a reset']);
 });

@@ -106,12 +106,12 @@ export class Availability implements FlowObserver {
   /** Records a failure at once, because the window's action may throw before it ends. */
   #judge(window: Window, { error, outages }: FlowOutcome): void {
     window.ended++;
-    const forbidden = [...outages].find(([kind, response]) => {
+    const forbidden = outages.find(([kind, response]) => {
       return !window.allowed.includes(kind) || !response.includes(window.detail);
     });
     const failure = error ?? (forbidden && new TransientError(forbidden[1]));
     if (failure === undefined) {
-      if (outages.size > 0) window.retried++;
+      if (outages.length > 0) window.retried++;
       return;
     }
     window.failed++;

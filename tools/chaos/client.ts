@@ -7,7 +7,7 @@ import { X509Certificate } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withContext } from '../rig/failures.ts';
 import type { Prng } from '../rig/prng.ts';
-import { type AcmeResponse, type Outage, Session } from '../rig/session.ts';
+import { type AcmeResponse, type RetriedOutage, Session } from '../rig/session.ts';
 import { SigningKey } from '../rig/signing-key.ts';
 import { TransientError } from '../rig/verdict.ts';
 import { Ended, type Gate } from './gate.ts';
@@ -30,8 +30,7 @@ export interface FlowObserver {
 export interface FlowOutcome {
   /** Why the client gave up. */
   readonly error: Error | undefined;
-  /** The first outage of each kind that the client retried. */
-  readonly outages: ReadonlyMap<Outage, string>;
+  readonly outages: readonly RetriedOutage[];
 }
 
 interface Issued {

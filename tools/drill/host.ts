@@ -46,7 +46,7 @@ export class Host {
   renew(model: Model, node: Node): Promise<Renewal> {
     return this.#withAccount(model, node, async (client) => {
       const certificate = await this.#order(model, client);
-      return { certificate, outages: [...client.session.takeOutages().values()] };
+      return { certificate, outages: client.session.takeOutages().map(([, text]) => text) };
     });
   }
 

@@ -104,7 +104,7 @@ test('a 503 is retried and reported, unless the client fails fast', async () => 
     answers['/account'] = [{ status: 503 }, { status: 201 }];
     const { status, isFirstTry } = await client.register();
     assert.equal([status, isFirstTry], [201, false]);
-    assert.match(client.session.takeOutages().get('unavailable')!, 'HTTP 503');
+    assert.match(new Map(client.session.takeOutages()).get('unavailable')!, 'HTTP 503');
   }, false);
 });
 

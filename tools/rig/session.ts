@@ -36,6 +36,7 @@ export interface SessionHooks {
 
 /** A 503, or a broken connection. */
 export type Outage = 'unavailable' | 'broken';
+export type RetriedOutage = readonly [kind: Outage, description: string];
 export type RetryReason = 'badNonce' | Outage;
 
 export interface Signer {
@@ -85,7 +86,7 @@ export class Session {
   readonly #maxNonceRetries: number;
   #directory: Directory | undefined;
   #nonce: string | undefined;
-  #outages = new Map<Outage, string>();
+  #outages: RetriedOutage[] = [];
   tally: Tally = { requests: 0, badNonces: 0 };
 
   constructor(directoryUrl: string, options: SessionOptions = {}) {
@@ -155,10 +156,10 @@ export class Session {
     this.#nonce = undefined;
   }
 
-  /** The first outage of each kind that was retried since the last call. */
-  takeOutages(): ReadonlyMap<Outage, string> {
+  /** The outages that were retried since the last call. */
+  takeOutages(): readonly RetriedOutage[] {
     const outages = this.#outages;
-    this.#outages = new Map();
+    this.#outages = [];
     return outages;
   }
 
@@ -187,8 +188,7 @@ export class Session {
       // A server that does not listen may be slow to start. A lasting 503 may hide lost data.
       throw new (reply ? Error : TransientError)(`gave up after ${tries} tries: ${outage}`);
     }
-    const kind = reply ? 'unavailable' : 'broken';
-    if (!this.#outages.has(kind)) this.#outages.set(kind, outage);
+    this.#outages.push([reply ? 'unavailable' : 'broken', outage]);
     await sleep(Math.min(tries * FIRST_RETRY_MS, MAX_RETRY_MS));
   }
 
