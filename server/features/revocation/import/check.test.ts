@@ -69,6 +69,21 @@ onEachDatabase('coverage check', {
     assert.is(await countAt(database, 10), 0);
   },
 
+  'a certificate that Akamu issues causes no new search': async (database) => {
+    await database.write(certificateOf(1, { ...IMPORTED, to: 5 }));
+    assert.is(await countAt(database, 0), 1);
+    await database.write(certificateOf(2, { names: ['b'], from: -1, to: 5 }));
+    const reader = counting(database.reader);
+    assert.is(await countAt({ ...database, reader }, 0), 1);
+    assert.is(reader.queries, 1, 'only the checksum must be read');
+  },
+
+  'the finding returns when a clock that was ahead is corrected': async (database) => {
+    await database.write(certificateOf(1, { ...IMPORTED, to: 5 }));
+    assert.is(await countAt(database, 6), 0);
+    assert.is(await countAt(database, 0), 1);
+  },
+
   'new evidence ends the finding at the next run': async (database) => {
     await database.write(certificateOf(1, { ...IMPORTED, to: 5 }));
     assert.is(await countAt(database, 0), 1);

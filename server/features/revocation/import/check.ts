@@ -8,15 +8,14 @@ import type { Reader } from '../../../../io/store/reader.ts';
 import { check } from '../../../health/check.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
 import { brokenIssuers } from '../../acme/queries/untrusted.ts';
-import { type Authorities, issuerStandings } from '../../ca/issuers.ts';
+import { issuerStandings } from '../../ca/issuers.ts';
 import { addCoverage, type IssuerCoverage, uncoveredText } from './coverage-counts.ts';
 import { knownIssuers } from './issuers.ts';
 import { findUncovered, type Uncovered } from './queries.ts';
 
-const UNCOVERED = new QueryCache<readonly Uncovered[]>([CERTIFICATE, IMPORT_EVIDENCE]);
-
-/** The state of each database when everything was last found to be covered. */
-const coveredStates = new WeakMap<Reader, string>();
+const CHECKSUM = new QueryCache<string>([CERTIFICATE]);
+/** It depends on the checksum, so that the certificates that Akamu issues cause no new search. */
+const UNCOVERED = new QueryCache<readonly Uncovered[]>([IMPORT_EVIDENCE]);
 
 export const COVERAGE_CHECK = check({
   finds: {
@@ -31,9 +30,14 @@ export const COVERAGE_CHECK = check({
     if (node === 'stopped') return 'unknown';
     if (reader === undefined) return [];
     const issuerIds = knownIssuers(authorities).map(({ ids }) => ids);
-    const key = [issuerIds, brokenIssuers(issuerStandings(authorities), nowMs)];
+    const checksum = await CHECKSUM.read(
+      node,
+      {},
+      (previous) => previous ?? importChecksum(reader),
+    );
+    const key = [checksum, issuerIds, brokenIssuers(issuerStandings(authorities), nowMs)];
     const uncovered = await UNCOVERED.read(node, { nowMs, key }, (previous) => {
-      return previous ?? searchUnlessCovered(reader, authorities, nowMs);
+      return previous ?? findUncovered(reader, authorities, nowMs);
     });
     return countUnexpired(uncovered, nowMs).flatMap((issuer) => {
       const text = uncoveredText(issuer);
@@ -43,25 +47,12 @@ export const COVERAGE_CHECK = check({
   },
 });
 
-/** Once everything is covered, the certificates that Akamu issues cause no further search. */
-async function searchUnlessCovered(
-  reader: Reader,
-  authorities: Authorities,
-  nowMs: number,
-): Promise<readonly Uncovered[]> {
-  const state = await stateOf(reader, authorities);
-  if (coveredStates.get(reader) === state) return [];
-  const uncovered = await findUncovered(reader, authorities, nowMs);
-  if (uncovered.length === 0) coveredStates.set(reader, state);
-  return uncovered;
-}
-
-/** A cheap checksum of the inputs that can uncover a certificate. Time alone cannot. */
-async function stateOf(reader: Reader, authorities: Authorities): Promise<string> {
-  const sql = `SELECT count(*), sum(at_ms % 1000003), (SELECT count(*) FROM records WHERE kind = ?)
-    FROM search_terms WHERE term = ?`;
-  const [sums = []] = await reader.rows(sql, [IMPORT_EVIDENCE.name, TERMS.account + IMPORTED]);
-  return [...sums, ...knownIssuers(authorities).map(({ id }) => id)].join(' ');
+/** Changes when a certificate is imported, and when an imported one is revoked or deleted. */
+async function importChecksum(reader: Reader): Promise<string> {
+  const sql = `SELECT count(*), sum(i.at_ms % 1000003), count(r.id) FROM search_terms i
+    LEFT JOIN search_terms r ON r.term = ? AND r.at_ms = i.at_ms AND r.id = i.id WHERE i.term = ?`;
+  const [sums = []] = await reader.rows(sql, [TERMS.revoked, TERMS.account + IMPORTED]);
+  return sums.join(' ');
 }
 
 function countUnexpired(uncovered: readonly Uncovered[], nowMs: number): readonly IssuerCoverage[] {
