@@ -67,7 +67,7 @@ function watchScans({ engine }: Member) {
   return scans;
 }
 
-test('no server is trusted until the revocations have loaded', () =>
+test('the webhook is not trusted until the revocations have loaded', () =>
   withWebhook(async ({ member, settings }) => {
     const scans = watchScans(member);
     scans.areFailing = true;

@@ -60,7 +60,19 @@ test('the last complete list stays in use until a rescan succeeds', async () => 
   assert.equal(issuersIn(cache), ['default', '', '']);
   reopened.isDown = false;
   await cache.load();
+  assert.equal(issuersIn(cache), ['default', '', ''], 'a caller must not wait for the retry');
+  await nextTurn();
   assert.equal(issuersIn(cache), ['', 'default', '']);
+});
+
+test('after a failed rescan, a caller waits again once the database reopens', async () => {
+  const cache = new RevocationCache(databaseWith());
+  await cache.load();
+  cache.noteReopened(Object.assign(databaseWith(), { isDown: true }));
+  await cache.load();
+  cache.noteReopened(databaseWith(revoked(1)));
+  await cache.load();
+  assert.equal(issuersIn(cache), ['default', '', '']);
 });
 
 test('nothing is read before the list is needed, or after it has loaded', async () => {

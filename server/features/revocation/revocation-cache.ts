@@ -78,7 +78,8 @@ export class RevocationCache implements Revocations, Fallible {
     this.#loading ??= this.#scanLatest().finally(() => {
       this.#loading = undefined;
     });
-    return this.#loading;
+    // After a failed rescan, a database that hangs must not delay every connection.
+    if (list === undefined || this.#error === undefined) await this.#loading;
   }
 
   refresh(): void {
@@ -89,6 +90,7 @@ export class RevocationCache implements Revocations, Fallible {
   noteReopened(database: Database): void {
     this.#database = database;
     this.refresh();
+    this.#error = undefined;
   }
 
   noteCommit({ records, forget }: Pick<Batch, 'records' | 'forget'>): void {
@@ -117,7 +119,7 @@ export class RevocationCache implements Revocations, Fallible {
       this.#list = { database, entries, cutoffMs };
       this.#error = undefined;
     } catch (error) {
-      this.#error = errorMessage(error);
+      if (database === this.#database) this.#error = errorMessage(error);
     }
     this.#committed = undefined;
   }

@@ -269,4 +269,15 @@ test('a server uses the policy for syslog and both channels, and notify test rep
   assert.match(await tested(issued), /FAILED: .*certificate \w+ was revoked/);
 });
 
+test("without the revocations, only another CA's certificate passes their check", async () => {
+  const revocations = { ...revokedBy(), issuersOf: () => undefined };
+  const check = async (changes: Partial<OutboundOptions>) => {
+    const tls = await outboundOf('', { revocations, ...changes }).to('cosigners')();
+    const leaf = new X509Certificate(identity.cert).toLegacyObject();
+    return tls.checkServerIdentity!(new URL(hookUrl).hostname, leaf);
+  };
+  assert.match(String(await check({})), 'cannot check the certificate for revocation');
+  assert.is(await check({ authorities: new Map() }), undefined);
+});
+
 test.run();

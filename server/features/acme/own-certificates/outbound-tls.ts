@@ -51,9 +51,9 @@ declare module '../../../health/check.ts' {
 
 /** The serial numbers that this node's CAs have revoked. */
 export interface Revocations {
-  /** Resolves once the list is current, or has failed to load. */
+  /** Brings the list up to date and drops expired entries. It also resolves if that fails. */
   load(): Promise<void>;
-  /** Retries a failed load and drops expired entries, unless the list was never needed. */
+  /** Starts `load`, unless the list was never needed. */
   refresh(): void;
   /** The issuers that have revoked a serial number. Undefined while the list is incomplete. */
   issuersOf(serial: string): readonly string[] | undefined;
@@ -141,12 +141,14 @@ export class OutboundTls {
 
   #checkLeaf({ raw }: PeerCertificate, cas: readonly OpenedCa[]): Error | undefined {
     const leaf = new X509Certificate(raw);
+    // The list says nothing about other CAs, so an alert to their servers must not depend on it.
+    if (!isOwnLeaf(leaf, cas)) return undefined;
     const serial = leaf.serialNumber.toLowerCase();
     const issuers = this.#options.revocations.issuersOf(serial);
     if (issuers === undefined) {
       return new Error("cannot check the certificate for revocation; check this node's database");
     }
-    if (!isRevokedBy(issuers, leaf, cas) || !isOwnLeaf(leaf, cas)) return undefined;
+    if (!isRevokedBy(issuers, leaf, cas)) return undefined;
     return new Error(`certificate ${serial} was revoked; renew the server's certificate`);
   }
 
