@@ -10,4 +10,5 @@ const { existsSync } = process.getBuiltinModule('node:fs');
 const isCollectingCoverage =
   Boolean(process.env['NODE_V8_COVERAGE']) && existsSync(`${import.meta.dirname}/program.js`);
 if (!isCollectingCoverage) useCompileCache(import.meta.dirname);
-await import(isCollectingCoverage ? './program.js' : './bundle.js');
+const program = isCollectingCoverage ? './program.js' : './bundle.js';
+await import(program);
