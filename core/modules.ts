@@ -6,6 +6,7 @@ import { acme } from './features/acme/module.ts';
 import { auditLog } from './features/audit/module.ts';
 import { ca } from './features/ca/module.ts';
 import { cluster } from './features/cluster/module.ts';
+import { installation } from './features/installation/module.ts';
 import { issuanceLog } from './features/issuance-log/module.ts';
 import { notifications } from './features/notifications/module.ts';
 import { oidc } from './features/oidc/module.ts';
@@ -30,6 +31,7 @@ const MODULES = [
   cluster,
   retention,
   oidc,
+  installation,
   shutdown,
 ] as const;
 

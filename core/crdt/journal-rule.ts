@@ -23,8 +23,10 @@ export interface JournalRule {
     stored: Draft | undefined,
     nowMs: number,
   ) => readonly Reapplied[];
-  /** When an entry stops mattering, Unix ms. Default: when its record expires, or never. */
-  readonly untilMs?: (entry: Draft) => number | undefined;
+  /** When the object of an entry expires, Unix ms. Default: when its record does, or never. */
+  readonly expiresMs?: (entry: Draft) => number;
+  /** How long the journal keeps an entry after that. Default: 0. */
+  readonly afterExpiryMs?: number;
   /** What stays of an entry when an operator has the journal forget it. Default: nothing. */
   readonly permanent?: (entry: Draft) => Fields | undefined;
   /** Versions that an idle node writes, whose loss is not reported. */

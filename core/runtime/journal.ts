@@ -8,6 +8,7 @@ import type { JournalRule, Reapplied } from '../crdt/journal-rule.ts';
 import { joinFields, leqFields } from '../crdt/merge.ts';
 import {
   type Draft,
+  distinctKeys,
   isLocal,
   keyOf,
   keyText,
@@ -28,6 +29,14 @@ export type JournalEntries = Map<string, Draft>;
 /** A write of a replay, with the key of the entry that it comes from. */
 export interface ReplayWrite extends Reapplied {
   readonly entry: RecordKey;
+}
+
+/** A withdrawal that a database lacks. `entry` is its key in `JournalEntries`. */
+export interface Withdrawal {
+  readonly entry: string;
+  readonly id: string;
+  readonly noun: string;
+  readonly name: string;
 }
 
 export interface Replayed {
@@ -71,10 +80,15 @@ export function addEntry(schema: Schema, entries: JournalEntries, entry: Draft):
   entries.set(key, { ...keyOf(entry), fields });
 }
 
+/** Whether the object of an entry has expired by this time. */
+export function hasExpired(schema: Schema, entry: Draft, nowMs: number): boolean {
+  const expiresMs = ruleOf(schema, entry)?.expiresMs?.(entry) ?? schema.expiresMsOf(entry);
+  return expiresMs !== undefined && expiresMs < nowMs;
+}
+
 /** Whether the journal can drop an entry. `trustedMs` must have passed by a trusted clock. */
 export function isObsolete(schema: Schema, entry: Draft, trustedMs: number): boolean {
-  const untilMs = ruleOf(schema, entry)?.untilMs?.(entry) ?? schema.expiresMsOf(entry);
-  return untilMs !== undefined && untilMs < trustedMs;
+  return hasExpired(schema, entry, trustedMs - (ruleOf(schema, entry)?.afterExpiryMs ?? 0));
 }
 
 /** What stays of an entry that an operator has the journal forget. */
@@ -99,6 +113,27 @@ export function planReplay(
 /** Whether a write would change `stored`, the database's version of its record. */
 export function isMissing(schema: Schema, planned: Draft, stored: Draft | undefined): boolean {
   return stored === undefined || !leqFields(schema, planned.kind, planned.fields, stored.fields);
+}
+
+/** The records that `missingPart` looks up. */
+export function keysToCompare(planned: readonly ReplayWrite[]): readonly RecordKey[] {
+  return distinctKeys(planned.flatMap((each) => [each, each.equivalent ?? each])).map(keyOf);
+}
+
+/** The writes that would change the database, and those of them that an operator would notice. */
+export function missingPart(
+  schema: Schema,
+  planned: readonly ReplayWrite[],
+  stored: (key: RecordKey) => Draft | undefined,
+): { readonly writes: readonly ReplayWrite[]; readonly withdrawals: readonly Withdrawal[] } {
+  const isNew = (record: Draft): boolean => isMissing(schema, record, stored(record));
+  const writes = planned.filter(isNew);
+  const withdrawals = writes.flatMap(({ entry, noun, id, name = id, equivalent }) =>
+    noun === undefined || (equivalent && !isNew(equivalent))
+      ? []
+      : { entry: keyText(entry), id, noun, name },
+  );
+  return { writes, withdrawals };
 }
 
 /** Call this before the first page: the stored origin's next dots may have been used and lost. */

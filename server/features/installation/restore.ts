@@ -4,6 +4,7 @@
 
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { summarize, withdrawalLines } from '../../../core/features/installation/withdrawals.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import { pluralize } from '../../../core/lib/time.ts';
 import type { NewFile } from '../../../io/files/durable-files.ts';
@@ -37,7 +38,6 @@ import { databaseLocation } from '../../node/store.ts';
 import { passphraseOption } from './backup.ts';
 import { emptyStore } from './backup-file.ts';
 import { describeLoss, lossLines } from './journal/loss.ts';
-import { summarize, withdrawalLines } from './journal/withdrawals.ts';
 import { noteRestoredBackup } from './last-backup.ts';
 import { isCaSecret, missingCredentials, missingFiles, type SavedFiles } from './node-files.ts';
 import { planRestore, type RestorePlan, readTarget, type Target } from './restore-plan.ts';

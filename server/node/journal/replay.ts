@@ -3,27 +3,21 @@
 // Invariant: each page commits with the replica's state, so an interrupted replay can be repeated.
 
 import { changedMetadata } from '../../../core/crdt/metadata.ts';
-import { type Draft, distinctKeys, keyText, type StoredRecord } from '../../../core/crdt/record.ts';
+import { keyText, type StoredRecord } from '../../../core/crdt/record.ts';
 import type { ReplicaState } from '../../../core/crdt/replica.ts';
 import type { Schema } from '../../../core/crdt/schema.ts';
 import {
   beginReplay,
-  isMissing,
   type JournalEntries,
+  keysToCompare,
+  missingPart,
   planReplay,
   type ReplayWrite,
   replay,
+  type Withdrawal,
 } from '../../../core/runtime/journal.ts';
 import type { Progress } from '../../../io/progress.ts';
 import type { Store } from '../../../io/store/store.ts';
-
-/** A withdrawal that a database lacks. `entry` is its key in `JournalEntries`. */
-export interface Withdrawal {
-  readonly entry: string;
-  readonly id: string;
-  readonly noun: string;
-  readonly name: string;
-}
 
 /** The writes of a page that would change something, and the stored versions of their records. */
 interface Page {
@@ -81,19 +75,11 @@ async function* pagesOf(
     const own = await database.load(page);
     const planned = planReplay(schema, page, own, Date.now());
     const stored = new Map(page.map((entry, at) => [keyText(entry), own[at]]));
-    const needed = planned.flatMap((write) => [write, write.equivalent ?? write]);
-    const absent = distinctKeys(needed).filter((key) => !stored.has(keyText(key)));
+    const absent = keysToCompare(planned).filter((key) => !stored.has(keyText(key)));
     for (const [at, row] of (await database.load(absent)).entries()) {
       stored.set(keyText(absent[at]!), row);
     }
-    const isNew = (record: Draft): boolean =>
-      isMissing(schema, record, stored.get(keyText(record)));
-    const writes = planned.filter(isNew);
-    const withdrawals = writes.flatMap(({ entry, noun, id, name = id, equivalent }) =>
-      noun === undefined || (equivalent && !isNew(equivalent))
-        ? []
-        : { entry: keyText(entry), id, noun, name },
-    );
+    const { writes, withdrawals } = missingPart(schema, planned, (key) => stored.get(keyText(key)));
     const rows = writes.map((write) => stored.get(keyText(write)));
     yield { writes, rows, withdrawals, done: start + page.length };
   }

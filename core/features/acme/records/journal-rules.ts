@@ -58,7 +58,8 @@ export const CERTIFICATE_RULE: JournalRule = {
     ...revocationWrites(entry, stored),
     ...recallWrites(entry, stored, nowMs),
   ],
-  untilMs: (entry) => notAfterMsOf(entry) + AFTER_EXPIRY_MS,
+  expiresMs: notAfterMsOf,
+  afterExpiryMs: AFTER_EXPIRY_MS,
   // A node replaces its own certificates at every start.
   isRoutine: (record) =>
     record.fields['status'] === 'valid' && registerMember(record, 'made', 'account') === SERVER,
@@ -67,10 +68,11 @@ export const CERTIFICATE_RULE: JournalRule = {
 export const REVOKED_SERIAL_RULE: JournalRule = {
   entry: ({ fields }) => fields,
   reapply: (entry) => [{ ...entry, noun: 'revocation', equivalent: revokedCertificate(entry.id) }],
-  untilMs: ({ fields }) => {
+  expiresMs: ({ fields }) => {
     const entries = (fields['entries'] as readonly string[]).map(readSerialEntry);
-    return Math.max(...entries.map((each) => each?.notAfterMs ?? Infinity)) + AFTER_EXPIRY_MS;
+    return Math.max(...entries.map((each) => each?.notAfterMs ?? Infinity));
   },
+  afterExpiryMs: AFTER_EXPIRY_MS,
 };
 
 export const EAB_RULE: JournalRule = {

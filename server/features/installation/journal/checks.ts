@@ -1,9 +1,9 @@
 // The checks that the database has not gone back, and that the journal was intact.
 
+import { countTexts } from '../../../../core/features/installation/withdrawals.ts';
 import { shellWord, truncateList } from '../../../../io/printable.ts';
 import { type Check, check } from '../../../health/check.ts';
 import { describeLoss } from './loss.ts';
-import { countTexts } from './withdrawals.ts';
 
 const MAX_DETAILS = 10;
 

@@ -2,6 +2,7 @@
 // that instead (forgetting.ts). It is for the operator who has restored a backup to undo a thief's work.
 // Invariant: it holds the database's lock, so the node is stopped, and it changes no journal itself.
 
+import { summarize, withdrawalLines } from '../../../../core/features/installation/withdrawals.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { type Store, StoreError } from '../../../../io/store/store.ts';
@@ -21,7 +22,6 @@ import { openStore } from '../../../node/store.ts';
 import { planForgetting, saveRequest } from './forgetting.ts';
 import { readHistory } from './history.ts';
 import { readLoss } from './loss.ts';
-import { summarize, withdrawalLines } from './withdrawals.ts';
 
 const QUESTION =
   'These certificates, keys and tokens will be valid again. Forget this? Type yes to confirm: ';

@@ -5,15 +5,19 @@
 
 import { NO_EVENT, type RecordKey } from '../../../../core/crdt/record.ts';
 import { flag, object, string, type TypeOf } from '../../../../core/crdt/shape.ts';
+import { journalEvent } from '../../../../core/features/installation/events.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
-import { type JournalEntries, permanentPart } from '../../../../core/runtime/journal.ts';
+import {
+  type JournalEntries,
+  permanentPart,
+  type Withdrawal,
+} from '../../../../core/runtime/journal.ts';
 import type { Store } from '../../../../io/store/store.ts';
 import type { ServerSide } from '../../../api/route.ts';
 import type { Engine } from '../../../node/engine.ts';
 import { stampText } from '../../../node/journal/lines.ts';
-import { previewReplay, type Withdrawal } from '../../../node/journal/replay.ts';
+import { previewReplay } from '../../../node/journal/replay.ts';
 import type { Contents } from '../../../node/journal/sources.ts';
-import { journalEvent } from './events.ts';
 
 type Database = Pick<Store, 'load' | 'commit'>;
 

@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { storedVector } from '../../../../core/crdt/replica.ts';
 import { coversAll, EMPTY_VECTOR } from '../../../../core/crdt/version-vector.ts';
+import { journalEvent } from '../../../../core/features/installation/events.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import type { Report } from '../../../../core/lib/event.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
@@ -26,7 +27,6 @@ import { findSources, type Location, ownFile } from '../../../node/journal/sourc
 import { readStamp, StampedStore } from '../../../node/journal/stamped-store.ts';
 import { JournalWriter, WRITE_ACTION, WRITE_FIX } from '../../../node/journal/writer.ts';
 import { journalLocation } from '../../ca/journal.ts';
-import { journalEvent } from './events.ts';
 import { auditForgetting } from './forgetting.ts';
 import { type History, headerFor, lineageOf, readHistory } from './history.ts';
 import { type Loss, readLoss, saveLoss, storedLoss, unlessStopped, vectorIn } from './loss.ts';
@@ -161,7 +161,8 @@ export class Journal implements Fallible {
     const wasMissing = history === undefined && store.stamp !== undefined;
     await writer.rebuild(await store.begin(header.id, boot, writer));
     if (wasMissing) await writer.noteMissing();
-    if (reapplied !== '') report(journalEvent({ kind: 'journal-replayed', reapplied }));
+    if (reapplied !== '')
+      report(journalEvent({ kind: 'journal-replayed', reapplied, by: undefined }));
     if (writer.error === undefined) this.#removeFormer(history);
   }
 

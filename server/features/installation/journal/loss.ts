@@ -19,6 +19,7 @@ import {
   serialKeys,
   showsRevocation,
 } from '../../../../core/features/acme/records/revoked-serial.ts';
+import type { Counts } from '../../../../core/features/installation/withdrawals.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { formatSecond } from '../../../../io/printable.ts';
 import { type Store, StoreError } from '../../../../io/store/store.ts';
@@ -30,7 +31,6 @@ import {
 } from '../../../node/journal/lines.ts';
 import type { Contents } from '../../../node/journal/sources.ts';
 import { readStamp } from '../../../node/journal/stamped-store.ts';
-import type { Counts } from './withdrawals.ts';
 
 /** A node's database, or a backup. */
 export interface Database extends Pick<Store, 'load'> {

@@ -3,18 +3,22 @@
 
 import { randomBytes } from 'node:crypto';
 import { keyText } from '../../../../core/crdt/record.ts';
+import { countWithdrawals, summarize } from '../../../../core/features/installation/withdrawals.ts';
 import { SOME_OPERATOR } from '../../../../core/features/operators/journal-rule.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
-import { addEntry, type JournalEntries } from '../../../../core/runtime/journal.ts';
+import {
+  addEntry,
+  type JournalEntries,
+  type Withdrawal,
+} from '../../../../core/runtime/journal.ts';
 import type { Log } from '../../../../io/log.ts';
 import type { Progress } from '../../../../io/progress.ts';
 import { loadIdentity } from '../../../node/identity.ts';
-import { replayInto, type Withdrawal } from '../../../node/journal/replay.ts';
+import { replayInto } from '../../../node/journal/replay.ts';
 import type { StampedStore } from '../../../node/journal/stamped-store.ts';
 import { applyRequest } from './forgetting.ts';
 import type { History } from './history.ts';
 import { describeLoss, findLoss, saveLoss } from './loss.ts';
-import { countWithdrawals, summarize } from './withdrawals.ts';
 
 const PROGRESS_MS = 2_000;
 

@@ -1,11 +1,11 @@
 // Admin routes that show what this node's database has lost, and accept that loss.
 
+import { journalEvent } from '../../../../core/features/installation/events.ts';
+import { countTexts } from '../../../../core/features/installation/withdrawals.ts';
 import { done } from '../../../../core/runtime/result.ts';
 import { route } from '../../../api/route.ts';
 import * as s from '../../../api/schema.ts';
-import { journalEvent } from './events.ts';
 import { describeLoss, type Loss, lossLines, unlessStopped } from './loss.ts';
-import { countTexts } from './withdrawals.ts';
 
 declare module '../../../api/route.ts' {
   interface RouteLists {

@@ -2,8 +2,8 @@
 // Invariant: each counts once, although the journal may have a revocation both with its certificate
 // and as a bare serial number.
 
-import { pluralize } from '../../../../core/lib/time.ts';
-import type { Withdrawal } from '../../../node/journal/replay.ts';
+import { pluralize } from '../../lib/time.ts';
+import type { Withdrawal } from '../../runtime/journal.ts';
 
 /** Numbers of withdrawals, by noun. */
 export type Counts = { readonly [noun: string]: number };
