@@ -58,3 +58,12 @@ export function notReady(reason: string): Refusal {
   const fix = 'retry when /readyz returns 200, or use another node';
   return refusal('unavailable', `this node is not ready: ${reason}`, fix);
 }
+
+/** `subject` is what a held journal entry withdraws, such as "this account". */
+export function heldRefusal(subject: string): Refusal {
+  return refusal(
+    'unavailable',
+    `this node holds a withdrawal of ${subject}`,
+    "use another node, or have an administrator run on this node's host: akamu journal held",
+  );
+}

@@ -16,6 +16,7 @@ import { abandonCrl, concludeCrl } from './certificates/crl.ts';
 import { receiveForwarded } from './forwarding/forwarding.ts';
 import { receiveRedemption } from './forwarding/redeem.ts';
 import { answerRedemption } from './forwarding/redeem-issuer.ts';
+import { heldOrdersJob, isOrderHeld } from './issuance/held-orders.ts';
 import { loadForGate } from './issuance/issue.ts';
 import {
   issueManually,
@@ -101,6 +102,7 @@ export const acme = defineModule<AcmeApp>()({
     'publish-eab-keys': { on: ['ready', 'configure'], run: publishKeys },
     'disable-eab-keys': { run: disableRemovedKeys },
     'retry-unsigned': retryJob(resumeIssuance),
+    'resume-held': heldOrdersJob(resumeIssuance),
   },
   work: [
     {
@@ -117,7 +119,9 @@ export const acme = defineModule<AcmeApp>()({
         for (const row of page) noteEntry(tx.node, tx.stored(row) ?? { ...row, fields: {} });
       },
       canTakeOver: (tx, order) =>
-        !needsAbsentLog(tx, tx.policy, order) && !isBackingOff(tx.node, caOf(orderSpec(order))),
+        !needsAbsentLog(tx, tx.policy, order) &&
+        !isBackingOff(tx.node, caOf(orderSpec(order))) &&
+        !isOrderHeld(tx, order),
       run: resumeIssuance,
     },
   ],

@@ -3,6 +3,7 @@
 
 import type { Fingerprints, NodeLabel } from '../../gossip/contract.ts';
 import type { AttestationPolicy } from '../../lib/attestation.ts';
+import type { HeldPolicy } from '../../runtime/held-entries.ts';
 import type { CaPolicy, IssuerPolicy } from '../ca/policy.ts';
 import type { Profile } from '../ca/profile.ts';
 import type { LogPolicy } from '../issuance-log/contract.ts';
@@ -19,7 +20,7 @@ export interface MailPolicy {
   readonly mailsPerAccountHour: number;
 }
 
-export interface Policy {
+export interface Policy extends HeldPolicy {
   /** Public URL without a trailing slash; every URL a client sees begins with it. */
   readonly baseUrl: string;
   /** Former public URLs that clients may still use. */

@@ -14,6 +14,7 @@ import type { Transaction } from './app.ts';
 import type { ClientRequest } from './forwarding/forwarding.ts';
 import { progressOf } from './forwarding/forwarding.ts';
 import { redeem } from './forwarding/redeem.ts';
+import { HeldProblem, isAccountHeld } from './held.ts';
 import type { Policy } from './policy.ts';
 import { LOST_KEY } from './records/journal-rules.ts';
 import { accountKey, accountStatus } from './records/records.ts';
@@ -166,7 +167,10 @@ function findAccount(tx: Transaction, kid: string): Draft {
 /** RFC 8555 §7.3.6 wants status 401, where other cases of `unauthorized` have 403. */
 export function requireValid(tx: Transaction, account: Draft): void {
   const status = accountStatus(tx, account);
-  if (status === 'valid') return;
+  if (status === 'valid') {
+    if (isAccountHeld(tx, account)) throw new HeldProblem('this account or its key');
+    return;
+  }
   // This is also the answer to a repeated deactivation.
   tx.acknowledge(account);
   throw problem('unauthorized', `the account is ${status}`, { status: 401 });

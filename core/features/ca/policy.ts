@@ -38,6 +38,8 @@ export interface CaPolicy {
   readonly issuesWithoutProfile?: boolean;
   /** Its parent has revoked it. It issues nothing, but still publishes its CRL. */
   readonly isRevoked?: boolean;
+  /** A held journal entry revokes or withdraws its key. It certifies only this server. */
+  readonly isHeld?: boolean;
   /** Its root has revoked itself, and is no longer offered to clients. */
   readonly hasRetiredRoot?: boolean;
   readonly crlNextUpdateMs: number;

@@ -3,11 +3,13 @@
 // §5.7), so first logins on two nodes merge. A disabled person stays out, also under a new client ID.
 // Never here: verifying the ID token (server/features/oidc/provider.ts).
 
+import { heldRefusal } from '../../admin/errors.ts';
 import { storedStatus } from '../../crdt/fields.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { featureGate } from '../../gossip/versions/gates.ts';
 import type { Role } from '../../lib/role.ts';
+import { afterHeld, heldEntries, type Records } from '../../runtime/held-entries.ts';
 import { type Refusal, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { audit } from '../operators/events.ts';
@@ -69,6 +71,7 @@ export function logIn(tx: Transaction, login: Login) {
     if (operator !== undefined) deny(tx, operator, login, person);
     return withUserInfoError(match, login);
   }
+  if (isHeld(tx, login, person, operator)) return heldRefusal("this operator's access");
   if (operator === undefined) {
     const refused = create(tx, person, login, match.role, all);
     if (refused !== undefined) return refused;
@@ -81,7 +84,7 @@ export function logIn(tx: Transaction, login: Login) {
 
 /** Describes a disabled operator who is, or may be, this person. */
 function findDisabled(
-  tx: Transaction,
+  tx: Records,
   { id, identity, loginNames }: Person,
   own: Draft | undefined,
   people: readonly Draft[],
@@ -99,6 +102,18 @@ function findDisabled(
   tx.need(related.map((each) => lockKey(each.id)));
   const other = related.find(isDisabled);
   return other && `you appear to be ${operatorName(other)}, who is permanently disabled`;
+}
+
+/** Whether a held journal entry disables an operator who is, or may be, this person. */
+function isHeld(tx: Transaction, login: Login, person: Person, own: Draft | undefined): boolean {
+  const disabled = heldEntries(tx, OPERATOR.name).filter(
+    (entry) => entry.fields['status'] === 'disabled' && ssoIssuer(entry) === login.issuer,
+  );
+  const records = afterHeld(tx, disabled);
+  if (records === undefined) return false;
+  const people = disabled.flatMap(({ kind, id }) => records.get(kind, id) ?? []);
+  const after = records.get(OPERATOR.name, (own ?? person).id);
+  return findDisabled(records, person, after, people) !== undefined;
 }
 
 function keepOut(tx: Transaction, operator: Draft, login: Login, person: Person): void {

@@ -3,14 +3,16 @@
 // Invariant: a disabled or deleted operator is rejected as soon as this node knows of it. All
 // wrong credentials get the same answer, which does not reveal which operators exist.
 
-import { notReady } from '../../admin/errors.ts';
+import { heldRefusal, notReady } from '../../admin/errors.ts';
 import { registerMember, storedStatus } from '../../crdt/fields.ts';
-import type { Draft } from '../../crdt/record.ts';
+import type { Draft, RecordKey } from '../../crdt/record.ts';
 import { count } from '../../crdt/shape.ts';
 import { unreachablePeers } from '../../runtime/absence.ts';
+import { afterHeld, type Records } from '../../runtime/held-entries.ts';
 import { done, type Refusal, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import type { OperatorCommand, OperatorProof } from './contract.ts';
+import { heldAccess } from './held.ts';
 import { stillGivesRole } from './last-login.ts';
 import { isLockedBy, lockKey, lockOf } from './lock.ts';
 import {
@@ -43,6 +45,11 @@ const ROLE_WITHDRAWN = refusal(
   'the session has ended, because the settings for single sign-on no longer give its role',
   'log in again',
 );
+const SESSION_HELD = refusal(
+  'session_expired',
+  heldRefusal('this session').error,
+  "log in again; for details, run on this node's host: akamu journal held",
+);
 const UNKNOWN_ROLE = refusal(
   'permission_denied',
   "this node does not recognize the operator's role",
@@ -74,7 +81,21 @@ export function identify(
   }
   const { expiresMs = Infinity } = expiringToken(operator) ?? {};
   if (proof.kind !== 'certificate' && tx.now.wallMs >= expiresMs) return EXPIRED;
-  return admit(tx, operator);
+  return refusalIfHeld(tx, operator, proof) ?? admit(tx, operator);
+}
+
+/** Only for a proof that is otherwise good, so that strangers learn nothing. */
+function refusalIfHeld(
+  tx: Transaction,
+  operator: Draft,
+  proof: OperatorProof,
+): Refusal | undefined {
+  const { isRefused, endedMs } = heldAccess(tx, operator);
+  if (isRefused) return heldRefusal("this operator's access");
+  if (proof.kind === 'session' && proof.sinceMs <= endedMs) return SESSION_HELD;
+  if (proof.kind !== 'certificate') return undefined;
+  const records = afterHeld(tx, revocationKeys(proof.serial));
+  return records && isRevoked(records, proof) ? heldRefusal('this client certificate') : undefined;
 }
 
 /** The caller is a stranger, so this names no node. */
@@ -90,7 +111,8 @@ export function admit(tx: Transaction, operator: Draft) {
   if (role === undefined) return UNKNOWN_ROLE;
   const mark = sessionMark(operator);
   // A new session must start after those that were ended, even if this clock is behind.
-  const sinceMs = Math.max(tx.now.wallMs, lastLogoutMs(tx, operator) + 1);
+  const endedMs = Math.max(lastLogoutMs(tx, operator), heldAccess(tx, operator).endedMs);
+  const sinceMs = Math.max(tx.now.wallMs, endedMs + 1);
   const name = operatorName(operator);
   return done({ id: operator.id, name, role, cas: allowedCas(operator) ?? null, mark, sinceMs });
 }
@@ -144,14 +166,19 @@ function isProven(tx: Transaction, operator: Draft, proof: OperatorProof): boole
   }
 }
 
+function revocationKeys(serial: string): readonly RecordKey[] {
+  return ['certificate', 'revoked-serial'].map((kind) => ({ kind, id: serial }));
+}
+
 /** A revocation by a CA that is no longer configured matches by serial number alone. */
 function isRevoked(
-  tx: Transaction,
+  tx: Records,
   { serial, otherIssuers = [] }: Extract<OperatorProof, { kind: 'certificate' }>,
 ): boolean {
   if (!/^(?:[0-9a-f]{2}){1,20}$/.test(serial)) return false;
-  const keys = ['certificate', 'revoked-serial'].map((kind) => ({ kind, id: serial }));
-  const [stored, imported] = tx.records(keys);
+  const keys = revocationKeys(serial);
+  tx.need(keys);
+  const [stored, imported] = keys.map(({ kind, id }) => tx.get(kind, id));
   const entries = (imported?.fields['entries'] ?? []) as readonly string[];
   const issuers = entries.map((entry) => entry.split(' ')[0]!);
   if (stored !== undefined && storedStatus(stored, 'status') === 'revoked') {

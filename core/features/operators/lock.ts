@@ -17,7 +17,7 @@ export function lockKey(operator: string): RecordKey {
   return { kind: 'operator.lock', id: operator };
 }
 
-export function lockOf(tx: Transaction, operator: string): Lock {
+export function lockOf(tx: Pick<Transaction, 'get'>, operator: string): Lock {
   return tx.get(lockKey(operator).kind, operator) ?? { fields: {} };
 }
 

@@ -2,6 +2,7 @@
 // sides of a partition can assign the same name. Tokens and sessions are in server/api.
 // Invariant: only a token's hash is stored, and disabling an operator is permanent.
 
+import { heldRefusal } from '../../admin/errors.ts';
 import { storedStatus } from '../../crdt/fields.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
@@ -25,7 +26,7 @@ import {
   storedToken,
 } from './operator.ts';
 import { allowedCas, rightsFields, roleOf } from './rights.ts';
-import { hadOperator } from './tokenless.ts';
+import { hadOperator, holdsOperator } from './tokenless.ts';
 
 /** Printable characters, with no space at either end. */
 const NAME = /^[^\p{C}\p{Z}](?:[^\p{C}]{0,62}[^\p{C}\p{Z}])?$/u;
@@ -95,6 +96,7 @@ export function createOperator(
       'log in with a token, or run: akamu operator create',
     );
   }
+  if (isFirst && holdsOperator(tx)) return heldRefusal('access without credentials');
   if (all.some((each) => operatorName(each) === name)) {
     const fix =
       'choose another name or delete that operator; to replace a token, run: akamu operator token NAME';

@@ -1,8 +1,9 @@
 // Whether programs on this host may use the admin API without credentials, as they may until the
 // first operator exists.
-// Invariant: a node that has ever held an operator never allows that again, even if every operator
+// Invariant: a node that has ever had an operator never allows that again, even if every operator
 // is deleted or lost. Never here: which routes always need credentials (server/api/route.ts).
 
+import { heldEntries } from '../../runtime/held-entries.ts';
 import { done } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { HAD_OPERATOR } from './journal-rule.ts';
@@ -12,7 +13,7 @@ import { loadOperators } from './operator.ts';
 export type Tokenless = 'allowed' | 'denied' | 'unknown';
 
 export function tokenlessAccess(tx: Transaction) {
-  const isDenied = hadOperator(tx) || loadOperators(tx).length > 0;
+  const isDenied = hadOperator(tx) || holdsOperator(tx) || loadOperators(tx).length > 0;
   const access: Tokenless = isDenied ? 'denied' : tx.unready === undefined ? 'allowed' : 'unknown';
   return done<{ access: Tokenless }>({ access });
 }
@@ -21,6 +22,11 @@ export function tokenlessAccess(tx: Transaction) {
 export function noteOperators(tx: Transaction): void {
   if (hadOperator(tx) || loadOperators(tx).length === 0) return;
   tx.write(HAD_OPERATOR, HAD_OPERATOR.fields);
+}
+
+/** Whether a held journal shows that an operator has existed. */
+export function holdsOperator(tx: Transaction): boolean {
+  return heldEntries(tx, 'operator').length > 0;
 }
 
 export function hadOperator(tx: Transaction): boolean {

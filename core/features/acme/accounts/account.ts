@@ -9,10 +9,12 @@ import { first, last } from '../../../crdt/lattice.ts';
 import type { Draft } from '../../../crdt/record.ts';
 import type { JsonObject } from '../../../lib/json.ts';
 import { senderMember } from '../../../lib/sender.ts';
+import { afterHeld } from '../../../runtime/held-entries.ts';
 import type { Transaction } from '../app.ts';
 import { compromiseRefusal } from '../certificates/compromise.ts';
 import type { Actor } from '../events.ts';
 import { audit } from '../events.ts';
+import { HeldProblem, isKeyHeld } from '../held.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { enforceAccountLimit } from '../orders/rules.ts';
 import type { Policy } from '../policy.ts';
@@ -48,6 +50,9 @@ export function newAccount(call: SignedCall): Outcome {
   enforceAccountLimit(call);
   const ids = accountIdsFor(tx.primitives, key.thumbprint);
   const id = ids.at(-1)!;
+  // An entry for an account that is missing here has deactivated it, or replaced this key.
+  const accounts = ids.map((each) => ({ kind: ACCOUNT.name, id: each }));
+  if (afterHeld(tx, accounts) || isKeyHeld(tx, key.spkiHash)) throw new HeldProblem('this key');
   const eab = bindExternalAccount(call, signed, id);
   const at = tx.timestamp();
   // Older nodes would derive another ID, so they need this record to find the account by its key.

@@ -17,14 +17,16 @@ import type { Patch } from '../../../crdt/kind.ts';
 import { first, last, MAX_SET_MEMBERS, registerValue } from '../../../crdt/lattice.ts';
 import type { Draft } from '../../../crdt/record.ts';
 import { featureGate } from '../../../gossip/versions/gates.ts';
-import { fromBase64Url, toBase64Url } from '../../../lib/bytes.ts';
+import { equalBytes, fromBase64Url, toBase64Url } from '../../../lib/bytes.ts';
 import type { Json } from '../../../lib/json.ts';
 import { LIMITS } from '../../../lib/limits.ts';
 import type { KeyInfo } from '../../../lib/primitives.ts';
 import { slot } from '../../../runtime/context.ts';
+import { afterHeld } from '../../../runtime/held-entries.ts';
 import type { Page } from '../../../runtime/module.ts';
 import type { Context, Transaction } from '../app.ts';
 import { audit } from '../events.ts';
+import { HeldProblem } from '../held.ts';
 import { warnOfOlderNodes } from '../orders/rules.ts';
 import type { Policy } from '../policy.ts';
 import {
@@ -95,6 +97,10 @@ export function bindExternalAccount(
     ...(grants && !isListed && { grants }),
     ...(profile !== undefined && { profile }),
   };
+  if (isUsedUp(tx, inner.kid, record, account)) {
+    throw problem('unauthorized', 'the EAB key has already been used; ask for a new one');
+  }
+  if (isHeld(tx, inner.kid, secret, account)) throw new HeldProblem('this EAB key');
   const initial = initialFields(tx, record);
   if (record !== undefined && isForMany(record)) return { ...bound, isShared: true };
   if (policy.sharedEabKeys?.has(inner.kid)) {
@@ -102,12 +108,31 @@ export function bindExternalAccount(
     return { ...bound, isShared: true };
   }
   const user = record && registerMember(record, 'used', 'account');
-  if (user !== undefined && user !== account) {
-    throw problem('unauthorized', 'the EAB key has already been used; ask for a new one');
-  }
   const use = user === undefined && { used: first(tx.timestamp(), { account }) };
   tx.put(EAB, id, { ...initial, status: 'active', ...use });
   return bound;
+}
+
+/** Whether the key is for one account, and another one has used it. */
+function isUsedUp(
+  tx: Transaction,
+  kid: string,
+  record: Draft | undefined,
+  account: string,
+): boolean {
+  if (record === undefined || isForMany(record) || tx.policy.sharedEabKeys?.has(kid)) return false;
+  const user = registerMember(record, 'used', 'account');
+  return user !== undefined && user !== account;
+}
+
+/** Whether a held journal entry revokes the key, uses it up, or withdraws this secret. */
+function isHeld(tx: Transaction, kid: string, secret: Uint8Array, account: string): boolean {
+  const id = externalKeyId(tx.primitives, kid);
+  const after = afterHeld(tx, [{ kind: EAB.name, id }])?.get(EAB.name, id);
+  if (after === undefined) return false;
+  if (isWithdrawn(after) || isUsedUp(tx, kid, after, account)) return true;
+  const current = secretOf(tx, kid, after);
+  return current === undefined || !equalBytes(current, secret);
 }
 
 /**

@@ -13,6 +13,7 @@ import { parseNetwork } from '../../../lib/names/ip-network.ts';
 import { constraintViolation } from '../../../lib/names/name-constraints.ts';
 import type { Transaction } from '../app.ts';
 import { grantCovers } from '../contract/grant.ts';
+import { HeldProblem, isGrantHeld } from '../held.ts';
 import type { Policy } from '../policy.ts';
 import { ACCOUNT } from '../records/kinds.ts';
 import { eabRecordOf, MANUAL } from '../records/records.ts';
@@ -26,7 +27,9 @@ export function grantingKey(tx: Transaction, account: Draft, name: Identifier): 
   if (!featureGate(tx.node, 'eab-policy').enabled) return undefined;
   const key = eabRecordOf(tx, account);
   if (key === undefined) tx.trySync('a refusal');
-  return isGrantInForce(binding.kid, account, key) ? binding.kid : undefined;
+  if (!isGrantInForce(binding.kid, account, key)) return undefined;
+  if (isGrantHeld(tx, account)) throw new HeldProblem("this account's EAB key");
+  return binding.kid;
 }
 
 /**

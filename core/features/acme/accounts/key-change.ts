@@ -5,6 +5,7 @@ import { first, last } from '../../../crdt/lattice.ts';
 import { keysWith } from '../authorizations/persistent-record.ts';
 import { compromiseRefusal } from '../certificates/compromise.ts';
 import { audit } from '../events.ts';
+import { HeldProblem, isKeyHeld } from '../held.ts';
 import { enforceKeyChangeLimit } from '../orders/rules.ts';
 import { ACCOUNT, KEY } from '../records/kinds.ts';
 import { accountKey } from '../records/records.ts';
@@ -28,6 +29,7 @@ export function changeKey(call: AccountCall): Outcome {
   verifyJws(inner, key.jwk, tx.primitives);
   const refusal = compromiseRefusal(tx, key.spkiHash);
   if (refusal !== undefined) throw problem('badPublicKey', refusal);
+  if (isKeyHeld(tx, key.spkiHash)) throw new HeldProblem('the new key');
   const payload = parsePayload(inner);
   if (parseAccountId(stringMember(payload, 'account') ?? '') !== account.id) {
     throw problem(

@@ -21,6 +21,7 @@ import { isGrantInForce } from '../accounts/grant.ts';
 import { refusalOfDevice } from '../authorizations/attestation.ts';
 import { refusalOfAddress } from '../authorizations/mail-reply.ts';
 import { COMPROMISED } from '../certificates/compromise.ts';
+import { heldDetail } from '../held.ts';
 import { aLabelError } from '../orders/a-label.ts';
 import { caForProfile, issuerDenial, profileDenial } from '../orders/profile.ts';
 import { imposedProfile, ruleViolation } from '../orders/rules.ts';
@@ -39,6 +40,8 @@ export interface Denial {
   readonly detail: string;
   /** For an operator. */
   readonly fix?: string;
+  /** What a held journal entry withdraws, if that is the only obstacle. The order must not fail. */
+  readonly held?: string;
 }
 
 /** The public key to be certified. */
@@ -67,6 +70,8 @@ export interface OrderApplication {
   /** As the profile was when the order was created. */
   readonly terms: CertificateTerms | undefined;
   readonly key: SubjectKey | undefined;
+  /** Which of these a held journal entry withdraws, such as "this account". */
+  readonly held?: string | undefined;
 }
 
 /**
@@ -149,7 +154,8 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
   const detail = unfit ?? issuerDenial(policy, ca, profile);
   if (detail !== undefined) return { problem: 'invalidProfile', detail };
   const badKey = keyError(application);
-  return badKey === undefined ? caDenial(ca, nowMs) : { problem: 'badCSR', detail: badKey };
+  if (badKey !== undefined) return { problem: 'badCSR', detail: badKey };
+  return caDenial(ca, nowMs) ?? heldDenial(application.held);
 }
 
 function nameDenial(
@@ -239,7 +245,7 @@ function keyError({ policy, profile, terms, key }: OrderApplication): string | u
 
 /** Why this CA can sign nothing at all. New orders call this too, so that clients fail early. */
 export function caDenial(
-  { id, validUntilMs, isRevoked }: OwnApplication['ca'],
+  { id, validUntilMs, isRevoked, isHeld }: OwnApplication['ca'] & Pick<CaPolicy, 'isHeld'>,
   nowMs: number,
 ): Denial | undefined {
   if (isRevoked) {
@@ -248,9 +254,14 @@ export function caDenial(
       'has replaced it';
     return { problem: 'serverInternal', detail };
   }
-  if (nowMs < validUntilMs) return undefined;
+  if (nowMs < validUntilMs) return isHeld ? heldDenial(`the key of CA "${id}"`) : undefined;
   const detail = `the certificate of CA "${id}" has expired; ask the CA's operator to renew it`;
   return { problem: 'serverInternal', detail };
+}
+
+function heldDenial(held: string | undefined): Denial | undefined {
+  if (held === undefined) return undefined;
+  return { problem: 'serverInternal', detail: heldDetail(held), held };
 }
 
 function rejected(detail: string): Denial {

@@ -9,6 +9,7 @@ import { isDevice } from '../../../lib/names/device.ts';
 import type { IssueRequest, LogProof } from '../../ca/issuance.ts';
 import type { Transaction } from '../app.ts';
 import { compromiseKey, compromiseRefusal } from '../certificates/compromise.ts';
+import { isAccountHeld, isGrantHeld, isKeyHeld } from '../held.ts';
 import type { Policy } from '../policy.ts';
 import { termOf } from '../records/auto-renewal.ts';
 import {
@@ -63,8 +64,9 @@ export function checkOrderAtGate(
   const isCompromised = info !== undefined && !!compromiseRefusal(tx, signedKey ?? info.spkiHash);
   const key = info && { ...info, isCompromised };
   const ca = caOf(spec);
+  const held = record && heldSubject(tx, record, grantedBy, signedKey ?? info?.spkiHash);
   return gate(
-    { for: 'order', policy, ca, identifiers, account, profile, terms, grantedBy, key },
+    { for: 'order', policy, ca, identifiers, account, profile, terms, grantedBy, key, held },
     tx.now.wallMs,
   );
 }
@@ -98,7 +100,22 @@ export function manualDenial(tx: Transaction, manual: ManualRequest): Denial | u
   const { ca, identifiers, terms } = request;
   const account = { record: MANUAL_ACCOUNT, status: 'valid' } as const;
   const key = { ...manual.key, isCompromised: !!compromiseRefusal(tx, manual.key.spkiHash) };
-  return gate({ for: 'manual', policy, ca, identifiers, account, profile, terms, key }, now.wallMs);
+  const held = heldSubject(tx, MANUAL_ACCOUNT, undefined, key.spkiHash);
+  return gate(
+    { for: 'manual', policy, ca, identifiers, account, profile, terms, key, held },
+    now.wallMs,
+  );
+}
+
+function heldSubject(
+  tx: Transaction,
+  account: Draft,
+  grantedBy: string | undefined,
+  spkiHash: string | undefined,
+): string | undefined {
+  if (isAccountHeld(tx, account)) return 'this account or its key';
+  if (grantedBy !== undefined && isGrantHeld(tx, account)) return "this account's EAB key";
+  return spkiHash !== undefined && isKeyHeld(tx, spkiHash) ? "the CSR's key" : undefined;
 }
 
 /** Loads the records that the gate reads for these orders in two batches, instead of one by one. */

@@ -3,6 +3,7 @@
 // Invariant: nothing is stored until the certificate is signed, and then the certificate and its audit
 // line commit together. A signature that comes after a timeout or a restart never leaves the node.
 
+import { heldRefusal } from '../../../admin/errors.ts';
 import type { RecordKey } from '../../../crdt/record.ts';
 import { featureGate } from '../../../gossip/versions/gates.ts';
 import { isDevice } from '../../../lib/names/device.ts';
@@ -23,6 +24,7 @@ import { isAccountKey } from '../accounts/key-holder.ts';
 import type { Context, Transaction } from '../app.ts';
 import { chainOf, storeWithoutOrder } from '../certificates/certificate.ts';
 import { audit } from '../events.ts';
+import { HeldProblem } from '../held.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { requireOneKind } from '../orders/order.ts';
 import { cappedByChain, readPeriod } from '../orders/period.ts';
@@ -81,7 +83,8 @@ export function issueManually(tx: Transaction, command: ManualCommand, by: strin
     if (signing.asked === undefined) return begin(tx, command, signing);
     return conclude(tx, command, signing.asked, signing.answer, by);
   } catch (error) {
-    return audited(tx, refusalFor(error), by);
+    const refused = refusalFor(error);
+    return error instanceof HeldProblem ? refused : audited(tx, refused, by);
   }
 }
 
@@ -240,7 +243,8 @@ function summaryOf({ request, profile, key }: ManualRequest) {
 
 function requireApproved(denial: ReturnType<typeof manualDenial>): void {
   if (denial === undefined) return;
-  const { problem: type, detail, fix } = denial;
+  const { problem: type, detail, fix, held } = denial;
+  if (held !== undefined) throw new HeldProblem(held);
   throw fix === undefined ? problem(type, detail) : problem('malformed', `${detail}; ${fix}`);
 }
 
@@ -253,6 +257,7 @@ function audited(tx: Transaction, refused: Refusal, by: string): Refusal {
 /** Rethrows anything but a Problem, such as a cache miss. */
 function refusalFor(error: unknown): Refusal {
   if (!(error instanceof Problem)) throw error;
+  if (error instanceof HeldProblem) return heldRefusal(error.subject);
   const { type, message, status } = error;
   if (type === 'serverInternal' || type === 'dns') {
     return refusal('unavailable', message, 'no certificate was issued; retry, or use another node');

@@ -27,6 +27,7 @@ import { compromiseKey } from '../certificates/compromise.ts';
 import { audit } from '../events.ts';
 import { validationMethods } from '../issuance/caa.ts';
 import type { Denial } from '../issuance/gate.ts';
+import { holdOrder } from '../issuance/held-orders.ts';
 import {
   checkOrderAtGate,
   loadForGate,
@@ -86,7 +87,7 @@ export function finalizeOrder({ tx, policy, signed, ids }: AccountCall): Outcome
   return answer(200, orderAnswer(tx, policy, order));
 }
 
-/** Continues an order that is processing, after a restart or a takeover. A denial makes it invalid. */
+/** Continues an order that is processing, after a restart or a takeover. */
 export function resumeIssuance(tx: Transaction, order: Draft): void {
   const { policy } = tx;
   if (leaveToLogNodes(tx, policy, order)) return;
@@ -178,7 +179,12 @@ function logged(
   return detail === undefined ? undefined : { ok: false, problem: 'serverInternal', detail };
 }
 
+/** Makes the order invalid, unless it only has to wait for a held journal entry. */
 function fail(tx: Transaction, { id, fields }: Draft, result: Denial): void {
+  if (result.held !== undefined) {
+    holdOrder(tx, id);
+    return;
+  }
   // A faulty peer can send an order that is processing and has no CSR.
   const at = ORDER.stored({ fields }, 'csr')?.at ?? tx.timestamp();
   const error = first(at, errorObject(result.problem, result.detail));

@@ -8,6 +8,7 @@ import type { JsonObject } from '../../../lib/json.ts';
 import { backdatingMs, formatDuration, formatTime } from '../../../lib/time.ts';
 import type { CaPolicy } from '../../ca/policy.ts';
 import type { Transaction } from '../app.ts';
+import { HeldProblem } from '../held.ts';
 import { caDenial } from '../issuance/gate.ts';
 import { optionalTime } from '../web/payload-members.ts';
 import { type Problem, problem } from '../web/problem.ts';
@@ -30,6 +31,7 @@ export function cappedByChain({ node }: Transaction, ca: CaPolicy): CaPolicy {
 export function readPeriod(ca: CaPolicy, payload: JsonObject, nowMs: number): Period {
   const { validFromMs, validUntilMs, validityMs } = ca;
   const denial = caDenial(ca, nowMs);
+  if (denial?.held !== undefined) throw new HeldProblem(denial.held);
   if (denial !== undefined) throw problem(denial.problem, denial.detail, { status: 503 });
   const graceMs = backdatingMs(validityMs);
   const notBeforeMs = wholeSecond(optionalTime(payload, 'notBefore'));
