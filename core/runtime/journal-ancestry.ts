@@ -58,6 +58,8 @@ export interface Choice<J extends Candidate> {
   /** Node removals are left out of the replay, so the replayed journals are also held. */
   readonly holdsRemovals: boolean;
   readonly hold: readonly J[];
+  /** The database names a journal, but not the end of it or of its successors. */
+  readonly isBehind: boolean;
   /** The named journal is absent, and no successor includes it. */
   readonly isMissing: boolean;
   /** The journal whose ID the node keeps. Otherwise it starts a new one. */
@@ -76,6 +78,7 @@ interface Found<J> {
   readonly doubtful: readonly J[];
   /** The database's stamps that none of the sure ones includes. */
   readonly missing: readonly Version[];
+  readonly isBehind: boolean;
 }
 
 export const NO_ANCESTRY: Ancestry = { merged: [], missing: [], held: [], dismissed: [] };
@@ -94,7 +97,7 @@ export function chooseJournals<J extends Candidate>(
   journals: readonly J[],
 ): Choice<J> {
   const { named } = lineage;
-  const { sure, doubtful, missing } = named
+  const { sure, doubtful, missing, isBehind } = named
     ? findByAncestry(node.owner, { ...lineage, named }, journals)
     : findByName(node, journals);
   // Replaying a version that a successor includes would bring back what an operator has forgotten.
@@ -123,6 +126,7 @@ export function chooseJournals<J extends Candidate>(
     replay,
     holdsRemovals,
     hold,
+    isBehind,
     isMissing,
     continued,
     obsolete: journals
@@ -186,11 +190,12 @@ function findByAncestry<J extends Candidate>(
   const line = idsOf([named, ...sure]);
   const isRelated = (each: J): boolean =>
     line.some((id) => countIn(each, id) >= 0 || [...each.missing, ...each.held].includes(id));
+  const isBehind = !isCurrent || sure.some((each) => each !== file);
   const isDoubtful = (each: J): boolean =>
-    isCurrent && sure.every((other) => other === file)
-      ? isNamesake(self, each) && follows(each, named)
-      : isNamesake(self, each) || isRelated(each);
-  return { sure: [...new Set(sure)], doubtful: journals.filter(isDoubtful), missing };
+    isBehind
+      ? isNamesake(self, each) || isRelated(each)
+      : hasSameSettings(self, each) && follows(each, named);
+  return { sure: [...new Set(sure)], doubtful: journals.filter(isDoubtful), missing, isBehind };
 }
 
 function findByName<J extends Candidate>(
@@ -209,13 +214,17 @@ function findByName<J extends Candidate>(
     // A founder's peers may share its directory, and will receive whatever it replays.
     return role === 'single' || (each.owner?.host === self.host && each.missing.length === 0);
   };
-  return { sure: picked.filter(isSure), doubtful: namesakes, missing: [] };
+  return { sure: picked.filter(isSure), doubtful: namesakes, missing: [], isBehind: false };
 }
 
 /** Whether a journal may be this node's, to judge by names alone. */
-function isNamesake(self: Owner, journal: Candidate): boolean {
+export function isNamesake(self: Owner, journal: Candidate): boolean {
   const { config, address } = journal.owner ?? self;
   return config === self.config || address === self.address || isPredecessor(self, journal);
+}
+
+function hasSameSettings(self: Owner, { owner }: Candidate): boolean {
+  return owner?.config === self.config && owner.address === self.address;
 }
 
 /** Whether a journal began where this version ends, as far as it records. */

@@ -12,7 +12,9 @@ const SCAN_TIMEOUT_MS = 3_600_000;
 const POLL_MS = 2_000;
 
 export function journalFileOf({ caDirectory }: AkamuProcess): string {
-  const name = readdirSync(caDirectory).find((each) => JOURNAL_FILE_NAME.test(each));
+  const name = readdirSync(caDirectory).find(
+    (each) => JOURNAL_FILE_NAME.test(each) && each.endsWith('.log'),
+  );
   if (name === undefined) throw new Error(`there is no journal in ${caDirectory}`);
   return join(caDirectory, name);
 }

@@ -29,9 +29,13 @@ export function withdrawalLines(withdrawals: readonly Withdrawal[]): readonly st
   return distinct(withdrawals).map(({ noun, name }) => `${noun}: ${name}`);
 }
 
+export function withdrawalKey({ noun, id }: Withdrawal): string {
+  return `${noun} ${id}`;
+}
+
 function distinct(withdrawals: readonly Withdrawal[]): readonly Withdrawal[] {
   const seen = new Set<string>();
   return withdrawals.filter(
-    ({ noun, id }) => !seen.has(`${noun} ${id}`) && seen.add(`${noun} ${id}`),
+    (each) => !seen.has(withdrawalKey(each)) && seen.add(withdrawalKey(each)),
   );
 }

@@ -91,6 +91,7 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: Sent
     'node: data loss accepted': 'accepted the loss of {lost}',
     'node: clock confirmed': "confirmed that the node's clock is right",
     'node: journal replayed': 'reapplied {reapplied} from the journal',
+    'node: held withdrawals discarded': 'discarded a held journal with {withdrawals}',
     'node: withdrawals forgotten': 'made the journal forget {withdrawals}',
     "gossip: stopped waiting for the cluster's data":
       "made the node serve without the cluster's data",

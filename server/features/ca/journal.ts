@@ -19,7 +19,13 @@ import { parseDatabaseUrl } from '../../../io/address.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { Config } from '../../config/config.ts';
-import { findSources, type Location, readSources } from '../../node/journal/sources.ts';
+import { NO_LINEAGE } from '../../node/journal/lineage.ts';
+import {
+  chooseSources,
+  type Location,
+  readSources,
+  scanJournals,
+} from '../../node/journal/sources.ts';
 import { databaseLocation } from '../../node/store.ts';
 import { storedKeyIds } from './authorities.ts';
 import { keyIdsOf } from './authority/files/database-match.ts';
@@ -42,8 +48,13 @@ export function journalLocation(config: Config): Location | undefined {
       address: config.listenAddr,
       database: databaseLocation(config.database),
     },
-    isInCluster: config.gossip !== undefined,
+    role: roleOf(config),
   };
+}
+
+function roleOf({ gossip }: Config): Location['role'] {
+  if (gossip === undefined) return 'single';
+  return gossip.existingCluster || gossip.peers.length > 0 ? 'member' : 'founder';
 }
 
 /** The key IDs of the CAs that a database was used with. For a new one, those in the CA files. */
@@ -86,14 +97,14 @@ export async function withJournal(
 
 async function readCaEntries(
   config: Config,
-  { metadata }: CaDatabase,
+  { metadata, lineage = NO_LINEAGE }: CaDatabase,
   warn: (message: string) => void,
 ): Promise<readonly Draft[]> {
   const location = journalLocation(config);
   if (location === undefined) return [];
   const caKeyIds = caKeyIdsFor(config, metadata);
-  const sources = await findSources(location, { caKeyIds, stamp: undefined });
-  const { entries } = await readSources(SCHEMA, sources, CA_KINDS);
+  const { replay } = chooseSources(await scanJournals(location, caKeyIds), lineage);
+  const { entries } = await readSources(SCHEMA, replay, CA_KINDS);
   const marker = readMarker(config, caKeyIds, warn);
   const all = [...entries.values(), ...(marker ? caEntriesIn(marker, config) : [])];
   return all.filter((entry) => SCHEMA.invalid(entry) === undefined);

@@ -16,11 +16,13 @@ import {
   readSubordinates,
   type Subordinate,
 } from '../../../core/features/ca/subordinates.ts';
+import type { Lineage } from '../../../core/runtime/journal-ancestry.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { type Store, StoreError } from '../../../io/store/store.ts';
 import { recordsWhere } from '../../api/find.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
+import { searchLineage } from '../../node/journal/lineage.ts';
 import { type ChangeSource, QueryCache } from '../../node/query-cache.ts';
 import { scanRecords } from '../../node/scan-records.ts';
 import { openReader } from '../../node/store.ts';
@@ -34,6 +36,8 @@ export interface StoredCas {
 /** All that the loader needs from a node's database. The metadata is not replicated. */
 export interface CaDatabase extends StoredCas {
   readonly metadata: ReadonlyMap<string, string>;
+  /** For a stopped node, which journals its next start will replay. */
+  readonly lineage?: Lineage;
 }
 
 export const EMPTY_DATABASE: CaDatabase = {
@@ -76,7 +80,8 @@ export async function peekCaDatabase(database: DatabaseConfig): Promise<CaDataba
   const read = async (reader: Reader): Promise<CaDatabase> => {
     const rows = await reader.rows('SELECT meta.key, value FROM meta');
     const metadata = new Map(rows.map(([key, value]) => [String(key), String(value)]));
-    return { ...(await readAll((kind) => recordsWhere(reader, kind))), metadata };
+    const recordsOf = (kind: string) => recordsWhere(reader, kind);
+    return { ...(await readAll(recordsOf)), metadata, lineage: await searchLineage(recordsOf) };
   };
   try {
     return (await peek(database, read)) ?? EMPTY_DATABASE;

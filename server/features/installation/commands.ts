@@ -202,6 +202,23 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     run: lazy(async () => (await import('./journal/accept-loss.ts')).acceptLoss),
   },
   {
+    words: ['journal', 'held'],
+    summary: 'List, apply or discard the withdrawals that a node holds.',
+    details: [
+      'A node holds the revocations and other withdrawals of a journal that may come from a',
+      'rehearsal. They are on no CRL, and reach no other node, until you apply them.',
+    ],
+    argument: { name: 'ID', isOptional: true, doc: "A held journal's ID. Default: all of them." },
+    options: [
+      ...SERVER_OPTIONS,
+      { name: 'apply', doc: 'Apply them permanently, except for removals of current members.' },
+      { name: 'discard', doc: 'Stop holding them, without applying them. The file stays.' },
+      YES,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./journal/held-command.ts')).settleHeld),
+  },
+  {
     words: ['journal', 'forget'],
     summary: 'Let a restore undo revocations and other removals of access.',
     details: [

@@ -12,6 +12,7 @@ export const installationFeature: Feature = {
   routes: async () => [
     ...(await import('./routes.ts')).CONFIG_ROUTES,
     ...(await import('./journal/routes.ts')).DATA_LOSS_ROUTES,
+    ...(await import('./journal/held-routes.ts')).HELD_ROUTES,
   ],
   pages: async () => (await import('./page.ts')).SETTINGS_PAGES,
 };

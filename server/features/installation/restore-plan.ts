@@ -6,9 +6,6 @@ import { isIP } from 'node:net';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { SERVER } from '../../../core/features/acme/records/server-account.ts';
-import { errorMessage } from '../../../core/lib/errors.ts';
-import { SCHEMA } from '../../../core/modules.ts';
-import type { Withdrawal } from '../../../core/runtime/journal.ts';
 import { isLoopback, isWildcard, parseListenAddress } from '../../../io/address.ts';
 import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
@@ -20,12 +17,10 @@ import { requireConfig } from '../../cli/server-command.ts';
 import type { Config, Schema } from '../../config/config.ts';
 import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
 import { readConfig } from '../../config/read.ts';
-import { previewReplay } from '../../node/journal/replay.ts';
 import { peek } from '../ca/stored.ts';
 import { logRestoreWarnings } from '../issuance-log/files.ts';
 import { checkKeys } from './backup-keys.ts';
-import { readHistory } from './journal/history.ts';
-import { findLoss, type Loss, readLoss } from './journal/loss.ts';
+import { type JournalPreview, previewStart } from './journal/preview.ts';
 import { missingFiles, type SavedFiles, unsealFiles } from './node-files.ts';
 import { isCredential, type System, servicePaths } from './systemd/system.ts';
 
@@ -39,7 +34,7 @@ export interface Target {
   readonly needsService: boolean;
 }
 
-export interface RestorePlan {
+export interface RestorePlan extends JournalPreview {
   readonly backup: Backup;
   readonly saved: SavedFiles;
   readonly target: Target;
@@ -48,11 +43,6 @@ export interface RestorePlan {
   readonly records: number;
   /** The paths to write. */
   readonly files: readonly string[];
-  /** What the backup lacks, as far as this host can tell. */
-  readonly loss: Loss | undefined;
-  /** What the next start will put back in force. Undefined if this host has no journal. */
-  readonly reapplied: readonly Withdrawal[] | undefined;
-  readonly isJournalDamaged: boolean;
   /** How many more unexpired certificates the current database has. */
   readonly newerCertificates: number;
   /** The current database has records. */
@@ -99,7 +89,7 @@ export async function planRestore(backup: Backup, options: PlanOptions): Promise
       config,
       records: backup.count(COUNT_RECORDS),
       files: [...files.map(({ path }) => path), ...(target.isNew ? [target.file!] : [])],
-      ...(await compareWithJournal(backup, config, (message) => warnings.push(message))),
+      ...(await previewStart(backup, config, (message) => warnings.push(message))),
       ...(await compareWithCurrent(backup, schema, target)),
       warnings,
     };
@@ -177,24 +167,6 @@ async function keyWarnings(
       .filter((file) => planned.has(file))
       .map((file) => `${file} is encrypted; before you start the node, ${SET_PASSWORD}`),
   ];
-}
-
-async function compareWithJournal(
-  backup: Backup,
-  config: Config,
-  warn: (message: string) => void,
-): Promise<Pick<RestorePlan, 'loss' | 'reapplied' | 'isJournalDamaged'>> {
-  const history = await readHistory(config, backup, warn).catch((error: unknown) => {
-    warn(`cannot read the journal: ${errorMessage(error)}`);
-  });
-  if (history === undefined) {
-    return { loss: await readLoss(backup), reapplied: undefined, isJournalDamaged: false };
-  }
-  return {
-    loss: await findLoss(history, backup),
-    reapplied: await previewReplay(SCHEMA, history.entries, backup),
-    isJournalDamaged: history.damaged.length > 0,
-  };
 }
 
 async function compareWithCurrent(

@@ -69,7 +69,8 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
     note(context, describeBackup(plan, textOption(values, 'FILE')!));
     const losses = describeLosses(plan);
     for (const loss of losses) warn(context, loss);
-    if (plan.reapplied === undefined) warn(context, describeMissingJournal(plan));
+    if (plan.isJournalMissing) warn(context, describeMissingJournal(plan));
+    if (plan.held.length > 0) warn(context, describeHeld(plan));
     if (values.has('dry-run')) {
       showPlan(plan, values, context);
       return EXIT.ok;
@@ -101,7 +102,12 @@ function describeBackup(
 function describeMissingJournal(plan: RestorePlan): string {
   const { journalDir } = plan.config.server;
   const where = journalDir === undefined ? '' : ` in ${journalDir} (is its volume mounted?)`;
-  return `this host has no journal${where}, so ${WHAT_RETURNS}${unlessPeers(plan)}; ${IMPORT_CRL}`;
+  return `this host has no journal of this database${where}, so ${WHAT_RETURNS}${unlessPeers(plan)}; ${IMPORT_CRL}`;
+}
+
+function describeHeld({ held }: RestorePlan): string {
+  const problem = `the next start will not apply ${summarize(held)} from a journal that may come from a rehearsal`;
+  return `${problem}; once the node runs, review them with: akamu journal held`;
 }
 
 function unlessPeers({ config }: RestorePlan): string {
@@ -132,7 +138,17 @@ function showPlan(plan: RestorePlan, values: OptionValues, context: Context): vo
   const { hasChecksum, createdMs = null } = backup;
   const missing = plan.loss ? lossLines(plan.loss) : [];
   const reapplied = plan.reapplied ? withdrawalLines(plan.reapplied) : null;
-  const result = { hasChecksum, createdMs, records, files, newerCertificates, missing, reapplied };
+  const held = withdrawalLines(plan.held);
+  const result = {
+    hasChecksum,
+    createdMs,
+    records,
+    files,
+    newerCertificates,
+    missing,
+    reapplied,
+    held,
+  };
   show(values, context, result, (shown) => {
     const lines = [
       `the backup is ${hasChecksum ? 'intact' : 'readable'}; nothing was changed`,
@@ -142,6 +158,10 @@ function showPlan(plan: RestorePlan, values: OptionValues, context: Context): vo
       ...shown.missing.map((entry) => `would lose ${entry}`),
       ...truncateList(
         (shown.reapplied ?? []).map((entry) => `would reapply ${entry}`),
+        MAX_LISTED,
+      ),
+      ...truncateList(
+        shown.held.map((entry) => `would hold ${entry}`),
         MAX_LISTED,
       ),
     ];

@@ -109,6 +109,12 @@ export class JournalFile {
     await syncPath(copy);
   }
 
+  /** Makes way for another journal than the one with this ID, which the file holds. */
+  async moveAway(id: string): Promise<void> {
+    await rename(this.path, movedPath(this.path, id));
+    await syncPath(dirname(this.path));
+  }
+
   /** Leaves an empty file in place of a copy, to say that there was no journal to keep. */
   async noteMissing(): Promise<void> {
     await writeFile(`${stemOf(this.path)}.missing`, '', { mode: 0o600 });
@@ -132,7 +138,16 @@ export function asideReason(journal: string, path: string): AsideReason | undefi
   return ASIDE_REASONS.find((reason) => path.endsWith(`.${reason}`));
 }
 
-function stemOf(journal: string): string {
+/** Where the journal with this ID goes when another one takes its file's name. */
+export function movedPath(file: string, id: string): string {
+  return `${stemOf(file)}.${id.replace(/\W/g, '_')}.earlier`;
+}
+
+export function isMoved(file: string): boolean {
+  return file.endsWith('.earlier');
+}
+
+export function stemOf(journal: string): string {
   return journal.replace(/\.log$/, '');
 }
 

@@ -15,14 +15,13 @@ import {
 } from '../../../core/crdt/shape.ts';
 import { type VersionVector, vectorToJson } from '../../../core/crdt/version-vector.ts';
 import { parseJson } from '../../../core/lib/json.ts';
+import type { Ancestry, Version } from '../../../core/runtime/journal-ancestry.ts';
 
 /** Record kinds contain no period, so these cannot be mistaken for entries. */
 export const HEADER = 'journal.header';
 export const STAMP = 'journal.stamp';
 
-/** What tells nodes apart that keep their journals in one directory. */
 const isOwner = object({ host: string, config: string, address: string, database: string });
-export type Owner = TypeOf<typeof isOwner>;
 
 /** Something that an earlier release has reported as lost, and that a replay cannot bring back. */
 export const isLostRecord = object({
@@ -39,20 +38,27 @@ export const isHeader = object({
   owner: isOwner,
   /** The CAs that it was written for. It says nothing about a CA that shares no key with them. */
   caKeyIds: unboundedList(string),
-  /** The other files that it includes, such as a journal by its ID and last stamp. */
+  /** These four are its `Ancestry`. */
   merged: unboundedList(string),
+  missing: optional(unboundedList(string)),
+  held: optional(unboundedList(string)),
+  dismissed: optional(unboundedList(string)),
   lost: unboundedList(isLostRecord),
 });
-export type Header = TypeOf<typeof isHeader>;
+export type Header = TypeOf<typeof isHeader> & Ancestry;
+
+export const isVersion = object({ journal: string, boot: string, count });
 
 /** A point in a database's history. The database and the journal each hold the latest one. */
 export const isStamp = object({
   journal: string,
-  /** The boot of the core that wrote it. A restored database repeats counts, but not with this. */
+  /** The boot of the core that wrote it. A copy of a database repeats counts, but not with this. */
   boot: string,
   count,
   /** The database had all of the node's writes up to this time. */
   atMs: time,
+  /** If this stamp is not meant for the journal, the last one that was. */
+  journaled: optional(isVersion),
 });
 export type Stamp = TypeOf<typeof isStamp>;
 
@@ -73,6 +79,11 @@ export function entryLine({ kind, id, fields }: Draft): string {
  */
 export function stampLine(stamp: Stamp, written: VersionVector, isComplete: boolean): string {
   return lineOf([STAMP, stamp, vectorToJson(written), isComplete]);
+}
+
+/** The version of its journal that a database with this stamp belongs to. */
+export function versionOf({ journal, boot, count, journaled }: Stamp): Version {
+  return journaled?.journal === journal ? journaled : { journal, boot, count };
 }
 
 export function stampText(stamp: Stamp | undefined): string {

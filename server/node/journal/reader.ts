@@ -7,6 +7,7 @@ import type { Draft } from '../../../core/crdt/record.ts';
 import type { Schema } from '../../../core/crdt/schema.ts';
 import { vectorFromJson } from '../../../core/crdt/version-vector.ts';
 import { addEntry, type JournalEntries } from '../../../core/runtime/journal.ts';
+import { NO_ANCESTRY } from '../../../core/runtime/journal-ancestry.ts';
 import {
   HEADER,
   type Header,
@@ -48,7 +49,7 @@ export async function readHeader(file: string): Promise<Header | undefined> {
     if (line === undefined) continue;
     const json = verifyLine(line);
     const [type, header] = json ? parseLine(json) : [];
-    return type === HEADER && isHeader(header) ? header : undefined;
+    return type === HEADER && isHeader(header) ? { ...NO_ANCESTRY, ...header } : undefined;
   }
   return undefined;
 }
@@ -59,14 +60,7 @@ export async function readJournal(
   collector?: Collector,
   maxBytes: number = Infinity,
 ): Promise<Summary> {
-  const summary: Summary = {
-    stamp: undefined,
-    isComplete: false,
-    written: new Map(),
-    damagedLines: 0,
-    bytes: 0,
-    entryBytes: 0,
-  };
+  const summary = emptySummary();
   for await (const lines of linesOf(file, maxBytes)) {
     for (const line of lines) {
       summary.bytes += line.length + 1;
@@ -80,6 +74,17 @@ export async function readJournal(
     }
   }
   return summary;
+}
+
+export function emptySummary(): Summary {
+  return {
+    stamp: undefined,
+    isComplete: false,
+    written: new Map(),
+    damagedLines: 0,
+    bytes: 0,
+    entryBytes: 0,
+  };
 }
 
 function takeStamp(summary: Summary, line: readonly unknown[]): void {

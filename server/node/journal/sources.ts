@@ -1,12 +1,10 @@
-// Finds the journals that apply to a node, and reads them as one.
-//
-// A node writes one file, named for its host, config file and address. A test restore differs in one
-// of these, and so never writes to production's journal. A node also reads the journals that its
-// database was used with, so that nothing is lost if any of them changes.
+// Finds the journals on a host, and reads several as one. core/runtime/journal-ancestry.ts decides
+// which of them apply. A node writes one file, named for its host, config file and address, so that
+// no two processes write the same one.
 // Invariant: nothing here changes a file.
 
 import { hash } from 'node:crypto';
-import { readdirSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Schema } from '../../../core/crdt/schema.ts';
 import {
@@ -15,98 +13,114 @@ import {
   type VersionVector,
 } from '../../../core/crdt/version-vector.ts';
 import { errorCode, errorMessage } from '../../../core/lib/errors.ts';
-import type { JournalEntries } from '../../../core/runtime/journal.ts';
+import { addEntry, type JournalEntries } from '../../../core/runtime/journal.ts';
 import {
-  type Header,
-  isOfSameCa,
-  type LostRecord,
-  type Owner,
-  type Stamp,
-  stampText,
-} from './lines.ts';
-import { readHeader, readJournal } from './reader.ts';
+  type Candidate,
+  type Choice,
+  chooseJournals,
+  type Lineage,
+  NO_ANCESTRY,
+  type StartingNode,
+} from '../../../core/runtime/journal-ancestry.ts';
+import { isMoved } from './file.ts';
+import { type Header, isOfSameCa, type Stamp } from './lines.ts';
+import { emptySummary, readHeader, readJournal, type Summary } from './reader.ts';
 
 /** Where a node keeps its journal, and who it is. */
-export interface Location {
+export interface Location extends StartingNode {
   /** It writes to the first. */
   readonly directories: readonly [string, ...string[]];
-  readonly owner: Owner;
-  readonly isInCluster: boolean;
 }
 
-/** What the node's database says of itself. */
-export interface Lineage {
-  readonly caKeyIds: readonly string[];
-  readonly stamp: Stamp | undefined;
-}
-
-export interface Source {
+interface ScannedFile {
   readonly file: string;
   /** Undefined if it is damaged. */
   readonly header: Header | undefined;
-  /** The node's own file, or one that it wrote under another name and can delete once it is merged. */
-  readonly role: 'own' | 'former' | 'related';
+  readonly summary: Summary;
+  /** Entries that a running node could not write, and whether the file is this journal's at all. */
+  readonly unsaved?: { readonly entries: JournalEntries; readonly hasFile: boolean };
 }
 
-export interface Contents {
+/** What a running node knows of its journal, whatever the file has. */
+export interface Memory extends Pick<Summary, 'stamp' | 'written'> {
+  readonly header: Header;
   readonly entries: JournalEntries;
+}
+
+/** The journals of one CA on this host. */
+export interface Scan {
+  readonly location: Location;
+  readonly files: readonly ScannedFile[];
+  /** Why other files could not be read. They may be another user's. */
+  readonly errors: readonly string[];
+}
+
+export interface Source extends Candidate, ScannedFile {}
+
+export interface Sources extends Choice<Source> {
+  /** Set if a file that cannot be read may be one that the database needs. */
+  readonly error: string | undefined;
+}
+
+/** What journals expect a database to have. */
+export interface Expected {
   readonly written: VersionVector;
   /** The latest one. */
   readonly stamp: Stamp | undefined;
-  readonly merged: readonly string[];
   readonly lost: Header['lost'];
+}
+
+export interface Contents extends Expected {
+  readonly entries: JournalEntries;
   /** The files that have damaged lines. */
   readonly damaged: readonly string[];
 }
 
-/** A journal, or one that was set aside as another CA's, which may be this one's again. */
-export const JOURNAL_FILE_NAME: RegExp = /^journal-[0-9a-f]{12}(?:\.log|\.\d+\.foreign)$/;
+/** A journal, or one that was moved out of the way as another history's or another CA's. */
+export const JOURNAL_FILE_NAME: RegExp = /^journal-[0-9a-f]{12}\.(?:log|\w+\.(?:earlier|foreign))$/;
 
 export function ownFile({ directories: [directory], owner }: Location): string {
   const name = hash('sha256', JSON.stringify([owner.host, owner.config, owner.address]));
   return join(directory, `journal-${name.slice(0, 12)}.log`);
 }
 
-function journalFilesIn(directory: string): readonly string[] {
-  try {
-    const names = readdirSync(directory).filter((name) => JOURNAL_FILE_NAME.test(name));
-    return names.sort().map((name) => join(directory, name));
-  } catch (error) {
-    if (errorCode(error) === 'ENOENT') return [];
-    throw error;
-  }
-}
-
-/** Rejects if a directory cannot be read, or a file that is or may be the node's. */
-export async function findSources(
-  location: Location,
-  lineage: Lineage,
-): Promise<readonly Source[]> {
-  const own = ownFile(location);
-  const readable: Omit<Source, 'role'>[] = [];
-  const errors = new Map<string, Error>();
-  for (const file of [...new Set(location.directories)].flatMap(journalFilesIn)) {
-    try {
-      const header = await readHeader(file);
-      if (!header || isOfSameCa(header.caKeyIds, lineage.caKeyIds)) readable.push({ file, header });
-    } catch (error) {
-      errors.set(file, new Error(`${file}: ${errorMessage(error)}`));
+/** Rejects if a directory or the node's own file cannot be read. */
+export async function scanJournals(location: Location, caKeyIds: readonly string[]): Promise<Scan> {
+  const files: ScannedFile[] = [];
+  const errors: string[] = [];
+  for (const directory of new Set(location.directories)) {
+    for (const file of await journalFilesIn(directory)) {
+      try {
+        const header = await readHeader(file);
+        if (header && !isOfSameCa(header.caKeyIds, caKeyIds)) continue;
+        files.push({ file, header, summary: await readJournal(file) });
+      } catch (error) {
+        const reason = `${file}: ${errorMessage(error)}`;
+        if (file === ownFile(location)) throw new Error(reason);
+        errors.push(reason);
+      }
     }
   }
-  const isFormer = ({ header }: Omit<Source, 'role'>): boolean =>
-    header?.owner.host === location.owner.host && header.owner.database === location.owner.database;
-  const hasOwn = readable.some((each) => each.file === own || isFormer(each));
-  const sources = readable.flatMap((each): Source[] => {
-    if (each.file === own) return [{ ...each, role: 'own' }];
-    if (isFormer(each)) return [{ ...each, role: 'former' }];
-    const isInStamp = each.header !== undefined && each.header.id === lineage.stamp?.journal;
-    return isInStamp || (!hasOwn && mayBeOf(location, each)) ? [{ ...each, role: 'related' }] : [];
-  });
-  // Another node's file may belong to another user.
-  const isMissing = sources.length === 0 && lineage.stamp !== undefined;
-  const error = errors.get(own) ?? (isMissing ? [...errors.values()][0] : undefined);
-  if (error !== undefined) throw error;
-  return sources;
+  return { location, files, errors };
+}
+
+/** Adds what a running node may have failed to write. */
+export function withMemory(scan: Scan, { header, entries, stamp, written }: Memory): Scan {
+  const file = ownFile(scan.location);
+  const saved = scan.files.find(
+    (each) => each.file === file && (each.header ?? header).id === header.id,
+  );
+  const summary = { ...(saved?.summary ?? emptySummary()), stamp, written };
+  const own = { file, header, summary, unsaved: { entries, hasFile: saved !== undefined } };
+  return { ...scan, files: [own, ...scan.files.filter((each) => each !== saved)] };
+}
+
+export function chooseSources({ location, files, errors }: Scan, lineage: Lineage): Sources {
+  const candidates = files.flatMap((each) => asSource(each, location, lineage) ?? []);
+  const choice = chooseJournals(location, lineage, candidates);
+  const held = choice.replay.flatMap((each) => each.held);
+  const mayNeedMore = choice.isBehind || held.some((id) => !choice.ancestry.held.includes(id));
+  return { ...choice, error: mayNeedMore ? errors[0] : undefined };
 }
 
 /** Joins the sources. With `kinds`, it keeps only entries of those. */
@@ -116,36 +130,49 @@ export async function readSources(
   kinds?: readonly string[],
 ): Promise<Contents> {
   const entries: JournalEntries = new Map();
-  const merged = new Set(sources.flatMap(({ header }) => header?.merged ?? []));
-  const lost: LostRecord[] = [];
-  const stamps: Stamp[] = [];
   const damaged: string[] = [];
-  let written = EMPTY_VECTOR;
-  for (const { file, header, role } of sources) {
-    if (role !== 'own') {
-      // Merging it twice would bring back what an operator has since accepted or forgotten.
-      const version = `${header?.id ?? file} ${stampText((await readJournal(file)).stamp)}`;
-      if (merged.has(version)) continue;
-      merged.add(version);
-    }
-    const summary = await readJournal(file, { schema, entries, ...(kinds && { kinds }) });
-    written = joinVectors(written, summary.written);
-    if (summary.stamp) stamps.push(summary.stamp);
-    lost.push(...(header?.lost ?? []));
-    if (header === undefined || summary.damagedLines > 0) damaged.push(file);
+  for (const { file, header, unsaved } of sources) {
+    for (const entry of unsaved?.entries.values() ?? []) addEntry(schema, entries, entry);
+    if (unsaved?.hasFile === false) continue;
+    const { damagedLines } = await readJournal(file, { schema, entries, ...(kinds && { kinds }) });
+    if (header === undefined || damagedLines > 0) damaged.push(file);
   }
-  const [stamp] = stamps.sort((a, b) => b.atMs - a.atMs);
-  return { entries, written, stamp, merged: [...merged], lost, damaged };
+  return { ...expectedBy(sources), entries, damaged };
 }
 
-/** Whether a journal may be that of a node that has none under its present name. */
-function mayBeOf(
-  { owner: self, isInCluster }: Location,
-  { header }: Omit<Source, 'role'>,
-): boolean {
-  if (header === undefined) return true;
-  const { host, config, address } = header.owner;
-  // The containers of a cluster may share a directory, and differ only in their host names.
-  if (isInCluster && host !== self.host) return false;
-  return config === self.config || address === self.address;
+/** What these sources expect, together with `others`. */
+export function expectedBy(sources: readonly Source[], ...others: readonly Expected[]): Expected {
+  const own = sources.map(({ summary, header }) => ({ ...summary, lost: header?.lost ?? [] }));
+  const all = [...own, ...others];
+  return {
+    written: all.reduce((sum, { written }) => joinVectors(sum, written), EMPTY_VECTOR),
+    stamp: all.flatMap(({ stamp }) => stamp ?? []).sort((a, b) => b.atMs - a.atMs)[0],
+    lost: all.flatMap(({ lost }) => lost),
+  };
+}
+
+async function journalFilesIn(directory: string): Promise<readonly string[]> {
+  try {
+    const names = (await readdir(directory)).filter((name) => JOURNAL_FILE_NAME.test(name));
+    return names.sort().map((name) => join(directory, name));
+  } catch (error) {
+    if (errorCode(error) === 'ENOENT') return [];
+    throw error;
+  }
+}
+
+/** Undefined for another node's file of which neither the header nor a stamp is left. */
+function asSource(
+  scanned: ScannedFile,
+  location: Location,
+  { named }: Lineage,
+): Source | undefined {
+  const { file, header, summary } = scanned;
+  const isOwn = file === ownFile(location);
+  const assumed = isOwn ? (named?.journal ?? 'unknown') : undefined;
+  const journal = header?.id ?? summary.stamp?.journal ?? assumed;
+  if (journal === undefined) return undefined;
+  const { boot = '', count = 0 } = summary.stamp ?? {};
+  const place = isOwn ? 'own' : isMoved(file) ? 'moved' : 'other';
+  return { ...NO_ANCESTRY, owner: undefined, ...header, ...scanned, journal, boot, count, place };
 }

@@ -24,7 +24,7 @@ import {
   type Store,
   StoreError,
 } from '../../../io/store/store.ts';
-import { isStamp, STAMP, type Stamp } from './lines.ts';
+import { isStamp, STAMP, type Stamp, versionOf } from './lines.ts';
 
 /** The journal's side. `append` never rejects. */
 export interface Recorder {
@@ -95,17 +95,36 @@ export class StampedStore implements Store {
     return this.#stamp;
   }
 
-  /** Call this before a replay, so that loading the same dump again cannot undo it unnoticed. */
-  async mark(boot: string): Promise<void> {
-    if (this.#stamp !== undefined) await this.#commitStamped(NO_CHANGES, [], { boot });
+  /**
+   * Call this before a replay, so that loading the same dump again cannot undo it unnoticed. Counts
+   * continue above `reached`, the journal's, so that they put its versions in order.
+   */
+  async mark(boot: string, reached = 0): Promise<void> {
+    if (this.#stamp === undefined) return;
+    const skips = reached > this.#stamp.count;
+    const journaled = versionOf(this.#stamp);
+    if (skips) this.#stamp = { ...this.#stamp, boot, count: reached, journaled };
+    const records = skips ? [stampRecord(this.#stamp)] : [];
+    await this.#commitStamped({ ...NO_CHANGES, records }, [], this.#next({ boot, journaled }));
   }
 
-  /** Writes and returns the first stamp of a boot. Later commits are journaled. */
-  async begin(journal: string, boot: string, recorder: Recorder | undefined): Promise<Stamp> {
+  /** The stamp with which a boot begins. Without `journal`, that boot writes to none. */
+  firstStamp(boot: string, journal?: string): Stamp {
+    const last = this.#stamp;
+    const first = { boot, count: (last?.count ?? 0) + 1, atMs: Date.now() };
+    if (journal !== undefined || last === undefined) return { ...first, journal: journal ?? '' };
+    return { ...first, journal: last.journal, journaled: versionOf(last) };
+  }
+
+  /** Commits the first stamp of a boot, and these local records. Later commits are journaled. */
+  async begin(
+    stamp: Stamp,
+    recorder?: Recorder,
+    records: readonly StoredRecord[] = [],
+  ): Promise<void> {
     const forget = this.#stamp === undefined ? [stampKey(0)] : [];
-    await this.#commitStamped({ ...NO_CHANGES, forget }, [], { journal, boot, atMs: Date.now() });
+    await this.#commitStamped({ ...NO_CHANGES, records, forget }, [], stamp);
     this.#recorder = recorder;
-    return this.#stamp!;
   }
 
   async commit(batch: Batch): Promise<void> {
@@ -161,7 +180,8 @@ export class StampedStore implements Store {
   readonly stats: Store['stats'] = () => this.#store.stats();
 
   async close(): Promise<void> {
-    if (this.#timer !== undefined) this.#stampLater();
+    // Even an idle node's last stamp shows that its journal went on after a rehearsal had read it.
+    if (this.#recorder !== undefined) this.#stampLater();
     clearTimeout(this.#timer);
     await this.#stamping?.catch(() => {});
     await this.#store.close();
@@ -172,15 +192,18 @@ export class StampedStore implements Store {
     if (!this.#hasGoneBack) this.#commitStamped(NO_CHANGES, []).catch(() => {});
   };
 
+  #next(changes: Partial<Stamp>): Stamp {
+    return { ...this.#stamp!, count: this.#stamp!.count + 1, ...changes };
+  }
+
   #commitStamped(
     batch: Batch,
     entries: readonly Draft[],
-    changes: Partial<Stamp> = { atMs: Date.now() },
+    stamp: Stamp = this.#next({ atMs: Date.now() }),
   ): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     const previous = this.#stamp;
-    const stamp = { ...previous, count: (previous?.count ?? 0) + 1, ...changes } as Stamp;
     this.#stamp = stamp;
     const stamping = Promise.all([
       this.#store.commit({ ...batch, records: [...batch.records, stampRecord(stamp)] }),

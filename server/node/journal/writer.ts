@@ -24,7 +24,7 @@ import { scanRecords } from '../scan-records.ts';
 import { JournalFile } from './file.ts';
 import { entryLine, type Header, headerLine, isOfSameCa, type Stamp, stampLine } from './lines.ts';
 import { readHeader, readJournal, type Summary } from './reader.ts';
-import type { Contents } from './sources.ts';
+import type { Contents, Memory } from './sources.ts';
 import type { Recorder } from './stamped-store.ts';
 
 export interface WriterOptions {
@@ -86,8 +86,13 @@ export class JournalWriter implements Recorder {
   }
 
   /** What the next boot must know, in case the file does not have it. */
-  get memory(): Pick<Contents, 'entries' | 'written' | 'stamp'> {
-    return { entries: this.#pending, written: this.#written, stamp: this.#stamp };
+  get memory(): Memory {
+    return {
+      header: this.#header,
+      entries: this.#pending,
+      written: this.#written,
+      stamp: this.#stamp,
+    };
   }
 
   /** The dots of the data that was committed after the last stamp. */
@@ -114,7 +119,7 @@ export class JournalWriter implements Recorder {
     this.#unstamped.set(origin, seq);
   }
 
-  async append(entries: readonly Draft[], stamp: Stamp): Promise<void> {
+  async append(entries: readonly Draft[], stamp: Stamp = this.#stamp!): Promise<void> {
     this.#stamp = stamp;
     for (const entry of entries) addEntry(this.#options.schema, this.#pending, entry);
     await this.#flush();
@@ -206,22 +211,32 @@ export class JournalWriter implements Recorder {
     entries: JournalEntries,
     bytes: number | undefined,
   ): Promise<readonly Draft[]> {
-    const { schema, path, trustedMs } = this.#options;
+    const { schema, trustedMs } = this.#options;
     for (const file of this.#replaces?.damaged ?? []) {
       if (existsSync(file)) await this.#file.setAside('damaged', file);
     }
-    const header = bytes === undefined ? undefined : await readHeader(path);
-    if (header && !isOfSameCa(header.caKeyIds, this.#header.caKeyIds)) {
-      await this.#file.setAside('foreign');
-    } else if (bytes !== undefined && this.#replaces === undefined) {
-      const { damagedLines } = await readJournal(path, { schema, entries }, bytes);
-      if (header === undefined || damagedLines > 0) {
-        await this.#file.setAside('damaged');
-        this.#requireScan();
-      }
-    }
+    if (bytes !== undefined) await this.#salvage(entries, bytes);
     const nowMs = trustedMs();
     return [...entries.values()].filter((entry) => !isObsolete(schema, entry, nowMs));
+  }
+
+  /** Keeps what replacing the file would lose: in `entries` if it is this journal's, or else in a file. */
+  async #salvage(entries: JournalEntries, bytes: number): Promise<void> {
+    const { schema, path } = this.#options;
+    const header = await readHeader(path);
+    if (header && !isOfSameCa(header.caKeyIds, this.#header.caKeyIds)) {
+      return this.#file.setAside('foreign');
+    }
+    const id = header?.id ?? (await readJournal(path)).stamp?.journal ?? this.#header.id;
+    if (id !== this.#header.id) {
+      this.#requireScan();
+      return this.#file.moveAway(id);
+    }
+    if (this.#replaces !== undefined) return;
+    const { damagedLines } = await readJournal(path, { schema, entries }, bytes);
+    if (header !== undefined && damagedLines === 0) return;
+    await this.#file.setAside('damaged');
+    this.#requireScan();
   }
 
   /** Adds the withdrawals in the database that are not among `known`. A later scan takes over. */

@@ -1,11 +1,18 @@
-// The checks that the database has not gone back, and that the journal was intact.
+// The checks that the database has not gone back, that nothing is held, and that the journal was intact.
 
-import { countTexts } from '../../../../core/features/installation/withdrawals.ts';
+import {
+  countTexts,
+  summarize,
+  withdrawalLines,
+} from '../../../../core/features/installation/withdrawals.ts';
 import { shellWord, truncateList } from '../../../../io/printable.ts';
+import { within } from '../../../../io/timeout.ts';
 import { type Check, check } from '../../../health/check.ts';
 import { describeLoss } from './loss.ts';
 
 const MAX_DETAILS = 10;
+/** A longer comparison goes on in the background. */
+const COMPARE_MS = 3_000;
 
 const dataLoss = check({
   finds: {
@@ -34,6 +41,35 @@ const dataLoss = check({
         ),
         fix: `${peers}use a newer database if there is one; otherwise see "What a restore loses" in docs/backup.md, then accept the loss`,
         command: 'akamu node accept-loss',
+      },
+    ];
+  },
+});
+
+const journalHeld = check({
+  finds: {
+    'journal-held': {
+      severity: 'error',
+      scope: 'node',
+      detailsRole: 'administrator',
+      doc: 'A journal on this host has withdrawals that the data is missing, but it may come from a rehearsal. Its revocations are on no CRL until you [apply them](backup.md#held-withdrawals).',
+    },
+  },
+  run: async ({ journal: { held }, config, engine, node, self }) => {
+    if (held.journals.length === 0) return [];
+    // The first sync usually brings them all.
+    if (node === 'stopped' || (config.gossip && engine.unreadyReason !== undefined))
+      return 'unknown';
+    await within(COMPARE_MS, held.refresh(node));
+    const withdrawals = held.journals.flatMap((each) => each.withdrawals ?? []);
+    if (withdrawals.length === 0) return [];
+    return [
+      {
+        code: 'journal-held',
+        message: `Node ${self.name} holds ${summarize(withdrawals)} from a journal that may not be its own, and held revocations are on no CRL`,
+        details: truncateList(withdrawalLines(withdrawals), MAX_DETAILS),
+        fix: 'review the list on that node, then add --apply or --discard',
+        command: 'akamu journal held',
       },
     ];
   },
@@ -72,4 +108,4 @@ const journalReplaced = check({
     })),
 });
 
-export const JOURNAL_CHECKS: readonly Check[] = [dataLoss, journalReplaced];
+export const JOURNAL_CHECKS: readonly Check[] = [dataLoss, journalHeld, journalReplaced];

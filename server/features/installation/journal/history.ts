@@ -2,53 +2,114 @@
 // it, the marker of an earlier release. The start, `restore`, `backup` and `journal forget` use it.
 // Invariant: it changes nothing.
 
-import { randomBytes } from 'node:crypto';
+import { EMPTY_VECTOR } from '../../../../core/crdt/version-vector.ts';
+import { isNodeRemoval } from '../../../../core/features/installation/entries.ts';
+import { NODE } from '../../../../core/gossip/members/descriptor.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { addEntry } from '../../../../core/runtime/journal.ts';
+import { isNamesake, NO_ANCESTRY, versionText } from '../../../../core/runtime/journal-ancestry.ts';
 import type { Config } from '../../../config/config.ts';
-import type { Header } from '../../../node/journal/lines.ts';
+import { finalPath } from '../../../node/journal/directory.ts';
+import { readLineage } from '../../../node/journal/lineage.ts';
 import {
   type Contents,
-  findSources,
-  type Lineage,
-  type Location,
+  chooseSources,
+  type Expected,
+  expectedBy,
+  type Memory,
   readSources,
+  type Scan,
   type Source,
+  type Sources,
+  scanJournals,
+  withMemory,
 } from '../../../node/journal/sources.ts';
 import { readStamp } from '../../../node/journal/stamped-store.ts';
 import { caKeyIdsFor, journalLocation } from '../../ca/journal.ts';
-import { readMarker } from '../../ca/marker.ts';
-import { type Database, findLoss, type Loss, readLoss } from './loss.ts';
+import { type Marker, readMarker } from '../../ca/marker.ts';
+import type { HeldJournal } from './held.ts';
+import { type Database, findLoss, type Loss, readLoss, vectorIn } from './loss.ts';
 import { convertMarker, recordsIn } from './marker.ts';
 
-export interface History extends Contents {
-  readonly sources: readonly Source[];
+type Warn = (message: string) => void;
+
+/** What applies to a database, of all that is on the host. */
+export interface Journals extends Sources {
+  /** Those that are held from now on, and may be this node's from a later time than the database. */
+  readonly newer: readonly Source[];
+  readonly marker?: Marker;
+  readonly heldMarker?: Marker;
 }
 
-export async function lineageOf(config: Config, database: Database): Promise<Lineage> {
+/** What a start replays. */
+export interface History extends Contents, Pick<Journals, 'newer'> {
+  /** The highest count of its stamps. */
+  readonly reached: number;
+}
+
+/** Undefined if the database is in memory. Rejects if the node's journal cannot be read. */
+export async function findJournals(
+  config: Config,
+  database: Database,
+  warn: Warn,
+  memory?: Memory,
+): Promise<Journals | undefined> {
+  const location = journalLocation(config);
+  if (location === undefined) return undefined;
   const caKeyIds = caKeyIdsFor(config, new Map(await database.meta()));
-  return { caKeyIds, stamp: (await readStamp(database)).stamp };
+  const scan = await scanJournals(location, caKeyIds);
+  return journalsFor(database, scan, readMarker(config, caKeyIds, warn), memory);
 }
 
-/** Undefined if the host remembers nothing. Rejects if a journal cannot be read. */
+/** Undefined if the host remembers nothing of the database. Rejects if a journal cannot be read. */
 export async function readHistory(
   config: Config,
   database: Database,
-  warn: (message: string) => void,
+  warn: Warn,
+  found?: Journals,
 ): Promise<History | undefined> {
-  const location = journalLocation(config);
-  if (location === undefined) return undefined;
-  const lineage = await lineageOf(config, database);
-  const sources = await findSources(location, lineage);
-  const history = { ...(await readSources(SCHEMA, sources)), sources };
-  const marker = readMarker(config, lineage.caKeyIds, warn);
-  if (marker === undefined || history.merged.includes(marker.fingerprint)) {
-    return sources.length === 0 ? undefined : history;
+  const journals = found ?? (await findJournals(config, database, warn));
+  if (journals === undefined) return undefined;
+  const { replay, holdsRemovals, newer, marker } = journals;
+  if (replay.length + newer.length === 0 && marker === undefined) return undefined;
+  const reached = Math.max(0, ...replay.map(({ count }) => count));
+  const history = { ...(await readSources(SCHEMA, replay)), newer, reached };
+  for (const [key, entry] of holdsRemovals ? history.entries : []) {
+    if (isNodeRemoval(entry)) history.entries.delete(key);
   }
+  if (marker === undefined) return history;
   const { entries, lost } = await convertMarker(marker, config, database, warn);
   for (const entry of entries) addEntry(SCHEMA, history.entries, entry);
-  return { ...history, lost, merged: [...history.merged, marker.fingerprint] };
+  return { ...history, lost };
+}
+
+/** Writes that a held journal shows are reported as lost too, until an operator discards it. */
+export function expectedIn(history: History): Expected {
+  return expectedBy(history.newer, history);
+}
+
+export async function readHeld(
+  config: Config,
+  database: Database,
+  warn: Warn,
+  { hold, heldMarker: marker, ancestry }: Journals,
+): Promise<readonly HeldJournal[]> {
+  const held: HeldJournal[] = [];
+  for (const source of hold) {
+    const isReplayed = ancestry.merged.includes(versionText(source));
+    const contents = await readSources(SCHEMA, [source], isReplayed ? [NODE.name] : undefined);
+    const { entries, written, stamp, damaged } = contents;
+    if (damaged.length > 0) warn(`${source.file} is damaged, so it may be missing withdrawals`);
+    const file = finalPath(source);
+    held.push({ source, file, lastMs: stamp?.atMs, written, entries: [...entries.values()] });
+  }
+  if (marker === undefined) return held;
+  const { file, fingerprint } = marker;
+  const { entries } = await convertMarker(marker, config, database, warn);
+  const version = { ...NO_ANCESTRY, journal: fingerprint, boot: '', count: 0 };
+  const source = { ...version, merged: [fingerprint], owner: undefined, place: 'other' } as const;
+  return [...held, { source, file, lastMs: undefined, written: EMPTY_VECTOR, entries }];
 }
 
 /**
@@ -57,34 +118,54 @@ export async function readHistory(
  */
 export async function prepareLossCheck(
   config: Config,
-  warn: (message: string) => void,
+  warn: Warn,
 ): Promise<(snapshot: Database) => Promise<Loss | undefined>> {
   const location = journalLocation(config);
   if (location === undefined) return readLoss;
   try {
     const caKeyIds = caKeyIdsFor(config, new Map());
-    const sources = await findSources(location, { caKeyIds, stamp: undefined });
-    // Another node's journal says nothing about this database.
-    const own = sources.filter(({ role }) => role !== 'related');
-    const contents = await readSources(SCHEMA, own, []);
-    const marker = own.length === 0 ? readMarker(config, caKeyIds, warn) : undefined;
-    const lost = marker ? recordsIn(marker) : contents.lost;
-    return (snapshot) => findLoss({ ...contents, lost }, snapshot);
+    const scan = await scanJournals(location, caKeyIds);
+    const saved = readMarker(config, caKeyIds, warn);
+    return async (snapshot) => {
+      const { replay, newer, marker } = await journalsFor(snapshot, scan, saved);
+      const expected = expectedBy([...replay, ...newer]);
+      return findLoss(marker ? { ...expected, lost: recordsIn(marker) } : expected, snapshot);
+    };
   } catch (error) {
     warn(`cannot check the journal for lost data: ${errorMessage(error)}`);
     return readLoss;
   }
 }
 
-/** The header of the node's own journal, once that includes the history. */
-export function headerFor(
-  { owner }: Location,
-  caKeyIds: readonly string[],
-  history: Pick<History, 'sources' | 'merged' | 'lost'> | undefined,
-): Header {
-  const { sources = [], merged = [], lost = [] } = history ?? {};
-  const own = sources.find(({ role }) => role === 'own')?.header;
-  const earlier = sources.flatMap(({ header }) => header?.caKeyIds ?? []);
-  const id = own?.id ?? randomBytes(8).toString('hex');
-  return { id, owner, caKeyIds: [...new Set([...earlier, ...caKeyIds])], merged, lost };
+async function journalsFor(
+  database: Database,
+  scan: Scan,
+  marker: Marker | undefined,
+  memory?: Memory,
+): Promise<Journals> {
+  const { owner, role } = scan.location;
+  const lineage = await readLineage(database);
+  // A running node knows its journal, even if its database has lost the stamp.
+  const named = lineage.named ?? memory?.stamp;
+  const sources = chooseSources(memory ? withMemory(scan, memory) : scan, { ...lineage, named });
+  const { replay, hold, ancestry, isMissing } = sources;
+  const wasHeld = (id: string): boolean => replay.some(({ held }) => held.includes(id));
+  const { atMs = 0 } = (lineage.named && (await readStamp(database)).stamp) ?? {};
+  const newer = hold
+    .filter((each) => !replay.includes(each) && !wasHeld(each.journal) && isNamesake(owner, each))
+    .filter(({ summary }) => (summary.stamp?.atMs ?? 0) > atMs);
+  const journals = { ...sources, newer };
+  if (marker === undefined) return journals;
+  const { fingerprint } = marker;
+  const recordedAs = (list: 'merged' | 'held'): Journals => ({
+    ...journals,
+    ancestry: { ...ancestry, [list]: [...ancestry[list], fingerprint] },
+  });
+  if ([...ancestry.merged, ...ancestry.dismissed].includes(fingerprint)) return journals;
+  if (hold.some(({ merged }) => merged.includes(fingerprint))) return recordedAs('merged');
+  // A marker has no ancestry, so it is as doubtful as a journal that only its name has picked.
+  const isJoining = role === 'member' && (await vectorIn(database)).size === 0;
+  return isJoining || isMissing || wasHeld(fingerprint)
+    ? { ...recordedAs('held'), heldMarker: marker }
+    : { ...recordedAs('merged'), marker };
 }

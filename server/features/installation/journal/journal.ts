@@ -1,10 +1,10 @@
 // A running node's journal. Before every boot of the core it compares the database with the journal,
-// and replays that unless their stamps match. docs/internals/node.md explains the whole mechanism.
+// and replays that unless their stamps match. docs/internals/journal.md explains the whole mechanism.
 // Invariant: the core never boots on a database that lacks a journaled withdrawal. A journal that
 // cannot be read or written is a failure, and never keeps the node from starting.
 
-import { readdirSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { randomBytes } from 'node:crypto';
+import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { storedVector } from '../../../../core/crdt/replica.ts';
@@ -13,23 +13,32 @@ import { journalEvent } from '../../../../core/features/installation/events.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import type { Report } from '../../../../core/lib/event.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
-import { addEntry } from '../../../../core/runtime/journal.ts';
+import { afterRelease, isPredecessor } from '../../../../core/runtime/journal-ancestry.ts';
 import type { Failure, Fallible } from '../../../../io/failure.ts';
 import type { Log } from '../../../../io/log.ts';
 import { type Store, StoreError } from '../../../../io/store/store.ts';
 import type { ServerSide } from '../../../api/route.ts';
 import type { Config } from '../../../config/config.ts';
 import type { Engine } from '../../../node/engine.ts';
-import { type AsideReason, asideReason } from '../../../node/journal/file.ts';
+import { type AsideFile, asideFilesOf, tidyDirectory } from '../../../node/journal/directory.ts';
+import { lineageRecord } from '../../../node/journal/lineage.ts';
 import { type Header, hasReached } from '../../../node/journal/lines.ts';
-import { readJournal, type Summary } from '../../../node/journal/reader.ts';
-import { findSources, type Location, ownFile } from '../../../node/journal/sources.ts';
+import { type Location, ownFile } from '../../../node/journal/sources.ts';
 import { readStamp, StampedStore } from '../../../node/journal/stamped-store.ts';
 import { JournalWriter, WRITE_ACTION, WRITE_FIX } from '../../../node/journal/writer.ts';
 import { journalLocation } from '../../ca/journal.ts';
 import { auditForgetting } from './forgetting.ts';
-import { type History, headerFor, lineageOf, readHistory } from './history.ts';
-import { type Loss, readLoss, saveLoss, storedLoss, unlessStopped, vectorIn } from './loss.ts';
+import { type HeldJournal, HeldJournals, type Outcome } from './held.ts';
+import { findJournals, type History, type Journals, readHeld, readHistory } from './history.ts';
+import {
+  excuseWrites,
+  type Loss,
+  readLoss,
+  saveLoss,
+  storedLoss,
+  unlessStopped,
+  vectorIn,
+} from './loss.ts';
 import { recover, recoverWithoutJournal } from './recovery.ts';
 
 declare module '../../../api/route.ts' {
@@ -46,8 +55,13 @@ declare module '../../../health/check.ts' {
 
 /** What `open` has found, for `begin`. */
 type Opened =
-  | { readonly kind: 'current'; readonly header: Header; readonly summary: Summary }
-  | { readonly kind: 'replayed'; readonly history: History | undefined; readonly reapplied: string }
+  | { readonly kind: 'current'; readonly journals: Journals }
+  | {
+      readonly kind: 'replayed';
+      readonly journals: Journals;
+      readonly history?: History;
+      readonly reapplied?: string;
+    }
   | { readonly kind: 'unreadable'; readonly reason: string };
 
 export interface JournalBoot {
@@ -62,6 +76,11 @@ export interface JournalBoot {
 const SETTLE_MS = 2_000;
 
 export class Journal implements Fallible {
+  readonly held: HeldJournals = new HeldJournals({
+    hasWrites: async (written) => coversAll(await vectorIn(this.#store!), written),
+    adopt: async (entries) => this.#writer?.append(entries),
+    release: (journal, outcome) => this.#release(journal, outcome),
+  });
   readonly #config: Config;
   readonly #log: Log;
   /** Undefined if the database is in memory. */
@@ -109,9 +128,7 @@ export class Journal implements Fallible {
     if (last && !hasReached((await readStamp(database)).stamp, last)) await sleep(SETTLE_MS);
     const store = await StampedStore.open(database, SCHEMA);
     try {
-      this.#opened =
-        (wasInUse ? undefined : await this.#current(store)) ??
-        (await this.#replay(store, wasInUse));
+      this.#opened = await this.#catchUp(store, wasInUse);
     } catch (error) {
       if (error instanceof StoreError) throw error;
       this.#opened = { kind: 'unreadable', reason: errorMessage(error) };
@@ -134,36 +151,36 @@ export class Journal implements Fallible {
     if (opened.kind === 'unreadable') {
       for (const { action, ...fields } of this.failures)
         this.#log.warn('node', `cannot ${action}`, fields);
-      await store.begin(store.stamp?.journal ?? '', boot, undefined);
+      await store.begin(store.firstStamp(boot));
       return;
     }
+    const { journals } = opened;
     const options = { schema: SCHEMA, path: ownFile(location), store, log: this.#log, trustedMs };
+    const header = headerFor(location, caKeyIds, journals);
+    const stamp = store.firstStamp(boot, header.id);
+    const lineage = [lineageRecord(location.owner.database, journals.earlier)];
     if (opened.kind === 'current') {
-      const { header: before, summary } = opened;
-      const header = {
-        ...before,
-        owner: location.owner,
-        caKeyIds: [...new Set([...before.caKeyIds, ...caKeyIds])],
-      };
+      const { header: before, summary } = journals.continued!;
       const writer = (this.#writer = new JournalWriter(options, header, summary.written));
-      await writer.resume(summary, await store.begin(header.id, boot, writer));
+      await store.begin(stamp, writer, lineage);
+      await writer.resume(summary, stamp);
       if (!isDeepStrictEqual(header, before)) await writer.amend(header);
-      return;
+    } else {
+      const { history, reapplied } = opened;
+      const { written = EMPTY_VECTOR, lost = [] } = history ?? {};
+      const writer = (this.#writer = new JournalWriter(
+        options,
+        { ...header, lost },
+        written,
+        history,
+      ));
+      // The file comes first, so that a crash cannot leave the database naming one that never existed.
+      await writer.rebuild(stamp);
+      if (journals.isMissing) await writer.noteMissing();
+      await store.begin(stamp, writer, lineage);
+      if (reapplied) report(journalEvent({ kind: 'journal-replayed', reapplied, by: undefined }));
     }
-    const { history, reapplied } = opened;
-    const header = headerFor(location, caKeyIds, history);
-    const writer = (this.#writer = new JournalWriter(
-      options,
-      header,
-      history?.written ?? EMPTY_VECTOR,
-      history,
-    ));
-    const wasMissing = history === undefined && store.stamp !== undefined;
-    await writer.rebuild(await store.begin(header.id, boot, writer));
-    if (wasMissing) await writer.noteMissing();
-    if (reapplied !== '')
-      report(journalEvent({ kind: 'journal-replayed', reapplied, by: undefined }));
-    if (writer.error === undefined) this.#removeFormer(history);
+    await this.#tidy(() => tidyDirectory(location, journals));
   }
 
   /** What the database has lost and not regained. Rejects with a StoreError. */
@@ -196,16 +213,10 @@ export class Journal implements Fallible {
   }
 
   /** The files that say that the journal was missing, damaged or another CA's. */
-  async asideFiles(): Promise<readonly { readonly file: string; readonly reason: AsideReason }[]> {
+  async asideFiles(): Promise<readonly AsideFile[]> {
     if (this.#location === undefined || this.failures.length > 0) return [];
     await this.#writer?.verify();
-    const own = ownFile(this.#location);
-    const names = this.failures.length > 0 ? [] : readdirSync(dirname(own));
-    return names.flatMap((name) => {
-      const file = join(dirname(own), name);
-      const reason = asideReason(own, file);
-      return reason === undefined ? [] : { file, reason };
-    });
+    return this.failures.length > 0 ? [] : asideFilesOf(ownFile(this.#location));
   }
 
   async close(): Promise<void> {
@@ -219,46 +230,60 @@ export class Journal implements Fallible {
     return unstamped !== undefined && !coversAll(await vectorIn(database, storedVector), unstamped);
   }
 
-  /** An ordinary start: one intact journal, which has seen the database's last commit. */
-  async #current(store: Store): Promise<Opened | undefined> {
-    const lineage = await lineageOf(this.#config, store);
-    const { stamp } = lineage;
-    const [only, other] = await findSources(this.#location!, lineage);
-    if (only?.role !== 'own' || only.header === undefined || other !== undefined) return undefined;
-    // An earlier release may have used the database since.
-    if (stamp?.boot !== (await store.meta()).get('boot')) return undefined;
-    const summary = await readJournal(only.file);
-    const isSame = hasReached(stamp, summary.stamp) && hasReached(summary.stamp, stamp);
-    const hasMore = this.#writer?.error !== undefined;
-    if (!isSame || hasMore || !summary.isComplete || summary.damagedLines > 0) return undefined;
-    return { kind: 'current', header: only.header, summary };
-  }
-
-  async #replay(store: StampedStore, wasInUse: boolean): Promise<Opened> {
+  /** Replays what the database needs, and holds what it may need. */
+  async #catchUp(store: StampedStore, wasInUse: boolean): Promise<Opened> {
+    const config = this.#config;
     const warn = (message: string): void => this.#log.warn('node', message);
-    const history = this.#withMemory(await readHistory(this.#config, store, warn));
-    if (history === undefined) return { kind: 'replayed', history, reapplied: '' };
-    return { kind: 'replayed', ...(await recover(store, history, wasInUse, this.#log)) };
+    const journals = (await findJournals(config, store, warn, this.#writer?.memory))!;
+    this.held.replace(await readHeld(config, store, warn, journals));
+    const isCurrent =
+      !wasInUse && this.#writer?.error === undefined && (await isOrdinaryStart(store, journals));
+    const history = isCurrent ? undefined : await readHistory(config, store, warn, journals);
+    const replayed = history && (await recover(store, history, wasInUse, this.#log));
+    if (journals.error !== undefined) throw new Error(journals.error);
+    return isCurrent ? { kind: 'current', journals } : { kind: 'replayed', journals, ...replayed };
   }
 
-  /** Adds what the last boot may have failed to write. */
-  #withMemory(history: History | undefined): History | undefined {
-    if (this.#writer === undefined) return history;
-    const { entries, written, stamp } = this.#writer.memory;
-    const { merged, lost } = this.#writer.header;
-    const known = history ?? { sources: [], entries: new Map(), damaged: [] };
-    for (const entry of entries.values()) addEntry(SCHEMA, known.entries, entry);
-    return { ...known, written, stamp: stamp ?? history?.stamp, merged, lost };
+  async #release({ source, file, written }: HeldJournal, outcome: Outcome): Promise<void> {
+    const writer = this.#writer;
+    if (writer === undefined) return;
+    if (outcome === 'discarded') await excuseWrites(this.#store!, written, writer.memory.written);
+    // Any other journal may be a peer's, whose successor this one must not seem to be.
+    const isMerged = outcome === 'in force' && isPredecessor(this.#location!.owner, source);
+    await writer.amend(afterRelease(writer.header, source, isMerged));
+    if (isMerged) await this.#tidy(() => rm(file, { force: true }));
   }
 
-  #removeFormer(history: History | undefined): void {
-    for (const { file, role } of history?.sources ?? []) {
-      try {
-        if (role === 'former') rmSync(file, { force: true });
-      } catch (error) {
-        const fields = { file, reason: errorMessage(error) };
-        this.#log.warn('node', 'cannot delete a journal that has been merged', fields);
-      }
-    }
+  /** Deletes journals that the node's own has merged, unless that could not be written. */
+  async #tidy(work: () => Promise<void>): Promise<void> {
+    if (this.failures.length > 0) return;
+    await work().catch((error: unknown) => {
+      const fields = { reason: errorMessage(error) };
+      this.#log.warn('node', 'cannot delete a journal that has been merged', fields);
+    });
   }
+}
+
+/** Whether there is one intact journal, which has seen the database's last commit. */
+async function isOrdinaryStart(store: StampedStore, journals: Journals): Promise<boolean> {
+  const { continued, replay, newer, marker } = journals;
+  if (continued?.header === undefined || replay.length > 1 || newer.length > 0 || marker)
+    return false;
+  const { stamp, isComplete, damagedLines } = continued.summary;
+  const isSame = hasReached(store.stamp, stamp) && hasReached(stamp, store.stamp);
+  // An earlier release may have used the database since.
+  const isLastBoot = stamp?.boot === (await store.meta()).get('boot');
+  return isSame && isLastBoot && isComplete && damagedLines === 0;
+}
+
+function headerFor({ owner }: Location, caKeyIds: readonly string[], journals: Journals): Header {
+  const { continued, replay, ancestry } = journals;
+  const earlier = replay.flatMap(({ header }) => header?.caKeyIds ?? []);
+  return {
+    id: continued?.journal ?? randomBytes(8).toString('hex'),
+    owner,
+    caKeyIds: [...new Set([...earlier, ...caKeyIds])],
+    ...ancestry,
+    lost: continued?.header?.lost ?? [],
+  };
 }

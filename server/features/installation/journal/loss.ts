@@ -10,6 +10,7 @@ import {
   EMPTY_VECTOR,
   entriesAhead,
   joinVectors,
+  meetVectors,
   type VersionVector,
   vectorFromJson,
   vectorToJson,
@@ -29,7 +30,7 @@ import {
   type LostRecord,
   unboundedList,
 } from '../../../node/journal/lines.ts';
-import type { Contents } from '../../../node/journal/sources.ts';
+import type { Expected } from '../../../node/journal/sources.ts';
 import { readStamp } from '../../../node/journal/stamped-store.ts';
 
 /** A node's database, or a backup. */
@@ -68,7 +69,7 @@ const isStoredLoss = object({
  * `wasInUse`: it went back under a running node.
  */
 export async function findLoss(
-  { written, stamp: last, lost }: Pick<Contents, 'written' | 'stamp' | 'lost'>,
+  { written, stamp: last, lost }: Expected,
   database: Database,
   wasInUse = false,
 ): Promise<Loss | undefined> {
@@ -134,6 +135,18 @@ export function saveLoss(store: Pick<Store, 'commit'>, loss: Loss): Promise<void
     forget: [],
     meta: new Map(),
   });
+}
+
+/** Stops expecting the writes of another history's journal, unless the node's own has them too. */
+export async function excuseWrites(
+  store: Store,
+  foreign: VersionVector,
+  own: VersionVector,
+): Promise<void> {
+  const loss = await readLoss(store);
+  if (loss === undefined) return;
+  const writes = joinVectors(entriesAhead(loss.writes, foreign), meetVectors(loss.writes, own));
+  await saveLoss(store, { ...loss, writes });
 }
 
 /** Whether `other` has any of what `database` has lost. */

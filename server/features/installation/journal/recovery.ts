@@ -17,7 +17,7 @@ import { loadIdentity } from '../../../node/identity.ts';
 import { replayInto } from '../../../node/journal/replay.ts';
 import type { StampedStore } from '../../../node/journal/stamped-store.ts';
 import { applyRequest } from './forgetting.ts';
-import type { History } from './history.ts';
+import { expectedIn, type History } from './history.ts';
 import { describeLoss, findLoss, saveLoss } from './loss.ts';
 
 const PROGRESS_MS = 2_000;
@@ -29,7 +29,7 @@ export async function recover(
   wasInUse: boolean,
   log: Log,
 ): Promise<{ readonly history: History; readonly reapplied: string }> {
-  const loss = await findLoss(history, store, wasInUse);
+  const loss = await findLoss(expectedIn(history), store, wasInUse);
   if (loss) {
     await saveLoss(store, loss);
     log.warn('node', `the database has lost ${describeLoss(loss)}`);
@@ -37,7 +37,7 @@ export async function recover(
   const entries = await applyRequest(store, history, (message) => log.warn('node', message));
   // The damaged lines may have been the only ones of an operator.
   if (history.damaged.length > 0) addEntry(SCHEMA, entries, SOME_OPERATOR);
-  const withdrawals = await replayAll(store, entries, logProgress(log));
+  const withdrawals = await replayAll(store, entries, logProgress(log), history.reached);
   if (loss)
     await saveLoss(store, { ...loss, reapplied: countWithdrawals(withdrawals, loss.reapplied) });
   const reapplied = summarize(withdrawals);
@@ -53,9 +53,10 @@ async function replayAll(
   store: StampedStore,
   entries: JournalEntries,
   progress: Progress,
+  reached?: number,
 ): Promise<readonly Withdrawal[]> {
   const boot = randomBytes(4).toString('hex');
-  await store.mark(boot);
+  await store.mark(boot, reached);
   const { replica } = await loadIdentity(store, SCHEMA, boot);
   return replayInto(store, replica, entries, progress);
 }

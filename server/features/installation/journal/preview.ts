@@ -1,0 +1,76 @@
+// What the journals on this host would do at the first start on a backup.
+// Invariant: it changes nothing, and a journal that cannot be read is only a warning.
+
+import { withdrawalKey } from '../../../../core/features/installation/withdrawals.ts';
+import { errorMessage } from '../../../../core/lib/errors.ts';
+import { SCHEMA } from '../../../../core/modules.ts';
+import {
+  addEntry,
+  hasExpired,
+  type JournalEntries,
+  type Withdrawal,
+} from '../../../../core/runtime/journal.ts';
+import type { Config } from '../../../config/config.ts';
+import { previewReplay } from '../../../node/journal/replay.ts';
+import { expectedIn, findJournals, readHeld, readHistory } from './history.ts';
+import { type Database, findLoss, type Loss, readLoss } from './loss.ts';
+
+export interface JournalPreview {
+  /** What the backup lacks, as far as this host can tell. */
+  readonly loss: Loss | undefined;
+  /** What the start will put back in force. Undefined if it replays no journal. */
+  readonly reapplied: readonly Withdrawal[] | undefined;
+  /** What it will hold instead. */
+  readonly held: readonly Withdrawal[];
+  readonly isJournalMissing: boolean;
+  readonly isJournalDamaged: boolean;
+}
+
+type Warn = (message: string) => void;
+
+const NO_JOURNAL = {
+  reapplied: undefined,
+  held: [],
+  isJournalMissing: true,
+  isJournalDamaged: false,
+};
+
+export async function previewStart(
+  backup: Database,
+  config: Config,
+  warn: Warn,
+): Promise<JournalPreview> {
+  const preview = await compare(backup, config, warn).catch((error: unknown) => {
+    warn(`cannot read the journal: ${errorMessage(error)}`);
+  });
+  return preview ?? { ...NO_JOURNAL, loss: await readLoss(backup) };
+}
+
+async function compare(
+  backup: Database,
+  config: Config,
+  warn: Warn,
+): Promise<JournalPreview | undefined> {
+  const journals = await findJournals(config, backup, warn);
+  if (journals === undefined) return undefined;
+  const { replay, hold, marker, isMissing, error } = journals;
+  if (error !== undefined) warn(`cannot read a journal that may be newer: ${error}`);
+  const history = await readHistory(config, backup, warn, journals);
+  const replays = history !== undefined && (replay.length > 0 || marker !== undefined);
+  const reapplied = replays ? await previewReplay(SCHEMA, history.entries, backup) : undefined;
+  const entries: JournalEntries = new Map();
+  for (const entry of (await readHeld(config, backup, warn, journals)).flatMap(
+    (each) => each.entries,
+  )) {
+    if (!hasExpired(SCHEMA, entry, Date.now())) addEntry(SCHEMA, entries, entry);
+  }
+  const known = new Set(reapplied?.map(withdrawalKey));
+  const held = await previewReplay(SCHEMA, entries, backup);
+  return {
+    loss: await (history ? findLoss(expectedIn(history), backup) : readLoss(backup)),
+    reapplied,
+    held: held.filter((each) => !known.has(withdrawalKey(each))),
+    isJournalMissing: isMissing || (!replays && hold.length === 0),
+    isJournalDamaged: history !== undefined && history.damaged.length > 0,
+  };
+}
