@@ -114,6 +114,11 @@ function noteManifest(
   for (const key of before.keys()) if (!after.has(key)) metadata.set(MANIFEST + key, null);
 }
 
+/** Whether the node has served from this database, or has copied the data of a peer that has. */
+export function isEstablishedIn(metadata: ReadonlyMap<string, string | null>): boolean {
+  return metadata.get('replica/established') === '1';
+}
+
 /**
  * Restores a replica from a database's metadata. Returns undefined if there is none, and the
  * offending key as `broken` if it is malformed.
@@ -147,7 +152,7 @@ export function replicaFrom(
   const digest = { sums, horizonDay: numbers.horizon };
   const { seq, 'peer-day': peerDay } = numbers;
   const isCounted = !metadata.has('replica/uncounted');
-  const isEstablished = metadata.has('replica/established');
+  const isEstablished = isEstablishedIn(metadata);
   const flags = { hasDigest: isCounted, isEstablished };
   const state = {
     ...emptyReplica(schema, origin, boot),

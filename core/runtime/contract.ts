@@ -61,6 +61,8 @@ export type RuntimeInput<A extends App, Command> =
       readonly policy: A['options']['policy'];
       /** The URLs of the peers; undefined keeps them. */
       readonly peers?: readonly string[] | undefined;
+      /** As in `GossipOptions`; undefined keeps it. */
+      readonly isInvited?: boolean | undefined;
     }
   /** Answered with `result`. `by` names the operator, and is absent for a caller on this host. */
   | {

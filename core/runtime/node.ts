@@ -163,6 +163,8 @@ export class Node<A extends App, Command extends Named> {
       case 'configure':
         this.#state.policy = input.policy;
         for (const module of this.#registry.modules) module.configured?.(this.#state);
+        if (input.isInvited !== undefined)
+          this.#gossip({ kind: 'set-invited', isInvited: input.isInvited });
         if (input.peers !== undefined) this.#gossip({ kind: 'configure', peers: input.peers });
         this.#trigger('configure');
         break;

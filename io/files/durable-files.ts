@@ -73,7 +73,12 @@ export function settle(path: string): void {
   } catch (error) {
     if (errorCode(error) !== 'ENOENT' || !existsSync(path)) throw error;
   }
-  const directory = openSync(dirname(path), 'r');
+  syncDirectory(dirname(path));
+}
+
+/** Makes the renames in a directory durable. */
+export function syncDirectory(path: string): void {
+  const directory = openSync(path, 'r');
   try {
     fsyncSync(directory);
   } finally {

@@ -97,6 +97,17 @@ export function decodeText(bytes: Uint8Array): string | undefined {
   }
 }
 
+/** Undoes `readTextFile` for an edited text: restores the encoding, byte order mark and bare CRs. */
+export function encodeLike(original: Uint8Array, text: string): Buffer {
+  const encoding = detectEncoding(original);
+  const before = new TextDecoder(encoding, { ignoreBOM: true }).decode(original);
+  const hasBareCrs = before.includes('\r') && !before.includes('\n');
+  const mark = before.startsWith('\uFEFF') ? '\uFEFF' : '';
+  const after = mark + (hasBareCrs ? text.replaceAll('\n', '\r') : text);
+  const bytes = Buffer.from(after, encoding === 'utf-8' ? 'utf8' : 'utf16le');
+  return encoding === 'utf-16be' ? bytes.swap16() : bytes;
+}
+
 function readAtMost(descriptor: number, length: number): Uint8Array {
   const buffer = Buffer.alloc(length);
   let filled = 0;

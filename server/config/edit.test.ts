@@ -12,7 +12,7 @@ test('a value is replaced or added, and everything else stays as it was', () => 
   for (const [before, after] of [
     ['[[ca]]\nkey_file = "k" # mine\n', `[[ca]]\n${line} # mine\n`],
     ['[ca] # one\nid = "a"\n[log]\n', `[ca] # one\n${line}\nid = "a"\n[log]\n`],
-    ['[[ca]]\r\n[[ca]]\r\nkey_file = "b"', `[[ca]]\r\n${line}\n[[ca]]\r\nkey_file = "b"\n`],
+    ['[[ca]]\r\n[[ca]]\r\nkey_file = "b"', `[[ca]]\r\n${line}\r\n[[ca]]\r\nkey_file = "b"\r\n`],
     ['# nothing', `# nothing\n\n[[ca]]\n${line}\n`],
   ]) {
     assert.is(withSettings(before!, [KEY]), after);

@@ -10,15 +10,24 @@ export type Change = readonly [path: Path, value: string | boolean | readonly st
 
 /** `text` must be valid TOML. Comments are lost only if a key must be added to an inline table. */
 export function withSettings(text: string, changes: readonly Change[]): string {
-  const wanted = parseTable(text);
-  for (const [path, value] of changes) setAt(wanted, path, value);
-  try {
-    const edited = changes.reduce(withSetting, text);
-    if (isDeepStrictEqual(parseTable(edited), wanted)) return edited;
-  } catch {
-    // The file defines a table in a form that a new line cannot extend.
-  }
-  return stringify(wanted);
+  return editLines(text, changes) ?? stringify(changedTable(text, changes));
+}
+
+/** Like `withSettings`, but undefined if the layout, or a comment inside an array, would be lost. */
+export function editInPlace(text: string, changes: readonly Change[]): string | undefined {
+  const edited = editLines(text, changes);
+  return edited && edited.split('#').length >= text.split('#').length ? edited : undefined;
+}
+
+/** Adds a line with a comment above a setting that is in the text. */
+export function withComment(text: string, path: Path, comment: string): string {
+  const start = text.lastIndexOf('\n', indexToml(text).find(path)!.key.start) + 1;
+  return text.slice(0, start) + comment + lineEnding(text) + text.slice(start);
+}
+
+/** The change as a line of its section. */
+export function settingLine([path, value]: Change): string {
+  return `${path.at(-1)} = ${valueText(value)}`;
 }
 
 /** The file as plain data, with `[ca]` in the form of `[[ca]]`. */
@@ -42,18 +51,44 @@ export function setAt(table: Table, [key, ...rest]: Path, value: unknown): void 
   }
 }
 
+function changedTable(text: string, changes: readonly Change[]): Table {
+  const table = parseTable(text);
+  for (const [path, value] of changes) setAt(table, path, value);
+  return table;
+}
+
+function editLines(text: string, changes: readonly Change[]): string | undefined {
+  try {
+    const edited = changes.reduce(withSetting, text);
+    return isDeepStrictEqual(parseTable(edited), changedTable(text, changes)) ? edited : undefined;
+  } catch {
+    // The file defines a table in a form that a new line cannot extend.
+    return undefined;
+  }
+}
+
+function valueText(value: Change[1]): string {
+  return typeof value === 'object' ? `[${value.map(valueText).join(', ')}]` : JSON.stringify(value);
+}
+
+function lineEnding(text: string): string {
+  return text.includes('\r\n') ? '\r\n' : '\n';
+}
+
 function withSetting(text: string, [path, value]: Change): string {
   const index = indexToml(text);
-  const written = JSON.stringify(value);
+  const written = valueText(value);
   const span = index.find(path)?.value;
   if (span !== undefined) return text.slice(0, span.start) + written + text.slice(span.end);
   const section = path.slice(0, -1);
-  const line = `${path.at(-1)} = ${written}\n`;
-  const terminated = text.endsWith('\n') || text === '' ? text : `${text}\n`;
+  const end = lineEnding(text);
+  const line = settingLine([path, value]) + end;
+  const terminated = text.endsWith('\n') || text === '' ? text : text + end;
   const header = index.find(section)?.key;
   if (header === undefined) {
     const name = section.filter((part) => typeof part === 'string').join('.');
-    return `${terminated}\n${typeof section.at(-1) === 'number' ? `[[${name}]]` : `[${name}]`}\n${line}`;
+    const title = typeof section.at(-1) === 'number' ? `[[${name}]]` : `[${name}]`;
+    return [terminated, title, line].join(end);
   }
   const below = terminated.indexOf('\n', header.end) + 1;
   return terminated.slice(0, below) + line + terminated.slice(below);

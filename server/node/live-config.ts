@@ -69,6 +69,11 @@ export class LiveConfig {
     return this.#current;
   }
 
+  /** Records a change that the server has itself made to the file, and applied. */
+  amend(change: Partial<Config>): void {
+    this.#current = { ...this.#current, ...change };
+  }
+
   /** `by` is the operator who requested the reload; absent for a signal. */
   readonly reload = (by?: string): Reloaded => {
     const { read, apply, log, report } = this.#ports;

@@ -99,7 +99,7 @@ export class ServerEngine implements Engine {
   readonly #peerWatch: PeerWatch;
   #policy: Policy;
   /** The peer URLs, once they have been reconfigured. */
-  #peers: readonly string[] | undefined;
+  #reloaded: { readonly peers: readonly string[]; readonly isInvited: boolean } | undefined;
   #isStopping = false;
   #checks: NodeJS.Timeout | undefined;
 
@@ -235,12 +235,12 @@ export class ServerEngine implements Engine {
   /** Queues one of the server's own certificates to be stored as soon as possible. */
   readonly record = (own: OwnCertificate): void => this.#ownCertificates.add(own);
 
-  /** Applies a new policy and peer list. */
-  configure(policy: Policy, peers: readonly string[] | undefined): void {
+  /** Applies a new policy, and the reloadable settings of gossip. */
+  configure(policy: Policy, gossip?: ClusterOptions['config']): void {
     this.#policy = policy;
-    this.#peers = peers;
+    this.#reloaded = gossip && { peers: gossip.peers, isInvited: gossip.existingCluster };
     const current = this.logSigner.withVotes(policy);
-    this.running?.driver.submit({ kind: 'configure', policy: current, peers });
+    this.running?.driver.submit({ kind: 'configure', policy: current, ...this.#reloaded });
   }
 
   /** Reports the node as not ready, although it still serves. */
@@ -326,7 +326,7 @@ export class ServerEngine implements Engine {
     const issuer = fromBase64Url(identity.node)!.slice(0, 8);
     const options: NodeOptions = {
       ...identity,
-      ...(gossip && { gossip: { ...gossip, peers: this.#peers ?? gossip.peers } }),
+      ...(gossip && { gossip: { ...gossip, ...this.#reloaded } }),
       policy: this.logSigner.withVotes(this.#policy),
       primitives,
       nonces: { issuer, boot, key: secret.current.key('nonces') },

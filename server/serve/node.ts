@@ -60,6 +60,7 @@ import { shareCrls } from '../features/ca/parent-crls.ts';
 import { warnOfProfiles } from '../features/ca/profiles.ts';
 import { CaWatch } from '../features/ca/watch.ts';
 import type { ClusterOptions } from '../features/cluster/join.ts';
+import { FirstNodeMarker } from '../features/cluster/mark/first-node.ts';
 import { logWithNodeNames } from '../features/cluster/node-names.ts';
 import { type NodeSecret, openSecret } from '../features/cluster/node-secret.ts';
 import { advertisedUrl, sharedFingerprints } from '../features/cluster/options.ts';
@@ -140,6 +141,7 @@ export class ServerNode {
   readonly #attestation: Attestation | undefined;
   #policy: Policy;
   readonly #sharer: FileSharer;
+  readonly #firstNode: FirstNodeMarker;
   /** Found at startup, to be replicated. */
   #renewals: readonly Renewal[] = [];
 
@@ -205,6 +207,7 @@ export class ServerNode {
         : unenforceableProfiles(current, loaded);
     this.live = new LiveConfig(config, { read, check, apply, log, report: audit.report });
     this.#sharer = new FileSharer(log);
+    this.#firstNode = this.#createFirstNodeMarker();
     this.caWatch = this.#watchCas(source);
     this.serviceManager = new ServiceManager(process.env, log);
     this.reader = openReader(config.database);
@@ -256,6 +259,7 @@ export class ServerNode {
     const copies = localCopies(this.config.ca, authorities, this.secret.current);
     await store.commit({ records: [], forget: [], meta: rootMetadata(authorities) });
     await saveCopies(store, copies, log);
+    await this.#firstNode.begin(store);
     await this.issuanceLog.begin(this.engine.logSigner, store, () => this.configure());
   }
 
@@ -281,7 +285,7 @@ export class ServerNode {
   /** Applies a configuration, or reapplies the current one after a CA or the log has changed. */
   configure(config: Config = this.live.current): void {
     this.#policy = this.#buildPolicy(config);
-    this.engine.configure(this.#policy, config.gossip?.peers);
+    this.engine.configure(this.#policy, config.gossip);
     this.validator.allowPrivateIps(allowedBy(config.server));
     this.validator.sendBy(createMailTransport(config, this.#outbound.to('smtp'), this.log));
     this.#outbound.reload();
@@ -324,6 +328,16 @@ export class ServerNode {
       { ...current, authorities, node: engine.operator, changed, retrySharing, log, metrics },
       source,
     );
+  }
+
+  #createFirstNodeMarker(): FirstNodeMarker {
+    const { live, engine, log } = this;
+    // Unlike a reload, this rereads none of the files that the settings name.
+    const apply = (gossip: Config['gossip']): void => {
+      live.amend({ gossip });
+      engine.configure(this.#policy, gossip);
+    };
+    return new FirstNodeMarker({ config: () => live.current, apply, log });
   }
 
   #createMonitor(checks: readonly Check[]): HealthMonitor {
@@ -395,6 +409,7 @@ export class ServerNode {
         watch: watchCore(this.metrics),
         onCommit: (batch, self) => {
           this.#revocations.noteCommit(batch);
+          this.#firstNode.noteCommit(batch);
           for (const record of batch.records) {
             this.requestOutcomes.noteRecord(record, self, Date.now());
             this.validationOutcomes.noteRecord(record, self, Date.now());

@@ -100,8 +100,11 @@ export class Announcements {
     if (!sameJson({ ...this.#own, ...part }, this.#own)) this.#change(part);
   }
 
-  noteInvitation(): void {
-    this.#change({ isInvited: true });
+  setInvited(isInvited: boolean): void {
+    const { isInvited: wasInvited = false, ...rest } = this.#own;
+    if (isInvited === wasInvited) return;
+    this.#own = rest;
+    this.#change(isInvited ? { isInvited } : {});
   }
 
   /** Notes that the gates up to this version have opened. */

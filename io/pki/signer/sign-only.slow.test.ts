@@ -85,6 +85,18 @@ function suite(): void {
     rmSync(SECRET);
   });
 
+  test('a node of an existing cluster generates neither a secret nor a CA', async () => {
+    const advertised = `advertise_url = "http://127.0.0.1:${await freeStablePort()}"`;
+    const gossip = `[gossip]\nexisting_cluster = true\n${advertised}`;
+    configure(token.signOnlyUri('issuing'), gossip);
+    assert.match(await failure(start()), 'does not generate a cluster secret');
+    assert.match((await runCommand(['config', 'check'])).err, `${SECRET} is missing`);
+    configure(token.signOnlyUri('issuing'), `cert_file = "lost/cert.pem"\n${gossip}`);
+    assert.match(await failure(start()), 'does not create CA');
+    assert.match((await runCommand(['ca', 'token', '--new-ca'])).err, 'does not create CA');
+    configure(token.signOnlyUri('issuing'));
+  });
+
   test('serial numbers stay the same on another node, and after a rekey', async () => {
     const { secret, serials } = await start();
     secret.save(secret.current.rotate(randomBytes(32)));

@@ -48,10 +48,12 @@ export const GOSSIP = {
   existing_cluster: {
     type: 'flag',
     scope: 'node',
+    reloadable: true,
     default: false,
     doc:
-      'The cluster has data already, so with an empty database this node waits until it has ' +
-      'copied that from a peer. `akamu cluster join` sets it.',
+      'The cluster has data already, so with an empty database this node creates no CA, and ' +
+      'waits until it has copied the data from a peer. `akamu cluster join` and ' +
+      '`akamu cluster mark` set it, as does the first node once another has joined.',
     breaks: 'If it is set on every node of a new cluster, none of them becomes ready.',
   },
   listen_addr: {

@@ -20,6 +20,7 @@ import type { CaFiles } from './authority/files/create.ts';
 import type { Lineage } from './authority/files/database-match.ts';
 import { openCaFiles } from './authority/files/open.ts';
 import { copyOf } from './authority/history/replaced-key.ts';
+import { refuseSecondCa } from './existing-cluster.ts';
 import type { Authorities } from './issuers.ts';
 import { localCopy, sharedCopy, withLocalCopy } from './key-copies.ts';
 import { type CaInputs, loadCa, loadForStart } from './loader.ts';
@@ -49,6 +50,7 @@ export async function openAuthorities(
   hasIssued: HasIssued,
 ): Promise<{ readonly authorities: Map<string, OpenedCa>; readonly source: CaSource }> {
   const metadata = await store.meta();
+  for (const ca of config.ca) refuseSecondCa(config, ca, metadata);
   const nextKeys = new NextKeys(log);
   const stored = { ...(await readStoredCas(store)), metadata, nextKeys, planned: [] };
   nextKeys.scan(config.ca, false);

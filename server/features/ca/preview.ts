@@ -26,6 +26,7 @@ import { matchFiles, requireNeither } from './authority/files/open.ts';
 import { publicHalf } from './authority/files/public-half.ts';
 import { readCertFile, withFileName } from './authority/files/read.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';
+import { refuseSecondCa } from './existing-cluster.ts';
 import { type CaInputs, type FilesByCa, loadForStart } from './loader.ts';
 import type { CaConfig } from './settings/cas.ts';
 
@@ -54,6 +55,7 @@ export function previewCa(
   inputs: CaInputs,
   nowMs: number,
 ): OpenedCa | undefined {
+  refuseSecondCa(config, ca, inputs.metadata);
   const keyIds = knownKeyIds(ca.id, inputs.metadata);
   const lineage = keyIds && { database: databaseName(config.database), keyIds };
   const files = onDisk.get(ca.id);

@@ -7,6 +7,7 @@ import { type Check, check, type Finding, type FindingType, nodeName } from '../
 import { healthOf, type Problem, type ProblemCode } from './console/health.ts';
 import { VALUES_ROLE } from './drift-values.ts';
 import type { ClusterSide } from './join.ts';
+import { UNMARKED_CHECK } from './mark/check.ts';
 import { withRestartGrace } from './restart-grace.ts';
 import type { ClusterStatus } from './schemas.ts';
 import { withReasons } from './status.ts';
@@ -78,7 +79,7 @@ const replica = check({
     node === 'stopped' ? 'unknown' : replicaFindings(self.name, node.cluster),
 });
 
-export const CLUSTER_CHECKS: readonly Check[] = [cluster, replica];
+export const CLUSTER_CHECKS: readonly Check[] = [cluster, replica, UNMARKED_CHECK];
 
 export function replicaFindings(
   name: string,

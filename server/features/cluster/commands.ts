@@ -75,6 +75,17 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     run: lazy(async () => (await import('./cli/join-invitation.ts')).join),
   },
   {
+    words: ['cluster', 'mark'],
+    summary: 'Record in the config file that this node has peers.',
+    details: [
+      'Adds [gossip] existing_cluster, and peers if there are none. If the node ever starts without',
+      'its data, it then creates no second root. Run this on the first node once another has joined.',
+      'The node must be running, and needs no reload or restart.',
+    ],
+    options: [SERVER_CONFIG],
+    run: lazy(async () => (await import('./cli/mark.ts')).markMember),
+  },
+  {
     words: ['cluster', 'balancer'],
     summary: 'Print a load balancer configuration for the cluster.',
     details: [

@@ -21,6 +21,7 @@ import {
   type SavedSecret,
   writeSecretFile,
 } from '../ca/authority/files/cluster-secret-file.ts';
+import { awaitsClusterData } from '../ca/existing-cluster.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { clusterSecretFile, defaultFirst } from '../ca/settings/cas.ts';
 
@@ -140,7 +141,8 @@ export async function openSecret(
   // A new node may start from a read-only copy next to its key.
   const target = config.server.clusterSecretFile ?? file;
   const saved = readSecretFile(file, config.ca);
-  const fingerprint = (await store.meta()).get(SECRET_FINGERPRINT);
+  const metadata = await store.meta();
+  const fingerprint = metadata.get(SECRET_FINGERPRINT);
   const cas = defaultFirst(config.ca).map(({ id }) => authorities.get(id)!);
   const caKeyIds = cas.flatMap(({ keyIds }) => [...keyIds]);
   if (saved !== undefined) {
@@ -160,6 +162,12 @@ export async function openSecret(
     throw mismatch(config, file, fingerprint);
   if (saved !== undefined) setAside(file, saved.secret, log);
   const { key } = source.issuer;
+  if (!hasStableSeed(key) && awaitsClusterData(config, metadata)) {
+    throw new OperatorError(
+      `${file} is missing, and a node with existing_cluster does not generate a cluster secret; ` +
+        'copy that file from another node, or restore a backup',
+    );
+  }
   const secret = new NodeSecret(target, { secret: firstSecret(key), caKeyIds }, config.ca);
   if (!hasStableSeed(key)) saveGenerated(secret, log);
   return secret;

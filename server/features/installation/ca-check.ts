@@ -26,6 +26,7 @@ import {
 import type { CaFiles } from '../ca/authority/files/create.ts';
 import { openKey } from '../ca/authority/files/read.ts';
 import { readableCertificates } from '../ca/authority/history/chain-record.ts';
+import { awaitsClusterData } from '../ca/existing-cluster.ts';
 import { type Authorities, missingKeyError } from '../ca/issuers.ts';
 import { withJournal } from '../ca/journal.ts';
 import type { FilesByCa } from '../ca/loader.ts';
@@ -74,6 +75,7 @@ export async function checkCas(
       undefined,
     );
   }
+  if (awaitsClusterData(config, stored.metadata)) warnOfMissingSecret(config, report);
   checkIssuers(config, authorities, report, nowMs);
   return authorities;
 }
@@ -193,6 +195,16 @@ function checkSecret(config: Config, report: CheckReport): ClusterSecret | undef
     return readSecretFile(file, config.ca)?.secret;
   };
   return report.attempt(settings, read, undefined);
+}
+
+/** Only a login would show whether the token can supply the secret. */
+function warnOfMissingSecret(config: Config, report: CheckReport): void {
+  const file = clusterSecretFile(config);
+  if (existsSync(file) || !isTokenUri(defaultFirst(config.ca)[0]!.keyFile)) return;
+  report.add([[['gossip', 'existing_cluster'], file]], {
+    message: `${file} is missing, so the node will not start if its token only signs`,
+    fix: 'copy that file from another node, or restore a backup',
+  });
 }
 
 function openNextKeys(config: Config, ca: CaConfig, report: CheckReport): readonly Signer[] {

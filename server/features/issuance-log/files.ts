@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { OperatorError } from '../../../io/operator-error.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Config } from '../../config/config.ts';
 import type { FileCheck, FileSetting } from '../../config/file-settings.ts';
@@ -25,10 +26,12 @@ export function logChecks({ config }: LoadedConfig): FileCheck[] {
     const isFirst = ca.every(
       ({ keyFile, certFile }) => !existsSync(isTokenUri(keyFile) ? certFile : keyFile),
     );
-    const isAlone = !callsPeers(gossip);
+    const isAlone = !callsPeers(gossip) && !gossip?.existingCluster;
     if (readLogKey(file) !== undefined || isFirst || isAlone) return [];
     const fix = 'copy it from another node, or create it on a running node with: akamu log create';
-    return [{ message: `the issuance log key is missing: ${file}`, fix }];
+    const message = `the issuance log key is missing: ${file}`;
+    if (gossip?.existingCluster) throw new OperatorError(`${message}; ${fix}`);
+    return [{ message, fix }];
   };
   const cosigners = mtc.cosigners.flatMap((each, index): FileCheck[] => {
     const { cosignerIdCertPem: named, trustAnchorId } = each;

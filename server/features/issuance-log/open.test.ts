@@ -118,7 +118,7 @@ test('certificates that clients get are in the log, signed by the CA or proven b
   const log = openNodeLog(config(), cas, (id) => logReader(engine.operator(), id), QUIET)!;
   try {
     engine.logSigner.opened = log;
-    engine.configure(buildPolicy(config(), cas, Date.now(), log.policy), []);
+    engine.configure(buildPolicy(config(), cas, Date.now(), log.policy));
     const client = new AcmeClient();
     await client.register(member);
     const ordinary = await client.certificate([member], 'a.example.com');

@@ -35,7 +35,7 @@ function keyOf(config: Config): ReturnType<typeof readLogKey> {
 /** Throws an OperatorError when the log cannot be opened; called before anything listens. */
 export function requireLogKey(config: Config, authorities: Authorities): void {
   if (!config.mtc.enabled || keyOf(config) !== undefined) return;
-  const isAlone = !callsPeers(config.gossip);
+  const isAlone = !callsPeers(config.gossip) && !config.gossip?.existingCluster;
   // The first node of a cluster creates the keys that the others copy.
   const isFirst = [...authorities.values()].every(({ created }) => created !== undefined);
   if (isAlone || isFirst) return;

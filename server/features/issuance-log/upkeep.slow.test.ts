@@ -49,7 +49,7 @@ async function withNode(
   const upkeep = new LogUpkeep({ config, authorities, reader, log });
   try {
     const changed = (): void => {
-      engine.configure(buildPolicy(config, authorities, Date.now(), upkeep.policy), []);
+      engine.configure(buildPolicy(config, authorities, Date.now(), upkeep.policy));
     };
     let isOpen = true;
     const meta = async (): Promise<Map<string, string>> => {
@@ -119,7 +119,7 @@ test('if votes become unreadable, only the log pauses, and restarts still succee
     mkdirSync(votes);
     // As on a reload, or any other policy change.
     const { engine, authorities } = member;
-    engine.configure(buildPolicy(config, authorities, Date.now(), upkeep.policy), []);
+    engine.configure(buildPolicy(config, authorities, Date.now(), upkeep.policy));
     await until(
       () => engine.logSigner.error?.includes('EISDIR') === true,
       () => member.lines.join('\n'),

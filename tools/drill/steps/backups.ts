@@ -221,7 +221,7 @@ async function loseDatabase(context: Context): Promise<void> {
   await node.stop();
   rmSync(node.path('data/akamu.db'));
   // An empty node would wait for the peers that it once had.
-  if (node.settings.gossip) node.configureGossip({ peers: [] });
+  if (node.settings.gossip) node.configureGossip({ peers: [], existing_cluster: false });
   await node.start();
   const { status } = await node.admin('/admin/config', '');
   expect(status === 401, 'the admin API still needs a token', `HTTP ${status}`);

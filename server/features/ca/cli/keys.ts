@@ -40,6 +40,7 @@ import {
   readCertFile,
 } from '../authority/files/read.ts';
 import { readChainRecords } from '../authority/history/chain-record.ts';
+import { refuseSecondCa } from '../existing-cluster.ts';
 import { identify } from '../former-ids.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 import { filesUnder, peekCaDatabase } from '../stored.ts';
@@ -218,9 +219,14 @@ function refuseLostSeed({ config, ca }: CaCommand, key: CaKey, file: string): vo
 }
 
 async function createWithTokenKey(command: CaCommand): Promise<void> {
-  const { ca, caContext, context } = command;
+  const { config, ca, caContext, values, context } = command;
   if (existsSync(ca.certFile)) {
     throw new OperatorError(`CA ${ca.id} already has ${ca.certFile}; use --adopt to keep it`);
+  }
+  // Adding a CA beside another must not need the database's password, which may be the service's.
+  if (config.gossip?.existingCluster && !config.ca.some(({ certFile }) => existsSync(certFile))) {
+    const loaded = requireConfig(config.schema, textOption(values, 'config'), 'database');
+    refuseSecondCa(config, ca, (await peekCaDatabase(loaded.config.database)).metadata);
   }
   const paths = caPaths(ca);
   const key = await adopt(command, paths.key, `create a CA in ${paths.cert}`);

@@ -7,7 +7,7 @@ import { hostname } from 'node:os';
 import { basename } from 'node:path';
 import { isLoopback, listenText, parseListenAddress } from '../../../../io/address.ts';
 import { replaceFile } from '../../../../io/files/durable-files.ts';
-import { MAX_FILE_BYTES } from '../../../../io/files/operator-file.ts';
+import { encodeLike, MAX_FILE_BYTES, readFileBytes } from '../../../../io/files/operator-file.ts';
 import { readPassphrase, requireLength } from '../../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
@@ -64,7 +64,8 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
     throw new OperatorError('the files that the config refers to are too large for an invitation');
   }
   if (loaded !== before) {
-    replaceFile(realpathSync(before.file), Buffer.from(loaded.text).toString('latin1'));
+    const bytes = encodeLike(readFileBytes(before.file), loaded.text);
+    replaceFile(realpathSync(before.file), bytes.toString('latin1'));
     note(
       context,
       `updated [gossip] in ${before.file}: other nodes will connect to ${urls[0]}\n` +

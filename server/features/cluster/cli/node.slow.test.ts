@@ -38,6 +38,7 @@ test('a node that was never started has no identity, and the fix is named', asyn
 
 test('an invited node whose peer is lost serves once it is told to stop waiting', async () => {
   const lost = `http://127.0.0.1:${await freeStablePort()}`;
+  await (await Member.start({ directory, name: 'first' })).close();
   const gossip = { peers: [lost], existingCluster: true };
   const member = await Member.start({ directory, name: 'a', gossip, waitUntilReady: false });
   const at = { name: 'a', port: member.port, host: member };

@@ -1,0 +1,42 @@
+// `akamu cluster mark`: marks a config file that the server cannot or does not mark itself.
+// Invariant: it does not reload, which would also apply the operator's other edits.
+
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { printable } from '../../../../io/printable.ts';
+import { callRoute } from '../../../cli/admin-client.ts';
+import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
+import { requireConfig } from '../../../cli/server-command.ts';
+import { settingLine } from '../../../config/edit.ts';
+import { markFile, missingSettings, readClusterFile } from '../mark/config-file.ts';
+
+export async function markMember(values: OptionValues, context: Context): Promise<void> {
+  const { config } = requireConfig(await context.schema(), textOption(values, 'config'), 'none');
+  const file = readClusterFile(config);
+  if (file === undefined) {
+    throw new OperatorError(
+      "found no config file with [gossip]; name a cluster node's file with --config",
+    );
+  }
+  if (file.gossip.existingCluster) {
+    context.stderr(`${config.sourceFile} already has existing_cluster\n`);
+    return;
+  }
+  const server = { ...config, hostProof: context.hostProof };
+  const status = await callRoute(server, 'GET /admin/gossip/status', {}, 'members');
+  if (!status.ready) {
+    throw new OperatorError('this node is not ready; try again after: akamu ready --wait');
+  }
+  const urls = status.members.map(({ url }) => url).filter((url) => url !== status.url);
+  if (urls.length === 0) {
+    throw new OperatorError('no other node has joined yet; start one, then try again');
+  }
+  const changes = missingSettings(file.gossip, urls);
+  const lines = changes.map((change) => `  ${printable(settingLine(change))}`).join('\n');
+  try {
+    markFile(file, changes);
+  } catch (error) {
+    if (!(error instanceof OperatorError)) throw error;
+    throw new OperatorError(`${error.message}; set this under [gossip] yourself:\n${lines}`);
+  }
+  context.stderr(`added to [gossip] in ${config.sourceFile}:\n${lines}\n`);
+}

@@ -1,0 +1,36 @@
+// Reports a cluster member whose config file would let it start a cluster of its own.
+
+import { resolve } from 'node:path';
+import { shellWord } from '../../../../io/printable.ts';
+import { settingLine } from '../../../config/edit.ts';
+import { type Check, check } from '../../../health/check.ts';
+import { missingSettings, readClusterFile } from './config-file.ts';
+
+export const UNMARKED_CHECK: Check = check({
+  finds: {
+    'cluster-unmarked': {
+      severity: 'advice',
+      scope: 'node',
+      doc: 'The config file has no `existing_cluster`, so without its data the node could create a second root. [Mark the file](nodes.md#mark-a-node-as-a-member).',
+    },
+  },
+  run: ({ node, engine, config, self }) => {
+    if (config.gossip === undefined) return [];
+    // A node that is not ready may be one of a new cluster, which the setting would block.
+    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
+    const urls = node.cluster?.peerUrls().filter((url) => url !== node.cluster?.descriptor.url);
+    if (!urls?.length) return [];
+    // The next start goes by the file, whether or not it was reloaded.
+    const gossip = readClusterFile(config)?.gossip ?? config.gossip;
+    if (gossip.existingCluster) return [];
+    return [
+      {
+        code: 'cluster-unmarked',
+        message: `If node ${self.name} starts without its data, it may create a second root, because its config file is missing these settings`,
+        details: missingSettings(gossip, urls).map(settingLine),
+        fix: "set them under [gossip], or run this as the file's owner",
+        command: `akamu cluster mark --config ${shellWord(resolve(config.sourceFile))}`,
+      },
+    ];
+  },
+});

@@ -1,0 +1,112 @@
+// A server within the test's process that, unlike a `Member`, runs from a real config file.
+
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createLog } from '../../../../io/log.ts';
+import { processSampler } from '../../../../io/process-sampler.ts';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { freeStablePort } from '../../../../tools/rig/ports.ts';
+import { until } from '../../../../tools/rig/until.ts';
+import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { configAt } from '../../../cli/testing/node-directory.ts';
+import type { ServerNode } from '../../../serve/node.ts';
+import { Server } from '../../../serve/server.ts';
+import { loadConfig } from '../../../testing/config.ts';
+
+const sampleProcess = processSampler();
+const running = new Map<FileNode, Server>();
+
+export class FileNode {
+  readonly directory: string = tempDir();
+  readonly file: string = join(this.directory, 'akamu.toml');
+  readonly data: string = join(this.directory, 'data');
+  readonly lines: string[] = [];
+
+  /** `gossip` continues that section, which is the last. */
+  static async create(gossip = '', databaseUrl?: string): Promise<FileNode> {
+    const node = new FileNode();
+    const text = `# Our CA.
+listen_addr = "127.0.0.1:${await freeStablePort()}"
+base_url = "https://acme.test"
+[admin]
+listen_addr = "127.0.0.1:${await freeStablePort()}"
+[database]
+url = "${databaseUrl ?? `sqlite://${node.data}/akamu.db`}"
+[[ca]]
+is_default = true
+key_file = "${node.data}/ca/key.pem"
+cert_file = "${node.data}/ca/cert.pem"
+[gossip]
+discovery = true
+interval_secs = 1
+${gossip}\n`;
+    writeFileSync(node.file, text, { mode: 0o600 });
+    return node;
+  }
+
+  static async stopAll(): Promise<void> {
+    await Promise.all([...running.keys()].map((node) => node.stop()));
+  }
+
+  get url(): string {
+    return `http://${configAt(this.file).admin.listenAddr}`;
+  }
+
+  get text(): string {
+    return readFileSync(this.file, 'utf8');
+  }
+
+  get server(): ServerNode {
+    return running.get(this)!.node;
+  }
+
+  edit(change: (text: string) => string): void {
+    writeFileSync(this.file, change(this.text));
+  }
+
+  copyKeys({ data }: FileNode): void {
+    for (const name of ['key', 'cert', 'root', 'cluster-secret']) {
+      cpSync(join(data, `ca/${name}.pem`), join(this.data, `ca/${name}.pem`));
+    }
+  }
+
+  run(...args: readonly string[]): Promise<CommandRun> {
+    return runCommand([...args, '--config', this.file]);
+  }
+
+  async launch(): Promise<void> {
+    const write = (line: string) => this.lines.push(line);
+    const server = await Server.open({
+      config: configAt(this.file),
+      readConfig: () => loadConfig(this.file),
+      log: createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write }),
+      sampleProcess,
+    });
+    running.set(this, server);
+    await server.start();
+  }
+
+  async start(): Promise<this> {
+    await this.launch();
+    await this.ready();
+    return this;
+  }
+
+  ready(): Promise<void> {
+    return this.until('be ready', () => this.server.engine.unreadyReason === undefined);
+  }
+
+  async until(goal: string, isReached: () => boolean | Promise<boolean>): Promise<void> {
+    await until(isReached, () => `the node must ${goal}:\n${this.lines.join('')}`);
+  }
+
+  async stop(): Promise<void> {
+    await running.get(this)?.close();
+    running.delete(this);
+  }
+
+  async loseVolume(): Promise<void> {
+    await this.stop();
+    rmSync(this.data, { recursive: true });
+  }
+}
