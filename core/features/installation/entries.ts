@@ -44,6 +44,7 @@ export function compareEntries(tx: Transaction, { entries }: Page) {
 }
 
 export function applyEntries(tx: Transaction, { entries }: Page, by: string | undefined) {
+  tx.need(entries.map(keyOf));
   const allowed = unexpired(tx, entries).filter((entry) => !mayRemoveMember(tx, entry));
   const { writes, withdrawals } = missingIn(tx, allowed);
   for (const { kind, id, fields } of writes) {
@@ -61,10 +62,12 @@ export function isNodeRemoval({ kind }: Draft): boolean {
 }
 
 /** That takes `akamu node remove`, with its own checks. */
-function mayRemoveMember({ node: { gossip }, unready }: Transaction, entry: Draft): boolean {
-  if (!isNodeRemoval(entry) || gossip === undefined) return false;
-  const { self, members } = gossip.membership;
-  return unready !== undefined || entry.id === self.node || members.has(entry.id);
+function mayRemoveMember(tx: Transaction, entry: Draft): boolean {
+  if (!isNodeRemoval(entry)) return false;
+  const { gossip, options } = tx.node;
+  if (tx.unready !== undefined || entry.id === options.node) return true;
+  // A node that runs without gossip for now would replicate the removal later.
+  return gossip?.membership.members.has(entry.id) || tx.stored(keyOf(entry)) !== undefined;
 }
 
 function unexpired({ replica, now }: Transaction, entries: readonly Draft[]): readonly Draft[] {

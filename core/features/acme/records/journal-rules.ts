@@ -75,6 +75,12 @@ export const REVOKED_SERIAL_RULE: JournalRule = {
   afterExpiryMs: AFTER_EXPIRY_MS,
 };
 
+export const COMPROMISED_KEY_RULE: JournalRule = {
+  entry: ({ fields }) => fields,
+  // Any report blocks the key, whatever its time.
+  reapply: (entry) => [{ ...entry, noun: 'compromised key', equivalent: { ...entry, fields: {} } }],
+};
+
 export const EAB_RULE: JournalRule = {
   entry: ({ fields }) => {
     // A node's second entry says that its config file has dropped the key, or changed its secret.

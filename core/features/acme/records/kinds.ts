@@ -4,7 +4,6 @@
 
 import type { Columns } from '../../../crdt/columns.ts';
 import { asString, registerObject } from '../../../crdt/fields.ts';
-import { journaledAs } from '../../../crdt/journal-rule.ts';
 import { field, kind } from '../../../crdt/kind.ts';
 import type { Draft, Fields } from '../../../crdt/record.ts';
 import {
@@ -35,6 +34,7 @@ import {
   ACCOUNT_RULE,
   AUTHORIZATION_RULE,
   CERTIFICATE_RULE,
+  COMPROMISED_KEY_RULE,
   EAB_RULE,
   NOTICE_RULE,
   ORDER_RULE,
@@ -295,7 +295,7 @@ export const KEY = kind('key', {
 export const COMPROMISED_KEY = kind('compromised-key', {
   fields: { made: field.first(event) },
   required: ['made'],
-  journal: journaledAs('compromised key'),
+  journal: COMPROMISED_KEY_RULE,
   isUrgent: true,
   isFiltered: true,
 });
