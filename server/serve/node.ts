@@ -2,6 +2,7 @@
 // readers, and the policy that follows the configuration. It opens no listeners.
 
 import { hostname } from 'node:os';
+import type { Draft } from '../../core/crdt/record.ts';
 import type { Policy } from '../../core/features/acme/policy.ts';
 import { activeIssuer } from '../../core/features/ca/rollover.ts';
 import { nodeNames } from '../../core/features/cluster/names.ts';
@@ -66,6 +67,7 @@ import { type NodeSecret, openSecret } from '../features/cluster/node-secret.ts'
 import { advertisedUrl, sharedFingerprints } from '../features/cluster/options.ts';
 import { sharedSettings } from '../features/cluster/shared-settings.ts';
 import { Journal } from '../features/installation/journal/journal.ts';
+import { withHeld } from '../features/installation/journal/policy.ts';
 import { logReader } from '../features/issuance-log/log-signer.ts';
 import { LOG_DESTINATION } from '../features/issuance-log/settings.ts';
 import { LogUpkeep } from '../features/issuance-log/upkeep.ts';
@@ -140,6 +142,8 @@ export class ServerNode {
   readonly #outbound: OutboundTls;
   readonly #attestation: Attestation | undefined;
   #policy: Policy;
+  /** The held journal entries that the policy has. */
+  #held: readonly Draft[];
   readonly #sharer: FileSharer;
   readonly #firstNode: FirstNodeMarker;
   /** Found at startup, to be replicated. */
@@ -196,6 +200,8 @@ export class ServerNode {
     const tls = this.#outbound.to(LOG_DESTINATION);
     this.issuanceLog = new LogUpkeep({ config, authorities, reader, log, tls });
     this.#attestation = attestation;
+    this.#held = journal.held.entries;
+    journal.held.onChange = () => void this.#followHeld();
     this.#policy = this.#buildPolicy(config);
     this.engine = this.#createEngine();
     this.engine.logSigner.opened = this.issuanceLog.opened;
@@ -313,6 +319,13 @@ export class ServerNode {
     this.validator.close();
   }
 
+  async #followHeld(): Promise<void> {
+    // A revocation that was just applied must reach the CAs first, or its key would issue meanwhile.
+    if (this.#policy.cas.some(({ isHeld }) => isHeld)) await this.caWatch.refresh();
+    this.#held = this.journal.held.entries;
+    this.configure();
+  }
+
   #watchCas(source: CaSource): CaWatch {
     const { authorities, engine, log, metrics } = this;
     const changed = (): Promise<void> => {
@@ -388,7 +401,7 @@ export class ServerNode {
       }),
     };
     warnOfProfiles(config, issuingFrom(this.authorities, Date.now()), this.log);
-    return policy;
+    return withHeld(policy, this.#held, this.authorities);
   }
 
   #createEngine(): ServerEngine {

@@ -90,6 +90,7 @@ test('what is withdrawn stays so although its files remain, and withdrawing undo
   };
   assert.equal(keys(mergeRecords(stored, derived)), {
     chain: FIRST,
+    allChains: [FIRST, ...stored.chains],
     revocation: revoked('01'),
     successors: [],
     missing: [],

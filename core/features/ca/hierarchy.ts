@@ -14,6 +14,8 @@ export interface FirstChain extends CaChain {
 
 export interface KeyState {
   readonly chain: CaChain;
+  /** Every chain that the key ever had. */
+  readonly allChains: readonly CaChain[];
   readonly revocation: CaRevocation | undefined;
 }
 
@@ -47,7 +49,13 @@ export class Hierarchy {
         return chain === first || (belongsTo(first, chain) && !chain.isWithdrawn && isHeld(chain));
       });
       const chain = this.preferredChain(usable);
-      return chain && { chain, revocation: this.revocation(chain, all) };
+      return (
+        chain && {
+          chain,
+          allChains: all.toSorted(byPreference),
+          revocation: this.revocation(chain, all),
+        }
+      );
     };
     const issuers = this.laterIssuers(first)
       .filter(({ isWithdrawn }) => !isWithdrawn)

@@ -108,8 +108,9 @@ export class Authentication implements Authenticator {
     // An unknown client certificate is not an error: browsers send unrelated ones too.
     if (known !== undefined && 'id' in known) return { caller: known };
     const anonymous = await this.#identifyAnonymous(message);
-    const isUnknown = known !== undefined && httpStatus(known.refused) === 401;
-    return isUnknown && anonymous === UNAUTHENTICATED ? UNKNOWN_CERTIFICATE : anonymous;
+    if (known === undefined || anonymous !== UNAUTHENTICATED) return anonymous;
+    if (known.refused.code === 'unavailable') return known;
+    return httpStatus(known.refused) === 401 ? UNKNOWN_CERTIFICATE : anonymous;
   }
 
   /** Starts a session for an operator who presents a token. */

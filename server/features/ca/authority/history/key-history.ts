@@ -57,6 +57,8 @@ export interface KeyHistory {
   readonly files: CaFiles;
   /** Oldest first. */
   readonly successors: readonly Successor[];
+  /** The core's view of the first key, and then of each successor. */
+  readonly keys: readonly KeyState[];
   /** The later keys that this host does not have. */
   readonly missing: CaKeys['missing'];
   readonly issuers: readonly KnownIssuer[];
@@ -130,6 +132,7 @@ export function buildKeyHistory(
     loaded: files,
     files: filesOf(keys),
     successors,
+    keys: [keys, ...keys.successors],
     missing: keys.missing,
     issuers: knownIssuers(hierarchy, keys, derived, certificates),
     chains: derived.certificates,
