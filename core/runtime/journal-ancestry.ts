@@ -58,7 +58,7 @@ export interface Choice<J extends Candidate> {
   /** Node removals are left out of the replay, so the replayed journals are also held. */
   readonly holdsRemovals: boolean;
   readonly hold: readonly J[];
-  /** The database names a journal, but not the end of it or of its successors. */
+  /** The database has moved, or has not reached the end of its journal and its successors. */
   readonly isBehind: boolean;
   /** The named journal is absent, and no successor includes it. */
   readonly isMissing: boolean;
@@ -172,7 +172,8 @@ function findByAncestry<J extends Candidate>(
 ): Found<J> {
   const file = journals.find(({ journal }) => journal === named.journal);
   const isCurrent = file?.boot === named.boot && file.count <= named.count;
-  const locations = [self.database, database ?? file?.owner?.database];
+  const source = database ?? file?.owner?.database;
+  const locations = [self.database, source];
   const local = journals.filter(({ owner }) => owner && locations.includes(owner.database));
   // If the node finds its own journal as it left it, a successor is more likely a rehearsal.
   const trusted = isCurrent && file.place === 'own' ? [] : local;
@@ -190,11 +191,12 @@ function findByAncestry<J extends Candidate>(
   const line = idsOf([named, ...sure]);
   const isRelated = (each: J): boolean =>
     line.some((id) => countIn(each, id) >= 0 || [...each.missing, ...each.held].includes(id));
-  const isBehind = !isCurrent || sure.some((each) => each !== file);
+  const isBehind = !isCurrent || source !== self.database || sure.some((each) => each !== file);
+  // A test restore has its own database and settings, and must not disturb a node that is current.
   const isDoubtful = (each: J): boolean =>
     isBehind
       ? isNamesake(self, each) || isRelated(each)
-      : hasSameSettings(self, each) && follows(each, named);
+      : (local.includes(each) || hasSameSettings(self, each)) && follows(each, named);
   return { sure: [...new Set(sure)], doubtful: journals.filter(isDoubtful), missing, isBehind };
 }
 
@@ -229,8 +231,9 @@ function hasSameSettings(self: Owner, { owner }: Candidate): boolean {
 
 /** Whether a journal began where this version ends, as far as it records. */
 function follows(journal: Candidate, version: Version): boolean {
-  const unmerged = [...journal.missing, ...journal.held];
-  return includes(journal, version) || unmerged.includes(version.journal);
+  const unmerged = [...journal.missing, ...journal.held, ...journal.dismissed];
+  const names = [version.journal, versionText(version)];
+  return includes(journal, version) || names.some((name) => unmerged.includes(name));
 }
 
 /** Whether one of its ancestors went on without it. */
