@@ -141,6 +141,8 @@ test('responses about certificates, accounts, orders and the logs match their sc
     const lines = ['R\t490101000000Z\t240101000000Z\t0A\tunknown\t/CN=lost'];
     await api.ok('POST', '/admin/import/index', { lines, source: 'index.txt', ca: 'default' });
     await api.ok('POST', '/admin/data-loss/accept');
+    await api.ok('POST', '/admin/journal/held/apply');
+    await api.ok('POST', '/admin/journal/held/discard');
     await api.ok('POST', '/admin/key-exports', { to: 'backup', file: '/backup', user: 'jane' });
     await getEverything(api, samples);
 
@@ -317,10 +319,11 @@ test('the tests above called every route and saw every schema', () => {
     [],
   );
   const titles = Object.keys(DOCUMENT['components'].schemas);
-  // These need an external cosigner, or a re-keyed or removed CA. The compiler checks their members.
+  // These need an external cosigner, a restore, or a re-keyed or removed CA. The compiler checks their members.
   assert.equal(titles.filter((title) => !coverage.schemas.has(title)).sort(), [
     'CaIssuer',
     'CaRevocation',
+    'HeldJournal',
     'LocalCaKey',
     'LogCosigner',
     'OtherKey',

@@ -121,6 +121,8 @@ const NEED_CREDENTIALS = [
   'POST /admin/gossip/secret',
   'POST /admin/retention/prune',
   'POST /admin/data-loss/accept',
+  'POST /admin/journal/held/apply',
+  'POST /admin/journal/held/discard',
 ];
 
 test('before the first operator, local programs cannot grant access, or change a CA', async () => {

@@ -2,7 +2,6 @@
 // it runs, and peers that fill the gap. ../recovery.slow.test.ts has the commands.
 
 import { execFileSync } from 'node:child_process';
-import { X509Certificate } from 'node:crypto';
 import {
   appendFileSync,
   mkdirSync,
@@ -14,16 +13,24 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { type Callback, test } from 'uvu';
+import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
-import { copySqlite } from '../../../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../../../io/store/sql/sqlite-driver.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../../io/store/testing/test-database.ts';
 import { until } from '../../../../tools/rig/until.ts';
-import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
-import { type Start, withMembers } from '../../../testing/members.ts';
+import { withMembers } from '../../../testing/members.ts';
+import {
+  crlOf,
+  findings,
+  issue,
+  needsToken,
+  onHost,
+  post,
+  problems,
+  revoke,
+  withLaterRevocation,
+} from './testing/host.ts';
 
 const TABLES = ['records', 'meta', 'search_terms'];
 
@@ -42,80 +49,6 @@ const PUT_BACK = {
 interface Database {
   readonly kind: keyof typeof PUT_BACK;
   readonly sql: (text: string) => Promise<unknown>;
-}
-
-/** The files of the member `a`. */
-class Host {
-  readonly folder: string;
-  readonly database: string;
-
-  constructor(directory: string) {
-    this.folder = join(directory, 'a');
-    this.database = join(directory, 'a.db');
-  }
-
-  get journal(): string {
-    return join(this.folder, readdirSync(this.folder).find((name) => name.endsWith('.log'))!);
-  }
-
-  backUp(): Promise<void> {
-    return copySqlite(this.database, `${this.database}.backup`);
-  }
-
-  restore(): void {
-    writeFileSync(this.database, readFileSync(`${this.database}.backup`));
-  }
-}
-
-function onHost(run: (start: Start, host: Host) => Promise<void>): Callback {
-  return () => withMembers((start, _, directory) => run(start, new Host(directory)));
-}
-
-async function issue(member: Member): Promise<string> {
-  const client = new AcmeClient();
-  await client.register(member);
-  const { pem } = await client.certificate([member], 'a.test');
-  return new X509Certificate(pem).serialNumber.toLowerCase();
-}
-
-async function post(member: Member, path: string, body: object = {}): Promise<Response> {
-  const text = JSON.stringify(body);
-  const headers = { ...member.asHost('POST', path, text), 'Content-Type': 'application/json' };
-  const response = await fetch(member.url + path, { method: 'POST', headers, body: text });
-  assert.is(response.status, 200, await response.text());
-  return response;
-}
-
-const revoke = (member: Member, serial: string) => post(member, '/admin/revoke', { serial });
-
-/** Undefined if the node does not serve its CRL. */
-async function crlOf(member: Member): Promise<string[] | undefined> {
-  const response = await fetch(`${member.acmeUrl}/ca/crl`);
-  const der = new Uint8Array(await response.arrayBuffer());
-  return response.ok ? parseCrl(der).revoked.map(({ serial }) => serial) : undefined;
-}
-
-async function findings({ health }: Member, ...codes: string[]): Promise<string[]> {
-  await health.refresh();
-  const found = health.findings.filter(({ code }) => codes.includes(code));
-  return found.map(({ message, details = [] }) => [message, ...details].join('\n'));
-}
-
-const problems = (member: Member) =>
-  findings(member, 'data-loss', 'journal-replaced', 'task-failing');
-
-async function needsToken(member: Member): Promise<boolean> {
-  return (await fetch(`${member.url}/admin/config`)).status === 401;
-}
-
-/** A stopped node whose backup lacks one revocation. */
-async function withLaterRevocation(start: Start, host: Host): Promise<string> {
-  const member = await start('a');
-  const serial = await issue(member);
-  await host.backUp();
-  await revoke(member, serial);
-  await member.close();
-  return serial;
 }
 
 test(
