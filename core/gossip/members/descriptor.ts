@@ -3,7 +3,7 @@
 // Never here: how a descriptor is authenticated, or which ones are accepted.
 
 import { sameJson } from '../../crdt/canonical.ts';
-import { journaledAs } from '../../crdt/journal-rule.ts';
+import type { Reapplied } from '../../crdt/journal-rule.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { fromBase64Url, toUtf8 } from '../../lib/bytes.ts';
@@ -46,11 +46,17 @@ export const NODE = kind('node', {
     missing: field.opaque(),
   },
   journal: {
-    ...journaledAs('node removal', (node) => (isRemoved(node) ? { status: 'removed' } : undefined)),
+    entry: (node) => (isRemoved(node) ? { status: 'removed' } : undefined),
+    reapply: reapplyRemoval,
     isRoutine: (node) => !isRemoved(node),
   },
   isUrgent: true,
 });
+
+function reapplyRemoval(entry: Draft, stored: Draft | undefined): readonly Reapplied[] {
+  const url = descriptorFromRecord(stored)?.url;
+  return [{ ...entry, noun: 'node removal', name: url ? `${entry.id} (${url})` : entry.id }];
+}
 
 function isRemoved({ fields }: Draft): boolean {
   return fields['status'] === 'removed';

@@ -2,9 +2,9 @@
 // Invariant: each says what follows, and asks before it changes anything.
 
 import { formatTime } from '../../../../core/lib/time.ts';
-import { callRoute } from '../../../cli/admin-client.ts';
+import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../../cli/command.ts';
-import { confirm, findServer, report } from '../../../cli/server-command.ts';
+import { confirm, findServer, report, warn } from '../../../cli/server-command.ts';
 
 const STOP_WAITING =
   'This node will serve without the data that it is missing. Revoked certificates may then be ' +
@@ -15,6 +15,7 @@ export async function stopWaiting(values: OptionValues, context: Context): Promi
   const { awaitsData, source } = await callRoute(server, 'GET /admin/gossip/status', {}, 'members');
   // Otherwise the server refuses, and says why.
   const mayStop = awaitsData === true && source === null;
+  if (mayStop) await warnOfHeld(server, context);
   if (mayStop && !(await confirm(values, context, STOP_WAITING, 'the node is still waiting')))
     return EXIT.failure;
   const result = await callRoute(server, 'POST /admin/gossip/stop-waiting', {}, 'missingPeers');
@@ -24,6 +25,16 @@ export async function stopWaiting(values: OptionValues, context: Context): Promi
     return `this node now serves, although its data may be incomplete${next}`;
   });
   return EXIT.ok;
+}
+
+/** The node's earlier journal may be all that is left of the cluster's revocations. */
+async function warnOfHeld(server: AdminServer, context: Context): Promise<void> {
+  // A server of an earlier release has no such route.
+  const held = await callRoute(server, 'GET /admin/journal/held', {}).catch(() => undefined);
+  const summaries = held?.journals.flatMap(({ summary }) => summary || []) ?? [];
+  if (summaries.length === 0) return;
+  const fix = 'to put them in force before it serves, run: akamu journal held --apply';
+  warn(context, `this node holds ${summaries.join(' and ')} from an earlier journal; ${fix}`);
 }
 
 export async function confirmClock(values: OptionValues, context: Context): Promise<ExitCode> {

@@ -10,8 +10,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { journalFileOf } from '../../../../tools/database/journal-file.ts';
-import { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
-import { freeStablePorts } from '../../../../tools/rig/ports.ts';
+import { AkamuProcess, ENTRY_POINT } from '../../../../tools/rig/akamu-process.ts';
+import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import { enter } from '../../../cli/testing/node-directory.ts';
 
@@ -52,7 +52,7 @@ test("the manual's rehearsal runs next to the node, and leaves nothing behind", 
     .replace('/etc/akamu-backup-passphrase', join(root, 'passphrase'))
     .replace(':18443', `:${await freeStablePort()}`)
     .replace(':18081', `:${await freeStablePort()}`);
-  const program = `#!/bin/sh\nexec '${process.execPath}' '${PROGRAM}' "$@"\n`;
+  const program = `#!/bin/sh\nexec '${process.execPath}' '${ENTRY_POINT}' "$@"\n`;
   writeFileSync(join(root, 'akamu'), program, { mode: 0o755 });
   const env = { PATH: `${root}:${process.env['PATH']}`, TMPDIR: join(root, 'tmp') };
   mkdirSync(env.TMPDIR);

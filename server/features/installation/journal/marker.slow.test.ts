@@ -7,6 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { journalFileOf } from '../../../../tools/database/journal-file.ts';
 import { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { installRelease } from '../../../../tools/rig/release-build.ts';
 import { releaseNamed } from '../../../../tools/rig/releases.ts';
@@ -102,6 +103,25 @@ test('what an earlier release has withdrawn after a rollback is journaled at the
     (await plan()).includes('reapply revoked EAB key: lab'),
   );
   assert.not.match(await akamu('status --json'), /data-loss|journal-replaced/);
+});
+
+test('a node that joins with an empty database holds what a marker reports', async () => {
+  await node.stop();
+  rmSync(journalFileOf(node));
+  rmSync(node.databaseFile);
+  node.setGossip({ peers: ['http://127.0.0.1:1'], interval_secs: 1 });
+  for (let starts = 0; starts < 2; starts++) {
+    await node.start();
+    assert.equal(await crl(), {});
+    assert.match(await akamu('status --json'), 'journal-held');
+    await node.stop();
+  }
+  await node.start();
+  await akamu('journal held --apply --yes');
+  assert.not.equal(await crl(), {});
+  await node.stop();
+  await node.start();
+  assert.match(await akamu('journal held'), 'nothing is held');
 });
 
 test.run();
