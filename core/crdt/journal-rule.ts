@@ -27,7 +27,7 @@ export interface JournalRule {
   readonly expiresMs?: (entry: Draft) => number;
   /** How long the journal keeps an entry after that. Default: 0. */
   readonly afterExpiryMs?: number;
-  /** What stays of an entry when an operator has the journal forget it. Default: nothing. */
+  /** The part of an entry that an operator can never make the journal forget. Default: nothing. */
   readonly permanent?: (entry: Draft) => Fields | undefined;
   /** Versions that an idle node writes, whose loss is not reported. */
   readonly isRoutine?: (record: Draft) => boolean;

@@ -244,11 +244,14 @@ export class Model {
     return hasSameRoots && this.#caFacts.every((fact) => stored.has(fact));
   }
 
-  /** Of the withdrawals after the backup, only the revocations of CA certificates stay. */
+  /** Of the withdrawals after the backup, only revocations of CA and lost certificates stay. */
   forget(backup: Backup): void {
-    const permanent = this.revocationsOf([...this.intermediates]);
+    const lost = this.paths
+      .map(({ leaf }) => leaf.serial)
+      .filter((serial) => this.revoked.has(serial) && !backup.stored.has(`certificate ${serial}`));
+    const kept = [...this.revocationsOf([...this.intermediates]), ...lost];
     this.#rewind(backup);
-    for (const id of permanent) this.revoke(id);
+    for (const id of kept) this.revoke(id);
   }
 
   /** Only the backup is left, so no node can know what happened after it. */

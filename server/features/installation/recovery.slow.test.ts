@@ -2,6 +2,7 @@
 // the previous one ended.
 
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import {
   appendFileSync,
   lstatSync,
@@ -13,7 +14,9 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs';
+import { get } from 'node:https';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { copySqlite } from '../../../io/store/sql/sqlite-backup.ts';
@@ -164,6 +167,37 @@ test("after `journal forget`, a restore undoes a thief's work, and the audit log
   await node.until('audit it', async () =>
     /withdrawals forgotten/.test(await akamu('audit list --json')),
   );
+  await akamu('node accept-loss --yes');
+  await akamu(`backup ../night ${WITH_KEYS} --force`);
+});
+
+test("the thief's certificate stays revoked, and the operator selects what else to forget", async () => {
+  const [ours, theirs] = [await issue(), await issue()];
+  await akamu(`revoke ${ours} --reason superseded`);
+  await akamu(`revoke ${theirs} --reason keyCompromise`);
+  const startAndList = async (): Promise<readonly string[]> => {
+    await node.start();
+    const request = get(`${node.baseUrl}/ca/crl`, {
+      ca: readFileSync(node.rootFile),
+      agent: false,
+    });
+    const crl = await buffer((await once(request, 'response'))[0]);
+    return [ours, theirs].filter((each) => crl.includes(each, 0, 'hex'));
+  };
+  await restore('../night');
+  await akamu('journal forget --yes --since 2020-01-01');
+  const output = await akamu('journal forget --yes');
+  assert.match(output, new RegExp(`keep revocation: ${ours} \\(\\S+Z, superseded\\)`));
+  assert.match(output, /2 certificates missing .*replaces the earlier run.*nothing to forget/s);
+  assert.equal(await startAndList(), [ours, theirs]);
+
+  await restore('../night');
+  await akamu(`journal forget --yes --serial ${ours.toUpperCase()}`);
+  assert.match(await akamu(`journal forget --yes --serial ${theirs},0b`, 1), 'no revocation');
+  assert.match(await akamu('journal forget --yes --until 2020-01-01', 1), 'no revocation');
+  assert.match(await akamu(`journal forget --serial ${theirs}`, 1), 'earlier run still applies');
+  await akamu('journal forget --dry-run');
+  assert.equal(await startAndList(), [theirs]);
   await akamu('node accept-loss --yes');
   await akamu(`backup ../night ${WITH_KEYS} --force`);
 });

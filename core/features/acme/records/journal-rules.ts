@@ -114,11 +114,14 @@ function unlessExpired(noun: string): JournalRule['reapply'] {
   };
 }
 
-/** `revoked` holds a serial entry under the revocation's timestamp. `expires` goes with a recall. */
+/**
+ * `revoked` holds a serial entry under the revocation's timestamp. `expires` goes with a recall. `spki`
+ * goes with a compromise, because the key's own record names only the first certificate to report it.
+ */
 function certificateEntry({ fields }: Draft): Fields | undefined {
   const revocation = fields['revocation'] as First | undefined;
   if (revocation === undefined && fields['recall'] === undefined) return undefined;
-  const { ca, notAfterMs } = registerObject(fields['made']);
+  const { ca, notAfterMs, spkiHash } = registerObject(fields['made']);
   const expiry = time(notAfterMs) ? notAfterMs : undefined;
   if (revocation === undefined) {
     return { ...pickFields(fields, 'recall'), ...(expiry !== undefined && { expires: expiry }) };
@@ -130,7 +133,8 @@ function certificateEntry({ fields }: Draft): Fields | undefined {
     reason: isRevocationReason(reason) ? reason : REVOCATION_REASONS.unspecified,
     notAfterMs: expiry,
   });
-  return { ...pickFields(fields, 'compromise'), revoked: first(revocation.at, text) };
+  const key = 'compromise' in fields && typeof spkiHash === 'string' && { spki: spkiHash };
+  return { ...pickFields(fields, 'compromise'), ...key, revoked: first(revocation.at, text) };
 }
 
 function revocationWrites(entry: Draft, stored: Draft | undefined): readonly Reapplied[] {

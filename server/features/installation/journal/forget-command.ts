@@ -2,7 +2,9 @@
 // that instead (forgetting.ts). It is for the operator who has restored a backup to undo a thief's work.
 // Invariant: it holds the database's lock, so the node is stopped, and it changes no journal itself.
 
+import { isSelected } from '../../../../core/features/installation/forgetting.ts';
 import { summarize, withdrawalLines } from '../../../../core/features/installation/withdrawals.ts';
+import { pluralize } from '../../../../core/lib/time.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { type Store, StoreError } from '../../../../io/store/store.ts';
@@ -15,23 +17,32 @@ import {
   textOption,
 } from '../../../cli/command.ts';
 import { requireThisHost } from '../../../cli/remote.ts';
-import { confirm, note, report, requireConfig, show, warn } from '../../../cli/server-command.ts';
+import { confirm, note, requireConfig, show, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { stampText } from '../../../node/journal/lines.ts';
 import { openStore } from '../../../node/store.ts';
-import { planForgetting, saveRequest } from './forgetting.ts';
+import { parseSelection, resolveSelection } from './forget-selection.ts';
+import {
+  planForgetting,
+  readRequest,
+  readRestored,
+  removeRequest,
+  saveRequest,
+} from './forgetting.ts';
 import { readHistory } from './history.ts';
 import { readLoss } from './loss.ts';
 
 const QUESTION =
-  'These certificates, keys and tokens will be valid again. Forget this? Type yes to confirm: ';
+  'The certificates, keys and tokens marked "forget" will be valid again. Forget this? Type yes to confirm: ';
 const TOO_LATE = 'restore the backup again, and run this command before you start the node';
 const AFTERWARDS = 'then replace any stolen token, and repeat your own changes';
 const PEERS_REMEMBER =
   'other nodes still have these changes, and will send them back unless you restore and forget there too';
+const REPLACES = 'this replaces the earlier run of akamu journal forget, and its options';
 
 export async function forgetWithdrawals(values: OptionValues, context: Context): Promise<ExitCode> {
   requireThisHost(values, context.env);
+  const typed = parseSelection(values);
   const { config } = requireConfig(
     await context.schema(),
     textOption(values, 'config'),
@@ -40,39 +51,63 @@ export async function forgetWithdrawals(values: OptionValues, context: Context):
   const store = await openStopped(config);
   try {
     const history = await readHistory(config, store, (message) => warn(context, message));
-    const { forgotten, kept } = await planForgetting(history?.entries ?? new Map(), store);
+    const restored = await readRestored(history?.entries ?? new Map(), store);
+    if (restored.pending.length === 0) await refuseIfReplayed(store);
+    const selection = resolveSelection(typed, restored);
+    const { forgotten, kept, lost } = await planForgetting(restored, selection, store);
     const plan = { forgotten: withdrawalLines(forgotten), kept: withdrawalLines(kept) };
+    show(values, context, plan, formatPlan);
+    const staying = lost.filter((each) => !isSelected(selection, each));
+    if (staying.length > 0) note(context, explainKept(staying.length));
+    const isReplacing = !values.has('dry-run') && (await readRequest(store))?.isDone === false;
+    if (isReplacing) warn(context, REPLACES);
     if (history === undefined || forgotten.length === 0) {
-      if (Object.keys((await readLoss(store))?.reapplied ?? {}).length > 0) {
-        throw new OperatorError(`the node has already replayed its journal; ${TOO_LATE}`);
-      }
+      if (isReplacing) await removeRequest(store);
       const reason = history
-        ? 'the next start would reapply nothing that can be forgotten'
+        ? `the next start would reapply nothing${kept.length > 0 ? ' else' : ''}`
         : 'this host has no journal for the node';
-      report(values, context, plan, () => `nothing to forget: ${reason}`);
+      if (!values.has('json')) note(context, `nothing to forget: ${reason}`);
       return EXIT.ok;
     }
-    show(values, context, plan, (shown) => {
-      const lines = [
-        ...shown.forgotten.map((each) => `forget ${each}\n`),
-        ...shown.kept.map((each) => `keep ${each}\n`),
-      ];
-      return lines.join('');
-    });
     if (config.gossip !== undefined) warn(context, PEERS_REMEMBER);
     const withdrawals = summarize(forgotten);
     if (values.has('dry-run')) {
       context.stderr(`would forget ${withdrawals}; nothing was changed\n`);
       return EXIT.ok;
     }
-    if (!(await confirm(values, context, QUESTION, 'nothing was forgotten'))) return EXIT.failure;
+    const otherwise = isReplacing ? 'the earlier run still applies' : 'nothing was forgotten';
+    if (!(await confirm(values, context, QUESTION, otherwise))) return EXIT.failure;
     const run = { withdrawals, user: systemUser(context), time: new Date().toISOString() };
-    await saveRequest(store, { ...run, stamp: stampText(history.stamp), isDone: false });
+    await saveRequest(store, {
+      ...run,
+      ...selection,
+      stamp: stampText(history.stamp),
+      isDone: false,
+    });
     note(context, `the next start will forget ${withdrawals}; ${AFTERWARDS}`);
     return EXIT.ok;
   } finally {
     await store.close();
   }
+}
+
+function formatPlan({ forgotten, kept }: Record<'forgotten' | 'kept', readonly string[]>): string {
+  const lines = [
+    ...forgotten.map((each) => `forget ${each}`),
+    ...kept.map((each) => `keep ${each}`),
+  ];
+  return lines.map((line) => `${line}\n`).join('');
+}
+
+function explainKept(count: number): string {
+  const fix =
+    'if the thief revoked any of yours, select those with --serial, or --since and --until';
+  return `${pluralize(count, 'certificate')} missing from the database will stay revoked; ${fix}`;
+}
+
+async function refuseIfReplayed(store: Store): Promise<void> {
+  if (Object.keys((await readLoss(store))?.reapplied ?? {}).length === 0) return;
+  throw new OperatorError(`the node has already replayed its journal; ${TOO_LATE}`);
 }
 
 async function openStopped({ database }: Config): Promise<Store> {
