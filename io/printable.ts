@@ -38,13 +38,18 @@ export function shellWord(text: string): string {
 
 /**
  * The first `max` entries of a list, followed by a note of how many were left out. If the list
- * already ends in such a note, the new one includes its count.
+ * already ends in such a note, the new one includes its count. `format` saves formatting a long list.
  */
-export function truncateList(entries: readonly string[], max: number): readonly string[] {
-  const [note, atLeast = '', earlier = 0] = OMITTED.exec(entries.at(-1) ?? '') ?? [];
+export function truncateList<T>(
+  entries: readonly T[],
+  max: number,
+  format: (entry: T) => string = String,
+): readonly string[] {
+  const [last = ''] = entries.slice(-1).map(format);
+  const [note, atLeast = '', earlier = 0] = OMITTED.exec(last) ?? [];
   const omitted = entries.length - (note === undefined ? 0 : 1) - max;
-  if (omitted <= 0) return entries;
-  return [...entries.slice(0, max), `and ${atLeast}${omitted + Number(earlier)} more`];
+  if (omitted <= 0) return entries.map(format);
+  return [...entries.slice(0, max).map(format), `and ${atLeast}${omitted + Number(earlier)} more`];
 }
 
 /** The UTC date, such as `2026-01-31`. */

@@ -86,10 +86,8 @@ function describe(found: readonly Unrenewed[], state: RenewalState, nowMs: numbe
   const sorted = found.toSorted(
     (a, b) => distanceMs(a) - distanceMs(b) || compareText(a.serial, b.serial),
   );
-  const lines = sorted.slice(0, MAX_LISTED).map(certificateLine);
-  const omitted = sorted.length - lines.length;
   return {
-    details: omitted > 0 ? [...lines, `and ${omitted} more`] : lines,
+    details: truncateList(sorted, MAX_LISTED, certificateLine),
     fix: 'renew each one, or revoke it if its host is retired. List them',
     command: `akamu cert list --renewal ${state}`,
     page: `/certificates?renewal=${state}${state === 'overdue' ? '&soonest=true' : ''}`,
