@@ -7,11 +7,11 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { isTestCode } from '../tools/build/test-code.js';
 
 /** Minimum line coverage in percent. The benchmarks are developer tools, and have no threshold. */
 const THRESHOLDS = { core: 95, io: 85, server: 85, sim: 85 };
 const WORST_SHOWN = 5;
-const NO_SOURCE = /\.(?:test|contract)\.ts$|(?:^|\/)testing\//;
 
 const [directory] = process.argv.slice(2);
 if (directory === undefined) throw new Error('usage: coverage.mjs DIRECTORY');
@@ -45,7 +45,7 @@ function sourcesOf(folder) {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts'))
     .map((name) => join(folder, name))
-    .filter((path) => !NO_SOURCE.test(path))
+    .filter((path) => !isTestCode(path))
     .sort();
 }
 

@@ -7,9 +7,11 @@ import * as fs from 'node:fs';
 import { dirname } from 'node:path';
 import { BUNDLE, bundle } from './bundle.js';
 import { compile, compiledName } from './compile.js';
+import { isTestCode } from './test-code.js';
 
 const FOLDERS = ['core', 'io', 'server', 'sim', 'tools'];
-const TEST_CODE = /\.(?:test|contract)\.ts$|\/testing\//;
+/** Other tools import the build's own modules, so dist/ has those too. */
+const MODULE = /\.ts$|^tools\/build\/.*\.js$/;
 const BUNDLED_CODE = /^(?:core|io|server)\//;
 /** Other files in dist/ are not the build's to delete. */
 const GENERATED = /\.(?:js|js\.map|d\.ts|tsbuildinfo)$/;
@@ -63,7 +65,7 @@ function listTargets(withTests) {
   ];
   const toolsDigest = digestOf(tools.map(readText));
   const modules = FOLDERS.flatMap(filesUnder)
-    .filter((source) => source.endsWith('.ts') && (withTests || !TEST_CODE.test(source)))
+    .filter((source) => MODULE.test(source) && (withTests || !isTestCode(source)))
     .map((source) => {
       const text = readText(source);
       const digest = digestOf([toolsDigest, source, text]);
@@ -74,9 +76,7 @@ function listTargets(withTests) {
         make: () => compile(source, text),
       };
     });
-  const bundled = modules.filter(
-    ({ source }) => BUNDLED_CODE.test(source) && !TEST_CODE.test(source),
-  );
+  const bundled = modules.filter(({ source }) => BUNDLED_CODE.test(source) && !isTestCode(source));
   return [
     ...modules,
     { path: BUNDLE, digest: digestOf(bundled.map(({ digest }) => digest)), make: bundle },

@@ -2,12 +2,12 @@
 // Invariant: in doubt, a test is selected.
 
 import { dirname, join } from 'node:path';
+import { isTestCode } from '../build/test-code.js';
 
 /** Every test is built and run by these. */
 const TOOLCHAIN = /^(?:package(?:-lock)?\.json$|tools\/build|tools\/tests\/(?!times|.*\.test\.))/;
 /** These read the whole repository. */
 const REPOSITORY_TESTS = 'tools/repo/';
-const TEST_CODE = /\.(?:test|contract)\.ts$|\/testing\/|^tools\//;
 
 const TYPE_IMPORT = /^(?:import|export) type \{[^}]*\} from '[^']*';/gm;
 /** An import, or the program of a thread or a child process. */
@@ -57,6 +57,7 @@ function readersOf(file: string, sources: ReadonlyMap<string, string>): readonly
   });
   const mentions = [`${name}/`, `${name}'`];
   return [...sources]
-    .filter(([path, text]) => TEST_CODE.test(path) && mentions.some((one) => text.includes(one)))
+    .filter(([path]) => isTestCode(path) || path.startsWith('tools/'))
+    .filter(([, text]) => mentions.some((one) => text.includes(one)))
     .map(([path]) => path);
 }

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { isTestCode } from '../build/test-code.js';
 import { instrument, type Site, SWITCHES } from './instrument.ts';
 import { MAX_SITES } from './switches.ts';
 
@@ -19,7 +20,6 @@ const ENTRY = `
   export { setupOf } from './sim/cli/setup.ts';
   export { defaultPlan } from './sim/workloads.ts';
   export * from ${SWITCHES_PATH};`;
-const TEST_CODE = /\.(?:test|contract)\.ts$|\/testing\//;
 
 /** Writes the copy to `outfile`, and returns its sites. `checkout` must be a real path. */
 export async function writeBundle(checkout: string, outfile: string): Promise<readonly Site[]> {
@@ -58,6 +58,6 @@ export async function writeBundle(checkout: string, outfile: string): Promise<re
 function coreFiles(checkout: string): readonly string[] {
   return readdirSync(join(checkout, 'core'), { recursive: true, encoding: 'utf8' })
     .map((path) => `core/${path.replaceAll(sep, '/')}`)
-    .filter((file) => file.endsWith('.ts') && !TEST_CODE.test(file))
+    .filter((file) => file.endsWith('.ts') && !isTestCode(file))
     .sort();
 }

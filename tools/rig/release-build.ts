@@ -12,20 +12,15 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { compile, compiledName } from '../build/compile.js';
+import { isTestCode } from '../build/test-code.js';
 import { type Release, releaseNamed } from './releases.ts';
 
 /** A release, or the path of an archive with the `dist` and `package.json` of any build. */
 export type ReleaseSource = Release | string;
 
-/** tools/build/compile.js, which is not part of the build output. */
-interface Compiler {
-  compile(source: string, text: string): Promise<{ code: string }>;
-  compiledName(source: string): string;
-}
-
 const CHECKOUT = new URL('../../../', import.meta.url);
 const SERVER_CODE = /^(?:core|io|server)\/.*\.ts$/;
-const TEST_CODE = /\.(?:test|contract)\.ts$|\/testing\//;
 
 /**
  * Stands in for better-sqlite3, which release 0.1 imports unconditionally. The version that we
@@ -88,13 +83,12 @@ function archiveOf({ version, commit }: Release): Buffer {
 }
 
 async function compileServer(directory: string, files: readonly string[]): Promise<void> {
-  const compiler: Compiler = await import(new URL('tools/build/compile.js', CHECKOUT).href);
-  const sources = files.filter((file) => SERVER_CODE.test(file) && !TEST_CODE.test(file));
+  const sources = files.filter((file) => SERVER_CODE.test(file) && !isTestCode(file));
   await Promise.all(
     sources.map(async (source) => {
       const text = readFileSync(join(directory, source), 'utf8');
-      const { code } = await compiler.compile(source, text);
-      write(join(directory, 'dist', compiler.compiledName(source)), code);
+      const { code } = await compile(source, text);
+      write(join(directory, 'dist', compiledName(source)), code);
     }),
   );
 }

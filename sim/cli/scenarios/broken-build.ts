@@ -19,8 +19,12 @@ import { ROOT } from '../revision.ts';
 
 export type BrokenBuild = typeof import('../setup.ts') & typeof import('./replay.ts');
 
+/** tools/build/compile.js, which is loaded on demand because only a checkout has it. */
+interface Compiler {
+  compile(source: string, text: string): Promise<{ code: string }>;
+}
+
 const NOT_NEEDED = /\.(?:map|test\.js)$/;
-const RELATIVE_IMPORT = /((?:from|import) '\.[^']*)\.ts'/g;
 
 export async function withBrokenBuild<T>(
   edits: readonly Edit[],
@@ -62,14 +66,9 @@ export function readSource(file: string): string | undefined {
 }
 
 async function compile(file: string, source: string): Promise<string> {
-  const { transform } = await import('esbuild');
+  const compiler: Compiler = await import(pathToFileURL(join(ROOT, 'tools/build/compile.js')).href);
   try {
-    const { code } = await transform(source.replace(RELATIVE_IMPORT, "$1.js'"), {
-      loader: 'ts',
-      sourcefile: file,
-      tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
-    });
-    return code;
+    return (await compiler.compile(file, source)).code;
   } catch (error) {
     const reason = (error as Error).message.split('\n').at(-1);
     throw new UsageError(`the undo does not compile: ${reason}`);

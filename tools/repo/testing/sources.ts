@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { isTestCode } from '../../build/test-code.js';
 
 interface Source {
   readonly path: string;
@@ -16,8 +17,7 @@ export const SOURCES: readonly Source[] = ['core', 'io', 'sim', 'server', 'tools
   (top) => {
     return filesUnder(join(ROOT, top), '.ts').map((file) => {
       const path = relative(ROOT, file);
-      const isTest = /\.(?:test|contract)\.ts$|\/testing\//.test(path);
-      return { path, text: readFileSync(file, 'utf8'), isTest };
+      return { path, text: readFileSync(file, 'utf8'), isTest: isTestCode(path) };
     });
   },
 );
