@@ -65,7 +65,7 @@ export async function forgetWithdrawals(values: OptionValues, context: Context):
       if (isReplacing) await removeRequest(store);
       const reason = history
         ? `the next start would reapply nothing${kept.length > 0 ? ' else' : ''}`
-        : 'this host has no journal for the node';
+        : 'this host has no journal that applies to the database';
       if (!values.has('json')) note(context, `nothing to forget: ${reason}`);
       return EXIT.ok;
     }
