@@ -2,7 +2,8 @@
 //
 // The database holds the last two stamps, in two rows. A commit with a withdrawal writes the next
 // stamp, and other data is stamped within a second. Every read also fetches a stamp, and fails if that
-// is not the expected one. A commit cannot hide a restore, because it overwrites only one of the rows.
+// is not the expected one. A commit cannot hide a restore, because it overwrites only one of the rows,
+// and the next stamp is not sent until the other row has been checked.
 // Invariant: a commit resolves only once its entries are in the journal, or the journal has failed.
 // Requests still resolve in order.
 
@@ -73,6 +74,10 @@ export class StampedStore implements Store {
   #timer: NodeJS.Timeout | undefined;
   /** Resolves once the last commit that wrote a stamp has been verified and journaled. */
   #stamping: Promise<void> | undefined;
+  /** The same, without waiting for the journal. */
+  #verified: Promise<void> | undefined;
+  /** Set while requests wait to be sent. Resolves when it is the turn of the last one. */
+  #turn: Promise<unknown> | undefined;
   #hasGoneBack = false;
 
   static async open(store: Store, schema: Schema): Promise<StampedStore> {
@@ -129,11 +134,11 @@ export class StampedStore implements Store {
 
   async commit(batch: Batch): Promise<void> {
     this.#requireCurrent();
-    if (this.#recorder === undefined) return this.#store.commit(batch);
+    if (this.#recorder === undefined) return this.#send(() => this.#store.commit(batch));
     const entries = entriesFor(this.#schema, batch, Date.now());
     if (entries.length > 0) return await this.#commitStamped(batch, entries);
     const stamping = this.#stamping;
-    await this.#store.commit(batch);
+    await this.#send(() => this.#store.commit(batch));
     if (this.#noteWrites(batch))
       this.#timer ??= setTimeout(this.#stampLater, STAMP_DELAY_MS).unref();
     await stamping;
@@ -146,13 +151,12 @@ export class StampedStore implements Store {
     const stamping = this.#stamping;
     const { keys, selections, ranges } = query;
     const isByKey = selections.length === 0;
-    const loaded = await this.#store.read(
-      isByKey
-        ? { keys: [...keys, stampKey(stamp.count)], selections, ranges }
-        : { keys, selections: [...selections, STAMP_ROWS], ranges },
-    );
+    const withStamp = isByKey
+      ? { keys: [...keys, stampKey(stamp.count)], selections, ranges }
+      : { keys, selections: [...selections, STAMP_ROWS], ranges };
+    const loaded = await this.#send(() => this.#store.read(withStamp));
     await stamping;
-    this.#verify(isByKey ? loaded.records.slice(-1) : loaded.selections.at(-1)!, stamp);
+    this.#verify(isByKey ? loaded.records.slice(-1) : loaded.selections.at(-1)!, [stamp]);
     return {
       records: loaded.records.slice(0, keys.length),
       selections: loaded.selections.slice(0, selections.length),
@@ -176,7 +180,7 @@ export class StampedStore implements Store {
     await (this.#stamp === undefined ? this.#store.check() : this.read(NO_READS));
   }
 
-  readonly meta: Store['meta'] = () => this.#store.meta();
+  readonly meta: Store['meta'] = () => this.#send(() => this.#store.meta());
   readonly stats: Store['stats'] = () => this.#store.stats();
 
   async close(): Promise<void> {
@@ -203,19 +207,33 @@ export class StampedStore implements Store {
   ): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    const previous = this.#stamp;
+    const expected = [this.#stamp ?? stamp, stamp];
     this.#stamp = stamp;
-    const stamping = Promise.all([
-      this.#store.commit({ ...batch, records: [...batch.records, stampRecord(stamp)] }),
-      this.#store.load(STAMP_KEYS),
-      this.#stamping,
-    ]).then(([, rows]) => {
+    const stamped = { ...batch, records: [...batch.records, stampRecord(stamp)] };
+    const stored = this.#send(
+      () => Promise.all([this.#store.commit(stamped), this.#store.load(STAMP_KEYS)]),
+      this.#verified,
+    ).then(([, rows]) => rows);
+    const stamping = Promise.all([stored, this.#stamping]).then(([rows]) => {
       this.#noteWrites(batch);
-      this.#verify(rows, previous ?? stamp, stamp);
+      this.#verify(rows, expected);
       return this.#recorder?.append(entries, stamp);
     });
     this.#stamping = stamping;
+    this.#verified = stored.then((rows) => (hasStamps(rows, expected) ? undefined : stamping));
+    this.#verified.catch(() => {});
     return stamping;
+  }
+
+  /** Sends requests in order. If `condition` rejects, this one and all later ones are never sent. */
+  #send<T>(request: () => Promise<T>, condition?: Promise<void>): Promise<T> {
+    if (this.#turn === undefined && condition === undefined) return request();
+    const turn = Promise.all([this.#turn, condition]);
+    this.#turn = turn;
+    return turn.then(() => {
+      if (this.#turn === turn) this.#turn = undefined;
+      return request();
+    });
   }
 
   /** Returns whether the batch had any data. */
@@ -225,16 +243,20 @@ export class StampedStore implements Store {
     return data.length > 0;
   }
 
-  #verify(rows: readonly (StoredRecord | undefined)[], ...expected: readonly Stamp[]): void {
-    const isStored = ({ boot, count }: Stamp): boolean =>
-      rows.some((row) => row?.fields['boot'] === boot && row.fields['count'] === count);
-    if (!expected.every(isStored)) this.#hasGoneBack = true;
+  #verify(rows: Loaded['records'], expected: readonly Stamp[]): void {
+    if (!hasStamps(rows, expected)) this.#hasGoneBack = true;
     this.#requireCurrent();
   }
 
   #requireCurrent(): void {
     if (this.#hasGoneBack) throw new StoreError('failed', 'it was replaced by an older copy');
   }
+}
+
+function hasStamps(rows: Loaded['records'], stamps: readonly Stamp[]): boolean {
+  return stamps.every(({ boot, count }) =>
+    rows.some((row) => row?.fields['boot'] === boot && row.fields['count'] === count),
+  );
 }
 
 function stampKey(count: number): RecordKey {

@@ -1,0 +1,72 @@
+import { readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { first } from '../../../core/crdt/lattice.ts';
+import type { Draft } from '../../../core/crdt/record.ts';
+import { SCHEMA } from '../../../core/modules.ts';
+import type { JournalEntries } from '../../../core/runtime/journal.ts';
+import { NO_ANCESTRY } from '../../../core/runtime/journal-ancestry.ts';
+import { createProcessLog } from '../../../io/log.ts';
+import { MemoryStore } from '../../../io/store/memory.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { headerLine } from './lines.ts';
+import { readHeader, readJournal } from './reader.ts';
+import { JournalWriter } from './writer.ts';
+
+/** Some cuts fall inside a character. */
+const owner = { host: 'hôte', config: 'c', address: 'a', database: 'd' };
+const HEADER = { ...NO_ANCESTRY, id: 'j', owner, caKeyIds: ['ca'], lost: [] };
+/** The entries of each commit. Its stamp's count is its position, from 1. */
+const COMMITS = [[], ['a', 'b']].map((ids) => ids.map(blockedKey));
+const stamp = (count: number) => ({ journal: 'j', boot: 'b', count, atMs: count });
+
+function blockedKey(id: string): Draft {
+  return {
+    kind: 'compromised-key',
+    id,
+    fields: { made: first('000000000001-0000-a', { atMs: 1 }) },
+  };
+}
+
+/** Returns the size of the file when each commit was acknowledged. */
+async function writeJournal(path: string): Promise<readonly number[]> {
+  const log = createProcessLog({ level: 'warn', format: 'text' }, false, assert.unreachable);
+  const options = { schema: SCHEMA, path, store: new MemoryStore(SCHEMA), log, trustedMs: () => 0 };
+  const writer = new JournalWriter(options, HEADER, new Map());
+  writeFileSync(path, headerLine(HEADER));
+  await writer.resume(await readJournal(path), stamp(1));
+  const sizes = [statSync(path).size];
+  for (const entries of COMMITS.slice(1)) {
+    await writer.append(entries, stamp(sizes.length + 1));
+    sizes.push(statSync(path).size);
+  }
+  await writer.close();
+  return sizes;
+}
+
+test('a file cut at any byte yields its whole lines, and no stamp without its entries', async () => {
+  const path = join(tempDir(), 'journal.log');
+  const sizes = await writeJournal(path);
+  for (let size = sizes.at(-1)!; size >= 0; size--) {
+    truncateSync(path, size);
+    const lines = readFileSync(path, 'utf8').split('\n');
+    const isTorn = lines.pop() !== '';
+    const commits = sizes.filter((each) => each <= size).length;
+    const entries: JournalEntries = new Map();
+    const summary = await readJournal(path, { schema: SCHEMA, entries });
+    assert.equal(
+      [await readHeader(path), [...entries.values()], summary.stamp, summary.damagedLines],
+      [
+        lines.length > 0 ? HEADER : undefined,
+        COMMITS.flat().slice(0, lines.filter((line) => line.includes('compromised-key')).length),
+        commits > 0 ? stamp(commits) : undefined,
+        isTorn ? 1 : 0,
+      ],
+      `cut at byte ${size}`,
+    );
+    assert.ok(entries.size >= COMMITS.slice(0, commits).flat().length);
+  }
+});
+
+test.run();
