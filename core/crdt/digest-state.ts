@@ -18,7 +18,7 @@ export interface Scrub {
 
 export interface DigestState {
   readonly digest: Digest;
-  /** The digest covers all records. False after single-node mode, which keeps no digest. */
+  /** The digest covers all records. False from a write without the hash until the next scrub ends. */
   readonly hasDigest: boolean;
   /** The scrub in progress, if any. Not persisted. */
   readonly scrub: Scrub | null;

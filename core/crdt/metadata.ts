@@ -26,6 +26,7 @@ const VECTORS = [
 /** Not under `replica/`, where older versions reject keys that they do not know. */
 const MANIFEST = 'manifest/';
 const CURSOR = 'cursor/';
+const SINGLE_NODE = 'single-node-origin';
 const NO_PULLS: ReplicaState['pulls'] = new Map();
 
 /** The metadata that differs between two states. `before` is undefined for the first state. */
@@ -48,6 +49,8 @@ export function changedMetadata(before: ReplicaState | undefined, after: Replica
   noteNumber('horizon', before?.digest.horizonDay, after.digest.horizonDay);
   noteFlag('uncounted', before?.hasDigest === false, !after.hasDigest);
   noteFlag('established', before?.isEstablished === true, after.isEstablished);
+  if (before?.singleNodeOrigin !== after.singleNodeOrigin)
+    metadata.set(SINGLE_NODE, after.singleNodeOrigin ?? null);
   for (const [name, member] of VECTORS) {
     const old = before?.[member];
     if (old === after[member]) continue;
@@ -154,10 +157,12 @@ export function replicaFrom(
   const isCounted = !metadata.has('replica/uncounted');
   const isEstablished = isEstablishedIn(metadata);
   const flags = { hasDigest: isCounted, isEstablished };
+  const singleNodeOrigin = metadata.get(SINGLE_NODE);
   const state = {
     ...emptyReplica(schema, origin, boot),
     ...vectors,
     ...flags,
+    ...(singleNodeOrigin !== undefined && { singleNodeOrigin }),
     seq,
     manifest,
     digest,
@@ -165,7 +170,8 @@ export function replicaFrom(
     pulls: isEstablished ? NO_PULLS : loadPulls(metadata, boot),
   };
   // Single-node mode keeps the origin, so a backup that ran in it may have repeated revisions.
-  return isCounted ? { ...state, loaded: { origin, revision: revisionOf(state) } } : state;
+  if (!isCounted || singleNodeOrigin === origin) return state;
+  return { ...state, loaded: { origin, revision: revisionOf(state) } };
 }
 
 function take(

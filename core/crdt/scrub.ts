@@ -1,4 +1,4 @@
-// The scrub rebuilds the digest from the database, because single-node mode keeps no digest and a
+// The scrub rebuilds the digest from the database, because a journal's replay keeps no digest and a
 // disk can lose rows. It runs after a start and after a divergence. It reads records in dot order,
 // so it also finds kinds that this version does not know. For a repair, it builds a sketch too.
 // Invariant: each record is counted once, whatever is written meanwhile, and records that share a
@@ -6,10 +6,11 @@
 
 import { assert } from '../lib/assert.ts';
 import { LIMITS } from '../lib/limits.ts';
+import { DAY_MS } from '../lib/time.ts';
 import { type Digest, digestFrom, forgetDays, type KeyedHash } from './digest.ts';
 import { type Scrub, scrubAfter } from './digest-state.ts';
 import { manifestAfter } from './manifest.ts';
-import type { StoredRecord } from './record.ts';
+import type { Draft, RecordKey, StoredRecord } from './record.ts';
 import { compareDay, type ReplicaState, type ReplicaUpdate, storedVector } from './replica.ts';
 import { emptySketch, type Sketch } from './sketch.ts';
 import { EMPTY_VECTOR, entriesAhead, joinVectors } from './version-vector.ts';
@@ -17,6 +18,9 @@ import type { Range, View } from './view.ts';
 
 /** The most records counted for one dot. Only a cloned node reuses a dot. */
 const MAX_OF_ONE_DOT = 10_000;
+
+/** The local record of a loss that no peer can repair. It stays until an operator accepts the loss. */
+export const LOST_ROWS: RecordKey = { kind: 'replica.lost', id: 'rows' };
 
 /** Starts a scrub, replacing any that is in progress. */
 export function beginScrub(state: ReplicaState, withSketch = false): ReplicaState {
@@ -78,9 +82,25 @@ export function scrub(
 }
 
 /** Whether the scrub found records that differ from the previous digest. */
-export function hasLost(before: ReplicaState, after: ReplicaState): boolean {
-  const day = after.digest.horizonDay;
+export function hasLost(before: ReplicaState, after: ReplicaState, fromDay = 0): boolean {
+  const day = Math.max(fromDay, after.digest.horizonDay);
   return before.hasDigest && digestFrom(before.digest, day) !== digestFrom(after.digest, day);
+}
+
+export function lostRowsRecord(nowMs: number): Draft {
+  return { ...LOST_ROWS, fields: { foundMs: Math.max(0, Math.floor(nowMs)) } };
+}
+
+/**
+ * What a node without peers stores if its scrub found a loss. Expired records do not count: a single
+ * node of an earlier release removes them without updating the digest.
+ */
+export function lossReport(
+  before: ReplicaState,
+  after: ReplicaState,
+  nowMs: number,
+): Draft | undefined {
+  return hasLost(before, after, Math.floor(nowMs / DAY_MS)) ? lostRowsRecord(nowMs) : undefined;
 }
 
 /** Ends the scrub, and makes its sums the digest. */

@@ -1,6 +1,7 @@
 // What a node holds in memory besides its cache, and how modules add state of their own.
 // Invariant: all of it except the replica state is lost with the process.
 
+import type { KeyedHash } from '../crdt/digest.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
 import type { Gossip } from '../gossip/gossip.ts';
 import type { Leases } from '../lease/leases.ts';
@@ -16,6 +17,8 @@ export interface Context<A extends App = App> extends HasSlots {
   readonly policy: A['options']['policy'];
   readonly now: Now;
   readonly replica: ReplicaState;
+  /** Hashes records for the digest, if the node keeps one. */
+  readonly hash: KeyedHash | undefined;
   /** Both are undefined in single-node mode. */
   readonly gossip: Gossip | undefined;
   readonly leases: Leases | undefined;

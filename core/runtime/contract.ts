@@ -3,6 +3,7 @@
 // is a recording of the node.
 
 import type { RangeQuery, Selection } from '../crdt/columns.ts';
+import type { DigestKey } from '../crdt/digest.ts';
 import type { Metadata } from '../crdt/metadata.ts';
 import type { RecordKey, StoredRecord } from '../crdt/record.ts';
 import type { ReplicaState } from '../crdt/replica.ts';
@@ -26,6 +27,8 @@ export interface Options {
   readonly clockDoubt?: string | undefined;
   /** Absent in single-node mode. */
   readonly gossip?: ClusterOptions;
+  /** Takes the place of `gossip.digestKey` in single-node mode. Without either, no digest is kept. */
+  readonly digestKey?: DigestKey;
   /** The application's settings. A `configure` input replaces them. */
   readonly policy: unknown;
   readonly primitives: { sha256(data: string): Uint8Array };

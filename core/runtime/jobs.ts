@@ -3,6 +3,7 @@
 // Invariant: each page is bounded and idempotent.
 
 import type { Selection } from '../crdt/columns.ts';
+import { digestAfter } from '../crdt/digest-state.ts';
 import { type Entry, lostRows } from '../crdt/manifest.ts';
 import { keyOf, keyText, nodeOf, type RecordKey, type StoredRecord } from '../crdt/record.ts';
 import {
@@ -20,6 +21,7 @@ import { LIMITS } from '../lib/limits.ts';
 import type { App } from './contract.ts';
 import { renewed, takeOver, watch } from './leases.ts';
 import type { Job, Page, Work } from './module.ts';
+import { BEGIN_SCRUB, SCRUB } from './single-node-scrub.ts';
 import type { Transaction } from './transaction.ts';
 
 /** The state of a record while a node works on it under a lease. */
@@ -71,6 +73,8 @@ export function runtimeJobs<A extends App>(
     ...work.map(({ kind }): [string, Job<A>] => [`watch-${kind}`, watchJob(kind)]),
     ...expiring.map((kind): [string, Job<A>] => [`expire-${kind}`, expiryJob(kind)]),
     ['fill-filter', FILL_FILTER],
+    ['begin-scrub', BEGIN_SCRUB],
+    ['scrub', SCRUB],
     ['purge', { on: ['sweep'], run: purgeTombstones }],
   ];
 }
@@ -141,9 +145,18 @@ function expiryJob(kind: string): Job {
     on: ['sweep'],
     run: (tx, page) =>
       forPage(tx, page, { kind, expiresBeforeMs: expiredMs(tx, page.nowMs) }, (rows) => {
+        if (tx.isSingleNode) subtractFromDigest(tx, rows);
         for (const row of rows) tx.forget(keyOf(row));
       }),
   };
+}
+
+/** A single node has no expiry watermark, so each record leaves the digest along with its row. */
+function subtractFromDigest(tx: Transaction, rows: readonly StoredRecord[]): void {
+  const { replica, hash } = tx.node;
+  if (hash === undefined || rows.length === 0) return;
+  const steps = tx.records(rows.map(keyOf)).map((before) => ({ before, after: undefined }));
+  tx.update = { state: { ...replica, ...digestAfter(replica, hash, steps) }, put: [], remove: [] };
 }
 
 /**
@@ -184,7 +197,7 @@ function purgeTombstones(tx: Transaction, page: Page): Page | undefined {
 
 /**
  * Starts the repair of lost rows. Evicts any cached copies, which would hide the loss, and rebuilds
- * the digest, so that it differs from those of peers and triggers a repair.
+ * the digest, which reports the loss and triggers a repair from any peers.
  */
 function reportLost(tx: Transaction, update: ReplicaUpdate, lost: readonly Entry[]): ReplicaUpdate {
   const manifest = new Map(update.state.manifest);
@@ -192,6 +205,6 @@ function reportLost(tx: Transaction, update: ReplicaUpdate, lost: readonly Entry
     manifest.set(keyText(entry), { ...entry, isReported: true });
     tx.log('error', 'gossip', 'a record is missing from the database', { record: keyText(entry) });
   }
-  const state = tx.isSingleNode ? update.state : beginScrub(update.state);
+  const state = tx.node.hash ? beginScrub(update.state) : update.state;
   return { state: { ...state, manifest }, put: [], remove: [...update.remove, ...lost] };
 }

@@ -160,8 +160,7 @@ export function replay(state: ReplicaState, writes: readonly Draft[], rows: Rows
   // Without a hash the digest becomes unknown, and the scrub after the boot rebuilds it.
   const update = write(state, undefined, replicated);
   return {
-    // An empty database that holds these records must still wait for its first sync.
-    state: { ...update.state, isEstablished: state.isEstablished },
+    state: update.state,
     put: update.put,
     local: changes
       .filter(isLocal)

@@ -2,6 +2,7 @@
 // Invariant: records change only in `commit`, which returns the effect that makes the change durable.
 // It never stores a write that peers would reject.
 
+import { type KeyedHash, keyedHash } from '../crdt/digest.ts';
 import { follow, HLC_ZERO, nextTimestamp, type Timestamp } from '../crdt/hlc.ts';
 import { changedMetadata } from '../crdt/metadata.ts';
 import { Recent } from '../crdt/recent.ts';
@@ -19,6 +20,7 @@ import {
   reincarnate,
   storedVector,
   write,
+  writtenAlone,
 } from '../crdt/replica.ts';
 import { beginScrub } from '../crdt/scrub.ts';
 import type { MembershipEvent } from '../gossip/contract.ts';
@@ -49,6 +51,7 @@ export class State<A extends App> implements Context<A>, Backing<A> {
   policy: A['options']['policy'];
   now: Now = { wallMs: 0, monoMs: 0 };
   replica: ReplicaState;
+  readonly hash: KeyedHash | undefined;
   readonly gossip: Gossip | undefined;
   readonly leases: Leases | undefined;
   readonly slots = new Map<object, unknown>();
@@ -80,6 +83,7 @@ export class State<A extends App> implements Context<A>, Backing<A> {
     const { sha256 } = options.primitives;
     const validator = this.#validate.bind(this);
     this.gossip = gossip && new Gossip(gossip, { schema, validator, sha256, seed, readiness });
+    this.hash = this.gossip?.hash ?? (options.digestKey && keyedHash(options.digestKey, sha256));
     // A single node may become part of a cluster later.
     this.#check = this.gossip?.check ?? new RecordCheck(schema, validator);
     const ttlMs = gossip?.ownershipTtlMs ?? OWNERSHIP_TTL_MS;
@@ -130,7 +134,9 @@ export class State<A extends App> implements Context<A>, Backing<A> {
       !isMerge || changes.length === 0,
       'a transaction must not both write and merge replicated records',
     );
-    const { state, put, remove } = tx.update ?? write(this.replica, this.gossip?.hash, changes);
+    const update = tx.update ?? write(this.replica, this.hash, changes);
+    const { put, remove } = update;
+    const state = tx.isSingleNode && put.length > 0 ? writtenAlone(update.state) : update.state;
     const invalid = isMerge ? undefined : this.#firstInvalid(put);
     if (invalid !== undefined) return invalid;
     const forget = [...remove.map(keyOf), ...tx.forgotten];

@@ -199,6 +199,7 @@ export class Rig {
       replica: this.#replicaOf(options, node),
       clockDoubt: this.metadata.get(CLOCK_DOUBT),
       ...(options.gossip !== undefined && { gossip: options.gossip }),
+      digestKey: [1, 2, 3, 4],
       nonces: { issuer: nonceIssuerId(node), boot: bootOf(this.database), key: new Uint8Array(32) },
       policy: this.policy,
       primitives: { ...PRIMITIVES, ...options.primitives },

@@ -5,6 +5,7 @@ import type { Selection } from '../../core/crdt/columns.ts';
 import type { RecordKey, StoredRecord } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { assert } from '../../core/lib/assert.ts';
+import { isJsonObject } from '../../core/lib/json.ts';
 import type { Loaded } from '../../core/runtime/contract.ts';
 import {
   type FoundRow,
@@ -16,6 +17,8 @@ import {
 import type { Query, StoreStats } from './store.ts';
 
 const EMPTY: Query = { keys: [], selections: [], ranges: [] };
+/** No field can have this name, so such a record is never sent to a peer. */
+const CORRUPT = { '!corrupt': true };
 
 export abstract class BaseStore {
   protected readonly schema: Schema;
@@ -40,11 +43,22 @@ export abstract class BaseStore {
       this.totals.recordsRead++;
       return rowToRecord(...row);
     };
+    // The scrub reads every row by range, so one corrupt row would otherwise stop the node.
+    const parseOrMark = (row: FoundRow): StoredRecord => {
+      try {
+        const record = parse(row);
+        if (isJsonObject(record.fields)) return record;
+      } catch {
+        // It is marked below.
+      }
+      const [kind, id, origin, seq] = row;
+      return { kind, id, fields: CORRUPT, dot: { origin, seq } };
+    };
     this.totals.reads += selections.length + ranges.length;
     return {
       records: rows.map((row) => row && parse(row)),
       selections: selections.map((page) => page.map(parse)),
-      ranges: ranges.map((page) => page.map(parse)),
+      ranges: ranges.map((page) => page.map(parseOrMark)),
     };
   }
 

@@ -40,6 +40,7 @@ import {
   leaveCluster,
 } from '../features/cluster/join.ts';
 import type { NodeSecret } from '../features/cluster/node-secret.ts';
+import { digestKey } from '../features/cluster/options.ts';
 import { PeerWatch } from '../features/cluster/peer-watch.ts';
 import { createRotation, type KeyRotation } from '../features/cluster/rotation.ts';
 import { SecretRotation } from '../features/cluster/secret-rotation.ts';
@@ -327,6 +328,7 @@ export class ServerEngine implements Engine {
     const options: NodeOptions = {
       ...identity,
       ...(gossip && { gossip: { ...gossip, ...this.#reloaded } }),
+      digestKey: digestKey(secret.current),
       policy: this.logSigner.withVotes(this.#policy),
       primitives,
       nonces: { issuer, boot, key: secret.current.key('nonces') },

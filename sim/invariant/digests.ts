@@ -1,7 +1,7 @@
 // Checks after each commit that the stored digest is that of the stored records, and that nodes
 // with equal version vectors hold equal live records.
 // Detects: a write, merge, removal or scrub that miscounts; a divergence, at the commit that makes
-// the vectors equal. Misses: tombstones (convergence.ts); single-node mode, which keeps no digest.
+// the vectors equal. Misses: tombstones (convergence.ts).
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { keyText } from '../../core/crdt/record.ts';
@@ -43,7 +43,6 @@ export function digests(): Checker {
     name: 'digests',
     watches: ['start', 'disk', 'durable', 'replayed'],
     observe: (seen, world) => {
-      if (world.options.nodes === 1) return undefined;
       if (seen.kind === 'disk') replicas.delete(seen.node);
       if (seen.kind === 'start' && !replicas.has(seen.node)) {
         replicas.set(seen.node, replicaOn(seen, new DigestModel(seen.disk, world, latest)));

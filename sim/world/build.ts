@@ -43,6 +43,8 @@ export function runtimeOptions(
     node: machine.id,
     replica: replicaAtStart(machine, env),
     clockDoubt: machine.disk.metadata.get(CLOCK_DOUBT),
+    // Earlier releases keep no digest in single-node mode.
+    ...(machine.release === undefined && { digestKey }),
     ...(options.nodes > 1 && {
       gossip: {
         self,

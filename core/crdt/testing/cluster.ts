@@ -33,6 +33,7 @@ import {
   reincarnate,
   vectorOf,
   write,
+  writtenAlone,
 } from '../replica.ts';
 import { beginScrub, scrub } from '../scrub.ts';
 import { serve } from '../serve.ts';
@@ -253,7 +254,8 @@ export class Cluster {
 
 /** Writes as a standalone node, which keeps no digest, then restarts in the cluster. */
 export function runStandalone(cluster: Cluster, node: Node, change: Change): void {
-  cluster.commit(node, write(node.state, undefined, [change]));
+  const update = write(node.state, undefined, [change]);
+  cluster.commit(node, { ...update, state: writtenAlone(update.state) });
   cluster.restart(node, false);
 }
 

@@ -76,7 +76,7 @@ function deletePage(tx: Transaction): boolean {
   // A certificate that has arrived since the load is not among the rows.
   const isComplete = isAll && pruning === replica.pruning;
   const doneMs = isComplete ? Math.min(endMs, pruning.beforeMs) : replica.pruning.doneMs;
-  tx.update = prune(replica, tx.node.gossip?.hash, logged, doneMs);
+  tx.update = prune(replica, tx.node.hash, logged, doneMs);
   if (logged.length > 0) tx.mark('certificates were pruned');
   if (!isAll) waitForLog(tx, unlogged);
   else if (endMs === Infinity) delete turnOf(tx.node).overdueMonoMs;

@@ -25,6 +25,12 @@ function replicaOf(rig: Rig): ReplicaState {
   return replica;
 }
 
+/** Leaves the metadata as a single node of an earlier release does. */
+function dropDigest({ metadata }: Rig): void {
+  for (const name of metadata.keys()) if (name.startsWith('replica/digest/')) metadata.delete(name);
+  metadata.set('replica/uncounted', '1');
+}
+
 function marksOf(rig: Rig): readonly string[] {
   return rig.effects.flatMap((effect) => (effect.kind === 'mark' ? [effect.name] : []));
 }
@@ -40,11 +46,11 @@ function gossipOf(node: string, peers: readonly string[]): GossipOptions {
   };
 }
 
-test('a standalone node has no digest, and counts its records when it joins a cluster', () => {
+test('a node without a digest counts its records when it joins a cluster', () => {
   const alone = new Rig({ node: 'a' });
   const client = Client.registered(alone);
   for (let i = 0; i < 4; i++) client.certificate([`n${i}.example.com`]);
-  assert.is(replicaOf(alone).digest.sums.size, 0);
+  dropDigest(alone);
   const cluster = new Cluster(['a', 'b']);
   cluster.restart('a', { database: alone.database, metadata: alone.metadata });
   cluster.run(6);
@@ -64,6 +70,7 @@ test('an interrupted scrub restarts, and counts concurrent writes once', () => {
     client.order(Array.from({ length: 60 }, (_, k) => `n${i}-${k}.example.com`));
   }
   assert.ok(alone.database.size > LIMITS.selectionPage, 'more than a page');
+  dropDigest(alone);
   const { database, metadata } = alone;
   const first = new Rig({
     node: 'a',

@@ -4,16 +4,15 @@
 
 import type { KeyedHash } from '../../crdt/digest.ts';
 import { adoptOrphans } from '../../crdt/orphans.ts';
-import type { StoredRecord } from '../../crdt/record.ts';
 import type { ReplicaState } from '../../crdt/replica.ts';
-import { hasLost, scrub } from '../../crdt/scrub.ts';
+import { hasLost, LOST_ROWS, lossReport } from '../../crdt/scrub.ts';
 import { EMPTY_VECTOR, type VersionVector } from '../../crdt/version-vector.ts';
-import { assert } from '../../lib/assert.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import type { RecordReader } from '../contract.ts';
 import type { Effects } from '../effects.ts';
 import { viewOf } from '../sync/view.ts';
 import type { Repairs } from './repair.ts';
+import { scrubBatch } from './scrub-batch.ts';
 
 export class Maintenance {
   readonly #hash: KeyedHash;
@@ -50,31 +49,28 @@ export class Maintenance {
   /** Scrubs one batch, and queues the next. */
   scrub(store: RecordReader, out: Effects): void {
     const { replica } = store;
-    assert(replica.scrub !== null, 'a scrub must stay in progress until its last batch');
-    const keys: StoredRecord[] = [];
-    const update = scrub(replica, viewOf(store), this.#hash, LIMITS.selectionPage, (row) => {
-      keys.push(row);
-      // A record that was written after the rows were requested is in the cache.
-      const cached = store.peek(row);
-      const { origin, seq } = row.dot;
-      return cached === undefined || (cached?.dot.origin === origin && cached.dot.seq === seq);
-    });
-    // The rows are read again if a record has since arrived below their end, or the scrub restarted.
-    const { generation, scrub: then } = store.snapshot;
-    const isCurrent = generation === replica.generation && then?.to === replica.scrub.to;
-    const isLast = isCurrent && update.state.scrub === null;
-    if (isCurrent) {
-      out.commit(replica, update);
-      out.push({ kind: 'scrubbed', keys, isLast });
+    const batch = scrubBatch(store, this.#hash);
+    const report =
+      batch?.isLast && !this.#repairs.hasPeers
+        ? lossReport(replica, batch.update.state, store.now.wallMs)
+        : undefined;
+    if (report !== undefined) {
+      // Loaded now, because a later cache miss would repeat this step.
+      store.need([LOST_ROWS]);
+      out.push({ kind: 'write', record: report });
     }
-    if (!isLast) {
+    if (batch !== undefined) {
+      out.commit(replica, batch.update);
+      out.push({ kind: 'scrubbed', keys: batch.keys, isLast: batch.isLast });
+    }
+    if (!batch?.isLast) {
       // Without a digest nothing can be compared, so that scrub runs at full speed.
       out.push({ kind: 'queue', input: { kind: 'scrub' }, isPaced: replica.hasDigest });
       return;
     }
     this.#isScrubbing = false;
     out.mark('a scrub finished');
-    if (!hasLost(replica, update.state)) return;
+    if (!hasLost(replica, batch.update.state)) return;
     out.mark('the scrub found a digest mismatch');
     this.#repairs.lost(store.now.monoMs, out);
   }

@@ -56,6 +56,10 @@ export class Repairs {
     this.#divergences = new Divergences((peer) => links.to(peer).isUp());
   }
 
+  get hasPeers(): boolean {
+    return this.#membership.peers.length > 0;
+  }
+
   /** The scrub has found rows missing. Equal vectors are rare under load, so do not wait for them. */
   lost(monoMs: number, out: Effects): void {
     this.#divergences.lost(monoMs, out);
