@@ -68,6 +68,7 @@ import { advertisedUrl, sharedFingerprints } from '../features/cluster/options.t
 import { sharedSettings } from '../features/cluster/shared-settings.ts';
 import { Journal } from '../features/installation/journal/journal.ts';
 import { withHeld } from '../features/installation/journal/policy.ts';
+import { rowCheckTask } from '../features/installation/journal/row-check.ts';
 import { logReader } from '../features/issuance-log/log-signer.ts';
 import { LOG_DESTINATION } from '../features/issuance-log/settings.ts';
 import { LogUpkeep } from '../features/issuance-log/upkeep.ts';
@@ -79,6 +80,7 @@ import { HealthMonitor } from '../health/monitor.ts';
 import { ServiceManager } from '../host/service-manager.ts';
 import type { ListenerTls } from '../http/tls.ts';
 import { ALL_METRICS } from '../metrics.ts';
+import type { NodeTask } from '../node/jobs.ts';
 import { LiveConfig, type ReloadCheck, type Reloaded } from '../node/live-config.ts';
 import { openReader, openStore } from '../node/store.ts';
 import type { StartHooks } from '../node/supervisor.ts';
@@ -132,6 +134,7 @@ export class ServerNode {
   );
   readonly validationOutcomes: ValidationOutcomes = new ValidationOutcomes();
   readonly health: HealthMonitor;
+  readonly rowCheck: NodeTask;
   /** Their failures are findings. The listeners and the jobs add themselves. */
   readonly components: Fallible[];
   /** Called after the node has applied a configuration. */
@@ -220,8 +223,13 @@ export class ServerNode {
     audit.read = (chain, page) => auditChain(this.reader, chain, page);
     this.statistics = new StatisticsService(openReader(config.database));
     this.refusedClients = new RefusedClients(audit.report);
+    this.rowCheck = rowCheckTask(
+      () => journal.needsRepair(),
+      (cause) => this.engine.running?.driver.fail(cause),
+    );
     this.components = [
       journal,
+      journal.rows,
       secret,
       this.#revocations,
       this.#outbound,

@@ -164,6 +164,13 @@ export class Member {
     if (needRestart.length > 0) throw new Error(`a reload cannot change ${needRestart.join(', ')}`);
   }
 
+  /** Compares the database with the journal now, as a background task does when that is due. */
+  checkRows(): Promise<void> {
+    const { journal, rowCheck } = this.#server.node;
+    journal.rows.dueMonoMs = 0;
+    return rowCheck.run(this.engine.operator());
+  }
+
   /** Waits for a log line. */
   async logged(pattern: RegExp): Promise<string> {
     await until(

@@ -7,7 +7,7 @@ export const MARKS = {
   'a sync request pushed a delta': 'a write reaches the peer in one message',
   'concurrent versions were joined': 'two nodes wrote one record without knowing of each other',
   'orphaned records were adopted': 'their origin is gone, so another node must replicate them',
-  'a scrub finished': 'a single-node database has no digest to compare',
+  'a scrub finished': 'the stored digest is compared with the rows',
   'tombstones were purged': 'from then on absence is the only evidence of a deletion',
   'an expired order was swept': 'it must not come back from a peer that still has it',
   'certificates were pruned': 'nodes delete them at different times, and must still agree',

@@ -252,7 +252,7 @@ export class Cluster {
   }
 }
 
-/** Writes as a standalone node, which keeps no digest, then restarts in the cluster. */
+/** Writes as a standalone node that keeps no digest, then restarts in the cluster. */
 export function runStandalone(cluster: Cluster, node: Node, change: Change): void {
   const update = write(node.state, undefined, [change]);
   cluster.commit(node, { ...update, state: writtenAlone(update.state) });

@@ -25,6 +25,7 @@ import { backUp } from './backup-file.ts';
 import { checkKeys } from './backup-keys.ts';
 import { prepareLossCheck } from './journal/history.ts';
 import { describeLoss } from './journal/loss.ts';
+import { withLostRows } from './journal/lost-rows.ts';
 import { saveBackupTime } from './last-backup.ts';
 import { sealFiles } from './node-files.ts';
 import { thisSystem } from './systemd/system.ts';
@@ -54,7 +55,7 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
   const warnings: string[] = [];
   const check = async (backup: Backup): Promise<void> => {
     if (sealed !== undefined) await requireKeys(backup, config);
-    const loss = await lossIn(backup);
+    const loss = await withLostRows(await lossIn(backup), backup);
     await checkReplacement(destination, backup, loss, (message) => warnings.push(message));
     if (loss)
       warnings.push(

@@ -8,7 +8,7 @@ import {
 import { shellWord, truncateList } from '../../../../io/printable.ts';
 import { within } from '../../../../io/timeout.ts';
 import { type Check, check } from '../../../health/check.ts';
-import { describeLoss } from './loss.ts';
+import { describeLoss, missingLines } from './loss.ts';
 
 const MAX_DETAILS = 10;
 /** A longer comparison goes on in the background. */
@@ -19,7 +19,7 @@ const dataLoss = check({
     'data-loss': {
       severity: 'error',
       scope: 'node',
-      doc: 'The database has gone back to an older state, for example through a restore. See [What a restore loses](backup.md#what-a-restore-loses).',
+      doc: 'The database has gone back to an older state, for example through a restore, or a node without peers has [lost rows](failures.md#when-a-database-has-lost-rows). See [What a restore loses](backup.md#what-a-restore-loses).',
     },
   },
   run: async ({ journal, config, engine, node }) => {
@@ -29,8 +29,12 @@ const dataLoss = check({
     // The first sync usually brings it all back.
     if (config.gossip !== undefined && engine.unreadyReason !== undefined) return 'unknown';
     const reapplied = countTexts(loss.reapplied).join(', ') || 'nothing';
-    const missing = loss.records.map(({ text }) => `missing ${text}`);
+    const missing = missingLines(loss).map((text) => `missing ${text}`);
     const peers = config.gossip?.peers.length ? 'start any node that is down, or ' : '';
+    const remedy =
+      loss.rowsFoundMs === undefined
+        ? `${peers}use a newer database if there is one`
+        : 'check the disk, and restore a backup that has the rows';
     return [
       {
         code: 'data-loss',
@@ -39,7 +43,7 @@ const dataLoss = check({
           [`reapplied from the journal: ${reapplied}`, ...missing],
           MAX_DETAILS,
         ),
-        fix: `${peers}use a newer database if there is one; otherwise see "What a restore loses" in docs/backup.md, then accept the loss`,
+        fix: `${remedy}; otherwise see "What a restore loses" in docs/backup.md, then accept the loss`,
         command: 'akamu node accept-loss',
       },
     ];

@@ -39,7 +39,9 @@ import {
   unlessStopped,
   vectorIn,
 } from './loss.ts';
+import { acceptLostRows, withLostRows } from './lost-rows.ts';
 import { recover, recoverWithoutJournal } from './recovery.ts';
+import { RowCheck } from './row-check.ts';
 
 declare module '../../../api/route.ts' {
   interface ServerSide {
@@ -81,6 +83,7 @@ export class Journal implements Fallible {
     adopt: async (entries) => this.#writer?.append(entries),
     release: (journal, outcome) => this.#release(journal, outcome),
   });
+  readonly rows: RowCheck;
   readonly #config: Config;
   readonly #log: Log;
   /** Undefined if the database is in memory. */
@@ -94,6 +97,7 @@ export class Journal implements Fallible {
   constructor(config: Config, log: Log) {
     this.#config = config;
     this.#log = log;
+    this.rows = new RowCheck(config.gossip === undefined, log);
     this.#location = journalLocation(config);
   }
 
@@ -180,20 +184,34 @@ export class Journal implements Fallible {
       await store.begin(stamp, writer, lineage);
       if (reapplied) report(journalEvent({ kind: 'journal-replayed', reapplied, by: undefined }));
     }
+    this.rows.audit(report);
     await this.#tidy(() => tidyDirectory(location, journals));
   }
 
   /** What the database has lost and not regained. Rejects with a StoreError. */
   async loss(): Promise<Loss | undefined> {
-    if (!this.#mayHaveLoss) return undefined;
-    const loss = await readLoss(this.#store!);
+    const store = this.#store;
+    if (store === undefined) return undefined;
+    const loss = this.#mayHaveLoss ? await readLoss(store) : undefined;
     // Otherwise a record that is deleted later would look lost again.
-    if (loss === undefined) await this.acceptLoss();
-    return loss;
+    if (this.#mayHaveLoss && loss === undefined) await this.#endLoss();
+    return withLostRows(loss, store);
+  }
+
+  /** Whether the running node's database has lost a withdrawal. Rejects with a StoreError. */
+  async needsRepair(): Promise<boolean> {
+    // A file that could not be rewritten may still have entries that were forgotten.
+    if (this.#writer === undefined || this.failures.length > 0) return false;
+    return await this.rows.needsRepair(this.#store!, ownFile(this.#location!));
   }
 
   /** Stops reporting the loss. Whatever was put back in force stays so. */
   async acceptLoss(): Promise<void> {
+    await acceptLostRows(this.#store!);
+    await this.#endLoss();
+  }
+
+  async #endLoss(): Promise<void> {
     const store = this.#store!;
     const loss = await storedLoss(store);
     if (loss !== undefined) {
@@ -238,6 +256,8 @@ export class Journal implements Fallible {
     this.held.replace(await readHeld(config, store, warn, journals));
     const isCurrent =
       !wasInUse && this.#writer?.error === undefined && (await isOrdinaryStart(store, journals));
+    if (!wasInUse && this.#writer?.error === undefined)
+      await this.rows.repair(store, journals.replay);
     const history = isCurrent ? undefined : await readHistory(config, store, warn, journals);
     const replayed = history && (await recover(store, history, wasInUse, this.#log));
     if (journals.error !== undefined) throw new Error(journals.error);

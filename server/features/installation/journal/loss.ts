@@ -4,6 +4,7 @@
 import { replicaFrom } from '../../../../core/crdt/metadata.ts';
 import { NO_EVENT, type RecordKey } from '../../../../core/crdt/record.ts';
 import { storedVector, vectorOf } from '../../../../core/crdt/replica.ts';
+import { LOST_ROWS } from '../../../../core/crdt/scrub.ts';
 import { count, dictionary, flag, object, optional, time } from '../../../../core/crdt/shape.ts';
 import {
   coversAll,
@@ -49,6 +50,8 @@ export interface Loss {
   readonly records: readonly LostRecord[];
   /** What replays have put back in force. */
   readonly reapplied: Counts;
+  /** When single rows were found to be missing or changed. It is stored apart (lost-rows.ts). */
+  readonly rowsFoundMs?: number;
   /** An accepted loss stays stored, because an unwritable journal would report it again. */
   readonly isAccepted?: boolean;
 }
@@ -156,6 +159,7 @@ export async function hasLostData(
   other: Database,
 ): Promise<boolean> {
   const { fromMs = 0, toMs = 0, writes, records, isUnverifiable } = loss;
+  if (loss.rowsFoundMs !== undefined && !(await other.load([LOST_ROWS]))[0]) return true;
   const { atMs = 0 } = (await readStamp(other)).stamp ?? {};
   if (isUnverifiable && atMs > fromMs && atMs <= toMs) return true;
   const extra = entriesAhead(await vectorIn(other), await vectorIn(database));
@@ -164,8 +168,9 @@ export async function hasLostData(
 }
 
 /** Such as "changes made between 2026-01-31 14:05:09 UTC and …". */
-export function describeLoss({ fromMs, toMs, writes, isUnverifiable }: Loss): string {
-  if (toMs === undefined || (writes.size === 0 && !isUnverifiable)) return 'some changes';
+export function describeLoss({ fromMs, toMs, writes, isUnverifiable, rowsFoundMs }: Loss): string {
+  if (toMs === undefined || (writes.size === 0 && !isUnverifiable))
+    return rowsFoundMs === undefined ? 'some changes' : 'some rows';
   const end = formatSecond(toMs);
   return fromMs === undefined
     ? `changes made before ${end}`
@@ -176,7 +181,13 @@ export function describeLoss({ fromMs, toMs, writes, isUnverifiable }: Loss): st
 export function lossLines(loss: Loss): readonly string[] {
   const hasPeriod = loss.writes.size > 0 || loss.isUnverifiable;
   const period = `${describeLoss(loss)}, such as new accounts, certificates and operators`;
-  return [...(hasPeriod ? [period] : []), ...loss.records.map(({ text }) => text)];
+  return [...(hasPeriod ? [period] : []), ...missingLines(loss)];
+}
+
+export function missingLines({ records, rowsFoundMs }: Loss): readonly string[] {
+  const lines = records.map(({ text }) => text);
+  if (rowsFoundMs === undefined) return lines;
+  return [`rows that were deleted or changed before ${formatSecond(rowsFoundMs)}`, ...lines];
 }
 
 export async function vectorIn(database: Database, of = vectorOf): Promise<VersionVector> {

@@ -1,0 +1,263 @@
+// A server in this process whose database loses or reverts single rows, while its stamps stay.
+
+import { X509Certificate } from 'node:crypto';
+import { copyFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Callback, test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
+import { copySqlite } from '../../../../io/store/sql/sqlite-backup.ts';
+import { connectSqlite } from '../../../../io/store/sql/sqlite-driver.ts';
+import { MARIADB, POSTGRES, suiteOn } from '../../../../io/store/testing/test-database.ts';
+import { until } from '../../../../tools/rig/until.ts';
+import { AcmeClient } from '../../../testing/acme-client.ts';
+import type { Member } from '../../../testing/member.ts';
+import { type Start, withMembers } from '../../../testing/members.ts';
+
+const KEEP = 'CREATE TABLE kept AS SELECT * FROM records';
+const lose = (kind: string) => `DELETE FROM records WHERE kind = '${kind}'`;
+const revert = (kind: string) => `REPLACE INTO records SELECT * FROM kept WHERE kind = '${kind}'`;
+
+/** `sql` and `file` are for the database of the member `a`. */
+function onHost(
+  run: (start: Start, sql: (text: string) => void, file: string) => Promise<void>,
+): Callback {
+  return () =>
+    withMembers((start, _, directory) => {
+      const file = join(directory, 'a.db');
+      const sql = (text: string): void => {
+        const connection = connectSqlite(file, 5000);
+        connection.exec(text);
+        connection.close();
+      };
+      return run(start, sql, file);
+    });
+}
+
+async function issue(member: Member, client = new AcmeClient()): Promise<string> {
+  await client.register(member);
+  const { pem } = await client.certificate([member], 'a.test');
+  return new X509Certificate(pem).serialNumber.toLowerCase();
+}
+
+async function post(member: Member, path: string, body: object = {}): Promise<{ token: string }> {
+  const text = JSON.stringify(body);
+  const headers = { ...member.asHost('POST', path, text), 'Content-Type': 'application/json' };
+  const response = await fetch(member.url + path, { method: 'POST', headers, body: text });
+  assert.ok(response.ok, path);
+  return (await response.json()) as { token: string };
+}
+
+async function issueRevoked(member: Member): Promise<string> {
+  const serial = await issue(member);
+  await post(member, '/admin/revoke', { serial });
+  return serial;
+}
+
+function coreOf(member: Member) {
+  const view = member.engine.operator();
+  assert.ok(view !== 'stopped');
+  return view;
+}
+
+async function assertRevoked(member: Member, serial: string): Promise<void> {
+  const der = await (await fetch(`${member.acmeUrl}/ca/crl`)).arrayBuffer();
+  assert.equal(
+    parseCrl(new Uint8Array(der)).revoked.map((each) => each.serial),
+    [serial],
+  );
+}
+
+async function statusWith(member: Member, token?: string): Promise<number> {
+  const headers = token === undefined ? {} : { Authorization: `Bearer ${token}` };
+  return (await fetch(`${member.url}/admin/config`, { headers })).status;
+}
+
+/** Waits for the scrub. */
+async function problems({ engine, health }: Member): Promise<string> {
+  await until(
+    () => engine.running?.node.context.replica.scrub === null,
+    () => 'the scrub never ended',
+  );
+  await health.refresh();
+  const found = health.findings.filter(({ code }) => ['data-loss', 'task-failing'].includes(code));
+  return found.flatMap(({ message, details = [] }) => [message, ...details]).join('\n');
+}
+
+async function assertHealthy(member: Member): Promise<void> {
+  await member.checkRows();
+  assert.is(await problems(member), '');
+  assert.not.match(member.lines.join('\n'), /missing or corrupted|restarting/);
+}
+
+async function repairWhileRunning(member: Member): Promise<void> {
+  await member.checkRows();
+  await member.logged(/recovered/);
+  await member.ready();
+}
+
+for (const [how, damage] of Object.entries({ lost: lose, reverted: revert })) {
+  for (const isRunning of [false, true]) {
+    test(
+      `a revocation stays in force if its row is ${how} on a ${isRunning ? 'running' : 'stopped'} node`,
+      onHost(async (start, sql) => {
+        let member = await start('a');
+        const serial = await issue(member);
+        sql(KEEP);
+        await post(member, '/admin/revoke', { serial });
+        if (!isRunning) await member.close();
+        sql(damage('certificate'));
+        if (isRunning) {
+          // The node caches a CRL without the entry.
+          await (await fetch(`${member.acmeUrl}/ca/crl`)).arrayBuffer();
+          await repairWhileRunning(member);
+        } else member = await start('a');
+        await assertRevoked(member, serial);
+        assert.match(await problems(member), /lost some rows\n.*journal: 1 revocation/);
+        await post(member, '/admin/data-loss/accept');
+        await member.close();
+        await assertHealthy(await start('a'));
+      }),
+    );
+  }
+}
+
+for (const server of [POSTGRES, MARIADB]) {
+  suiteOn(server, 'lost rows', (test) => {
+    test('an intact database is left alone, and a lost revocation is repaired', async () => {
+      const database = await server.create();
+      try {
+        await withMembers(async (start) => {
+          const first = await start('a', { databaseUrl: database.url });
+          const serial = await issueRevoked(first);
+          await first.close();
+          const member = await start('a', { databaseUrl: database.url });
+          await assertHealthy(member);
+          await database.sql(lose('certificate'));
+          await repairWhileRunning(member);
+          await assertRevoked(member, serial);
+        });
+      } finally {
+        await database.dispose();
+      }
+    });
+  });
+}
+
+test(
+  'a cluster node repairs a revocation while its peer is down, and fetches the certificate later',
+  onHost(async (start, sql) => {
+    const peer = await start('b', { gossip: {} });
+    const gossip = { peers: [peer.url] };
+    const first = await start('a', { gossip });
+    const id = await issueRevoked(first);
+    const load = async (member: Member, kind: string) =>
+      (await coreOf(member).records.load([{ kind, id }]))[0];
+    const untilStored = (member: Member) =>
+      until(
+        async () => (await load(member, 'certificate'))?.fields['status'] === 'revoked',
+        () => member.lines.join('\n'),
+      );
+    await untilStored(peer);
+    await Promise.all([first.close(), peer.close()]);
+    sql(lose('certificate'));
+    const second = await start('a', { gossip, port: first.port, waitUntilReady: false });
+    assert.ok(await load(second, 'revoked-serial'));
+    await start('b', { gossip: {}, port: peer.port });
+    await untilStored(second);
+    await second.ready();
+    await assertRevoked(second, id);
+    assert.is(await problems(second), '');
+  }),
+);
+
+test(
+  'a reverted account stays deactivated, and a replaced token stays invalid',
+  onHost(async (start, sql) => {
+    const member = await start('a');
+    const client = new AcmeClient();
+    await client.register(member);
+    const { token } = await post(member, '/admin/operators', {
+      name: 'jane',
+      role: 'administrator',
+    });
+    assert.is(await statusWith(member, token), 200);
+    sql(KEEP);
+    await client.post(member, client.kid, { status: 'deactivated' });
+    await post(member, '/admin/operators/jane/token');
+    sql(`${revert('account')}; ${revert('operator')}`);
+    await repairWhileRunning(member);
+    assert.match(JSON.stringify((await client.post(member, client.kid, {})).body), /deactivated/);
+    assert.is(await statusWith(member, token), 401);
+  }),
+);
+
+test(
+  'losing every trace of the operators does not open the admin listener',
+  onHost(async (start, sql) => {
+    const first = await start('a');
+    await post(first, '/admin/operators', { name: 'jane', role: 'administrator' });
+    await first.close();
+    sql(
+      `${lose('operator')}; ${lose('operator.seen')}; DELETE FROM meta WHERE key LIKE 'manifest/%'`,
+    );
+    assert.is(await statusWith(await start('a')), 401);
+  }),
+);
+
+test(
+  'a lost certificate is reported across restarts, until a backup is restored',
+  onHost(async (start, sql, file) => {
+    const first = await start('a');
+    await issue(first);
+    await first.close();
+    await copySqlite(file, `${file}.backup`);
+    sql(lose('certificate'));
+    for (let round = 0; round < 2; round++) {
+      const member = await start('a');
+      assert.match(await problems(member), /lost some rows/);
+      await member.close();
+    }
+    copyFileSync(`${file}.backup`, file);
+    await assertHealthy(await start('a'));
+  }),
+);
+
+test(
+  'a row that is not JSON is reported, and the node keeps serving',
+  onHost(async (start, sql) => {
+    const first = await start('a');
+    await issue(first);
+    await first.close();
+    sql("UPDATE records SET fields = '{' WHERE kind = 'order'");
+    const second = await start('a');
+    assert.match(await problems(second), /lost some rows/);
+    await issue(second);
+    assert.not.match(second.lines.join('\n'), /restarting/);
+  }),
+);
+
+test(
+  'a replay, and switching gossip on and off, lose no rows',
+  onHost(async (start, _, file) => {
+    const first = await start('a');
+    await post(first, '/admin/operators', { name: 'jane', role: 'administrator' });
+    await copySqlite(file, `${file}.backup`);
+    await issueRevoked(first);
+    await post(first, '/admin/operators/jane/token');
+    await first.close();
+    copyFileSync(`${file}.backup`, file);
+    const restored = await start('a');
+    await post(restored, '/admin/data-loss/accept');
+    await assertHealthy(restored);
+    await restored.close();
+    for (const gossip of [{}, undefined, undefined]) {
+      const member = await start('a', { gossip });
+      await issueRevoked(member);
+      await assertHealthy(member);
+      await member.close();
+    }
+  }),
+);
+
+test.run();
