@@ -16,6 +16,9 @@ import { differences, EMPTY_VECTOR, isOrigin, isSeq } from './version-vector.ts'
 /** Values by key; null removes a key. */
 export type Metadata = ReadonlyMap<string, string | null>;
 
+/** Marks the stored digest as unknown, so that the next scrub replaces it without comparing. */
+export const NO_DIGEST: Metadata = new Map([['replica/uncounted', '1']]);
+
 const NO_METADATA: Metadata = new Map();
 /** The vectors of a replica, by their stored names. */
 const VECTORS = [

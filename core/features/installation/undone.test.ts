@@ -49,6 +49,8 @@ function withRevocation() {
 function withOperator(): Rig {
   const rig = new Rig();
   const jane = { operator: JANE.id, name: 'jane', credential: 'x'.repeat(43) };
+  const admin = { ...jane, operator: 'other', name: 'admin' };
+  rig.administer({ kind: 'create-operator', role: 'administrator', ...admin });
   rig.administer({ kind: 'create-operator', role: 'auditor', ...jane });
   return rig;
 }
@@ -96,7 +98,7 @@ test('an operator that was dropped as lost, and then repaired, is left alone', (
   const live = rig.record(JANE.kind, JANE.id);
   rig.database.delete(keyText(JANE));
   rig.sweepAfter(0);
-  assert.ok(journalOf(rig)[0]!.fields['dropped']);
+  assert.ok(journalOf(rig).some(({ fields }) => 'dropped' in fields));
   rig.database.set(keyText(JANE), live);
   assert.equal(undone(rig), []);
 });
@@ -109,7 +111,11 @@ test('a lock stands in for a lost token, also after later changes', () => {
   assert.equal(undone(first), ['operator']);
   substitute(first);
   const second = new Rig({ database: first.database, metadata: first.metadata });
-  assert.is(second.administer({ kind: 'end-sessions', operator: JANE.id })?.status, 200);
+  assert.is(
+    second.administer({ kind: 'end-sessions', operator: JANE.id, sinceMs: second.now.wallMs })
+      ?.status,
+    200,
+  );
   assert.equal(undone(second, journalOf(first, second)), []);
 });
 

@@ -2,6 +2,7 @@
 // and it is reported and accepted along with any other loss.
 // Invariant: it is only in the database, so restoring an intact backup ends it.
 
+import { NO_DIGEST } from '../../../../core/crdt/metadata.ts';
 import { NO_EVENT } from '../../../../core/crdt/record.ts';
 import { LOST_ROWS, lostRowsRecord } from '../../../../core/crdt/scrub.ts';
 import { count, dictionary, object, optional, time } from '../../../../core/crdt/shape.ts';
@@ -30,6 +31,11 @@ export function saveLostRows(store: Store, reapplied: Counts): Promise<void> {
   const fields = { ...lostRowsRecord(Date.now()).fields, reapplied };
   const records = [{ ...LOST_ROWS, fields, dot: NO_EVENT }];
   return store.commit({ records, forget: [], meta: new Map() });
+}
+
+/** A write to a database that has gone back stores a newer digest, which would show that loss twice. */
+export function discardDigest(store: Store): Promise<void> {
+  return store.commit({ records: [], forget: [], meta: NO_DIGEST });
 }
 
 export function acceptLostRows(store: Store): Promise<void> {

@@ -14,6 +14,7 @@ import type { Config } from '../../../config/config.ts';
 import { previewReplay } from '../../../node/journal/replay.ts';
 import { expectedIn, findJournals, readHeld, readHistory } from './history.ts';
 import { type Database, findLoss, type Loss, readLoss } from './loss.ts';
+import { withLostRows } from './lost-rows.ts';
 
 export interface JournalPreview {
   /** What the backup lacks, as far as this host can tell. */
@@ -43,7 +44,8 @@ export async function previewStart(
   const preview = await compare(backup, config, warn).catch((error: unknown) => {
     warn(`cannot read the journal: ${errorMessage(error)}`);
   });
-  return preview ?? { ...NO_JOURNAL, loss: await readLoss(backup) };
+  const { loss, ...rest } = preview ?? { ...NO_JOURNAL, loss: await readLoss(backup) };
+  return { ...rest, loss: await withLostRows(loss, backup) };
 }
 
 async function compare(

@@ -15,10 +15,11 @@ import type { Log } from '../../../../io/log.ts';
 import type { Progress } from '../../../../io/progress.ts';
 import { loadIdentity } from '../../../node/identity.ts';
 import { replayInto } from '../../../node/journal/replay.ts';
-import type { StampedStore } from '../../../node/journal/stamped-store.ts';
+import { readStamp, type StampedStore } from '../../../node/journal/stamped-store.ts';
 import { applyRequest } from './forgetting.ts';
 import { expectedIn, type History } from './history.ts';
 import { describeLoss, findLoss, saveLoss } from './loss.ts';
+import { discardDigest } from './lost-rows.ts';
 
 const PROGRESS_MS = 2_000;
 
@@ -34,6 +35,7 @@ export async function recover(
     await saveLoss(store, loss);
     log.warn('node', `the database has lost ${describeLoss(loss)}`);
   }
+  if (wasInUse || (await readStamp(store)).isMixed) await discardDigest(store);
   const entries = await applyRequest(store, history, (message) => log.warn('node', message));
   // The damaged lines may have been the only ones of an operator.
   if (history.damaged.length > 0) addEntry(SCHEMA, entries, SOME_OPERATOR);

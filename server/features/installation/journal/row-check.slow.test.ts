@@ -260,4 +260,21 @@ test(
   }),
 );
 
+test(
+  'a database that goes back under a writing node is one loss, not two',
+  onHost(async (start, sql) => {
+    const member = await start('a');
+    sql(KEEP);
+    await issue(member);
+    // Only the rows go back, as if a later write had stored the digest again.
+    sql(
+      `BEGIN; DELETE FROM records; INSERT INTO records SELECT * FROM kept; ${lose('journal.stamp')}; COMMIT`,
+    );
+    await member.logged(/recovered/);
+    await member.ready();
+    assert.match(await problems(member), 'has lost changes made');
+    assert.not.match(await problems(member), 'rows');
+  }),
+);
+
 test.run();
