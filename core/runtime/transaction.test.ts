@@ -26,6 +26,7 @@ function transaction(
     policy: undefined,
     now: { wallMs: 10, monoMs: 20 },
     replica: REPLICA,
+    hash: undefined,
     gossip: undefined,
     leases: undefined,
     unready: undefined,
