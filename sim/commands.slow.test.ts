@@ -8,7 +8,7 @@ import { perWrite } from './check/writes.ts';
 import { AKAMU } from './features.ts';
 import { MS, SECOND } from './lib/clock.ts';
 import { quiet } from './options/table.ts';
-import type { Decision } from './plan/plan.ts';
+import type { Decision, Plan } from './plan/plan.ts';
 import { run } from './run.ts';
 import { defaultPlan } from './workloads.ts';
 
@@ -33,6 +33,16 @@ const GIVING_UP: readonly Decision[] = [
   { kind: 'partition', atUs: 0, forUs: 500 * MS, from: [2], to: [0, 1], bothWays: true },
   { kind: 'operator', atUs: 300 * MS, node: 2, operation: 'stop-waiting', with: {} },
 ];
+/** A host compares and applies entries when it holds a journal, as it does after a wipe. */
+const TOTAL_LOSS: Plan = {
+  seed: 1,
+  options: quiet({ nodes: 2, clients: 1, journal: 1, safetySecs: 20 }),
+  decisions: [
+    { kind: 'client', atUs: SECOND, client: 0, operation: 'deactivate-account', with: {} },
+    { kind: 'empty', atUs: 5 * SECOND, node: 0, downUs: SECOND },
+    { kind: 'empty', atUs: 5 * SECOND, node: 1, downUs: SECOND },
+  ],
+};
 
 test('the default swarm plans operations that make every command of the core succeed', () => {
   const missing = new Set(REGISTRY.commands.keys());
@@ -47,6 +57,7 @@ test('the default swarm plans operations that make every command of the core suc
   const options = { ...OPTIONS, safetySecs: Math.ceil(decisions.at(-1)!.atUs / SECOND) + 1 };
   const checkers = [() => ({ name: 'commands', ...hooks })];
   assert.is(run({ seed: 1, options, decisions }, { ...AKAMU, checkers }).failure, undefined);
+  assert.is(run(TOTAL_LOSS, { ...AKAMU, checkers }).failure, undefined);
   const fix = 'add an operation to its feature in sim/features, and a planner that seeds use';
   assert.equal([...missing], [], `not simulated: ${[...missing].join(', ')}; ${fix}`);
 });

@@ -103,6 +103,7 @@ export class Faults {
   #begin(decision: Exclude<Fault, MessageDecision>): void {
     const { nowUs } = this.#world;
     this.#world.observe({ kind: 'fault', atUs: nowUs, decision, isOver: false });
+    if ('host' in decision) this.#world.nodes[decision.node]!.changeHost(decision.host);
     switch (decision.kind) {
       case 'crash':
         this.#crash(decision);

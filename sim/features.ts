@@ -153,6 +153,7 @@ const REQUIRED_MARKS: readonly MarkName[] = [
   'a backup was restored',
   'a node restarted with an empty disk',
   'a journal was replayed',
+  'a held journal was discarded',
   'a disk lost a record',
   'a repair fetched records by key',
   'tombstones were purged',

@@ -2,6 +2,7 @@
 
 import { effectHandlers } from '../../core/effects.ts';
 import { Rotation } from '../../core/features/cluster/key-rotator.ts';
+import { heldPolicy } from '../../core/features/installation/held.ts';
 import { nonceIssuerId } from '../../core/gossip/members/descriptor.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
@@ -16,6 +17,8 @@ import { hasCaChanges } from '../features/ca/files.ts';
 import { watchCa, withCaKeys } from '../features/ca/watch.ts';
 import { rotationPorts } from '../features/cluster/ports.ts';
 import { followSecret } from '../features/cluster/rekey.ts';
+import { settleHeld } from '../features/installation/held.ts';
+import { rehearse } from '../features/installation/rehearsal.ts';
 import { issueOrLog } from '../features/issuance-log/ca.ts';
 import { signLog } from '../features/issuance-log/key.ts';
 import { LOG_LIES } from '../features/issuance-log/lies.ts';
@@ -50,6 +53,7 @@ export const APPLICATION: Application = {
     if (env.options.secretsPerHour > 0 && hasFeature(machine, 'cluster-rekey'))
       followSecret(running, machine, env);
     if (hasCaChanges(env.options)) watchCa(running, machine);
+    settleHeld(running, machine, env);
     return {
       effects: effectHandlers({ ...acmePorts(running, machine, env), signLog, audited: () => {} }),
       isInternal: (effect) => isInternal(effect, running),
@@ -61,14 +65,16 @@ export const APPLICATION: Application = {
     if (expiries.length > 0)
       fillArchive(first!.disk, crypto, options.nodes > 1 ? hash : undefined, expiries);
   },
+  rehearse,
   policyOf,
   // Standings are derived, so those of an earlier release must not survive an upgrade.
-  inEffect: ({ issuers: _, ...policy }, machine, options) => {
+  inEffect: ({ issuers: _, held: __, ...policy }, machine, options) => {
     const current = hasCaChanges(options) ? withCaKeys(policy, machine) : policy;
     const label = { name: `n${machine.index}`, version: 'simulated' };
     // A node gets the retention as soon as its release has that setting.
     const complete = withFingerprints({ ...retentionOf(options), ...current });
-    return supportedPolicy({ ...complete, label }, machine.release);
+    const held = heldPolicy(machine.journal?.held.flatMap(({ entries }) => entries) ?? []);
+    return supportedPolicy({ ...complete, ...held, label }, machine.release);
   },
   withSidecar: withVoteFile,
   reloaded: ({ policy, index }, { keepsLog, ...changes }, options) => {

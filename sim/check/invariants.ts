@@ -255,6 +255,8 @@ export const SYMPTOMS = {
     'An operator who is disabled or logged out would still have access to {node}.',
   'nothing withdrawn comes back':
     'After a restore, {node} would honour {record} again, although it was revoked or replaced.',
+  'only this cluster withdraws':
+    '{node} would revoke or remove {record}, although no client or operator asked for that.',
   'a replay never grants access':
     'After a restore, {node} would give access through {record}, which its database did not give.',
   'credentials are required once there has been an operator':

@@ -16,6 +16,7 @@ const UNSUPPORTED = {
     'signerFailPpm',
     'removals',
     'journal',
+    'hostChanges',
     'rotationsPerHour',
     'secretsPerHour',
     'older',

@@ -6,7 +6,7 @@ import type { JsonObject } from '../../core/lib/json.ts';
 import { HOUR, SECOND } from '../lib/clock.ts';
 import { type Draws, type Sequence, stream } from '../lib/prng.ts';
 import type { Options } from './options.ts';
-import { type Fault, FIREWALLS, PEER_LISTS } from './plan.ts';
+import { type Fault, FIREWALLS, HOST_CHANGES, PEER_LISTS } from './plan.ts';
 
 /** Draws the application's settings that a reload changes. */
 type SettingChanges = (draw: Sequence, options: Options) => JsonObject;
@@ -151,7 +151,7 @@ export function planFaults(
   changes: SettingChanges = () => ({}),
 ): readonly Fault[] {
   const endUs = options.safetySecs * SECOND;
-  return KINDS.flatMap((kind) => {
+  const faults = KINDS.flatMap((kind) => {
     const rate = options[kind.rate];
     if (rate === 0 || (kind.each === 'cluster' && options.nodes < 2)) return [];
     const entities = kind.each === 'node' ? options.nodes : 1;
@@ -165,6 +165,33 @@ export function planFaults(
       );
     }).flat();
   });
+  if (options.journal === 0 || options.hostChanges === 0) return faults;
+  return faults.flatMap((fault) => withHostChange(fault, draws)).filter(({ atUs }) => atUs < endUs);
+}
+
+/** Changes the host at some restarts. A node with another disk may crash in or after its download. */
+function withHostChange(fault: Fault, draws: Draws): readonly Fault[] {
+  if (fault.kind !== 'crash' && fault.kind !== 'restore' && fault.kind !== 'empty') return [fault];
+  const { node, atUs, downUs } = fault;
+  const draw = draws.sequence(stream(`fault.host.${atUs}`), node);
+  if (draw.chance(400_000)) return [fault];
+  if (fault.kind === 'crash')
+    return [{ ...fault, host: draw.pick(['renamed', 'shared'] as const) }];
+  const boundary = draw.below(BOUNDARIES);
+  const crash = {
+    kind: 'crash',
+    node,
+    boundary,
+    unsynced: false,
+    downUs: SECOND,
+    rollback: false,
+  } as const;
+  const crashes = [
+    { ...crash, atUs: atUs + downUs, when: 'merging' },
+    { ...crash, atUs: atUs + downUs + draw.below(5 * SECOND) },
+  ];
+  const host = draw.pick([...HOST_CHANGES, 'standby'] as const);
+  return [{ ...fault, host }, ...crashes.filter(() => draw.chance(400_000))];
 }
 
 /** Times before `endUs`, separated by exponentially distributed gaps with mean `meanUs`. */

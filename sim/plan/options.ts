@@ -479,6 +479,13 @@ export const RUN_OPTIONS = {
     swarm: [0, 1, 1, 1],
     about: 'Keep a journal on each host, and replay it into a restored or emptied disk.',
   },
+  hostChanges: {
+    default: 0,
+    min: 0,
+    max: 1,
+    swarm: [0, 1, 1, 1],
+    about: "With --journal, restart nodes under new host names, or next to a rehearsal's journal.",
+  },
   rebuilds: {
     default: 0,
     min: 0,

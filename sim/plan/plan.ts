@@ -41,8 +41,19 @@ interface Span extends At {
   readonly forUs: number;
 }
 
+/**
+ * `renamed`: the host gets a new name. `shared`: a rehearsal has run on it, with its own config file
+ * and database. `standby`: the node moves to a host where a rehearsal has run with the node's settings.
+ */
+export const HOST_CHANGES = ['renamed', 'shared', 'standby'] as const;
+export type HostChange = (typeof HOST_CHANGES)[number];
+
+interface Restart extends On {
+  readonly host?: HostChange;
+}
+
 /** The process crashes at the `boundary`-th effect or sync boundary after `atUs`. */
-export interface CrashDecision extends On, Aimed {
+export interface CrashDecision extends Restart, Aimed {
   readonly kind: 'crash';
   readonly boundary: number;
   /** Count only boundaries where a change is not yet durable or its effects not yet visible. */
@@ -83,14 +94,14 @@ export interface DiskDecision extends On, Span {
 }
 
 /** Restores, at `atUs`, a backup taken at `backupUs`. */
-export interface RestoreDecision extends On {
+export interface RestoreDecision extends Restart {
   readonly kind: 'restore';
   readonly backupUs: number;
   readonly downUs: number;
 }
 
 /** The node restarts with an empty disk. */
-export interface EmptyDecision extends On {
+export interface EmptyDecision extends Restart {
   readonly kind: 'empty';
   readonly downUs: number;
 }

@@ -156,6 +156,10 @@ function simplifyContents(search: Search): void {
 }
 
 function simplerOnes(decision: Decision): readonly Decision[] {
+  if ('host' in decision) {
+    const { host: _, ...unmoved } = decision;
+    return [unmoved];
+  }
   switch (decision.kind) {
     case 'crash':
     case 'destroy':

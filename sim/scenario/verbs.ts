@@ -5,7 +5,7 @@
 import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { APPLICATION } from '../akamu/application.ts';
-import { type Decision, FIREWALLS, MESSAGE_FATES, PEER_LISTS } from '../plan/plan.ts';
+import { type Decision, FIREWALLS, HOST_CHANGES, MESSAGE_FATES, PEER_LISTS } from '../plan/plan.ts';
 import { WINDOWS } from '../races/windows.ts';
 import { LIES } from '../world/byzantine-messages.ts';
 import type { Content } from '../world/message.ts';
@@ -60,6 +60,7 @@ const ON: Member = { called: 'node', notation: NODE };
 const AT: Member = { called: 'at', notation: DURATION };
 const OPERATION: Member = { called: 'operation', notation: WORD };
 const WHEN: Member = { called: 'when', notation: oneOf(Object.keys(WINDOWS)), isOptional: true };
+const HOST: Member = { called: 'host', notation: oneOf(HOST_CHANGES), isOptional: true };
 const WITH: Member = { called: 'with', notation: TABLE, default: {} };
 
 const MESSAGE_TYPES: { readonly [K in Content['kind'] | 'any']: true } = {
@@ -90,6 +91,7 @@ export const VERBS: Table = {
     unsynced: { called: 'unsynced', notation: SWITCH, default: false },
     downUs: DOWN,
     rollback: { called: 'rollback', notation: SWITCH, default: false },
+    host: HOST,
     when: WHEN,
   },
   destroy: {
@@ -113,8 +115,13 @@ export const VERBS: Table = {
     hangs: { called: 'hangs', notation: SWITCH, default: false },
     forUs: FOR,
   },
-  restore: { node: ON, backupUs: { called: 'backup', notation: DURATION }, downUs: DOWN },
-  empty: { node: ON, downUs: DOWN },
+  restore: {
+    node: ON,
+    backupUs: { called: 'backup', notation: DURATION },
+    downUs: DOWN,
+    host: HOST,
+  },
+  empty: { node: ON, downUs: DOWN, host: HOST },
   damage: {
     node: ON,
     loses: {

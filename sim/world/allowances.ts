@@ -14,6 +14,7 @@ export const ALLOWANCES = [
   'foreign-nonce',
   'forged-data',
   'forwarding-lost',
+  'held-entry',
   'last-of-two-voters',
   'lost-disk',
   'no-second-disk',

@@ -2,6 +2,7 @@
 // crash between events or at any boundary of the executor (core/runtime/executor.ts).
 // Invariant: only the disk, the sidecar file and the journal survive a process.
 
+import type { Draft } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import type { OwnClock } from '../../core/gossip/clocks/peer-clocks.ts';
 import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
@@ -12,16 +13,23 @@ import type { Boundary } from '../../core/runtime/executor.ts';
 import { EPOCH_MS, MS, type NodeClock } from '../lib/clock.ts';
 import type { Limits } from '../plan/limits.ts';
 import type { Options } from '../plan/options.ts';
-import type { CrashDecision, PeerList, ReloadDecision } from '../plan/plan.ts';
+import type { CrashDecision, HostChange, PeerList, ReloadDecision } from '../plan/plan.ts';
 import type { PollLies } from './byzantine-messages.ts';
 import { ClusterSecret } from './cluster-secret.ts';
 import { Disk, ESTABLISHED } from './disk.ts';
 import type { Environment, SimNode } from './environment.ts';
-import { Journal, type ReplaySteps } from './journal.ts';
+import {
+  chooseByName,
+  type Journal,
+  REPLAY_STEPS,
+  type ReplaySteps,
+  replayInto,
+} from './journal.ts';
+import { JournalHost, type Move } from './journal-host.ts';
 import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
 import type { Changes, CrashPoint, DiskExchange } from './observation.ts';
-import { machineAt, peersOf } from './peer-urls.ts';
+import { machineAt, peersOf, roleOf } from './peer-urls.ts';
 import { hasFeature, releaseAt } from './release.ts';
 import { replicaAtStart } from './replica.ts';
 import type { Services } from './shell.ts';
@@ -64,6 +72,8 @@ export interface Application {
   services(running: Process, machine: Machine, env: Environment): Services;
   /** Fills disks before the first node starts. */
   prepare?(machines: readonly Machine[], env: Environment): void;
+  /** The writes of an operator who tries out withdrawals on a restored backup. */
+  rehearse?(backup: Disk, nowMs: number): readonly Draft[];
 
   /** The settings with which a node first starts. */
   policyOf(index: number, options: Options): Policy;
@@ -95,6 +105,7 @@ export class Machine implements NodeView, Platform {
   startedEmpty = true;
   disk: Disk;
   sidecar: string | undefined;
+  journal: Journal | undefined;
   /** The KEM keys of the running process, or of the last one. */
   keys!: NodeKeys;
   readonly secret: ClusterSecret = new ClusterSecret();
@@ -118,7 +129,8 @@ export class Machine implements NodeView, Platform {
   /** Runs when the process dies next. */
   onDeath: (() => void) | undefined;
   readonly #env: MachineEnvironment;
-  #journal: Journal;
+  readonly #host: JournalHost;
+  #move: Move | undefined;
   #running: Process | undefined;
   #armed: ArmedCrash | undefined;
   #boundariesLeft = 0;
@@ -127,7 +139,7 @@ export class Machine implements NodeView, Platform {
     this.#env = env;
     this.index = index;
     this.disk = new Disk(env.schema);
-    this.#journal = new Journal(env.schema);
+    this.#host = new JournalHost(env.schema);
     this.clock = clock;
     this.policy = policy;
     this.id = env.nodeName(index);
@@ -196,8 +208,8 @@ export class Machine implements NodeView, Platform {
     this.peerList = 'all';
     this.startedEmpty = !disk.metadata.has(ESTABLISHED);
     this.release = releaseAt(this, this.#env);
+    this.journal = this.#openJournal();
     this.policy = this.inEffect(this.policy);
-    if (this.#keepsJournal) this.#openJournal();
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });
     this.node = this.#env.build.createNode(this, this.#env);
     this.#running = new Process(this.#env, this, this.node, (running) => {
@@ -248,12 +260,17 @@ export class Machine implements NodeView, Platform {
     this.#running?.alarm.plan();
   }
 
+  /** Takes effect at the next start. A rehearsal restores the disk as it is now. */
+  changeHost(change: HostChange): void {
+    const withdrawn = this.#env.application.rehearse?.(this.disk, this.#trueMs) ?? [];
+    this.#move = { change, backup: Disk.of(this.disk.image()), withdrawn };
+  }
+
   replaceDisk(disk: Disk, how: DiskExchange, ofUs: number): void {
     assert(!this.isUp, "a machine's process must be stopped before its disk is replaced");
     this.disk = disk;
     // A clone is a new host.
-    if (how === 'cloned') this.#journal = new Journal(this.#env.schema);
-    else if (how !== 'damaged') this.#journal.needsReplay = true;
+    if (how === 'cloned') this.#host.directory.clear();
     const atUs = this.#env.queue.nowUs;
     this.#env.observe({ kind: 'disk', atUs, node: this.index, how, disk, ofUs });
   }
@@ -290,7 +307,7 @@ export class Machine implements NodeView, Platform {
   }
 
   committed(changes: readonly Changes[]): void {
-    if (this.#keepsJournal) this.#journal.append(changes, this.now().wallMs);
+    this.journal?.append(changes, this.now().wallMs);
   }
 
   reached(point: Boundary): void {
@@ -317,27 +334,36 @@ export class Machine implements NodeView, Platform {
     return application.inEffect?.(policy, this, options) ?? policy;
   }
 
-  /** A release without a journal leaves the file alone. */
-  get #keepsJournal(): boolean {
-    return this.#env.options.journal === 1 && hasFeature(this, 'journal');
-  }
-
-  #openJournal(): void {
-    const { disk, index: node } = this;
+  /** A release without a journal leaves the files alone, and no earlier release changes hosts. */
+  #openJournal(): Journal | undefined {
+    const { disk, index: node, release } = this;
     const env = this.#env;
+    const move = this.#move;
+    this.#move = undefined;
+    if (env.options.journal === 0 || !hasFeature(this, 'journal')) return undefined;
     const atUs = env.queue.nowUs;
-    if (this.#journal.needsReplay) {
+    const steps = env.build.replaySteps ?? REPLAY_STEPS;
+    const choose = release ? chooseByName : steps.chooseJournals;
+    const start = { role: roleOf(node, env), boot: `${node}-${this.boot}`, choose };
+    if (move && !release && this.#host.move(move, disk, start))
+      env.mark(`a node started on a ${move.change} host`, node);
+    const journal = this.#host.open(disk, start);
+    if (journal.toReplay.length > 0) {
       const replica = replicaAtStart(this, env);
       const stored = { ...replica, boot: `${replica.boot}-replay` };
-      const { wallMs } = this.now();
-      const changes = this.#journal.replayInto(disk, stored, wallMs, env.build.replaySteps);
+      const changes = replayInto(disk, stored, journal.toReplay, this.now().wallMs, steps);
       if (changes.length > 0) env.observe({ kind: 'replayed', atUs, node, changes });
     }
-    this.#journal.catchUp([...disk.records()], EPOCH_MS + Math.floor(atUs / MS));
+    journal.catchUp(this.#trueMs);
+    return journal;
+  }
+
+  get #trueMs(): number {
+    return EPOCH_MS + Math.floor(this.#env.queue.nowUs / MS);
   }
 
   #die(how: Death): void {
-    if (how.kind === 'crash' && how.point.at === 'durable') this.#journal.loseLatest();
+    if (how.kind !== 'crash' || how.point.at !== 'durable') this.journal?.flush();
     const lost = this.#running!.unsynced;
     const downUs = this.#armed?.downUs ?? 0;
     this.#env.observe({ ...how, atUs: this.#env.queue.nowUs, node: this.index, lost });
@@ -350,6 +376,7 @@ export class Machine implements NodeView, Platform {
     this.#running!.end();
     this.#running = undefined;
     this.node = undefined;
+    this.journal = undefined;
     this.#armed = undefined;
   }
 }

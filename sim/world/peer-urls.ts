@@ -1,5 +1,6 @@
 // The peers in the config file of each simulated node, and which machine a URL leads to.
 
+import type { StartingNode } from '../../core/runtime/journal-ancestry.ts';
 import { isJoiner } from '../plan/members.ts';
 import type { Options } from '../plan/options.ts';
 import type { Environment } from './environment.ts';
@@ -23,6 +24,11 @@ export function peersOf(own: number, env: Environment, isReloaded = false): read
       );
     })
     .map((index) => `${SCHEME}${env.nodeName(index)}${options.shortNames === 1 ? DOMAIN : ''}`);
+}
+
+export function roleOf(own: number, env: Environment): StartingNode['role'] {
+  if (env.options.nodes === 1) return 'single';
+  return peersOf(own, env).length === 0 && !isJoiner(own, env.options) ? 'founder' : 'member';
 }
 
 /**

@@ -14,6 +14,7 @@ import type { Options } from '../plan/options.ts';
 import type { Decision, PeerList } from '../plan/plan.ts';
 import type { Allowance } from './allowances.ts';
 import type { ClusterSecret } from './cluster-secret.ts';
+import type { Journal } from './journal.ts';
 import type { LedgerView } from './ledger-view.ts';
 import type { DiskView, Observation, Phase, Reply } from './observation.ts';
 import type { Command, Cryptography, Policy, Release, SimApp } from './types.ts';
@@ -61,6 +62,8 @@ export interface NodeView {
   readonly release?: Release | undefined;
   /** The text of the file outside the database, which a restore does not rewind. */
   readonly sidecar?: string | undefined;
+  /** The journal of the running process, if it keeps one. */
+  readonly journal?: Pick<Journal, 'held' | 'isMissing'> | undefined;
   readonly secret?: ClusterSecret;
   /** The node's own clocks. */
   now(): Now;

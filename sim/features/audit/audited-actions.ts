@@ -107,20 +107,24 @@ export function auditedActions(): Checker {
       return needsNoLine ? [] : [event];
     });
   };
+  /** The IDs of the held journal entries that operators have applied. */
+  const applied = new Set<string>();
+  /** The journal repeats a certificate's revocation, which had its line, as a serial number. */
+  const noteRepeated = (record: StoredRecord): void => {
+    const wasRevoked = seen.has(`${record.id} ca: certificate revoked revoked`);
+    if (record.kind === 'revoked-serial' && wasRevoked) newIn(record);
+  };
   const hooks = on({
     // A run may begin with records on a disk.
     start: ({ boot, disk }) => void (boot === 1 && [...disk.records()].forEach(newIn)),
-    // The journal repeats a certificate's revocation, which had its line, as a serial number.
-    replayed: (replay) => {
-      for (const record of storedBy(replay)) {
-        const wasRevoked = seen.has(`${record.id} ca: certificate revoked revoked`);
-        if (record.kind === 'revoked-serial' && wasRevoked) newIn(record);
-      }
-    },
-    step: ({ node, now, effects }, world) => {
+    replayed: (replay) => storedBy(replay).forEach(noteRepeated),
+    step: ({ node, now, input, effects }, world) => {
+      if (input.kind === 'command' && input.command.kind === 'apply-entries')
+        for (const { id } of input.command.entries) applied.add(id);
       for (const effect of effects) {
         if (effect.kind !== 'persist') continue;
         for (const record of effect.records) {
+          if (applied.has(record.id)) noteRepeated(record);
           const events = newIn(record);
           if (events.length > 0) world.judged();
           const event = events.find((each) => !hasLine(effect, each, now.wallMs));

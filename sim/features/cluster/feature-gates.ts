@@ -72,6 +72,9 @@ export function featureGates(): Checker {
           if (record.kind === 'revoked-serial') created.add(keyText(record));
       },
       step: (seen, world) => {
+        const { input } = seen;
+        if (input.kind === 'command' && input.command.kind === 'apply-entries')
+          for (const { id } of input.command.entries) created.add(`revoked-serial/${id}`);
         const records = world.options.nodes > 1 ? storedBy(seen) : [];
         return records.map((record) => judge(record, world.nodes[seen.node]!, world)).find(Boolean);
       },

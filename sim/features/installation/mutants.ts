@@ -1,11 +1,11 @@
 // Defects in the replay of the journal. The rules in sim/check/mutant.ts apply.
 
-import type { Mutant, Mutation } from '../../check/mutant.ts';
+import { type Mutant, type Mutation, onCommand, onInput } from '../../check/mutant.ts';
 import { SECOND } from '../../lib/clock.ts';
-import type { Decision } from '../../plan/plan.ts';
-import { REPLAY_STEPS, type ReplaySteps } from '../../world/journal.ts';
+import type { Decision, HostChange } from '../../plan/plan.ts';
+import { chooseByName, REPLAY_STEPS, type ReplaySteps } from '../../world/journal.ts';
 
-const { planReplay, replay } = REPLAY_STEPS;
+const { chooseJournals, planReplay, replay } = REPLAY_STEPS;
 const COMMON = {
   nodes: 3,
   clients: 2,
@@ -15,7 +15,15 @@ const COMMON = {
   livenessSecs: 200,
 };
 const RESTORES = { ...COMMON, restoresPerHour: 240 };
-const WIPES = { ...COMMON, emptiesPerHour: 120 };
+/** Only a node without peers replays into an empty database: here n0, which the others join. */
+const WIPES = { ...COMMON, joins: 2, emptiesPerHour: 120 };
+const SCRIPTED = {
+  ...COMMON,
+  nodes: 2,
+  operatorsPerHour: 3600,
+  safetySecs: 25,
+  ownershipTtlSecs: 10,
+};
 
 /** Values of `pick`: see sim/features/operators/accounts.ts. */
 const NEW_TOKEN = 1;
@@ -23,6 +31,10 @@ const FIRST_TOKEN = 3;
 
 function act(atSecs: number, operation: string, pick: number): Decision {
   return { kind: 'operator', atUs: atSecs * SECOND, node: 0, operation, with: { pick } };
+}
+
+function restore(host: HostChange): Decision {
+  return { kind: 'restore', atUs: 20 * SECOND, node: 0, backupUs: SECOND, downUs: SECOND, host };
 }
 
 function onReplay(steps: Partial<ReplaySteps>): Mutation {
@@ -82,7 +94,7 @@ export const MUTANTS: readonly Mutant[] = [
     what: 'a certificate that is newer than the backup leaves the CRL',
     catchers: ['withdrawals'],
     seeds: 6,
-    options: { ...WIPES, clients: 5 },
+    options: { ...WIPES, nodes: 1, joins: 0, clients: 5, emptiesPerHour: 240 },
     build: skipping('revoked-serial'),
   },
   {
@@ -98,5 +110,62 @@ export const MUTANTS: readonly Mutant[] = [
       act(30, 'identify', FIRST_TOKEN),
     ],
     build: skipping('operator.lock'),
+  },
+  {
+    name: 'chooses a journal by its file name',
+    what: "a restore on a standby replays the rehearsal's withdrawals into the cluster",
+    catchers: ['foreign-withdrawals'],
+    seeds: 1,
+    options: SCRIPTED,
+    script: [restore('standby')],
+    build: onReplay({ chooseJournals: chooseByName }),
+  },
+  {
+    name: 'applies held entries in a comparison',
+    what: "a rehearsal's withdrawals spread before the operator can discard them",
+    catchers: ['foreign-withdrawals'],
+    seeds: 1,
+    options: SCRIPTED,
+    script: [restore('shared')],
+    build: onInput((input) => {
+      if (input.kind !== 'command' || input.command.kind !== 'compare-entries') return input;
+      return { ...input, command: { ...input.command, kind: 'apply-entries' } };
+    }),
+  },
+  {
+    name: "ignores the journals of a host's former names",
+    what: 'a restore in a new container undoes all withdrawals since the backup',
+    catchers: ['withdrawals'],
+    seeds: 3,
+    options: SCRIPTED,
+    script: [restore('renamed')],
+    build: onReplay({
+      chooseJournals: (node, lineage, journals) =>
+        chooseJournals(
+          node,
+          lineage,
+          journals.filter(({ place }) => place !== 'other'),
+        ),
+    }),
+  },
+  {
+    name: 'does not report a missing journal',
+    what: "a rehearsal's journal hides that a restore has undone withdrawals",
+    catchers: ['withdrawals'],
+    seeds: 1,
+    options: SCRIPTED,
+    script: [restore('standby')],
+    build: onReplay({
+      chooseJournals: (...given) => ({ ...chooseJournals(...given), isMissing: false }),
+    }),
+  },
+  {
+    name: 'releases a held journal without comparing its entries',
+    what: 'after the loss of all databases, withdrawals are undone without a finding',
+    catchers: ['withdrawals'],
+    seeds: 3,
+    options: SCRIPTED,
+    script: [0, 1].map((node) => ({ kind: 'empty', atUs: 20 * SECOND, node, downUs: SECOND })),
+    build: onCommand('compare-entries', () => ({ entries: [] })),
   },
 ];

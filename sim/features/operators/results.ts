@@ -90,7 +90,9 @@ export function operatorsOf({ all }: Answered): StoredRecord[] | undefined {
   return all('operator')?.filter(({ fields }) => 'status' in fields && !('deleted' in fields));
 }
 
-export function hasLock({ node, before }: Scene, id: string): boolean {
+/** A held journal entry can act like a lock. */
+export function hasLock({ node, policy, before }: Scene, id: string): boolean {
+  if (policy.held?.get('operator')?.has(id)) return true;
   return (before('operator.lock', id) ?? node.disk.get('operator.lock', id)) !== undefined;
 }
 

@@ -28,6 +28,7 @@ const STATEFUL = new Set(['order', 'finalize', 'authz', 'challenge']);
 const NOT_IDEMPOTENT = new Set(['key-change', 'revoke-cert', 'account', 'authz', 'order']);
 const NEW_WORK = new Set(['new-order', 'new-authz']);
 const MANUAL = new Set(['issue-manually', 'preview-manually']);
+const LOGINS = new Set(['identify', 'oidc-login', 'create-operator']);
 const SIGNER_RESULTS = new Set(['issued', 'unsigned', 'crl-built', 'crl-unsigned']);
 const SIGNING = new Set(['crl', 'crl-of', 'crl.pem', 'star-certificate', 'issue-manually']);
 
@@ -180,6 +181,7 @@ function findReason(
   const isSignerOut = at.signerFailedMs + SIGNER_BACKOFF_MS >= open.sinceMs || open.isSignerLate;
   if (SIGNING.has(route) && isSignerOut) return 'cannot-sign';
   if (lacksCaKey(at, open)) return 'cannot-sign';
+  if (meetsHeldEntry(at, open)) return 'held-entry';
   // An email reply also waits for a listed peer that is not a member.
   open.isPeerOut ||= route === 'mail-reply' && at.syncs.links.length < world.nodes.length - 1;
   if (peerMayKnow(at, open, now.wallMs, world.nodes[node]!)) return 'peer-may-know';
@@ -241,6 +243,19 @@ function lacksCaKey({ model }: AtNode, open: Open): boolean {
     const ca = cas.find((each) => each.id === (registerMember(one, 'made', 'ca') ?? 'default'));
     return ca === undefined || (isSigning && ca.isRevoked === true);
   });
+}
+
+/** Whether the node holds a journal entry of a kind that can refuse the request. */
+function meetsHeldEntry({ model: { policy } }: AtNode, open: Open): boolean {
+  const holds = (...kinds: string[]): boolean => kinds.some((kind) => policy.held?.has(kind));
+  const route = routeOf(open);
+  if (LOGINS.has(route)) return holds('operator', 'certificate', 'revoked-serial');
+  if (open.input.kind === 'command') return MANUAL.has(route) && holds('compromised-key');
+  return holdsAgainstClients(policy);
+}
+
+export function holdsAgainstClients({ held }: NodeView['policy']): boolean {
+  return ['account', 'eab', 'compromised-key'].some((kind) => held?.has(kind));
 }
 
 function routeOf({ input }: Open): string {

@@ -17,6 +17,7 @@ import { SCHEMA } from '../../../../core/modules.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { recordFinding, recordText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
+import { holdsAgainstClients } from './reasons-for-503.ts';
 
 const INVARIANT = 'work is taken over once its lease has expired';
 
@@ -74,9 +75,14 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
   for (const [key, watched] of watcher.work) {
     world.judged();
     const lacksSigner = watched.record.kind === 'order' && now.monoMs < watcher.backoffEndMonoMs;
-    if (lacksSigner || lacksLog(watcher, watched.record, now.wallMs)) {
+    const mayBeHeld =
+      watched.record.kind === 'order' && holdsAgainstClients(world.nodes[node]!.policy);
+    if (lacksSigner || mayBeHeld || lacksLog(watcher, watched.record, now.wallMs)) {
       const waitedMs = now.monoMs - (watched.sinceMonoMs ?? now.monoMs);
-      world.excused('cannot-sign', waitedMs > limitMs(watcher, watched.record, world));
+      world.excused(
+        mayBeHeld ? 'held-entry' : 'cannot-sign',
+        waitedMs > limitMs(watcher, watched.record, world),
+      );
       // The node tries again after every step.
       watched.nextMonoMs = now.monoMs + stepMs(world);
       watched.batchesLeft = undefined;

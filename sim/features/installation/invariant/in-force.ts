@@ -46,15 +46,19 @@ const WITHDRAWING: { readonly [kind: string]: (fields: StoredRecord['fields']) =
 };
 
 /** Any version of an operator may have replaced a token or a role. */
-export function withdraws({ kind, fields }: StoredRecord): boolean {
-  return kind === 'operator' || (WITHDRAWING[kind]?.(fields).length ?? 0) > 0;
+export function withdraws(record: StoredRecord): boolean {
+  return record.kind === 'operator' || withdrawingFields(record).length > 0;
+}
+
+export function withdrawingFields({ kind, fields }: StoredRecord): readonly string[] {
+  return WITHDRAWING[kind]?.(fields) ?? [];
 }
 
 /** A field of this version that is not in force in the database. Operators are judged at login. */
 export function undoneField(version: StoredRecord, database: Database): string | undefined {
   const { kind, id, fields } = version;
   const held = database.disk.get(kind, id);
-  return WITHDRAWING[kind]?.(fields).find((field) => {
+  return withdrawingFields(version).find((field) => {
     if (field === 'revocation') return !isRevoked(version, database);
     if (field === 'entries') return !hasEntries(version, database);
     if (field === 'key') return held === undefined || isBehind(held, version, 'key');

@@ -1,4 +1,4 @@
-// Checks each row that a replay of the journal writes: nothing may start to work because of it.
+// Checks each row that comes from a journal: nothing may start to work because of it.
 // Detects: a live operator that the database lacked; a new token, login certificate or account key;
 // more rights; a usable EAB key, order or authorization; a new member; any kind that has no rule here.
 // Misses: local records, and the CA's keys and chains, which return on purpose.
@@ -6,10 +6,11 @@
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
-import { type Checker, on } from '../../../check/checker.ts';
+import type { Checker } from '../../../check/checker.ts';
 import { recordFinding, recordText } from '../../../check/explanation.ts';
 import { hasLostKey } from '../../acme/model/status.ts';
 import { exceeds, isActive, rightsOf } from '../../operators/rights.ts';
+import { perJournalWrite } from './journal-writes.ts';
 
 const INVARIANT = 'a replay never grants access';
 
@@ -50,18 +51,12 @@ const RULES: { readonly [kind: string]: Rule } = {
 };
 
 export function replayGrants(): Checker {
-  const hooks = on({
-    replayed: ({ node }, world) => {
-      for (const { key, before, after } of world.ledger.lastCommit) {
-        if (after === undefined) continue;
-        world.judged();
-        const granted = RULES[key.kind]?.(after, before) ?? 'a kind that withdraws nothing';
-        if (granted === false) continue;
-        const what = `replays ${recordText(after)}, and so adds ${granted}`;
-        return recordFinding(world, INVARIANT, node, key, what);
-      }
-      return undefined;
-    },
+  const hooks = perJournalWrite((after, before, node, world) => {
+    world.judged();
+    const granted = RULES[after.kind]?.(after, before) ?? 'a kind that withdraws nothing';
+    if (granted === false) return undefined;
+    const what = `replays ${recordText(after)}, and so adds ${granted}`;
+    return recordFinding(world, INVARIANT, node, after, what);
   });
   return { name: 'replay-grants', assumesHonestPeers: true, ...hooks };
 }

@@ -1,6 +1,7 @@
 // Checks that whatever took authority away on a host with a journal stays in force after its database
 // is restored or emptied. Operators are judged by the node's answers to logins. All else is judged by
 // the disk, at each start and whenever the record changes; other checkers tie answers to the disk.
+// A held entry counts as reported, so its withdrawal must be on the disk only once it is released.
 // Detects: a withdrawal that is not journaled or not replayed, or that yields to a peer's old version.
 // Misses: an operator who comes back but never logs in; keys that a config file no longer lists.
 
@@ -8,9 +9,10 @@ import { keyText, type RecordKey, type StoredRecord } from '../../../../core/crd
 import type { ValueOf } from '../../../../core/modules.ts';
 import { type Checker, type Finding, type Observed, on } from '../../../check/checker.ts';
 import { includes, trueMs } from '../../../check/content.ts';
-import { recordFinding, recordText } from '../../../check/explanation.ts';
+import { nodeFinding, recordFinding, recordText } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import { perWrite, type Reply } from '../../../check/writes.ts';
+import { type HeldJournal, lineageOf } from '../../../world/journal.ts';
 import type { RowChange } from '../../../world/ledger-view.ts';
 import { hasFeature } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
@@ -31,6 +33,8 @@ class Host {
   readonly dropped = new Set<StoredRecord>();
   /** The latest commit, which the process may not have acknowledged. */
   latest: readonly RowChange[] = [];
+  /** Its database names a journal that is on another host. */
+  mustWarn = false;
   startedMs = 0;
   shownMs = 0;
 
@@ -40,6 +44,11 @@ class Host {
     if (known.some((other) => includes(schema, other, record))) return;
     const others = known.filter((other) => !includes(schema, record, other));
     this.stored.set(keyText(record), [...others, record]);
+  }
+
+  forgetRemovals(): void {
+    for (const versions of [this.stored, this.owed])
+      for (const key of versions.keys()) if (key.startsWith('node/')) versions.delete(key);
   }
 
   acknowledge(world: WorldView): void {
@@ -59,6 +68,14 @@ export function withdrawals(): Checker {
   const disks = on({
     start: (seen, world) =>
       hasJournal(seen, world) ? begin(hostOf(seen.node), seen, world) : undefined,
+    mark: ({ name, node }, world) => {
+      if (name === 'a node started on a standby host') {
+        hosts[node] = new Host();
+        hosts[node].mustWarn = lineageOf(world.nodes[node]!.disk).named !== undefined;
+      }
+      if (name === 'a held removal was discarded') hostOf(node).forgetRemovals();
+      return name.startsWith('a held journal') ? judgeAll(hostOf(node), node, world) : undefined;
+    },
     durable: (seen, world) => {
       if (!hasJournal(seen, world)) return undefined;
       const host = hostOf(seen.node);
@@ -87,6 +104,14 @@ export function withdrawals(): Checker {
     assumesHonestPeers: true,
     watches: [...new Set([...disks.watches, ...logins.watches])],
     observe: (seen, world) => logins.observe(seen, world) ?? disks.observe(seen, world),
+    unsettled: (world) => {
+      const holder = world.cluster.find(({ index, isReady, journal }) => {
+        if (!isReady || !journal?.held.length) return false;
+        const isReported = journal.held.some(({ isDormant }) => !isDormant);
+        return isReported || judgeAll(hostOf(index), index, world, []) !== undefined;
+      });
+      return holder && { reason: `n${holder.index} still holds a withdrawal` };
+    },
   };
 }
 
@@ -99,8 +124,15 @@ function begin(host: Host, { node, disk }: Observed<'start'>, world: WorldView) 
   host.startedMs = trueMs(world.nowUs);
   host.shownMs = Math.max(host.shownMs, host.startedMs, world.nodes[node]!.now().wallMs);
   for (const record of disk.records()) host.note(record, world);
+  if (host.mustWarn && !world.nodes[node]!.journal?.isMissing)
+    return nodeFinding(world, INVARIANT, node, 'does not report that its journal is missing');
+  host.mustWarn = false;
+  return judgeAll(host, node, world);
+}
+
+function judgeAll(host: Host, node: number, world: WorldView, held?: readonly HeldJournal[]) {
   const keys = [...host.owed.values()].map(([version]) => version!);
-  return judgeDisk(host, node, keys, world);
+  return judgeDisk(host, node, keys, world, held);
 }
 
 function judgeDisk(
@@ -108,6 +140,7 @@ function judgeDisk(
   node: number,
   keys: readonly RecordKey[],
   world: WorldView,
+  held = world.nodes[node]!.journal?.held ?? [],
 ): Finding | undefined {
   if (owed.size === 0) return undefined;
   const { schema, ledger } = world;
@@ -118,6 +151,8 @@ function judgeDisk(
     const field = undoneField(version, database);
     if (field === undefined) continue;
     const rows = [keyText(version), `revoked-serial/${version.id}`];
+    const isHeld = held.some(({ entries }) => entries.some(({ id }) => id === version.id));
+    if (world.excused('held-entry', isHeld)) continue;
     const isDamaged = rows.some((key) => ledger.damagedKeys.has(key));
     if (world.excused('lost-disk', isDamaged)) continue;
     const what = `had stored ${recordText(version)}, but its "${field}" is no longer in force`;
