@@ -6,6 +6,7 @@ import { type Draft, keyOf, keyText } from '../../crdt/record.ts';
 import { NODE } from '../../gossip/members/descriptor.ts';
 import {
   hasExpired,
+  isObsolete,
   keysToCompare,
   missingPart,
   planReplay,
@@ -45,7 +46,9 @@ export function compareEntries(tx: Transaction, { entries }: Page) {
 
 export function applyEntries(tx: Transaction, { entries }: Page, by: string | undefined) {
   tx.need(entries.map(keyOf));
-  const allowed = unexpired(tx, entries).filter((entry) => !mayRemoveMember(tx, entry));
+  // A CRL keeps a revocation past the expiry, and this node's clock may be ahead.
+  const kept = entries.filter((entry) => !isObsolete(tx.replica.schema, entry, tx.now.wallMs));
+  const allowed = kept.filter((entry) => !mayRemoveMember(tx, entry));
   const { writes, withdrawals } = missingIn(tx, allowed);
   for (const { kind, id, fields } of writes) {
     const stored = tx.get(kind, id)?.fields ?? {};

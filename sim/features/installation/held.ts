@@ -3,7 +3,9 @@
 
 import { type Draft, keyText } from '../../../core/crdt/record.ts';
 import { SOME_OPERATOR } from '../../../core/features/operators/journal-rule.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
 import type { ValueOf } from '../../../core/modules.ts';
+import { trueMs } from '../../check/content.ts';
 import { seenSeq } from '../../check/explanation.ts';
 import { MS, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
@@ -17,6 +19,8 @@ import type { Process } from '../../world/shell.ts';
 const REACTION = stream('journal.reaction');
 /** The time between comparisons, and the longest that an operator takes to react. */
 const CHECK_US = 8 * SECOND;
+/** The operator first corrects a clock that is further ahead, or live revocations would be skipped. */
+const MAX_AHEAD_MS = 28 * DAY_MS;
 
 export function settleHeld(running: Process, machine: Machine, env: Environment): void {
   for (const held of machine.journal?.held ?? []) settle(held, running, machine, env);
@@ -55,6 +59,12 @@ function settle(held: HeldJournal, running: Process, machine: Machine, env: Envi
       }),
     );
 
+  const decide = (): void => {
+    if (isRehearsal(held.file)) release('discarded');
+    else if (machine.now().wallMs < trueMs(env.queue.nowUs) + MAX_AHEAD_MS) apply();
+    else running.later(retryPauseUs(CHECK_US, env.options), decide);
+  };
+
   const adopt = (): void => {
     const hasOperator = held.entries.some(({ kind }) => kind === SOME_OPERATOR.kind);
     send('apply-entries', hasOperator ? [SOME_OPERATOR] : [], () => {
@@ -67,7 +77,6 @@ function settle(held: HeldJournal, running: Process, machine: Machine, env: Envi
     compare((missing) => {
       const written = [...held.file.written];
       const isOwn = written.length > 0 && written.every(([of, seq]) => seenSeq(disk, of) >= seq);
-      const decide = isRehearsal(held.file) ? () => release('discarded') : () => apply();
       if (missing.length > 0)
         running.later(env.draws.below(CHECK_US, REACTION, index, boot), decide);
       else if (held.entries.length === 0 || isOwn) adopt();

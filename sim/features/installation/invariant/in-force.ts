@@ -17,7 +17,7 @@ export interface Database {
   readonly disk: DiskView;
   /** The latest true time at which the node has started. */
   readonly startedMs: number;
-  /** The same by its own clock, if that was later. */
+  /** The latest time, true or by its own clock, at which it has replayed or held entries. */
   readonly shownMs: number;
 }
 

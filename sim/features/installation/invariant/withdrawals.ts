@@ -122,7 +122,6 @@ function hasJournal({ node }: { readonly node: number }, { options, nodes }: Wor
 function begin(host: Host, { node, disk }: Observed<'start'>, world: WorldView) {
   host.acknowledge(world);
   host.startedMs = trueMs(world.nowUs);
-  host.shownMs = Math.max(host.shownMs, host.startedMs, world.nodes[node]!.now().wallMs);
   for (const record of disk.records()) host.note(record, world);
   if (host.mustWarn && !world.nodes[node]!.journal?.isMissing)
     return nodeFinding(world, INVARIANT, node, 'does not report that its journal is missing');
@@ -131,6 +130,7 @@ function begin(host: Host, { node, disk }: Observed<'start'>, world: WorldView) 
 }
 
 function judgeAll(host: Host, node: number, world: WorldView, held?: readonly HeldJournal[]) {
+  host.shownMs = Math.max(host.shownMs, trueMs(world.nowUs), world.nodes[node]!.now().wallMs);
   const keys = [...host.owed.values()].map(([version]) => version!);
   return judgeDisk(host, node, keys, world, held);
 }
