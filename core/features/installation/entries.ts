@@ -2,7 +2,7 @@
 // Invariant: a comparison writes nothing, and applying entries never removes a current member.
 
 import { joinFields } from '../../crdt/merge.ts';
-import { type Draft, keyOf, keyText } from '../../crdt/record.ts';
+import { type Draft, isLocal, keyOf, keyText } from '../../crdt/record.ts';
 import { NODE } from '../../gossip/members/descriptor.ts';
 import {
   hasExpired,
@@ -50,7 +50,10 @@ export function applyEntries(tx: Transaction, { entries }: Page, by: string | un
   const kept = entries.filter((entry) => !isObsolete(tx.replica.schema, entry, tx.now.wallMs));
   const allowed = kept.filter((entry) => !mayRemoveMember(tx, entry));
   const { writes, withdrawals } = missingIn(tx, allowed);
+  // A local lock would hide a withdrawal that can replicate once its operator has been downloaded.
+  const awaitsData = tx.node.gossip?.awaitsData(tx) === true;
   for (const { kind, id, fields } of writes) {
+    if (awaitsData && isLocal({ kind })) continue;
     const stored = tx.get(kind, id)?.fields ?? {};
     tx.write({ kind, id }, joinFields(tx.replica.schema, kind, stored, fields));
   }

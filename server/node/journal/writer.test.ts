@@ -6,6 +6,7 @@ import type { Draft } from '../../../core/crdt/record.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import type { JournalEntries } from '../../../core/runtime/journal.ts';
+import { NO_ANCESTRY } from '../../../core/runtime/journal-ancestry.ts';
 import { createProcessLog } from '../../../io/log.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
@@ -15,7 +16,7 @@ import { JournalWriter } from './writer.ts';
 const root = tempDir();
 
 const owner = { host: 'h', config: 'c', address: 'a', database: 'd' };
-const HEADER = { id: 'j', owner, caKeyIds: ['ca'], merged: [], lost: [] };
+const HEADER = { id: 'j', owner, caKeyIds: ['ca'], ...NO_ANCESTRY, lost: [] };
 const stamp = (count: number) => ({ journal: 'j', boot: 'b', count, atMs: count });
 
 function revocation(serial: number, notAfterMs: number): Draft {

@@ -256,4 +256,24 @@ test(
   }),
 );
 
+test(
+  'applying before the download keeps holding what needs the downloaded record',
+  onHost(async (start, host) => {
+    const b = await start('b', { gossip: {} });
+    const created = await post(b, '/admin/operators', { name: 'jane', role: 'auditor' });
+    const { id } = (await created.json()) as { id: string };
+    const gossip = { peers: [b.url], existingCluster: true };
+    const first = await start('a', { gossip });
+    await b.close();
+    await post(first, `/admin/operators/${id}/disable`);
+    await first.close();
+    rmSync(host.database);
+    const a = await start('a', { gossip, port: first.port, waitUntilReady: false });
+    await post(a, '/admin/journal/held/apply');
+    await start('b', { gossip: {}, port: b.port });
+    await a.ready();
+    assert.match(await held(a), 'disabled operator: jane');
+  }),
+);
+
 test.run();

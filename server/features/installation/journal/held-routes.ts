@@ -33,7 +33,7 @@ const HELD = s.object('HeldJournals', 'The journals that this node holds.', {
 });
 const SETTLED = s.object('SettledJournals', 'The outcome of applying or discarding.', {
   settled: s.text('What was applied or discarded, such as `2 revocations`. Empty if nothing.'),
-  journals: s.list(HELD_JOURNAL, 'Those of the chosen journals that are still held.'),
+  journals: s.list(HELD_JOURNAL, 'Those of the chosen journals that still hold withdrawals.'),
 });
 
 const CHOICE = { journal: optionalText('ID', "A held journal's ID. Default: all of them.") };
@@ -73,7 +73,7 @@ export const HELD_ROUTES = [
       withChosen(request, request.body.journal, async (chosen) => {
         const { held } = request.server.journal;
         const settled = summarize(await held.apply(request.node, chosen));
-        const left = chosen.filter((each) => held.journals.includes(each));
+        const left = chosen.filter(({ withdrawals = [] }) => withdrawals.length > 0);
         return done({ settled, journals: left.map(shownJournal) });
       }),
   }),

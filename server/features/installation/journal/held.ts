@@ -82,16 +82,8 @@ export class HeldJournals {
 
   compare(node: Core): Promise<void> {
     return this.#forEach(this.#journals, async (journal) => {
-      if (await this.#withdrawsMore(node, journal)) return;
-      const { entries, written } = journal;
-      if (entries.length > 0) {
-        // They are dormant. If the data has all of the journal's writes, they are of this history.
-        if (written.size === 0 || !(await this.#holder.hasWrites(written))) return;
-        if (entries.some(({ kind }) => kind === SOME_OPERATOR.kind))
-          valueIn(await node.command({ kind: 'apply-entries', entries: [SOME_OPERATOR] }));
-        await this.#holder.adopt(entries);
-      }
-      await this.#release(journal, 'in force');
+      await this.#update(node, journal);
+      await this.#releaseIfSettled(node, journal);
     });
   }
 
@@ -105,10 +97,10 @@ export class HeldJournals {
           ...valueIn(await node.command({ kind: 'apply-entries', entries })).withdrawals,
         );
       }
-      const staysHeld = await this.#withdrawsMore(node, journal);
+      await this.#update(node, journal);
       const refused = new Set(journal.withdrawals!.map(({ entry }) => entry));
       await this.#holder.adopt(before.filter((entry) => !refused.has(keyText(entry))));
-      if (!staysHeld) await this.#release(journal, 'in force');
+      await this.#releaseIfSettled(node, journal);
     });
     return applied;
   }
@@ -118,7 +110,7 @@ export class HeldJournals {
   }
 
   /** Brings the journal's `entries` and `withdrawals` up to date. */
-  async #withdrawsMore(node: Core, journal: HeldJournal): Promise<boolean> {
+  async #update(node: Core, journal: HeldJournal): Promise<void> {
     const withdrawals: Withdrawal[] = [];
     const open: Draft[] = [];
     for (const entries of pagesOf(journal.entries)) {
@@ -131,7 +123,19 @@ export class HeldJournals {
     journal.entries = open;
     journal.withdrawals = withdrawals;
     if (hasChanged) this.onChange();
-    return withdrawals.length > 0;
+  }
+
+  async #releaseIfSettled(node: Core, journal: HeldJournal): Promise<void> {
+    const { entries, written, withdrawals } = journal;
+    if (withdrawals!.length > 0) return;
+    if (entries.length > 0) {
+      // They are dormant. If the data has all of the journal's writes, they are of this history.
+      if (written.size === 0 || !(await this.#holder.hasWrites(written))) return;
+      if (entries.some(({ kind }) => kind === SOME_OPERATOR.kind))
+        valueIn(await node.command({ kind: 'apply-entries', entries: [SOME_OPERATOR] }));
+      await this.#holder.adopt(entries);
+    }
+    await this.#release(journal, 'in force');
   }
 
   async #release(journal: HeldJournal, outcome: Outcome): Promise<void> {

@@ -40,7 +40,7 @@ import {
   vectorIn,
 } from './loss.ts';
 import { acceptLostRows, withLostRows } from './lost-rows.ts';
-import { recover, recoverWithoutJournal } from './recovery.ts';
+import { recover, recoverWithoutJournal, takeNewOrigin } from './recovery.ts';
 import { RowCheck } from './row-check.ts';
 
 declare module '../../../api/route.ts' {
@@ -260,6 +260,7 @@ export class Journal implements Fallible {
       await this.rows.repair(store, journals.replay);
     const history = isCurrent ? undefined : await readHistory(config, store, warn, journals);
     const replayed = history && (await recover(store, history, wasInUse, this.#log));
+    if (journals.isMissing && !replayed) await takeNewOrigin(store);
     if (journals.error !== undefined) throw new Error(journals.error);
     return isCurrent ? { kind: 'current', journals } : { kind: 'replayed', journals, ...replayed };
   }

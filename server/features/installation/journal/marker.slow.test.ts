@@ -110,13 +110,13 @@ test('a node that joins with an empty database holds what a marker reports', asy
   rmSync(journalFileOf(node));
   rmSync(node.databaseFile);
   node.setGossip({ peers: ['http://127.0.0.1:1'], interval_secs: 1 });
-  for (let starts = 0; starts < 2; starts++) {
-    await node.start();
-    assert.equal(await crl(), {});
-    assert.match(await akamu('status --json'), 'journal-held');
-    await node.stop();
-  }
+  await node.start(`${node.adminUrl}/healthz`);
+  await node.until('miss its peer', () => node.log().includes('no KEM key for peer'));
+  assert.match(await akamu('node stop-waiting --yes'), /warning: this node holds .*revocation/);
+  await node.until('serve', async () => (await akamu('status --json')).includes('journal-held'));
+  await node.stop();
   await node.start();
+  assert.equal(await crl(), {});
   await akamu('journal held --apply --yes');
   assert.not.equal(await crl(), {});
   await node.stop();

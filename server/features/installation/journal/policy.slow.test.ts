@@ -147,11 +147,9 @@ test(
 
 test(
   'a held operator ends access without credentials, but not for commands on the host',
-  onSite(async (site, client) => {
+  onSite(async (site) => {
     const spare = await site.rehearse(async (copy) => {
       await site.run(copy, 'operator create jane --role administrator');
-      // A journal that withdraws nothing may be released without asking.
-      await client.post(copy, client.kid, { status: 'deactivated' });
     });
     await spare.health.refresh();
     assert.match(await site.identify(spare), '"code":"unauthenticated"');

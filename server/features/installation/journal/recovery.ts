@@ -51,6 +51,11 @@ export async function recoverWithoutJournal(store: StampedStore): Promise<void> 
   await replayAll(store, new Map([[keyText(SOME_OPERATOR), SOME_OPERATOR]]), () => {});
 }
 
+/** A database without its journal may be a copy, whose writes must not pass for the original's. */
+export async function takeNewOrigin(store: StampedStore): Promise<void> {
+  await replayAll(store, new Map(), () => {});
+}
+
 async function replayAll(
   store: StampedStore,
   entries: JournalEntries,

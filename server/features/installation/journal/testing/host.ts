@@ -49,7 +49,7 @@ export async function post(member: Member, path: string, body: object = {}): Pro
   const text = JSON.stringify(body);
   const headers = { ...member.asHost('POST', path, text), 'Content-Type': 'application/json' };
   const response = await fetch(member.url + path, { method: 'POST', headers, body: text });
-  assert.is(response.status, 200, await response.text());
+  assert.is(response.status, 200, await response.clone().text());
   return response;
 }
 
