@@ -13,4 +13,6 @@ export interface Failure {
 export interface Fallible {
   /** Empty while the component works. */
   readonly failures: readonly Failure[];
+  /** Looks for a failure that an idle component would not notice. It takes at most seconds. */
+  probe?(): Promise<void>;
 }

@@ -19,7 +19,10 @@ export const TASK_CHECK: Check = check({
       doc: 'Background work fails, such as renewing a TLS certificate or writing the journal. Fix the error shown.',
     },
   },
-  run: ({ components, self }) => failureFindings('task-failing', components, self.name),
+  run: async ({ components, self }) => {
+    await Promise.all(components.map((each) => each.probe?.()));
+    return failureFindings('task-failing', components, self.name);
+  },
 });
 
 export function failureFindings<Code extends string>(

@@ -16,6 +16,7 @@ import {
 import { errorMessage } from '../../../core/lib/errors.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
+import { isolate } from '../../../io/files/volume.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { Config } from '../../config/config.ts';
@@ -40,8 +41,11 @@ const CA_KINDS = [CA_FILE, CA_ISSUER, CA_CHAIN, CA_REVOCATION].map(({ name }) =>
 export function journalLocation(config: Config): Location | undefined {
   if (parseDatabaseUrl(config.database.url)?.kind === 'memory') return undefined;
   const standard = resolve(secretDirectory(config));
+  const directory = resolve(config.server.journalDir ?? standard);
+  // The standard one also holds the cluster secret, so the node cannot do without it anyway.
+  if (directory !== standard) isolate(directory);
   return {
-    directories: [resolve(config.server.journalDir ?? standard), standard],
+    directories: [directory, standard],
     owner: {
       host: hostname(),
       config: resolve(config.sourceFile),

@@ -31,7 +31,7 @@ export function accessErrors(
   return [...errors.values()];
 }
 
-function accessError(
+export function accessError(
   file: string,
   mode: Access['mode'],
   service: InstalledService | undefined,

@@ -9,6 +9,7 @@ import { type Backup, fileType, peekBackup } from '../../../io/store/sql/sqlite-
 import type { Config } from '../../config/config.ts';
 import { fileSettings } from '../../config/file-settings.ts';
 import { databaseLocation } from '../../node/store.ts';
+import { isJournalSetting } from '../ca/settings/cas.ts';
 import { caKeyIdsIn } from './backup-keys.ts';
 import { hasLostData, type Loss } from './journal/loss.ts';
 
@@ -76,7 +77,9 @@ function nodePaths(config: Config): readonly string[] {
   const database = realPath(databaseLocation(config.database));
   return [
     ...['', '-wal', '-shm', '-journal', '.lock'].map((suffix) => database + suffix),
-    ...fileSettings(config).map(({ file }) => realPath(file)),
+    ...fileSettings(config).flatMap(({ path, file }) =>
+      isJournalSetting(path) ? [] : realPath(file),
+    ),
   ];
 }
 

@@ -50,9 +50,9 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
   } else if (printsToTerminal(context)) {
     warn(context, 'without --ca-files, this backup has neither the CA keys nor the config file');
   }
-  const lossIn = await prepareLossCheck(config, (message) => warn(context, message));
   // These wait until the line of progress is gone.
   const warnings: string[] = [];
+  const lossIn = await prepareLossCheck(config, (message) => warnings.push(message));
   const check = async (backup: Backup): Promise<void> => {
     if (sealed !== undefined) await requireKeys(backup, config);
     const loss = await withLostRows(await lossIn(backup), backup);

@@ -128,6 +128,23 @@ test("the unit's sandbox applies, as its drop-ins change it", async () => {
   );
 });
 
+test('a journal that is missing or read-only is a warning, and so is a unit that needs it', async () => {
+  await start();
+  const directory = `${root}/mnt/journal`;
+  const withUnit = (dropIn: string) =>
+    checkService(`[server]\njournal_dir = "${directory}"`, { dropIn });
+  assert.match(await withUnit(''), /^0 .*warning: there is no journal in \/mnt\/journal/);
+  put({ [`${directory}/journal-0123456789ab.log`]: '' });
+  assert.match(await withUnit(''), /^0 .*warning: .*read-only/);
+  const optional = `ReadWritePaths=-${root}/mnt`;
+  assert.match(await withUnit(optional), PASSED);
+  for (const setting of ['ReadWritePaths', 'RequiresMountsFor'])
+    assert.match(
+      await withUnit(`${optional}\n${setting}=${directory}`),
+      /^0 .*systemd will not start/,
+    );
+});
+
 test('a password may come from a credential, if the service has one', async () => {
   const settings = '[ca]\nrequire_encrypted_key = true';
   assert.match(await checkService(settings), /^1 .*needs a password/);

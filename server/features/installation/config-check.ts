@@ -64,6 +64,8 @@ export async function checkOn(
   const { checkNamedFiles } = await import('./named-files.ts');
   await checkNamedFiles(loaded, report, Date.now());
   if (report.errors.length > 0) return refuse(locate(report.errors), context, asJson);
+  const { journalWarnings } = await import('./journal/volume-check.ts');
+  report.warnings.push(...(await journalWarnings(config, service)));
   const { suggestRetention } = await import('../retention/suggestion.ts');
   const suggestions = await suggestRetention(loaded);
   const warnings = [...collectWarnings(loaded), ...locate(report.warnings), ...suggestions];

@@ -21,7 +21,7 @@ import {
   portableSecretFile,
 } from '../ca/authority/files/cluster-secret-file.ts';
 import { pendingExportsFile } from '../ca/key-export.ts';
-import { clusterSecretFile } from '../ca/settings/cas.ts';
+import { clusterSecretFile, isJournalSetting } from '../ca/settings/cas.ts';
 import { logKeyFile } from '../issuance-log/settings.ts';
 import { type SavedPermissions, savePermissions } from './saved-permissions.ts';
 import { isCredential, type System, servicePaths } from './systemd/system.ts';
@@ -96,7 +96,7 @@ export function sealFiles(
     isService: file !== undefined && resolve(file) === service.config && existsSync(service.unit),
     permissions: savePermissions(system, [
       ...allFiles(config).map(({ path }) => path),
-      ...fileSettings(config).map((setting) => setting.file),
+      ...fileSettings(config).flatMap((each) => (isJournalSetting(each.path) ? [] : each.file)),
       ...(file === undefined ? [] : [file]),
     ]),
   };

@@ -1,5 +1,6 @@
 // Lists the files that a server must read or write, and the directories that it creates files in.
-// Invariant: a file that the server does not use, such as an offline root key, is not listed.
+// Invariant: a file that the server does not use, such as an offline root key, is not listed. Nor is
+// the journal, without which it still starts.
 
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -10,9 +11,7 @@ import { SYSTEM_ROOTS } from '../../../io/store/database-url.ts';
 import type { Config } from '../../config/config.ts';
 import { type FileSetting, fileSettings, isDirectorySetting } from '../../config/file-settings.ts';
 import type { Path } from '../../config/locate.ts';
-import { ownFile } from '../../node/journal/sources.ts';
-import { journalLocation } from '../ca/journal.ts';
-import { clusterSecretFile, isNextKeySetting } from '../ca/settings/cas.ts';
+import { clusterSecretFile, isJournalSetting, isNextKeySetting } from '../ca/settings/cas.ts';
 import { logKeyFile } from '../issuance-log/settings.ts';
 import { votesFile } from '../issuance-log/vote-file.ts';
 
@@ -28,7 +27,6 @@ export function requiredAccess(config: Config): readonly Access[] {
   return [
     ...fileSettings(config).flatMap((setting) => settingAccess(config, setting)),
     ...ifPresent(['server', 'cluster_secret_file'], clusterSecretFile(config), 'read'),
-    ...journalAccess(config),
     ...logAccess(config),
     ...tokenAccess(config),
     ...databaseTlsAccess(config),
@@ -57,6 +55,7 @@ function settingAccess(config: Config, { path, file, use }: FileSetting): readon
   const create: Access = { path, file: dirname(file), mode: 'create' };
   if ((section === 'tls' || section === 'mtc') && !config[section].enabled) return [];
   if (use === 'input') return isNextKeySetting(path) ? ifPresent(path, file, 'read') : [read];
+  if (isJournalSetting(path)) return [];
   if (isDirectorySetting(path)) return [{ ...create, file }];
   if (use === 'output')
     return [{ path, file: isMissing(file) ? dirname(file) : file, mode: 'write' }];
@@ -69,11 +68,6 @@ function settingAccess(config: Config, { path, file, use }: FileSetting): readon
   if (!isFirstStart && (key === 'root_key_file' || section === 'admin')) return [];
   if (!isMissing(file)) return [read];
   return isFirstStart || section !== 'ca' ? [create] : [];
-}
-
-function journalAccess(config: Config): readonly Access[] {
-  const location = journalLocation(config);
-  return ifPresent(['server', 'journal_dir'], location && ownFile(location), 'read');
 }
 
 function logAccess(config: Config): readonly Access[] {

@@ -197,6 +197,20 @@ test('files with absolute paths stay, if the service can use them', async () => 
   assert.ok(calls.includes('chown akamu:akamu /var/log/akamu'));
 });
 
+test("the unit waits for the journal's volume at boot, but neither requires nor names it", async () => {
+  put({ 'akamu.toml': `${listeners}[server]\njournal_dir = "${root}/mnt/my-disk/akamu"\n` });
+  assert.match(await install({ failing: /test -w \/mnt/ }), 'write to /mnt/my-disk/akamu\n');
+  await install();
+  assert.equal(unit().match(/^(?:ReadWritePaths|Requires).*/gm), ['ReadWritePaths=-/mnt']);
+  assert.match(unit(), /^After=.*-mnt-my\\x2ddisk\.mount /m);
+});
+
+test('a journal among other files makes only its own directory writable', async () => {
+  put({ 'akamu.toml': `${listeners}[server]\njournal_dir = "${root}/var/journal"\n` });
+  await install();
+  assert.equal(unit().match(/^ReadWritePaths=.*/gm), ['ReadWritePaths=-/var/journal']);
+});
+
 test('another installation is never overwritten', async () => {
   for (const [path, message, force] of [
     ['etc/akamu/akamu.toml', 'already exists, and akamu.toml would replace it', true],

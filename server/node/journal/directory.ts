@@ -1,8 +1,8 @@
 // The files next to a node's journal: the journals that it has merged, and those that say that one
 // was missing, damaged or another CA's.
 
-import { readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { volumeOf } from '../../../io/files/volume.ts';
 import { type AsideReason, asideReason, movedPath, stemOf } from './file.ts';
 import { type Location, ownFile, type Source, type Sources } from './sources.ts';
 
@@ -12,7 +12,7 @@ export interface AsideFile {
 }
 
 export async function asideFilesOf(journal: string): Promise<readonly AsideFile[]> {
-  return (await readdir(dirname(journal))).flatMap((name) => {
+  return (await volumeOf(journal).readdir(dirname(journal))).flatMap((name) => {
     const file = join(dirname(journal), name);
     const reason = asideReason(journal, file);
     return reason === undefined ? [] : { file, reason };
@@ -36,8 +36,8 @@ export async function tidyDirectory(location: Location, sources: Sources): Promi
     const isRenamed = file !== own && owner?.database === location.owner.database;
     if (!isRenamed || dirname(file) !== dirname(own)) continue;
     for (const aside of await asideFilesOf(file)) {
-      await rename(aside.file, stemOf(own) + aside.file.slice(stemOf(file).length));
+      await volumeOf(own).rename(aside.file, stemOf(own) + aside.file.slice(stemOf(file).length));
     }
   }
-  for (const source of sources.obsolete) await rm(finalPath(source), { force: true });
+  for (const source of sources.obsolete) await volumeOf(source.file).remove(finalPath(source));
 }

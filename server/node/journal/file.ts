@@ -2,20 +2,20 @@
 // Invariant: writes take effect in order, and are durable once they resolve. The file is replaced
 // atomically, and whatever a replacement would lose is first kept under another name.
 
-import { constants, existsSync } from 'node:fs';
-import {
-  copyFile,
-  type FileHandle,
-  mkdir,
-  open,
-  rename,
-  rm,
-  stat,
-  writeFile,
-} from 'node:fs/promises';
+import { constants } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Draft } from '../../../core/crdt/record.ts';
 import { pendingPath } from '../../../io/files/durable-files.ts';
+import {
+  applyCall,
+  callsThrough,
+  chunksOf,
+  type FileCalls,
+  sizeOf,
+  withFile,
+  writeDurably,
+} from '../../../io/files/file-calls.ts';
+import { volumeOf } from '../../../io/files/volume.ts';
 import { entryLine } from './lines.ts';
 
 const ASIDE_REASONS = ['damaged', 'foreign', 'missing'] as const;
@@ -27,12 +27,13 @@ const LINES_AT_ONCE = 2000;
 
 export class JournalFile {
   readonly path: string;
-  /** Undefined until this process knows what the file holds, and after a failed write. */
+  /** Undefined until this process knows what the file holds. */
   #bytes: number | undefined;
   #compactBytes = 0;
   /** What has been appended since a replacement began. */
   #appended: string[] | undefined;
   #last: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
 
   constructor(path: string) {
     this.path = path;
@@ -40,6 +41,11 @@ export class JournalFile {
 
   get isBloated(): boolean {
     return (this.#bytes ?? 0) > 2 * this.#compactBytes + SLACK_BYTES;
+  }
+
+  /** Whether this process has written or continued the file. */
+  get wasInUse(): boolean {
+    return this.#bytes !== undefined;
   }
 
   /** Continues a file that has been verified. */
@@ -51,21 +57,19 @@ export class JournalFile {
   /** Rejects unless the file is as this process has left it. */
   verify(): Promise<void> {
     return this.#inTurn(async () => {
-      this.#requireSize((await stat(this.path)).size);
+      this.#requireSize((await this.#volume().stat(this.path)).size);
     });
   }
 
   append(text: string): Promise<void> {
     return this.#inTurn(async () => {
       this.#appended?.push(text);
-      const handle = await open(this.path, constants.O_WRONLY | constants.O_APPEND);
-      try {
-        const bytes = this.#requireSize((await handle.stat()).size);
-        await appendWhole(handle, text, bytes);
+      const volume = this.#volume();
+      await withFile(volume, this.path, constants.O_WRONLY | constants.O_APPEND, async (fd) => {
+        const bytes = this.#requireSize((await volume.stat(fd)).size);
+        await appendWhole(volume, fd, text, bytes);
         this.#bytes = bytes + Buffer.byteLength(text);
-      } finally {
-        await handle.close();
-      }
+      });
     });
   }
 
@@ -74,50 +78,74 @@ export class JournalFile {
    * gets the size of the file before those appends, if there is one. Call it once at a time.
    */
   async replace(
-    header: string,
+    header: () => string,
     read: (bytes: number | undefined) => Promise<Iterable<Draft>>,
     trailer: () => string,
   ): Promise<void> {
     const appended: string[] = [];
-    await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
-    const handle = await open(pendingPath(this.path), 'w', 0o600);
+    const volume = this.#volume();
+    const pending = pendingPath(this.path);
+    await volume.mkdir(dirname(this.path));
+    const fd = await volume.open(pending, 'w');
     try {
-      const bytes = await this.#inTurn(async () => {
+      const bytes = await this.#inTurn(() => {
         this.#appended = appended;
-        return existsSync(this.path) ? (await stat(this.path)).size : undefined;
+        return sizeOf(volume, this.path);
       });
-      await writeLines(handle, header, await read(bytes));
+      const entries = await read(bytes);
+      await writeLines(volume, fd, header(), entries);
       await this.#inTurn(async () => {
-        await handle.appendFile(appended.join('') + trailer());
-        await handle.sync();
-        await rename(pendingPath(this.path), this.path);
-        this.#bytes = this.#compactBytes = (await handle.stat()).size;
-        await syncPath(dirname(this.path));
+        await writeDurably(volume, fd, appended.join('') + trailer());
+        await volume.rename(pending, this.path);
+        this.#bytes = this.#compactBytes = (await volume.stat(fd)).size;
+        await this.#syncDirectory(volume);
       });
     } finally {
       this.#appended = undefined;
-      await handle.close();
+      await volume.close(fd);
       // On a full disk, it would hold the space that the database needs.
-      await rm(pendingPath(this.path), { force: true });
+      await volume.remove(pending);
     }
   }
 
   /** Keeps a copy of this file or another, which `asideReason` recognizes. A retry makes no second. */
   async setAside(reason: AsideReason, file: string = this.path): Promise<void> {
-    const copy = `${stemOf(this.path)}.${Math.floor((await stat(file)).mtimeMs)}.${reason}`;
-    await copyFile(file, copy);
-    await syncPath(copy);
+    const volume = this.#volume();
+    if ((await sizeOf(volume, file)) === undefined) return;
+    const copy = `${stemOf(this.path)}.${Math.floor((await volume.stat(file)).mtimeMs)}.${reason}`;
+    await withFile(volume, copy, 'w', async (fd) => {
+      for await (const chunk of chunksOf(volume, file)) await writeDurably(volume, fd, chunk);
+    });
   }
 
   /** Makes way for another journal than the one with this ID, which the file holds. */
   async moveAway(id: string): Promise<void> {
-    await rename(this.path, movedPath(this.path, id));
-    await syncPath(dirname(this.path));
+    const volume = this.#volume();
+    await volume.rename(this.path, movedPath(this.path, id));
+    await this.#syncDirectory(volume);
   }
 
   /** Leaves an empty file in place of a copy, to say that there was no journal to keep. */
   async noteMissing(): Promise<void> {
-    await writeFile(`${stemOf(this.path)}.missing`, '', { mode: 0o600 });
+    const volume = this.#volume();
+    await volume.close(await volume.open(`${stemOf(this.path)}.missing`, 'w'));
+  }
+
+  /** Work that is still running fails at its next step, because another writer may take over. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  #volume(): FileCalls {
+    const volume = volumeOf(this.path);
+    return callsThrough(async (call) => {
+      if (this.#isClosed && call[0] !== 'close') throw new Error('the journal is closed');
+      return await applyCall(volume, call);
+    });
+  }
+
+  #syncDirectory(volume: FileCalls): Promise<void> {
+    return withFile(volume, dirname(this.path), 'r', volume.sync);
   }
 
   #requireSize(bytes: number): number {
@@ -152,34 +180,30 @@ export function stemOf(journal: string): string {
 }
 
 /** A full disk must not leave half a line. */
-async function appendWhole(handle: FileHandle, text: string, bytes: number): Promise<void> {
+async function appendWhole(
+  volume: FileCalls,
+  fd: number,
+  text: string,
+  bytes: number,
+): Promise<void> {
   try {
-    await handle.appendFile(text);
-    await handle.datasync();
+    await writeDurably(volume, fd, text);
   } catch (error) {
-    await handle.truncate(bytes).catch(() => {});
+    await volume.truncate(fd, bytes).catch(() => {});
     throw error;
   }
 }
 
 async function writeLines(
-  handle: FileHandle,
+  volume: FileCalls,
+  fd: number,
   header: string,
   entries: Iterable<Draft>,
 ): Promise<void> {
   const lines = [header];
   for (const entry of entries) {
     if (lines.push(entryLine(entry)) >= LINES_AT_ONCE)
-      await handle.appendFile(lines.splice(0).join(''));
+      await writeDurably(volume, fd, lines.splice(0).join(''));
   }
-  await handle.appendFile(lines.join(''));
-}
-
-async function syncPath(path: string): Promise<void> {
-  const handle = await open(path);
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await writeDurably(volume, fd, lines.join(''));
 }

@@ -1,13 +1,13 @@
 // Reads a journal file, a chunk at a time.
 // Invariant: a damaged line is counted and skipped. Only a file that cannot be read is an error.
 
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
 import type { Draft } from '../../../core/crdt/record.ts';
 import type { Schema } from '../../../core/crdt/schema.ts';
 import { vectorFromJson } from '../../../core/crdt/version-vector.ts';
 import { addEntry, type JournalEntries } from '../../../core/runtime/journal.ts';
 import { NO_ANCESTRY } from '../../../core/runtime/journal-ancestry.ts';
+import { chunksOf } from '../../../io/files/file-calls.ts';
+import { volumeOf } from '../../../io/files/volume.ts';
 import {
   HEADER,
   type Header,
@@ -109,12 +109,9 @@ function takeEntry(
 
 /** The lines of each chunk. A last line without its line break is torn, and is yielded as empty. */
 async function* linesOf(file: string, maxBytes = Infinity): AsyncGenerator<readonly Buffer[]> {
-  // A pipe or a device would never end.
-  if (!(await stat(file)).isFile()) throw new Error('it is not a regular file');
   let rest: Buffer = Buffer.alloc(0);
-  const range = Number.isFinite(maxBytes) ? { end: Math.max(0, maxBytes - 1) } : {};
-  for await (const chunk of createReadStream(file, { highWaterMark: 1 << 18, ...range })) {
-    const bytes = rest.length > MAX_LINE_BYTES ? (chunk as Buffer) : Buffer.concat([rest, chunk]);
+  for await (const chunk of chunksOf(volumeOf(file), file, maxBytes)) {
+    const bytes = rest.length > MAX_LINE_BYTES ? chunk : Buffer.concat([rest, chunk]);
     const lines: Buffer[] = [];
     let start = 0;
     for (let end = bytes.indexOf(NEWLINE); end !== -1; end = bytes.indexOf(NEWLINE, start)) {

@@ -4,7 +4,6 @@
 // Invariant: nothing here changes a file.
 
 import { hash } from 'node:crypto';
-import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Schema } from '../../../core/crdt/schema.ts';
 import {
@@ -22,6 +21,7 @@ import {
   NO_ANCESTRY,
   type StartingNode,
 } from '../../../core/runtime/journal-ancestry.ts';
+import { VolumeError, volumeOf } from '../../../io/files/volume.ts';
 import { isMoved } from './file.ts';
 import { type Header, isOfSameCa, type Stamp } from './lines.ts';
 import { emptySummary, readHeader, readJournal, type Summary } from './reader.ts';
@@ -58,6 +58,8 @@ export interface Scan {
 export interface Source extends Candidate, ScannedFile {}
 
 export interface Sources extends Choice<Source> {
+  /** The IDs of all the journals that there were to choose from. */
+  readonly seen: readonly string[];
   /** Set if a file that cannot be read may be one that the database needs. */
   readonly error: string | undefined;
 }
@@ -95,6 +97,7 @@ export async function scanJournals(location: Location, caKeyIds: readonly string
         if (header && !isOfSameCa(header.caKeyIds, caKeyIds)) continue;
         files.push({ file, header, summary: await readJournal(file) });
       } catch (error) {
+        if (error instanceof VolumeError) throw error;
         const reason = `${file}: ${errorMessage(error)}`;
         if (file === ownFile(location)) throw new Error(reason);
         errors.push(reason);
@@ -120,7 +123,11 @@ export function chooseSources({ location, files, errors }: Scan, lineage: Lineag
   const choice = chooseJournals(location, lineage, candidates);
   const held = choice.replay.flatMap((each) => each.held);
   const mayNeedMore = choice.isBehind || held.some((id) => !choice.ancestry.held.includes(id));
-  return { ...choice, error: mayNeedMore ? errors[0] : undefined };
+  return {
+    ...choice,
+    seen: candidates.map(({ journal }) => journal),
+    error: mayNeedMore ? errors[0] : undefined,
+  };
 }
 
 /** Joins the sources. With `kinds`, it keeps only entries of those. */
@@ -151,9 +158,11 @@ export function expectedBy(sources: readonly Source[], ...others: readonly Expec
   };
 }
 
-async function journalFilesIn(directory: string): Promise<readonly string[]> {
+export async function journalFilesIn(directory: string): Promise<readonly string[]> {
   try {
-    const names = (await readdir(directory)).filter((name) => JOURNAL_FILE_NAME.test(name));
+    const names = (await volumeOf(directory).readdir(directory)).filter((name) =>
+      JOURNAL_FILE_NAME.test(name),
+    );
     return names.sort().map((name) => join(directory, name));
   } catch (error) {
     if (errorCode(error) === 'ENOENT') return [];

@@ -3,7 +3,7 @@
 // Invariant: nothing here fails a commit. What cannot be written stays in memory, and is a failure
 // until it is in the file.
 
-import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Dot, type Draft, keyText } from '../../../core/crdt/record.ts';
 import type { Schema } from '../../../core/crdt/schema.ts';
@@ -17,10 +17,12 @@ import {
   isObsolete,
   type JournalEntries,
 } from '../../../core/runtime/journal.ts';
+import type { Failure } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
 import { type Store, StoreError } from '../../../io/store/store.ts';
 import { within } from '../../../io/timeout.ts';
 import { scanRecords } from '../scan-records.ts';
+import { appeared, missing, unwritable } from './failures.ts';
 import { JournalFile } from './file.ts';
 import { entryLine, type Header, headerLine, isOfSameCa, type Stamp, stampLine } from './lines.ts';
 import { readHeader, readJournal, type Summary } from './reader.ts';
@@ -34,14 +36,19 @@ export interface WriterOptions {
   readonly log: Log;
   /** A time that has passed by a trusted clock; 0 if there is none. */
   readonly trustedMs: () => number;
+  /** The IDs of the journals that the boot saw. Any other is on a volume that was mounted later. */
+  readonly seen?: readonly string[];
+  /** The database had been used with a journal, which the boot did not find. */
+  readonly isMissing?: boolean;
+  /** If the file vanishes, its volume may have been unmounted. */
+  readonly hasOwnVolume?: boolean;
 }
-
-export const WRITE_ACTION = 'write its journal, so a restore could undo revocations';
-export const WRITE_FIX =
-  'make its directory writable, or set [server] journal_dir to one that is and restart the node';
 
 /** Less than a commit may take, so that a hung disk does not take the node out of service. */
 const APPEND_MS = 5_000;
+/** `akamu status` waits 5 s for a check. A longer repair goes on in the background. */
+const VERIFY_MS = 4_000;
+const REPAIR_MS = 4_500;
 const RETRY_MS = 5_000;
 /** The scan pauses this often, so that requests go first. */
 const SCAN = { records: 1000, pauseMs: 20 };
@@ -54,6 +61,11 @@ export class JournalWriter implements Recorder {
   #written: Map<string, number>;
   /** What the file has yet to get. */
   #pending: JournalEntries;
+  /** What a running rewrite has taken from `#pending`. */
+  #rewriting: JournalEntries | undefined;
+  /** Set until a file says so. */
+  #isMissing: boolean;
+  #hasAppeared = false;
   /** Set until the file has been written from these, whose entries are then all in `#pending`. */
   #replaces: Pick<Contents, 'damaged'> | undefined;
   readonly #unstamped = new Map<string, number>();
@@ -62,6 +74,7 @@ export class JournalWriter implements Recorder {
   #lastRewrite: Promise<void> = Promise.resolve();
   /** Those that are running or waiting. */
   #rewrites = 0;
+  #verifying: Promise<unknown> | undefined;
   #scans = 0;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -74,6 +87,7 @@ export class JournalWriter implements Recorder {
     this.#written = new Map(written);
     this.#pending = contents?.entries ?? new Map();
     this.#replaces = contents;
+    this.#isMissing = options.isMissing === true;
   }
 
   get header(): Header {
@@ -83,6 +97,13 @@ export class JournalWriter implements Recorder {
   /** Why the file cannot be written, if it cannot. */
   get error(): string | undefined {
     return this.#error;
+  }
+
+  get failures(): readonly Failure[] {
+    const { path } = this.#options;
+    const late = this.#hasAppeared ? [appeared(dirname(path))] : [];
+    if (this.#error === undefined) return late;
+    return [...(this.#isMissing ? [missing(path)] : late), unwritable(this.#error)];
   }
 
   /** What the next boot must know, in case the file does not have it. */
@@ -136,26 +157,38 @@ export class JournalWriter implements Recorder {
 
   /** Notices a file that has been deleted or changed while nothing was written, and repairs it. */
   async verify(): Promise<void> {
-    if (this.#error !== undefined) return;
-    const verified = this.#file.verify().catch((error: unknown) => {
-      this.#fail(errorMessage(error));
-      return this.rebuild();
+    this.#verifying ??= within(REPAIR_MS, this.#verifyAndRepair()).finally(() => {
+      this.#verifying = undefined;
     });
-    await within(APPEND_MS, verified);
+    await this.#verifying;
   }
 
-  /** Says in a file that the database had been used with a journal, which was not found. */
-  async noteMissing(): Promise<void> {
-    if (this.#error === undefined)
-      await this.#file.noteMissing().catch((error) => this.#fail(errorMessage(error)));
-  }
-
-  /** Tries once more to write a file that has failed. */
+  /** Tries once more to write a file that has failed. Afterwards, nothing changes the file. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
+    // The operator may just have mounted the volume, which hides the file.
+    if (this.#options.isMissing) await this.verify();
     await within(APPEND_MS, this.#error === undefined ? this.#lastRewrite : this.rebuild());
     this.#isClosed = true;
+    this.#file.close();
+    if (this.#rewriting) this.#putBack(this.#rewriting);
     clearTimeout(this.#timer);
+  }
+
+  async #verifyAndRepair(): Promise<void> {
+    if (this.#isClosed || this.#error !== undefined || !this.#file.wasInUse) return;
+    const error = await this.#errorOf(this.#file.verify(), VERIFY_MS);
+    if (error === undefined) return;
+    this.#fail(error);
+    await this.rebuild();
+  }
+
+  async #errorOf(work: Promise<void>, timeoutMs: number): Promise<string | undefined> {
+    const error = await within(
+      timeoutMs,
+      work.then(() => '', errorMessage),
+    );
+    return error === '' ? undefined : (error ?? `${dirname(this.#options.path)} is not responding`);
   }
 
   async #flush(): Promise<void> {
@@ -164,9 +197,8 @@ export class JournalWriter implements Recorder {
     const text = [...entries.values()].map(entryLine).join('');
     const stamp = stampLine(this.#stamp!, this.unstamped, this.#isComplete);
     this.#unstamped.clear();
-    const appended = this.#file.append(text + stamp).then(() => '', errorMessage);
-    const error = (await within(APPEND_MS, appended)) ?? 'its disk is not responding';
-    if (error === '') return;
+    const error = await this.#errorOf(this.#file.append(text + stamp), APPEND_MS);
+    if (error === undefined) return;
     this.#putBack(entries);
     this.#fail(error);
   }
@@ -183,10 +215,10 @@ export class JournalWriter implements Recorder {
   }
 
   async #replaceFile(): Promise<void> {
-    const entries = this.#takePending();
+    const entries = (this.#rewriting = this.#takePending());
     try {
       await this.#file.replace(
-        headerLine(this.#header),
+        () => headerLine(this.#header),
         (bytes) => this.#entriesToKeep(entries, bytes),
         () =>
           stampLine(
@@ -198,6 +230,8 @@ export class JournalWriter implements Recorder {
     } catch (error) {
       this.#putBack(entries);
       return this.#fail(errorMessage(error));
+    } finally {
+      this.#rewriting = undefined;
     }
     if (this.#error !== undefined) this.#options.log.info('node', 'the journal is written again');
     this.#error = undefined;
@@ -213,9 +247,12 @@ export class JournalWriter implements Recorder {
   ): Promise<readonly Draft[]> {
     const { schema, trustedMs } = this.#options;
     for (const file of this.#replaces?.damaged ?? []) {
-      if (existsSync(file)) await this.#file.setAside('damaged', file);
+      await this.#file.setAside('damaged', file);
     }
     if (bytes !== undefined) await this.#salvage(entries, bytes);
+    else if (this.#options.hasOwnVolume && this.#file.wasInUse) this.#isMissing = true;
+    if (this.#isMissing) await this.#file.noteMissing();
+    this.#isMissing = false;
     const nowMs = trustedMs();
     return [...entries.values()].filter((entry) => !isObsolete(schema, entry, nowMs));
   }
@@ -230,6 +267,7 @@ export class JournalWriter implements Recorder {
     const id = header?.id ?? (await readJournal(path)).stamp?.journal ?? this.#header.id;
     if (id !== this.#header.id) {
       this.#requireScan();
+      if (this.#options.seen?.includes(id) === false) this.#holdLateJournal(id);
       return this.#file.moveAway(id);
     }
     if (this.#replaces !== undefined) return;
@@ -237,6 +275,13 @@ export class JournalWriter implements Recorder {
     if (header !== undefined && damagedLines === 0) return;
     await this.#file.setAside('damaged');
     this.#requireScan();
+  }
+
+  /** Only a boot can replay it. Holding it makes sure that the next one does not ignore it. */
+  #holdLateJournal(id: string): void {
+    this.#header = { ...this.#header, held: [...new Set([...this.#header.held, id])] };
+    this.#hasAppeared = true;
+    if (this.#header.missing.includes(id)) this.#isMissing = false;
   }
 
   /** Adds the withdrawals in the database that are not among `known`. A later scan takes over. */
@@ -288,8 +333,9 @@ export class JournalWriter implements Recorder {
 
   #fail(reason: string): void {
     const { log, path } = this.#options;
-    if (this.#error === undefined) {
-      log.warn('node', `cannot ${WRITE_ACTION}`, { file: path, reason, fix: WRITE_FIX });
+    if (this.#error === undefined && !this.#isClosed) {
+      const { action, ...fields } = unwritable(reason);
+      log.warn('node', `cannot ${action}`, { file: path, ...fields });
     }
     this.#error = reason;
     clearTimeout(this.#timer);

@@ -384,3 +384,8 @@ function reloadedCa(current: Config, own: CaConfig, loaded: Config): CaConfig {
 export function isNextKeySetting(path: Path): boolean {
   return path[0] === 'ca' && path[2] === 'next_key_files';
 }
+
+/** Its volume may hang, so code that visits every configured path must skip it. */
+export function isJournalSetting(path: Path): boolean {
+  return path.at(-1) === 'journal_dir';
+}

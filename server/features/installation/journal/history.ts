@@ -127,7 +127,10 @@ export async function prepareLossCheck(
     const scan = await scanJournals(location, caKeyIds);
     const saved = readMarker(config, caKeyIds, warn);
     return async (snapshot) => {
-      const { replay, newer, marker } = await journalsFor(snapshot, scan, saved);
+      const { replay, newer, marker, isMissing } = await journalsFor(snapshot, scan, saved);
+      const { journalDir } = config.server;
+      if (isMissing && journalDir !== undefined)
+        warn(`cannot check for lost data without the journal in ${journalDir}; mount its volume`);
       const expected = expectedBy([...replay, ...newer]);
       return findLoss(marker ? { ...expected, lost: recordsIn(marker) } : expected, snapshot);
     };

@@ -4,7 +4,6 @@
 // cannot be read or written is a failure, and never keeps the node from starting.
 
 import { randomBytes } from 'node:crypto';
-import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { storedVector } from '../../../../core/crdt/replica.ts';
@@ -15,17 +14,19 @@ import type { Report } from '../../../../core/lib/event.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { afterRelease, isPredecessor } from '../../../../core/runtime/journal-ancestry.ts';
 import type { Failure, Fallible } from '../../../../io/failure.ts';
+import { volumeOf } from '../../../../io/files/volume.ts';
 import type { Log } from '../../../../io/log.ts';
 import { type Store, StoreError } from '../../../../io/store/store.ts';
 import type { ServerSide } from '../../../api/route.ts';
 import type { Config } from '../../../config/config.ts';
 import type { Engine } from '../../../node/engine.ts';
 import { type AsideFile, asideFilesOf, tidyDirectory } from '../../../node/journal/directory.ts';
-import { lineageRecord } from '../../../node/journal/lineage.ts';
+import { unreadable } from '../../../node/journal/failures.ts';
+import { lineageRecord, rememberStamp } from '../../../node/journal/lineage.ts';
 import { type Header, hasReached } from '../../../node/journal/lines.ts';
 import { type Location, ownFile } from '../../../node/journal/sources.ts';
 import { readStamp, StampedStore } from '../../../node/journal/stamped-store.ts';
-import { JournalWriter, WRITE_ACTION, WRITE_FIX } from '../../../node/journal/writer.ts';
+import { JournalWriter } from '../../../node/journal/writer.ts';
 import { journalLocation } from '../../ca/journal.ts';
 import { auditForgetting } from './forgetting.ts';
 import { type HeldJournal, HeldJournals, type Outcome } from './held.ts';
@@ -92,6 +93,8 @@ export class Journal implements Fallible {
   #opened: Opened | undefined;
   #writer: JournalWriter | undefined;
   #readError: string | undefined;
+  /** The node may be writing to an empty mount point. */
+  #mayLackVolume = false;
   #mayHaveLoss = false;
 
   constructor(config: Config, log: Log) {
@@ -102,18 +105,17 @@ export class Journal implements Fallible {
   }
 
   get failures(): readonly Failure[] {
-    if (this.#readError !== undefined) {
-      const action = 'read its journal, so a restore may have undone revocations';
-      const fix = 'make the journal readable or move it away, then restart the node';
-      return [{ action, reason: this.#readError, fix }];
-    }
-    const reason = this.#writer?.error;
-    return reason === undefined ? [] : [{ action: WRITE_ACTION, reason, fix: WRITE_FIX }];
+    if (this.#readError !== undefined) return [unreadable(this.#readError)];
+    return this.#writer?.failures ?? [];
+  }
+
+  async probe(): Promise<void> {
+    await this.#writer?.verify();
   }
 
   /** For the operator who has just changed something. */
   get writeWarning(): string | undefined {
-    if (this.failures.length === 0) return undefined;
+    if (this.failures.length === 0 && !this.#mayLackVolume) return undefined;
     return 'this node cannot use its journal, so a restore could undo this change; see akamu status';
   }
 
@@ -136,7 +138,8 @@ export class Journal implements Fallible {
     } catch (error) {
       if (error instanceof StoreError) throw error;
       this.#opened = { kind: 'unreadable', reason: errorMessage(error) };
-      await recoverWithoutJournal(store);
+      await rememberStamp(store, this.#location.owner.database);
+      await recoverWithoutJournal(store, this.#writer?.memory.entries);
     }
     this.#store = store;
     const loss = await storedLoss(store);
@@ -159,7 +162,19 @@ export class Journal implements Fallible {
       return;
     }
     const { journals } = opened;
-    const options = { schema: SCHEMA, path: ownFile(location), store, log: this.#log, trustedMs };
+    const { seen, isMissing } = journals;
+    const hasOwnVolume = this.#hasOwnVolume;
+    this.#mayLackVolume = hasOwnVolume && isMissing;
+    const options = {
+      schema: SCHEMA,
+      path: ownFile(location),
+      store,
+      log: this.#log,
+      trustedMs,
+      seen,
+      isMissing,
+      hasOwnVolume,
+    };
     const header = headerFor(location, caKeyIds, journals);
     const stamp = store.firstStamp(boot, header.id);
     const lineage = [lineageRecord(location.owner.database, journals.earlier)];
@@ -180,7 +195,6 @@ export class Journal implements Fallible {
       ));
       // The file comes first, so that a crash cannot leave the database naming one that never existed.
       await writer.rebuild(stamp);
-      if (journals.isMissing) await writer.noteMissing();
       await store.begin(stamp, writer, lineage);
       if (reapplied) report(journalEvent({ kind: 'journal-replayed', reapplied, by: undefined }));
     }
@@ -233,12 +247,23 @@ export class Journal implements Fallible {
   /** The files that say that the journal was missing, damaged or another CA's. */
   async asideFiles(): Promise<readonly AsideFile[]> {
     if (this.#location === undefined || this.failures.length > 0) return [];
-    await this.#writer?.verify();
-    return this.failures.length > 0 ? [] : asideFilesOf(ownFile(this.#location));
+    await this.probe();
+    if (this.failures.length > 0) return [];
+    const files = await asideFilesOf(ownFile(this.#location)).catch(async (error: unknown) => {
+      // A volume that hangs may have passed the first test from the kernel's cache.
+      await this.probe();
+      return this.failures.length > 0 ? [] : Promise.reject(error);
+    });
+    this.#mayLackVolume = this.#hasOwnVolume && files.some(({ reason }) => reason === 'missing');
+    return files;
   }
 
   async close(): Promise<void> {
     await this.#writer?.close();
+  }
+
+  get #hasOwnVolume(): boolean {
+    return this.#config.server.journalDir !== undefined;
   }
 
   /** Whether the last connection saw the database go back, or it lacks that one's last commits. */
@@ -272,7 +297,7 @@ export class Journal implements Fallible {
     // Any other journal may be a peer's, whose successor this one must not seem to be.
     const isMerged = outcome === 'in force' && isPredecessor(this.#location!.owner, source);
     await writer.amend(afterRelease(writer.header, source, isMerged));
-    if (isMerged) await this.#tidy(() => rm(file, { force: true }));
+    if (isMerged) await this.#tidy(() => volumeOf(file).remove(file));
   }
 
   /** Deletes journals that the node's own has merged, unless that could not be written. */

@@ -2,7 +2,6 @@
 // Invariant: the loss is stored before the replay changes anything, so a crash cannot hide it.
 
 import { randomBytes } from 'node:crypto';
-import { keyText } from '../../../../core/crdt/record.ts';
 import { countWithdrawals, summarize } from '../../../../core/features/installation/withdrawals.ts';
 import { SOME_OPERATOR } from '../../../../core/features/operators/journal-rule.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
@@ -47,8 +46,13 @@ export async function recover(
 }
 
 /** Assumes the worst of a journal that cannot be read: the database went back, and had an operator. */
-export async function recoverWithoutJournal(store: StampedStore): Promise<void> {
-  await replayAll(store, new Map([[keyText(SOME_OPERATOR), SOME_OPERATOR]]), () => {});
+export async function recoverWithoutJournal(
+  store: StampedStore,
+  unsaved?: JournalEntries,
+): Promise<void> {
+  const entries: JournalEntries = new Map(unsaved);
+  addEntry(SCHEMA, entries, SOME_OPERATOR);
+  await replayAll(store, entries, () => {});
 }
 
 /** A database without its journal may be a copy, whose writes must not pass for the original's. */

@@ -77,6 +77,14 @@ export class InstalledService {
     });
   }
 
+  /** Whether systemd fails the start if the volume with this directory is missing. */
+  requires(directory: string): boolean {
+    const isRequiredMount = this.#words('RequiresMountsFor').some((each) =>
+      isWithin(each, directory),
+    );
+    return isRequiredMount || this.#words('ReadWritePaths').includes(directory);
+  }
+
   sandboxError(
     file: string,
     isWritten: boolean,
@@ -88,7 +96,13 @@ export class InstalledService {
     }
     if (!isWritten || this.#words('ProtectSystem').at(-1) !== 'strict') return undefined;
     const writable = ['/dev', ...this.managedDirectories, ...this.#paths('ReadWritePaths')];
-    if (writable.some((each) => existsSync(each) && isWithin(realpathSync(each), file)))
+    // Names come first, because another of these paths may be on a volume that hangs.
+    const likely = writable.filter((each) => isWithin(each, file));
+    if (
+      [...likely, ...writable].some(
+        (each) => existsSync(each) && isWithin(realpathSync(each), file),
+      )
+    )
       return undefined;
     const fix = 'add it to ReadWritePaths with: systemctl edit akamu';
     return { reason: 'ProtectSystem makes it read-only', fix };

@@ -2,7 +2,7 @@
 // Invariant: another installation is never overwritten, and the node's original files are deleted
 // only after the service has durable copies and its user has passed `akamu config check`.
 
-import { chmodSync, existsSync, lstatSync, renameSync, rmSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { parseListenAddress } from '../../../../io/address.ts';
 import {
@@ -19,9 +19,11 @@ import type { FileSetting } from '../../../config/file-settings.ts';
 import { isDirectorySetting } from '../../../config/file-settings.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
 import { requireFree } from '../../../http/listeners.ts';
-import { isNextKeySetting } from '../../ca/settings/cas.ts';
+import { isJournalSetting, isNextKeySetting } from '../../ca/settings/cas.ts';
 import { isLogKey } from '../../issuance-log/files.ts';
+import { volumeFailure } from '../journal/volume-check.ts';
 import { passwordGrants } from '../service-access.ts';
+import { mountUnitsFor, writablePathFor } from './journal-volume.ts';
 import { installProgram, MAIN, type Program } from './program.ts';
 import { copyFiles, type Move, planRelocation } from './relocation.ts';
 import {
@@ -61,7 +63,11 @@ export async function installService(system: System, installation: Installation)
     apply();
     report(step);
   }
-  const writable = grantAccess(system, plan.outside, loaded.config);
+  const others = plan.outside.filter(({ path }) => !isJournalSetting(path));
+  const writable = [...grantAccess(system, others, loaded.config)];
+  const setting = plan.outside.find(({ path }) => isJournalSetting(path));
+  const journal = setting && (await grantJournalAccess(system, setting, installation));
+  if (journal) writable.push(`-${writablePathFor(system, journal)}`);
   const program = installProgram(system);
   for (const part of ['node', 'package'] as const) {
     if (program[part] !== system[part]) report(`copied ${system[part]} to ${program[part]}`);
@@ -78,7 +84,7 @@ export async function installService(system: System, installation: Installation)
     throw error;
   }
   report(`wrote ${paths.config}`);
-  install(paths.unit, unitText(program, writable), 0o644);
+  install(paths.unit, unitText(program, writable, journal ? mountUnitsFor(journal) : []), 0o644);
   report(`wrote ${paths.unit}`);
   if (installCommand(system, program)) report(`wrote ${paths.command}`);
   retire(isInPlace ? undefined : loaded.file, plan.moves, report);
@@ -171,6 +177,21 @@ function grantAccess(
     `the user ${SERVICE_USER} cannot:\n${lines.join('\n')}\n` +
       'grant it access with chown or chmod, then run this command again',
   );
+}
+
+/** Returns the directory, with its links resolved unless its volume has failed. */
+async function grantJournalAccess(
+  system: System,
+  setting: FileSetting,
+  { loaded: { config }, report }: Installation,
+): Promise<string> {
+  const failure = await volumeFailure(config);
+  if (failure !== undefined) {
+    report(`did not check access to the journal: ${failure}`);
+    return setting.file;
+  }
+  grantAccess(system, [setting], config);
+  return realpathSync(setting.file);
 }
 
 /** The service can read its config file but not change it. */

@@ -8,8 +8,15 @@ import { MAIN, type Program } from './program.ts';
 /** Marks a file that a later installation may replace. */
 export const MARKER = '# Created by: akamu service install';
 
-/** `writable`: directories outside the state directory that the service writes to. */
-export function unitText(program: Program, writable: readonly string[]): string {
+/**
+ * `writable`: directories outside the state directory that the service writes to.
+ * `mounts`: units to wait for at boot, whether or not they succeed.
+ */
+export function unitText(
+  program: Program,
+  writable: readonly string[],
+  mounts: readonly string[],
+): string {
   const template = readFileSync(join(program.package, 'deploy/akamu.service'), 'utf8');
   const docs = encodeURI(program.package).replaceAll('%', '%%');
   const paths = writable.map((directory) => `ReadWritePaths=${word(directory)}\n`).join('');
@@ -19,6 +26,7 @@ export function unitText(program: Program, writable: readonly string[]): string 
     ['/usr/bin/node', word(program.node)],
     [`/opt/akamu/${MAIN}`, main],
     ['file:///opt/akamu', `file://${docs}`],
+    ['Wants=', mounts.length > 0 ? `After=${mounts.join(' ')}\nWants=` : 'Wants='],
     ['ProtectHome=', `${paths}ProtectHome=`],
   ]);
   const body = template
