@@ -10,7 +10,7 @@ import type { Host } from './host.ts';
 import type { Model, Path } from './model.ts';
 import type { Node } from './node.ts';
 import { ACCEPTED, issuerId, REVOKED, RelyingParty, type View, viewOf } from './relying-party.ts';
-import type { Site } from './site.ts';
+import { clusterStatus, type Site } from './site.ts';
 import type { Step } from './steps/step.ts';
 import { eventually, expect } from './violation.ts';
 
@@ -86,12 +86,25 @@ export class Judge {
   }
 
   async #checkNodes(): Promise<void> {
+    for (const node of this.#site.nodes) await eventually(() => this.#checkRemovals(node));
     await this.#site.converge();
     for (const node of this.#site.nodes) {
       await eventually(async () => {
         expect(await node.isReady(), 'every node is ready', node.name);
         await this.#checkPaths(viewOf(node));
       });
+    }
+  }
+
+  async #checkRemovals(node: Node): Promise<void> {
+    if (node.settings.gossip === undefined) return;
+    const { revoked } = this.#model;
+    const removed = (await clusterStatus(node)).removed.map((id) => `node ${id}`);
+    for (const id of removed) {
+      expect(revoked.has(id), "only this cluster's operators remove a node", `${node.name}: ${id}`);
+    }
+    for (const id of [...revoked].filter((each) => each.startsWith('node '))) {
+      expect(removed.includes(id), 'a removed node stays removed', `${node.name}: ${id}`);
     }
   }
 
@@ -130,6 +143,8 @@ export class Judge {
         const view = viewOf(node);
         const findings = await fetchFindings(view);
         if (this.#wasDenied) for (const code of DENIAL_CODES) findings.delete(code);
+        const held = findings.get('journal-held');
+        expect(held === undefined, 'no journal is left held', held);
         const { hasDataLoss } = this.#model;
         expect(
           findings.has('data-loss') === hasDataLoss,

@@ -1,5 +1,5 @@
 // What an operator who has read the manual expects of the CA after the steps so far.
-// Invariant: `revoked` is what must stay in force, and `stored` is what the databases still have.
+// Invariant: `revoked` is exactly what must be withdrawn, and `stored` is what the databases still have.
 // Never here: I/O.
 
 import type { SigningKey } from '../rig/signing-key.ts';
@@ -93,6 +93,7 @@ export class Model {
   credentials: Credential[] = [];
   stored = new Set<Fact>();
   backup: Backup | undefined;
+  hasStandby = false;
   /** The only node has lost certificates, and the operator has not accepted that. */
   hasDataLoss = false;
   /** The beginnings of the CRL URLs that an edit of the config file has left unserved. */

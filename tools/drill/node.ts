@@ -6,6 +6,7 @@ import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, stringify } from 'smol-toml';
+import { FakeHost } from '../rig/fake-host.ts';
 import { ServerProcess } from '../rig/server-process.ts';
 import { TransientError } from '../rig/verdict.ts';
 import { type Certificate, readCertificate } from './certificate.ts';
@@ -20,6 +21,7 @@ export interface Installation {
   readonly ports: Readonly<Record<'acme' | 'admin' | 'gossip' | 'crl', number>>;
   readonly administrator: Administrator;
   log(text: string): void;
+  uniqueName(prefix: string): string;
 }
 
 export interface Outcome {
@@ -46,6 +48,7 @@ export const KEY_FILE = 'data/ca/key.pem';
 export const CERT_FILE = 'data/ca/cert.pem';
 export const ROOT_KEY_FILE = 'data/ca/root-key.pem';
 
+const DATABASE_FILE = 'data/akamu.db';
 /** Only catches a hang. */
 const TIMEOUT_MS = 180_000;
 const OPERATOR_FILE = /\.(?:pem|key|toml|backup|before-restore)$/;
@@ -55,15 +58,21 @@ export class Node extends ServerProcess {
   readonly address: string;
   readonly origin: string;
   readonly gossipUrl: string;
+  /** Each start gets a new host name, as does each command while the node is stopped. */
+  usesContainers = false;
+  /** Until this time, the host ran only rehearsals. */
+  rehearsalEndMs = 0;
+  readonly #host: FakeHost;
   readonly #adminUrl: string;
   readonly #site: Installation;
 
   constructor(site: Installation, name: string, address: string) {
     const adminUrl = `http://${address}:${site.ports.admin}`;
+    const host = new FakeHost(join(site.directory, `${name}.json`), name);
     super({
       name,
       command: process.execPath,
-      args: [site.program, 'serve'],
+      args: [...host.nodeArguments, site.program, 'serve'],
       env: site.env,
       cwd: join(site.directory, name),
       logFile: join(site.directory, `${name}.log`),
@@ -75,6 +84,7 @@ export class Node extends ServerProcess {
     this.gossipUrl = `http://${address}:${site.ports.gossip}`;
     this.#adminUrl = adminUrl;
     this.#site = site;
+    this.#host = host;
     mkdirSync(this.path('.'));
   }
 
@@ -105,6 +115,40 @@ export class Node extends ServerProcess {
     const { settings } = this;
     const gossip = { ...settings.gossip, node_name: this.name, interval_secs: 1, ...changes };
     this.settings = { ...settings, gossip, debug: { unlimited_starts: true } };
+  }
+
+  /** Adapts a config file that was written for the host at `oldAddress`. */
+  replaceAddress(oldAddress: string): void {
+    let text = JSON.stringify(this.settings);
+    for (const port of Object.values(this.#site.ports)) {
+      text = text.replaceAll(`${oldAddress}:${port}`, `${this.address}:${port}`);
+    }
+    this.settings = JSON.parse(text);
+  }
+
+  changeHostname(): void {
+    const hostname = this.#site.uniqueName(`${this.name}-`);
+    this.#site.log(`${this.name}$ hostname ${hostname}`);
+    this.#host.configure({ hostname });
+  }
+
+  /** From its next start, it cannot call its peers. Those that know its address can still call it. */
+  setIsolated(isIsolated: boolean): void {
+    this.#host.configure({ blockedPorts: isIsolated ? [this.#site.ports.gossip] : [] });
+  }
+
+  deleteDatabase(): void {
+    rmSync(this.path(DATABASE_FILE));
+  }
+
+  override launch(): void {
+    if (this.usesContainers) this.changeHostname();
+    super.launch();
+  }
+
+  /** Does not wait until it is ready. */
+  async startListening(): Promise<void> {
+    await this.start(`${this.#adminUrl}/healthz`);
   }
 
   async restart(): Promise<void> {
@@ -151,7 +195,8 @@ export class Node extends ServerProcess {
   /** Runs `akamu LINE` in the node's directory. */
   attempt(line: string): Promise<Outcome> {
     const { program, env } = this.#site;
-    const words = [program, ...line.split(' ').filter(Boolean)];
+    if (this.usesContainers && !this.isRunning) this.changeHostname();
+    const words = [...this.#host.nodeArguments, program, ...line.split(' ').filter(Boolean)];
     const options = { cwd: this.path('.'), env: { ...process.env, ...env }, timeout: TIMEOUT_MS };
     return new Promise((resolve) => {
       const child = execFile(process.execPath, words, options, (_, stdout, stderr) => {
@@ -194,7 +239,7 @@ export class Node extends ServerProcess {
     const state = new Map<string, string>();
     for (const name of readdirSync(directory, { recursive: true, encoding: 'utf8' })) {
       const file = join(directory, name);
-      const isIdleDatabase = !this.isRunning && file === this.path('data/akamu.db');
+      const isIdleDatabase = !this.isRunning && file === this.path(DATABASE_FILE);
       if (isIdleDatabase || OPERATOR_FILE.test(name))
         state.set(name, hash('sha256', readFileSync(file)));
     }

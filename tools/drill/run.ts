@@ -19,6 +19,7 @@ import { PROTECTION_STEPS } from './steps/protection.ts';
 import { RENEWAL_STEPS } from './steps/renewal.ts';
 import { REVOCATION_STEPS } from './steps/revocation.ts';
 import { ROLLOVER_STEPS } from './steps/rollover.ts';
+import { STANDBY_STEPS } from './steps/standby.ts';
 import type { Step } from './steps/step.ts';
 import { Violation } from './violation.ts';
 
@@ -31,6 +32,7 @@ export const STEPS: readonly Step[] = [
   ...ACCESS_STEPS,
   ...BACKUP_STEPS,
   ...NODE_STEPS,
+  ...STANDBY_STEPS,
   ...EDIT_STEPS,
   ...IMPORT_STEPS,
 ];
@@ -134,9 +136,11 @@ function check(model: Model, { site, judge }: System, step: Performed): Promise<
   return judge.check(step);
 }
 
-function describeFailure(error: Error, { transcript, nodes, directory }: Site): Failure {
+function describeFailure(error: Error, { transcript, nodes, standby, directory }: Site): Failure {
   const isViolation = error instanceof Violation;
-  const logs = nodes.map((node) => `# the log of ${node.name}\n${node.logTail()}`);
+  const logs = nodes
+    .concat(standby ?? [])
+    .map((node) => `# the log of ${node.name}\n${node.logTail()}`);
   return {
     kind: error.message.split('\n')[0]!.replace(/\d+/g, 'N'),
     message: error.message.replaceAll(directory, '..'),

@@ -44,6 +44,8 @@ export class Site implements Installation {
   readonly hosts: Host[] = [];
   readonly transcript: string[] = [];
   nodes: readonly Node[] = [];
+  /** A host that has rehearsed a recovery, and is not one of the nodes. */
+  standby: Node | undefined;
   administrator: Administrator = { token: '', since: '' };
   hasSignOnlyToken = false;
   readonly #environment: Environment;
@@ -102,11 +104,14 @@ export class Site implements Installation {
     return file;
   }
 
-  addNode(
+  createNode(
     address: string = this.uniqueName('127.0.0.'),
     name: string = this.uniqueName('node'),
   ): Node {
-    const node = new Node(this, name, address);
+    return new Node(this, name, address);
+  }
+
+  addNode(node: Node = this.createNode()): Node {
     this.nodes = [...this.nodes, node];
     return node;
   }
@@ -163,7 +168,7 @@ export class Site implements Installation {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.kill()));
+    await Promise.all([...this.nodes, this.standby].map((node) => node?.kill()));
     rmSync(this.directory, { recursive: true, maxRetries: 5 });
   }
 }

@@ -8,6 +8,16 @@ import type { Credential, Model } from '../model.ts';
 import { eventually, expect } from '../violation.ts';
 import type { Context, Step } from './step.ts';
 
+type Withdraw = (context: Context, credential: Credential) => Promise<unknown>;
+
+/** The usual command for each type of credential. These leave the model as it is. */
+export const WITHDRAW: Readonly<Record<Credential['type'], Withdraw>> = {
+  token: ({ node }, { holder }) => node.run(`operator delete ${holder}`),
+  'EAB key': ({ node }, { holder }) => node.run(`eab revoke -- ${holder}`),
+  'account key': ({ node }, { holder }) =>
+    node.run(`account deactivate -- ${new URL(holder).pathname.split('/').at(-1)}`),
+};
+
 export const ACCESS_STEPS: readonly Step[] = [
   { name: 'add an operator', isHarmless: true, weight: 4, run: addOperator },
   { name: 'add an EAB key', isHarmless: true, run: addEabKey },
@@ -19,15 +29,9 @@ export const ACCESS_STEPS: readonly Step[] = [
   withdrawal('disable an operator', 'token', ({ node }, { holder }) =>
     node.run(`operator disable ${holder}`),
   ),
-  withdrawal('delete an operator', 'token', ({ node }, { holder }) =>
-    node.run(`operator delete ${holder}`),
-  ),
-  withdrawal('revoke an EAB key', 'EAB key', ({ node }, { holder }) =>
-    node.run(`eab revoke -- ${holder}`),
-  ),
-  withdrawal('deactivate an account', 'account key', ({ node }, { holder }) =>
-    node.run(`account deactivate -- ${new URL(holder).pathname.split('/').at(-1)}`),
-  ),
+  withdrawal('delete an operator', 'token'),
+  withdrawal('revoke an EAB key', 'EAB key'),
+  withdrawal('deactivate an account', 'account key'),
   withdrawal('replace an account key', 'account key', replaceAccountKey),
   {
     name: 'unlock an operator',
@@ -40,7 +44,7 @@ export const ACCESS_STEPS: readonly Step[] = [
 function withdrawal(
   name: string,
   type: Credential['type'],
-  withdraw: (context: Context, credential: Credential) => Promise<unknown>,
+  withdraw: Withdraw = WITHDRAW[type],
 ): Step {
   const select = (model: Model) =>
     model.credentials.find((each) => each.type === type && model.accepts(each));
@@ -55,6 +59,15 @@ function withdrawal(
       context.model.revoke(credential.id);
     },
   };
+}
+
+/** Afterwards, a credential of each type works. */
+export async function addMissingCredentials(context: Context): Promise<void> {
+  const { model } = context;
+  const types = model.credentials.filter((each) => model.accepts(each)).map(({ type }) => type);
+  if (!types.includes('token')) await addOperator(context);
+  if (!types.includes('EAB key')) await addEabKey(context);
+  if (!types.includes('account key')) await addAccount(context);
 }
 
 async function addOperator({ model, site, node }: Context): Promise<void> {

@@ -4,6 +4,7 @@ import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } f
 import type { Model } from '../model.ts';
 import { CERT_FILE, KEY_FILE, type Node } from '../node.ts';
 import { expect } from '../violation.ts';
+import { settleJournals } from './journals.ts';
 import { hasPeers, removeLostMembers } from './nodes.ts';
 import { awaitSameKey } from './rollover.ts';
 import { isOnline, saveRootKey } from './root-key.ts';
@@ -53,7 +54,7 @@ export const BACKUP_STEPS: readonly Step[] = [
     name: 'restore on an empty host',
     isUnplanned: true,
     weight: 5,
-    isPossible: ({ backup }) => backup?.hasCaFiles === true,
+    isPossible: hasFullBackup,
     run: restoreOnEmptyHost,
   },
   {
@@ -69,6 +70,10 @@ export const BACKUP_STEPS: readonly Step[] = [
     run: acceptLoss,
   },
 ];
+
+export function hasFullBackup({ backup }: Model): boolean {
+  return backup?.hasCaFiles === true;
+}
 
 function hasBackedUpNode({ backup, nodeNames }: Model): boolean {
   return backup !== undefined && nodeNames.includes(backup.nodeName);
@@ -93,7 +98,11 @@ function caFilesOption({ site }: Context): string {
   return `--ca-files ${site.passphraseFile}`;
 }
 
-async function backUp(context: Context, hasCaFiles = true): Promise<void> {
+export function fullRestoreLine(context: Context): string {
+  return `restore ${backupFile(context)} ${caFilesOption(context)}`;
+}
+
+export async function backUp(context: Context, hasCaFiles = true): Promise<void> {
   const { model, node } = context;
   await node.run(
     `backup ${backupFile(context)} --force ${hasCaFiles ? caFilesOption(context) : ''}`,
@@ -169,6 +178,7 @@ async function startRestored(context: Context): Promise<void> {
   if (!hasPeers(model)) {
     model.rollBack(backup.stored);
     site.administrator = backup.administrator;
+    await settleJournals(node);
     await removeLostMembers(context);
   }
   await settleLoss(context, backup.hasDataLoss);
@@ -200,32 +210,43 @@ async function restoreOnEmptyHost(context: Context): Promise<void> {
     if (node.name !== backup.nodeName) saveRootKey({ model, site, node });
     await site.destroyNode(node);
   }
-  const node = site.addNode(backup.address, backup.nodeName);
-  const line = `restore ${backupFile(context)} ${caFilesOption(context)}`;
+  const node = site.addNode(site.createNode(backup.address, backup.nodeName));
+  const line = fullRestoreLine(context);
   if (passwordFile) {
     rmSync(site.keyPasswordFile);
     await node.refuse(line, /key-password/);
     cpSync(passwordFile, site.keyPasswordFile);
   }
   await node.run(line);
+  if (isOnline(model.first.root)) model.first.root.passwordFile = passwordFile;
+  await startFromBackup({ model, site, node });
+}
+
+/** Starts the only node, on a host that has none of the cluster's journals. */
+export async function startFromBackup(context: Context): Promise<void> {
+  const { model, site, node } = context;
+  const backup = model.backup!;
+  // The config file may have another node's name.
+  if (node.settings.gossip) node.configureGossip({});
   await node.start();
   model.startOver(backup);
   site.administrator = backup.administrator;
-  if (isOnline(model.first.root)) model.first.root.passwordFile = passwordFile;
+  await settleJournals(node);
   await removeLostMembers(context);
-  await awaitSameKey({ model, site, node });
+  await awaitSameKey(context);
 }
 
 async function loseDatabase(context: Context): Promise<void> {
   const { model, site, node } = context;
   await node.stop();
-  rmSync(node.path('data/akamu.db'));
+  node.deleteDatabase();
   // An empty node would wait for the peers that it once had.
   if (node.settings.gossip) node.configureGossip({ peers: [], existing_cluster: false });
   await node.start();
   const { status } = await node.admin('/admin/config', '');
   expect(status === 401, 'the admin API still needs a token', `HTTP ${status}`);
   await site.addAdministrator(node);
+  await settleJournals(node);
   model.rollBack(new Set());
   await removeLostMembers(context);
   await settleLoss(context, false);

@@ -1,7 +1,8 @@
-// The steps that restart, add, replace and remove nodes (docs/nodes.md).
+// The steps that restart, rename, add, replace and remove nodes (docs/nodes.md).
 // Never here: copies of a node, or changes that a node misses while it is down.
 
 import type { Model } from '../model.ts';
+import type { Node } from '../node.ts';
 import { clusterStatus } from '../site.ts';
 import { eventually, expect } from '../violation.ts';
 import { saveRootKey } from './root-key.ts';
@@ -12,6 +13,9 @@ const MAX_NODES = 3;
 export const NODE_STEPS: readonly Step[] = [
   { name: 'restart', isHarmless: true, weight: 2, run: ({ node }) => node.restart() },
   { name: 'crash', isHarmless: true, run: ({ node }) => node.kill().then(() => node.start()) },
+  { name: 'change the host name', isHarmless: true, weight: 4, run: changeHostname },
+  { name: 'move into containers', isHarmless: true, weight: 3, run: moveIntoContainers },
+  { name: 'rejoin with an empty database', weight: 3, isPossible: hasPeers, run: rejoin },
   {
     name: 'join',
     weight: 2,
@@ -30,11 +34,30 @@ export function hasPeers({ nodeNames }: Model): boolean {
  * The model follows a loss only on a single node. And no node of a cluster reports a closed port,
  * because another one may serve it.
  */
-function canGrow({ nodeNames, hasDataLoss, hasUsedCrlPort }: Model): boolean {
+export function canGrow({ nodeNames, hasDataLoss, hasUsedCrlPort }: Model): boolean {
   return nodeNames.length < MAX_NODES && !hasDataLoss && !hasUsedCrlPort;
 }
 
-export async function joinNode({ model, site, node }: Context, address?: string): Promise<void> {
+function changeHostname({ node }: Context): Promise<void> {
+  node.changeHostname();
+  return node.restart();
+}
+
+function moveIntoContainers({ node }: Context): Promise<void> {
+  node.usesContainers = true;
+  return node.restart();
+}
+
+export async function joinNode(context: Context, address?: string): Promise<void> {
+  const { site } = context;
+  const invitation = await invite(context);
+  const node = site.addNode(site.createNode(address));
+  await acceptInvitation({ ...context, node }, invitation);
+  await node.start();
+}
+
+/** Returns the arguments that open the invitation. */
+export async function invite({ model, site, node }: Context): Promise<string> {
   const invitation = `${site.safe.path(site.uniqueName('invitation'))} --passphrase-file ${site.passphraseFile}`;
   const isSingle = node.settings.gossip === undefined;
   // The command would choose the default port, which other tests may be using.
@@ -42,12 +65,40 @@ export async function joinNode({ model, site, node }: Context, address?: string)
   await node.run(`cluster invite --output ${invitation}`);
   if (isSingle) await node.restart();
   model.isClustered = true;
-  const joiner = site.addNode(address);
-  await joiner.run(`cluster join ${invitation} --address ${joiner.address}`);
-  joiner.configureGossip({});
-  if (model.protection.passwordFile)
-    joiner.configureCa({ key_password_file: site.keyPasswordFile });
-  await joiner.start();
+  return invitation;
+}
+
+export async function acceptInvitation(
+  { model, site, node }: Context,
+  invitation: string,
+): Promise<void> {
+  await node.run(`cluster join ${invitation} --address ${node.address}`);
+  node.configureGossip({});
+  if (model.protection.passwordFile) node.configureCa({ key_password_file: site.keyPasswordFile });
+}
+
+/** An empty node crashes while it waits for the cluster's data, and restarts once it has that. */
+export async function startWithInterruptions(node: Node): Promise<void> {
+  node.setIsolated(true);
+  await node.startListening();
+  await node.kill();
+  node.setIsolated(false);
+  await node.start();
+  await node.restart();
+}
+
+/** The cluster has all that is in the node's journal, so the operator must not be asked about it. */
+async function rejoin(context: Context): Promise<void> {
+  const { model, site, node } = context;
+  await node.stop();
+  node.deleteDatabase();
+  const peers = site.peersOf(node).map(({ gossipUrl }) => gossipUrl);
+  const knowsPeer = node.settings.gossip?.peers?.some((url) => peers.includes(url));
+  if (!knowsPeer) node.configureGossip({ peers });
+  await startWithInterruptions(node);
+  await removeLostMembers(context);
+  // The backup has the node's former ID, which is now removed.
+  if (model.backup?.nodeName === node.name) model.backup = undefined;
 }
 
 /** Removes the members that no longer exist, once they count as unreachable. */
@@ -60,10 +111,6 @@ export async function removeLostMembers({ model, site }: Context): Promise<void>
     expect(!model.revoked.has(`node ${member.node}`), 'a removed node is no member', member.node);
     await eventually(() => node.run(`node remove -- ${member.node}`));
     model.revoke(`node ${member.node}`);
-  }
-  const { removed } = await clusterStatus(node);
-  for (const id of [...model.revoked].filter((each) => each.startsWith('node '))) {
-    expect(removed.includes(id.slice('node '.length)), 'a removed node stays removed', id);
   }
 }
 

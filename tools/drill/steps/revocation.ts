@@ -63,7 +63,7 @@ function revocation(
   };
 }
 
-function validLeaves({ paths, stored, revoked }: Model): readonly Certificate[] {
+export function validLeaves({ paths, stored, revoked }: Model): readonly Certificate[] {
   return paths
     .map(({ leaf }) => leaf)
     .filter(({ serial }) => stored.has(`certificate ${serial}`) && !revoked.has(serial));
@@ -74,7 +74,7 @@ function recallableLeaf(model: Model): Certificate | undefined {
   return validLeaves(model).find(({ serial }) => !model.revoked.has(`recall of ${serial}`));
 }
 
-function currentIssuer({ hierarchy: { issuer }, isHalted }: Model): Certificate | undefined {
+export function currentIssuer({ hierarchy: { issuer }, isHalted }: Model): Certificate | undefined {
   return isHalted || isRoot(issuer) ? undefined : issuer;
 }
 
@@ -163,7 +163,7 @@ async function tryDryRuns(context: Context): Promise<void> {
   await node.dryRun(`cluster changes --undo --since ${site.administrator.since}`);
 }
 
-function revocationLine(context: Context, certificate: Certificate): string {
+export function revocationLine(context: Context, certificate: Certificate): string {
   const options = rootKeyOptions(context, context.model.parentOf(certificate));
   return `ca root-list ${options} --revoke ${certificate.serial}`;
 }
