@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../core/lib/errors.ts';
 import { auditPendingExports } from '../features/ca/key-export.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
+import { auditRejoin } from '../features/cluster/rejoin.ts';
 import { FEATURES } from '../features.ts';
 import { runSingletonJobs } from '../node/jobs.ts';
 import type { ServerNode } from './node.ts';
@@ -48,6 +49,7 @@ export class BackgroundTasks {
     while (engine.unreadyReason !== undefined)
       await sleep(READY_CHECK_MS, undefined, { ref: false });
     await journal.auditForgetting(engine, audit);
+    if (engine.running) await auditRejoin(engine.running.store, engine, audit);
     await auditPendingExports(live.current, engine, audit);
   }
 }

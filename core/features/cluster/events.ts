@@ -1,6 +1,6 @@
 // The audit events of membership, the cluster secret and the clock.
 
-import { defineEvents, event, type MaybeBy } from '../../lib/event.ts';
+import { type By, defineEvents, event, type MaybeBy } from '../../lib/event.ts';
 import { auditor } from '../audit/trail.ts';
 
 export const clusterEvent = defineEvents({
@@ -22,6 +22,10 @@ export const clusterEvent = defineEvents({
     'warn',
     'gossip: node reinstated',
     'replaced node is running; it is a member again',
+  ),
+  'node-rejoined': event<{ former: string; user: string; time: string } & By>(
+    'warn',
+    'gossip: node rejoined with a new ID',
   ),
   'wait-abandoned': event<MaybeBy>('warn', "gossip: stopped waiting for the cluster's data"),
   'clock-confirmed': event<MaybeBy>('warn', 'node: clock confirmed'),

@@ -31,7 +31,7 @@ export function mayRotate(
 ) {
   const { membership } = cluster;
   if (membership.isRemoved) {
-    const fix = 'to rejoin, start it with an empty database, which also gives it new keys';
+    const fix = 'to bring it back with new keys, stop it and run: akamu node rejoin';
     return refusal('conflict', 'this node was removed from the cluster', fix);
   }
   if (membership.isOffline) return DUPLICATE;

@@ -36,6 +36,8 @@ export interface MembershipOptions {
   readonly peers: readonly string[];
   /** Treat the URL of every member as configured. */
   readonly discovery?: boolean;
+  /** Removed nodes that may return under a new ID, so their URLs are not retired. */
+  readonly mayRejoin?: readonly string[];
   readonly intervalMs: number;
   /** Tests and the simulator set it to stand in for another release. */
   readonly protocol?: number;
@@ -85,6 +87,7 @@ export class Membership {
   readonly removalNotices: RemovalNotices = new RemovalNotices(this.#table);
   readonly #isGenuine: (descriptor: NodeDescriptor) => boolean;
   readonly #hasDiscovery: boolean;
+  readonly #mayRejoin: ReadonlySet<string>;
   #configured: readonly string[];
   readonly #urls: Urls;
   /** Node IDs by the issuer bytes in their nonces, in hexadecimal. */
@@ -108,6 +111,7 @@ export class Membership {
     this.#isGenuine = options.isGenuine ?? (() => true);
     const { peers, intervalMs } = options;
     this.#hasDiscovery = options.discovery === true;
+    this.#mayRejoin = new Set(options.mayRejoin);
     this.#configured = peers;
     this.#urls = new Urls(peers, intervalMs, seed);
     this.handshakes = this.#urls.handshakes;
@@ -450,7 +454,7 @@ export class Membership {
   }
 
   #observeRemoved(id: string, last: NodeDescriptor | undefined): void {
-    if (last !== undefined) this.#retiredUrls.add(last.url);
+    if (last !== undefined && !this.#mayRejoin.has(id)) this.#retiredUrls.add(last.url);
     const descriptor = this.members.get(id);
     const url = this.urlOf(id);
     if (!this.#table.step(id, { kind: 'remove' })) return;

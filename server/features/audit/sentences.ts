@@ -89,6 +89,7 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: Sent
     'node: listening': 'started',
     'node: stopping': 'stopped on {signal}',
     'node: data loss accepted': 'accepted the loss of {lost}',
+    'gossip: node rejoined with a new ID': 'gave node {former} a new ID, so that it can rejoin',
     'node: clock confirmed': "confirmed that the node's clock is right",
     'node: journal replayed': 'reapplied {reapplied} from the journal',
     'node: held withdrawals discarded': 'discarded a held journal with {withdrawals}',

@@ -5,6 +5,7 @@ import {
   DRY_RUN,
   FORCE,
   JSON_OPTION,
+  LOCAL_OPTIONS,
   NEW_CONFIG,
   SERVER_CONFIG,
   SERVER_OPTIONS,
@@ -198,8 +199,8 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     words: ['node', 'remove'],
     summary: 'Permanently remove a node from the cluster.',
     details: [
-      'All nodes reject the removed node from then on, and it can only rejoin with a new',
-      'database. Stop the node first: a node that still responds is only removed with --force.',
+      'All nodes reject the removed node from then on, and it can only rejoin with a new ID.',
+      'Stop the node first: a node that still responds is only removed with --force.',
       'Unless [gossip] discovery is on, also delete its URL from peers on the other nodes.',
     ],
     argument: { name: 'ID', doc: 'Node ID, or its name as shown by `akamu cluster status`.' },
@@ -211,6 +212,21 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
       },
     ],
     run: lazy(async () => (await import('./cli/node.ts')).removeNode),
+  },
+  {
+    words: ['node', 'rejoin'],
+    summary: 'Bring a removed node back, with its data and a new ID.',
+    details: [
+      'Run this on the stopped node. At its next start it joins as a new member, and its data merges',
+      "with the cluster's. That includes its removals of other nodes. So if nodes have removed each",
+      'other, stop them all, and run this on each before you start them.',
+    ],
+    options: [
+      ...LOCAL_OPTIONS,
+      { name: 'dry-run', doc: 'Only check, and list the nodes that this one knows as removed.' },
+      YES,
+    ],
+    run: lazy(async () => (await import('./cli/rejoin.ts')).rejoinCluster),
   },
   {
     words: ['node', 'stop-waiting'],

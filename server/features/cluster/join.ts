@@ -28,6 +28,7 @@ import type { GossipConfig } from '../../config/node/gossip.ts';
 import { DriftValues } from './drift-values.ts';
 import type { NodeSecret } from './node-secret.ts';
 import { channelLimits, gossipOptions, sharedFingerprints } from './options.ts';
+import { readRejoin } from './rejoin.ts';
 import type { RotationOptions } from './rotation.ts';
 import type { SettingDrift } from './schemas.ts';
 import type { SharedSettings } from './shared-settings.ts';
@@ -96,7 +97,9 @@ export async function joinCluster(
 ): Promise<ClusterConnection> {
   const { config, log, metrics } = options;
   const notices = new PeerLog(log);
-  const known = readNodeKeys(await store.meta(), ...secret.current.keys('membership'));
+  const metadata = await store.meta();
+  const mayRejoin = readRejoin(metadata)?.removed ?? [];
+  const known = readNodeKeys(metadata, ...secret.current.keys('membership'));
   const first = known ?? makeNodeKeys(options.url, Date.now());
   let kept = first;
   const keep = (keys: NodeKeys, more: Iterable<[string, string]> = []): Promise<void> => {
@@ -131,7 +134,7 @@ export async function joinCluster(
     get descriptor() {
       return channel.descriptor;
     },
-    gossip: gossipOptions(config, secret.current, keys.descriptor),
+    gossip: { ...gossipOptions(config, secret.current, keys.descriptor), mayRejoin },
     channel,
     calls,
     get clusterSecret() {

@@ -5,9 +5,12 @@
 import { randomBytes } from 'node:crypto';
 import { dirname } from 'node:path';
 import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/contract.ts';
+import type { DurableVotes } from '../../../core/features/issuance-log/issuance-log.ts';
+import { votesKey } from '../../../core/features/issuance-log/rows.ts';
 import type { Log } from '../../../io/log.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { ClientTls } from '../../../io/pki/client-tls.ts';
+import type { Store } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
 import { callsPeers } from '../../config/node/gossip.ts';
 import { successorAddresses } from '../ca/addresses.ts';
@@ -99,6 +102,17 @@ export function openNodeLog(
     cosigners: () => cosigners.status,
     close: () => cosigners.close(),
   };
+}
+
+/** The voters that a stopped node last knew of. Undefined if it has taken no part in this log. */
+export async function storedVoters(
+  config: Config,
+  store: Pick<Store, 'load'>,
+): Promise<readonly string[] | undefined> {
+  const key = config.mtc.enabled ? keyOf(config) : undefined;
+  if (key === undefined) return undefined;
+  const [row] = await store.load([votesKey(openIssuanceLog(logSettings(config), key).policy.id)]);
+  return (row?.fields as DurableVotes | undefined)?.votes.voters;
 }
 
 /** Applying one log's votes to another would break both. */

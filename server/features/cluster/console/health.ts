@@ -61,7 +61,7 @@ export interface Health {
 export const DRIFT_FIX =
   'use the same value on every node, then reload or restart the changed nodes';
 
-const REMOVED_FIX = 'stop this node; to rejoin, start it with an empty database';
+const REMOVED_FIX = 'stop this node. To bring it back with its data, run: akamu node rejoin';
 
 const NO_SOURCE = {
   fix: "start its peers. If all nodes that have the cluster's data are lost, run:",
