@@ -23,8 +23,7 @@ export const DUPLICATE_REASON = 'another copy of this node is running';
 
 export const DUPLICATE_FIX: string =
   'keep this database, which may have writes that no peer has; to replicate them, stop the other ' +
-  'copy, and restart this one unless it resumes within a minute; then run only one, or give the ' +
-  'second an empty database';
+  'copy, and restart this one unless it resumes within a minute; then run only one';
 
 /** What the sender of an inquiry says about itself. */
 export type InquiryRole = 'active' | 'yielded';

@@ -36,7 +36,7 @@ test('each corrupt metadata entry is reported with a remedy', () => {
 test('keys do not open under another cluster secret, and the error says so', () => {
   assert.throws(
     () => readNodeKeys(storedMetadata(), new Uint8Array(32)),
-    /node-key\/signing" .*encrypted with a different cluster secret\. .* start it with an empty database/,
+    /node-key\/signing" .*encrypted with a different cluster secret\. .* keep this database/,
   );
 });
 

@@ -230,7 +230,7 @@ async function setUp(
   if (version < OLDEST_VERSION)
     throw unsuitableServer(server, 'the server is too old', 'use PostgreSQL 12 or newer');
   if (encoding !== 'UTF8') {
-    const remedy = 'recreate it with ENCODING UTF8 TEMPLATE template0';
+    const remedy = 'use a new one, created with ENCODING UTF8 TEMPLATE template0';
     throw unsuitableServer(server, `the database is encoded as ${encoding}`, remedy);
   }
   if (standby)

@@ -179,6 +179,6 @@ async function refuseCopy(calls: Calls, urls: readonly string[]): Promise<void> 
   throw new OperatorError(
     `this node is already running at ${url}, so this database is a copy; keep this database, ` +
       'which may have writes that no peer has; to replicate them, stop the other copy and start ' +
-      'this one; then run only one, or give the second an empty database',
+      'this one; then run only one',
   );
 }

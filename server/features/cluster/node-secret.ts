@@ -216,7 +216,7 @@ function mismatch(config: Config, file: string, fingerprint: string | undefined)
   return new OperatorError(
     `the database ${databaseName(config.database)} was used with a cluster secret that is not ` +
       `in ${file}; copy that file from another node, or move it away and restore it from a ` +
-      "backup. If this is a new node that was started before it had the cluster's files, start " +
-      'it with an empty database',
+      "backup. If this is a new node that was started before it had the cluster's files, keep " +
+      'this database, and point [database] url at a new one',
   );
 }

@@ -176,7 +176,7 @@ test(
     await stop(a);
     await start(a, b);
     await haveAllData(a, b);
-    for (const id of former) await untilPrints(a, 'audit list --json', `"former": "${id}"`);
+    for (const id of former) await untilPrints(a, 'audit list --json', `"former":"${id}"`);
     assert.is((await akamu(a, 'audit list --json')).match(/"former"/g)?.length, 2);
     await akamu(a, 'audit verify');
     await stop(a);
@@ -219,7 +219,9 @@ test(
   inCluster(2, {}, async (a, b) => {
     const backup = join(testbed.directory, 'b.backup');
     await akamu(b, `backup ${backup}`);
-    await removeEachOther([a], [b]);
+    await stop(a);
+    await akamu(b, `node remove ${await idOf(a)}`);
+    await stop(b);
     await akamu(b, `restore ${backup} --force --yes`);
     await start(a);
     await refuses(b, 'would stop the node');

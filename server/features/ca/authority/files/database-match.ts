@@ -45,8 +45,8 @@ export function requireSame(
   if (lineage === undefined || isSame(lineage, [issuer.certificate, ...parents])) return;
   throw new CaError(
     `the CA in ${paths.cert} is not the CA that the database ${lineage.database} knows as ` +
-      `"${id}": they share no key. Restore that CA's files, start with an empty database, or ` +
-      'give this CA a different id',
+      `"${id}": they share no key. Restore that CA's files, give this CA a different id, or ` +
+      'keep this database and point [database] url at a new one',
   );
 }
 
@@ -61,7 +61,8 @@ export function requireUnused(
   throw new CaError(
     `the files of CA "${id}" (${paths.key} and ${paths.cert}) are missing, but the database ` +
       `${lineage.database} already knows this CA. Restore the CA files, or copy them from ` +
-      'another node of the cluster. To discard all data and start over, use an empty database',
+      'another node of the cluster. To start over with a new CA, keep this database, and point ' +
+      '[database] url at a new one',
   );
 }
 
