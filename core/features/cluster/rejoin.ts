@@ -58,7 +58,7 @@ export function planRejoin(state: RejoinState): Result<RejoinPlan> {
   if (atRisk !== undefined) {
     return refusal(
       'conflict',
-      `this node would stop the node at ${running.get(atRisk.node)}, because it has removed it`,
+      `rejoining would stop the node at ${running.get(atRisk.node)}, which this node has removed`,
       'stop that node too, and run akamu node rejoin on both before you start them',
     );
   }

@@ -125,7 +125,7 @@ test('a node that waits for its data does not advise removing its peers', () => 
 test('a duplicate or removed node does not advise removing its peers', () => {
   for (const [cause, advice] of [
     [{ reason: DUPLICATE_REASON }, 'stop the other copy'],
-    [{ removed: [NODE_A.node] }, 'to rejoin'],
+    [{ removed: [NODE_A.node] }, 'akamu node rejoin'],
   ] as const) {
     const status = { ...NODE_A, ...withPeer({ reachable: false }), ready: false, ...cause };
     const { problems } = healthOf(status);

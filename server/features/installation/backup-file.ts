@@ -52,7 +52,9 @@ export async function emptyStore(
   const target = parseDatabaseUrl(database.url);
   const name = databaseLocation(database);
   if (target?.kind !== 'sqlite') {
-    throw new OperatorError(`${name} is not empty; keep it, and point [database] url at a new database`);
+    throw new OperatorError(
+      `${name} is not empty; keep it, and point [database] url at a new database`,
+    );
   }
   const before = `${name}.before-restore`;
   if (!isForced || existsSync(before)) {
