@@ -5,7 +5,6 @@ import {
   DRY_RUN,
   FORCE,
   JSON_OPTION,
-  LOCAL_OPTIONS,
   NEW_CONFIG,
   SERVER_CONFIG,
   SERVER_OPTIONS,
@@ -212,21 +211,6 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
       },
     ],
     run: lazy(async () => (await import('./cli/node.ts')).removeNode),
-  },
-  {
-    words: ['node', 'rejoin'],
-    summary: 'Bring a removed node back, with its data and a new ID.',
-    details: [
-      'Run this on the stopped node. At its next start it joins as a new member, and its data merges',
-      "with the cluster's. That includes its removals of other nodes. So if nodes have removed each",
-      'other, stop them all, and run this on each before you start them.',
-    ],
-    options: [
-      ...LOCAL_OPTIONS,
-      { name: 'dry-run', doc: 'Only check, and list the nodes that this one knows as removed.' },
-      YES,
-    ],
-    run: lazy(async () => (await import('./cli/rejoin.ts')).rejoinCluster),
   },
   {
     words: ['node', 'stop-waiting'],

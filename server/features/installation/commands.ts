@@ -187,6 +187,21 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     run: lazy(async () => (await import('./restore.ts')).restoreBackup),
   },
   {
+    words: ['node', 'rejoin'],
+    summary: 'Bring a removed node back, with its data and a new ID.',
+    details: [
+      'Run this on the stopped node. At its next start it joins as a new member, and its data merges',
+      "with the cluster's. That includes its removals of other nodes. So if nodes have removed each",
+      'other, stop them all, and run this on each before you start them.',
+    ],
+    options: [
+      ...LOCAL_OPTIONS,
+      { name: 'dry-run', doc: 'Only check, and list the nodes that this one knows as removed.' },
+      YES,
+    ],
+    run: lazy(async () => (await import('./rejoin/rejoin.ts')).rejoinCluster),
+  },
+  {
     words: ['node', 'accept-loss'],
     summary: "Accept that a node's database has lost data.",
     details: [

@@ -39,7 +39,7 @@ test('the old host of a moved node stops, and serves again once it is the only o
       () => old.lines.join('\n'),
     );
     assert.is(moved.engine.unreadyReason, undefined);
-    assert.match(old.lines.join('\n'), 'keep this database');
+    await old.logged(/keep this database/);
     await moved.close();
     await old.close();
     await start('old', before);

@@ -26,9 +26,9 @@ import { confirm, note, requireConfig, show, warn } from '../../../cli/server-co
 import type { Config } from '../../../config/config.ts';
 import { scanRecords } from '../../../node/scan-records.ts';
 import { openStore } from '../../../node/store.ts';
-import { readHistory } from '../../installation/journal/history.ts';
+import { saveRejoin } from '../../cluster/rejoin.ts';
 import { storedVoters } from '../../issuance-log/open.ts';
-import { saveRejoin } from '../rejoin.ts';
+import { readHistory } from '../journal/history.ts';
 import { findRunningNodes } from './running-nodes.ts';
 
 const QUESTION =
