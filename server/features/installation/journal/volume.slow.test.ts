@@ -1,7 +1,15 @@
 // A real server and real commands, while the volume of `journal_dir` is missing, read-only or hung.
 
 import { X509Certificate } from 'node:crypto';
-import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
@@ -90,6 +98,23 @@ test('a node starts, serves and stops on a hung volume, and replays it once it i
   await node.stop();
   volume.repair();
   await assertRecovers(first, second);
+});
+
+test("a start during a hang does not lose track of the journal's successor", async () => {
+  await node.stop();
+  rmSync('old.db');
+  await copySqlite('akamu.db', 'old.db');
+  // As after a change of address, the node merges this file into a new journal.
+  renameSync(`volume/${readdirSync('volume')[0]}`, 'volume/journal-0123456789ab.log');
+  await node.start();
+  await revoke(second);
+  await stopAndRestore();
+  volume.hang();
+  await node.start();
+  await node.stop();
+  volume.repair();
+  await node.start();
+  await assertRevoked(first, second);
 });
 
 test('an idle node notices a hang, and catches up without a restart', async () => {
