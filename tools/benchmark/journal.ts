@@ -3,6 +3,7 @@
 
 import { copyFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { readRevocationList } from '../chaos/revocation-list.ts';
 import { fillDatabase } from '../database/fill.ts';
 import { journalFileOf, untilJournaled } from '../database/journal-file.ts';
@@ -63,10 +64,12 @@ export async function runJournal(
       const other = await createNode(testbed, 'before', { program: programIn(before) });
       other.copyCa(node.caDirectory);
       copyFileSync(node.databaseFile, other.databaseFile);
+      await measureStart('filling its journal', other, untilJournaled);
+      await other.stop();
       builds.set('an ordinary start, before', other);
     }
     print('filling the journal');
-    rmSync(journalFileOf(node));
+    requireScan(node);
     const first = await measureStart('filling the first journal', node, untilJournaled);
     await node.stop();
     const bytes = statSync(journalFileOf(node)).size;
@@ -89,6 +92,13 @@ export function renderJournal({ options, bytes, starts }: JournalResult): string
   });
   const size = `${options.entries} revocations make a journal of ${figure(bytes / 1e6)} MB`;
   return `${size}\n${table([titles, ...lines])}\n`;
+}
+
+/** Makes the next start fill the journal. Deleting that would end the history that the backup is from. */
+function requireScan({ databaseFile }: AkamuProcess): void {
+  const database = connectSqlite(databaseFile);
+  database.exec("DELETE FROM meta WHERE key = 'boot'");
+  database.close();
 }
 
 /** Medians, after one round that fills the caches. Every second round runs backwards. */
