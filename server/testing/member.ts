@@ -164,10 +164,10 @@ export class Member {
     if (needRestart.length > 0) throw new Error(`a reload cannot change ${needRestart.join(', ')}`);
   }
 
-  /** Compares the database with the journal now, as a background task does when that is due. */
-  checkRows(): Promise<void> {
+  /** Runs the task that compares the database with the journal. */
+  checkRows(when: 'now' | 'if due' = 'now'): Promise<void> {
     const { journal, rowCheck } = this.#server.node;
-    journal.rows.dueMonoMs = 0;
+    if (when === 'now') journal.rows.dueMonoMs = 0;
     return rowCheck.run(this.engine.operator());
   }
 

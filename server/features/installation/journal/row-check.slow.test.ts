@@ -1,7 +1,7 @@
 // A server in this process whose database loses or reverts single rows, while its stamps stay.
 
 import { X509Certificate } from 'node:crypto';
-import { copyFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Callback, test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -13,6 +13,7 @@ import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
 import { type Start, withMembers } from '../../../testing/members.ts';
+import { MAX_BYTES_AT_START } from './row-check.ts';
 
 const KEEP = 'CREATE TABLE kept AS SELECT * FROM records';
 const lose = (kind: string) => `DELETE FROM records WHERE kind = '${kind}'`;
@@ -121,6 +122,29 @@ for (const [how, damage] of Object.entries({ lost: lose, reverted: revert })) {
     );
   }
 }
+
+test(
+  'a large journal is checked after the start, and then not again until that is due',
+  onHost(async (start, sql, file) => {
+    const first = await start('a');
+    const serial = await issueRevoked(first);
+    await first.close();
+    const folder = join(file, '../a');
+    const journal = join(folder, readdirSync(folder).find((name) => name.endsWith('.log'))!);
+    const [line] = /^.*"certificate".*\n/m.exec(readFileSync(journal, 'utf8'))!;
+    appendFileSync(journal, line.repeat(Math.ceil(MAX_BYTES_AT_START / line.length)));
+    sql(lose('certificate'));
+    const second = await start('a');
+    assert.not.match(second.lines.join('\n'), 'repairing from the journal');
+    await second.checkRows('if due');
+    await second.logged(/recovered/);
+    await second.ready();
+    await assertRevoked(second, serial);
+    sql(lose('revoked-serial'));
+    await second.checkRows('if due');
+    assert.is(second.engine.unreadyReason, undefined);
+  }),
+);
 
 for (const server of [POSTGRES, MARIADB]) {
   suiteOn(server, 'lost rows', (test) => {

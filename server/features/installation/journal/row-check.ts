@@ -30,6 +30,8 @@ import { saveLostRows } from './lost-rows.ts';
 
 const CHECK_ACTION = 'compare the database with its journal';
 
+/** Some 57,000 revocations, which take about five seconds. A larger journal is checked after the start. */
+export const MAX_BYTES_AT_START = 10_000_000;
 const MIN_INTERVAL_MS = 600_000;
 /** An hour for 100,000 entries, so that an idle node's work does not grow with its journal. */
 const INTERVAL_PER_ENTRY_MS = 36;
@@ -54,6 +56,7 @@ export class RowCheck implements Fallible {
   dueMonoMs: number = performance.now() + MIN_INTERVAL_MS;
   readonly #isSingleNode: boolean;
   readonly #log: Log;
+  #hasFoundDamage = false;
   #reapplied = '';
   /** The last repair has failed, so another boot would not help. */
   #isRepairUnfinished = false;
@@ -75,6 +78,10 @@ export class RowCheck implements Fallible {
     this.#isRepairUnfinished = false;
     // Then the database has gone back, and needs a whole replay.
     if (!source || other || !hasReached(store.stamp, source.summary.stamp)) return;
+    if (source.summary.entryBytes > MAX_BYTES_AT_START && !this.#hasFoundDamage) {
+      this.dueMonoMs = 0;
+      return;
+    }
     await this.#attempt(async () => {
       const undone = await this.#findUndone(store, source.file);
       if (undone.size === 0) return;
@@ -107,7 +114,8 @@ export class RowCheck implements Fallible {
     if (performance.now() < this.dueMonoMs || this.#isRepairUnfinished) return false;
     const pause = () => sleep(LIMITS.jobPauseMs, undefined, { ref: false });
     const undone = await this.#attempt(() => this.#findUndone(store, file, pause));
-    return undone !== undefined && undone.size > 0;
+    this.#hasFoundDamage = undone !== undefined && undone.size > 0;
+    return this.#hasFoundDamage;
   }
 
   /** A row that cannot be parsed or repaired must not keep the node from running. */
