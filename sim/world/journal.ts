@@ -223,6 +223,6 @@ export function replayInto(
 }
 
 function placeOf({ owner, isMoved }: JournalFile, self: Owner): Candidate['place'] {
-  if (owner.host !== self.host || owner.config !== self.config) return 'other';
-  return isMoved ? 'moved' : 'own';
+  if (isMoved) return 'moved';
+  return owner.host === self.host && owner.config === self.config ? 'own' : 'other';
 }

@@ -6,7 +6,6 @@ import { type Draft, isLocal, keyOf, keyText } from '../../crdt/record.ts';
 import { NODE } from '../../gossip/members/descriptor.ts';
 import {
   hasExpired,
-  isObsolete,
   keysToCompare,
   missingPart,
   planReplay,
@@ -46,9 +45,7 @@ export function compareEntries(tx: Transaction, { entries }: Page) {
 
 export function applyEntries(tx: Transaction, { entries }: Page, by: string | undefined) {
   tx.need(entries.map(keyOf));
-  // A CRL keeps a revocation past the expiry, and this node's clock may be ahead.
-  const kept = entries.filter((entry) => !isObsolete(tx.replica.schema, entry, tx.now.wallMs));
-  const allowed = kept.filter((entry) => !mayRemoveMember(tx, entry));
+  const allowed = unexpired(tx, entries).filter((entry) => !mayRemoveMember(tx, entry));
   const { writes, withdrawals } = missingIn(tx, allowed);
   // A local lock would hide a withdrawal that can replicate once its operator has been downloaded.
   const awaitsData = tx.node.gossip?.awaitsData(tx) === true;

@@ -105,7 +105,13 @@ function open(operator: Operator, at: number): Session | undefined {
 /** Follows the nodes' warnings until none is left. The liveness deadline bounds this. */
 function finish(operator: Operator): void {
   const repaired = operator.world.cluster.filter((_, at) => open(operator, at)?.repair());
-  if (repaired.length > 0) operator.later(() => finish(operator));
+  // A held journal may yet bring back a revoked key.
+  const { cluster, options } = operator.world;
+  const mayHold = cluster.some(({ isUp, journal }) =>
+    isUp ? journal?.held.some(({ isDormant }) => !isDormant) : options.journal === 1,
+  );
+  if (repaired.length > 0 || (mayHold && hasCaChanges(options)))
+    operator.later(() => finish(operator));
 }
 
 /** One command on one node. */

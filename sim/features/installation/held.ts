@@ -3,9 +3,7 @@
 
 import { type Draft, keyText } from '../../../core/crdt/record.ts';
 import { SOME_OPERATOR } from '../../../core/features/operators/journal-rule.ts';
-import { DAY_MS } from '../../../core/lib/time.ts';
 import type { ValueOf } from '../../../core/modules.ts';
-import { trueMs } from '../../check/content.ts';
 import { seenSeq } from '../../check/explanation.ts';
 import { MS, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
@@ -19,8 +17,6 @@ import type { Process } from '../../world/shell.ts';
 const REACTION = stream('journal.reaction');
 /** The time between comparisons, and the longest that an operator takes to react. */
 const CHECK_US = 8 * SECOND;
-/** The operator first corrects a clock that is further ahead, or live revocations would be skipped. */
-const MAX_AHEAD_MS = 28 * DAY_MS;
 
 export function settleHeld(running: Process, machine: Machine, env: Environment): void {
   for (const held of machine.journal?.held ?? []) settle(held, running, machine, env);
@@ -32,7 +28,7 @@ function settle(held: HeldJournal, running: Process, machine: Machine, env: Envi
   const send = sender(running, machine, env);
   const reload = (): void => machine.reload(machine.policy, machine.peerList);
 
-  const release = (how: 'in force' | 'applied' | 'discarded'): void => {
+  const release = (how: 'in force' | 'discarded'): void => {
     journal.release(held, how !== 'discarded');
     env.mark(`a held journal was ${how}`, index);
     reload();
@@ -53,19 +49,23 @@ function settle(held: HeldJournal, running: Process, machine: Machine, env: Envi
     send('apply-entries', entries, () =>
       compare((refused) => {
         journal.add(entries.filter((entry) => !refused.includes(keyText(entry))));
+        env.mark('a held journal was applied', index);
         // The removal of a current member takes another command.
-        if (refused.length > 0) env.mark('a held removal was discarded', index);
-        release(refused.length === 0 ? 'applied' : 'discarded');
+        if (refused.length > 0) {
+          env.mark('a held removal was discarded', index);
+          release('discarded');
+        } else releaseIfSettled();
       }),
     );
 
-  const decide = (): void => {
-    if (isRehearsal(held.file)) release('discarded');
-    else if (machine.now().wallMs < trueMs(env.queue.nowUs) + MAX_AHEAD_MS) apply();
-    else running.later(retryPauseUs(CHECK_US, env.options), decide);
-  };
-
-  const adopt = (): void => {
+  /** Dormant entries stay held, unless the data has all of the journal's writes. */
+  const releaseIfSettled = (): void => {
+    const written = [...held.file.written];
+    const isOwn = written.length > 0 && written.every(([of, seq]) => seenSeq(disk, of) >= seq);
+    if (held.entries.length > 0 && !isOwn) {
+      running.later(Math.max(CHECK_US, env.options.gossipIntervalMs * MS), check);
+      return;
+    }
     const hasOperator = held.entries.some(({ kind }) => kind === SOME_OPERATOR.kind);
     send('apply-entries', hasOperator ? [SOME_OPERATOR] : [], () => {
       journal.add(held.entries);
@@ -75,12 +75,9 @@ function settle(held: HeldJournal, running: Process, machine: Machine, env: Envi
 
   const check = (): void =>
     compare((missing) => {
-      const written = [...held.file.written];
-      const isOwn = written.length > 0 && written.every(([of, seq]) => seenSeq(disk, of) >= seq);
-      if (missing.length > 0)
-        running.later(env.draws.below(CHECK_US, REACTION, index, boot), decide);
-      else if (held.entries.length === 0 || isOwn) adopt();
-      else running.later(Math.max(CHECK_US, env.options.gossipIntervalMs * MS), check);
+      const decide = () => (isRehearsal(held.file) ? release('discarded') : apply());
+      if (missing.length === 0) releaseIfSettled();
+      else running.later(env.draws.below(CHECK_US, REACTION, index, boot), decide);
     });
 
   running.later(0, check);

@@ -13,11 +13,11 @@ const INVARIANT = 'only this cluster withdraws';
 
 export function foreignWithdrawals(): Checker {
   const hooks = perJournalWrite((after, _, node, world) => {
-    const { kind, id, dot } = after;
+    const { kind, id } = after;
     // The revocation of a lost certificate returns as its serial number.
     const earlier = (kind === 'revoked-serial' ? [kind, 'certificate'] : [kind])
       .flatMap((each) => world.ledger.writesOf({ kind: each, id }))
-      .filter(({ record }) => record.dot.origin !== dot.origin || record.dot.seq < dot.seq)
+      .filter(({ record }) => record !== after)
       .flatMap(({ record }) => withdrawalsIn(record));
     world.judged();
     const foreign = withdrawalsIn(after).find((each) => !earlier.includes(each));

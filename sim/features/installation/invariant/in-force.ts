@@ -12,6 +12,9 @@ import type { DiskView } from '../../../world/observation.ts';
 import { exceeds, isActive, isBehind, type Rights, rightsOf } from '../../operators/rights.ts';
 import { entryExpiryMs, serialEntries } from '../../revocation/invariant/imports.ts';
 
+/** How long a CRL lists a certificate after its expiry. */
+export const LISTED_MS: number = 2 * DAY_MS;
+
 export interface Database {
   readonly schema: Schema;
   readonly disk: DiskView;
@@ -96,7 +99,7 @@ export function refusalBy(
 
 /** As the certificate itself or as its serial number, for as long as a CRL must list it. */
 function isRevoked(version: StoredRecord, { disk, startedMs }: Database): boolean {
-  if (endMs(version) + 2 * DAY_MS < startedMs) return true;
+  if (endMs(version) + LISTED_MS < startedMs) return true;
   const held = disk.get('certificate', version.id);
   const ca = String(registerMember(version, 'made', 'ca'));
   const entries = serialEntries(disk.get('revoked-serial', version.id), ca);
@@ -109,9 +112,10 @@ function isRevoked(version: StoredRecord, { disk, startedMs }: Database): boolea
 }
 
 function hasEntries({ kind, id, fields }: StoredRecord, { disk, startedMs }: Database): boolean {
+  if (disk.get('certificate', id)?.fields['status'] === 'revoked') return true;
   const held = (disk.get(kind, id)?.fields['entries'] ?? []) as readonly string[];
   return (fields['entries'] as readonly string[]).every((entry) => {
-    return held.includes(entry) || entryExpiryMs(entry) + 2 * DAY_MS < startedMs;
+    return held.includes(entry) || entryExpiryMs(entry) + LISTED_MS < startedMs;
   });
 }
 

@@ -12,12 +12,12 @@ import { includes, trueMs } from '../../../check/content.ts';
 import { nodeFinding, recordFinding, recordText } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import { perWrite, type Reply } from '../../../check/writes.ts';
-import { type HeldJournal, lineageOf } from '../../../world/journal.ts';
+import { lineageOf } from '../../../world/journal.ts';
 import type { RowChange } from '../../../world/ledger-view.ts';
 import { hasFeature } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { isBehind } from '../../operators/rights.ts';
-import { refusalBy, undoneField, withdraws } from './in-force.ts';
+import { LISTED_MS, refusalBy, undoneField, withdraws } from './in-force.ts';
 
 const INVARIANT = 'nothing withdrawn comes back';
 
@@ -108,7 +108,7 @@ export function withdrawals(): Checker {
       const holder = world.cluster.find(({ index, isReady, journal }) => {
         if (!isReady || !journal?.held.length) return false;
         const isReported = journal.held.some(({ isDormant }) => !isDormant);
-        return isReported || judgeAll(hostOf(index), index, world, []) !== undefined;
+        return isReported || lacksUnexpired(hostOf(index), index, world);
       });
       return holder && { reason: `n${holder.index} still holds a withdrawal` };
     },
@@ -129,14 +129,24 @@ function begin(host: Host, { node, disk }: Observed<'start'>, world: WorldView) 
   return judgeAll(host, node, world);
 }
 
-function judgeAll(host: Host, node: number, world: WorldView, held?: readonly HeldJournal[]) {
+function judgeAll(host: Host, node: number, world: WorldView) {
   host.shownMs = Math.max(host.shownMs, trueMs(world.nowUs), world.nodes[node]!.now().wallMs);
-  const keys = [...host.owed.values()].map(([version]) => version!);
-  return judgeDisk(host, node, keys, world, held);
+  return judgeDisk(host, node, keysOf(host.owed), world);
+}
+
+/** An entry may stay held without a finding only if its object has expired. */
+function lacksUnexpired({ owed, shownMs }: Host, node: number, world: WorldView): boolean {
+  const nowMs = trueMs(world.nowUs);
+  const times = { startedMs: nowMs + LISTED_MS, shownMs: Math.max(shownMs, nowMs) };
+  return judgeDisk({ owed, ...times }, node, keysOf(owed), world, []) !== undefined;
+}
+
+function keysOf(versions: Versions): readonly RecordKey[] {
+  return [...versions.values()].map(([version]) => version!);
 }
 
 function judgeDisk(
-  { owed, startedMs, shownMs }: Host,
+  { owed, startedMs, shownMs }: Pick<Host, 'owed' | 'startedMs' | 'shownMs'>,
   node: number,
   keys: readonly RecordKey[],
   world: WorldView,
