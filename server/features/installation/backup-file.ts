@@ -53,7 +53,7 @@ export async function emptyStore(
   const name = databaseLocation(database);
   if (target?.kind !== 'sqlite') {
     throw new OperatorError(
-      `${name} is not empty; keep it, and point [database] url at a new database`,
+      `${name} is not empty; rename or dump it, and create an empty one in its place`,
     );
   }
   const before = `${name}.before-restore`;

@@ -169,7 +169,7 @@ function showPlan(plan: RestorePlan, values: OptionValues, context: Context): vo
   });
   for (const warning of plan.warnings) warn(context, warning);
   if (plan.isOccupied && !values.has('force')) {
-    const fix = 'stop the node, then add --force (SQLite) or point [database] url at a new one';
+    const fix = 'stop the node, then add --force (SQLite), or set the database aside and create an empty one';
     warn(context, `the database is not empty; to restore, ${fix}`);
   }
 }

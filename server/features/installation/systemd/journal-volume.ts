@@ -5,13 +5,13 @@
 import { dirname, join } from 'node:path';
 import { isWithin, type System } from './system.ts';
 
-/** These hold only mount points. To open up the parent of any other volume would expose system files. */
-const MOUNT_PARENTS = ['mnt', 'media'];
-
-/** The path for ReadWritePaths. If it is above the mount point, systemd does not touch the volume. */
+/**
+ * The path for ReadWritePaths. If it is above the mount point, systemd does not touch the volume. Any
+ * other parent than /mnt would expose system files, or the removable medium with the root key.
+ */
 export function writablePathFor({ root }: System, directory: string): string {
-  const parents = MOUNT_PARENTS.map((name) => join(root, name));
-  return parents.find((parent) => isWithin(parent, directory)) ?? directory;
+  const parent = join(root, 'mnt');
+  return isWithin(parent, directory) ? parent : directory;
 }
 
 /** The units that could mount the directory, named as in systemd.unit(5). They need not exist. */
