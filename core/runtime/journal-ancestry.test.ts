@@ -225,4 +225,59 @@ test('whatever happens, a withdrawal is in force or held, unless its journal was
   });
 });
 
+/** A node that has journaled one withdrawal, and its backup from before that. */
+function withWithdrawal(role: StartingNode['role']) {
+  const node = new ModelNode(new Map(), OWNER, role);
+  node.start();
+  const backup = node.database;
+  node.commit(['real']);
+  return { node, backup };
+}
+
+test('a stale copy of the file is deleted, and is not replayed', () => {
+  const { node } = withWithdrawal('single');
+  const copy = { ...node.volume.get(node.name)!, place: 'other' } as const;
+  node.commit();
+  const own = { ...node.volume.get(node.name)!, place: 'own' } as const;
+  const { replay, obsolete, isBehind } = chooseJournals<Candidate>(node, node.database, [
+    copy,
+    own,
+  ]);
+  assert.equal([replay, obsolete, isBehind], [[own], [copy], false]);
+});
+
+test('discarding a rehearsal does not discard the journal that it has merged', () => {
+  const { node, backup } = withWithdrawal('member');
+  const copy = new ModelNode(node.volume, { ...OWNER, config: 'copy', database: 'copy' }, 'single');
+  copy.database = backup;
+  copy.start();
+  copy.commit(['rehearsed']);
+  node.database = EMPTY;
+  node.start();
+  node.settle(true);
+  assert.equal(node.database.entries, ['real']);
+});
+
+test('a restore into yet another database does not bring back what was forgotten', () => {
+  const { node, backup } = withWithdrawal('single');
+  for (const database of ['second', 'third']) {
+    node.owner = { ...OWNER, database };
+    node.database = backup;
+    node.start(database === 'second');
+  }
+  assert.equal([node.database.entries, node.isMissing], [[], false]);
+});
+
+test('a moved journal is held again if the header has lost its ID', () => {
+  const { node } = withWithdrawal('member');
+  node.database = EMPTY;
+  node.start();
+  node.volume.set(node.name, { ...node.volume.get(node.name)!, held: [] });
+  node.start();
+  assert.equal(
+    node.held.flatMap(({ entries }) => entries),
+    ['real'],
+  );
+});
+
 test.run();

@@ -81,6 +81,15 @@ interface Found<J> {
   readonly isBehind: boolean;
 }
 
+/** A journal's `merged`, for lookups. */
+interface Index {
+  readonly merged: ReadonlySet<string>;
+  /** By ID, how much it has of itself and of each ancestor. */
+  readonly counts: ReadonlyMap<string, number>;
+}
+
+const INDEXES = new WeakMap<Candidate, Index>();
+
 export const NO_ANCESTRY: Ancestry = { merged: [], missing: [], held: [], dismissed: [] };
 
 /** A node that loses its journal at every start must not remember them all. */
@@ -102,17 +111,23 @@ export function chooseJournals<J extends Candidate>(
     : findByName(node, journals);
   // Replaying a version that a successor includes would bring back what an operator has forgotten.
   const replay = latestOf(sure);
-  const own = journals.filter(({ place }) => place === 'own');
+  const isHere = ({ owner = node.owner }: J): boolean => owner.database === node.owner.database;
+  const own = journals.filter(
+    (each) => each.place === 'own' || (each.place === 'moved' && isPredecessor(node.owner, each)),
+  );
   const dismissed = union([...replay, ...own].map((each) => each.dismissed));
-  const unsettled = latestOf([...new Set([...replay, ...doubtful, ...own])]).filter(
-    (each) => !replay.includes(each) && !dismissed.includes(versionText(each)),
+  const others = [...new Set([...doubtful, ...own])].filter(
+    (each) => !replay.some((other) => other === each || supersedes(other, each)),
+  );
+  // A rehearsal does not stand in for the journal that it has merged, because it may be discarded.
+  const unsettled = [...new Set([...latestOf(others), ...latestOf(others.filter(isHere))])].filter(
+    (each) => !dismissed.includes(versionText(each)),
   );
   const stillHeld = heldBy([...replay, ...unsettled], journals).filter(
     (each) => !replay.includes(each),
   );
   const holdsRemovals = named === undefined && node.role === 'founder';
   const hold = [...new Set([...unsettled, ...stillHeld, ...(holdsRemovals ? replay : [])])];
-  const isHere = ({ owner = node.owner }: J): boolean => owner.database === node.owner.database;
   const continued = named && replay.find((each) => each.place === 'own' && isHere(each));
   const isMissing = named !== undefined && missing.includes(named);
   // After a crash, the database's stamp is ahead of the file's.
@@ -131,9 +146,7 @@ export function chooseJournals<J extends Candidate>(
     continued,
     obsolete: journals
       .filter((each) => each !== continued && isHere(each) && !hold.includes(each))
-      .filter(
-        (each) => merged.includes(versionText(each)) && isAbandoned(node.owner, each, replay),
-      ),
+      .filter((each) => isAbandoned(node.owner, each, replay)),
     ancestry: {
       merged,
       missing: absent.filter((id) => !idsOf(replay).includes(id)),
@@ -156,12 +169,12 @@ export function isPredecessor(self: Owner, { owner, place }: Candidate): boolean
 /** The ancestry of a node's journal once it no longer holds `journal`, whether or not it includes it. */
 export function afterRelease(ancestry: Ancestry, journal: Candidate, isMerged: boolean): Ancestry {
   const { merged, missing, held, dismissed } = ancestry;
-  const versions = [...journal.merged, versionText(journal)];
+  const version = [versionText(journal)];
   return {
-    merged: isMerged ? union([merged, versions]) : merged,
+    merged: isMerged ? union([merged, journal.merged, version]) : merged,
     missing,
     held: held.filter((id) => id !== journal.journal),
-    dismissed: isMerged ? dismissed : union([dismissed, versions]),
+    dismissed: isMerged ? dismissed : union([dismissed, version]),
   };
 }
 
@@ -170,7 +183,9 @@ function findByAncestry<J extends Candidate>(
   { named, database, earlier }: Lineage & { readonly named: Version },
   journals: readonly J[],
 ): Found<J> {
-  const file = journals.find(({ journal }) => journal === named.journal);
+  const filesOf = ({ journal }: Version) =>
+    latestOf(journals.filter((each) => each.journal === journal));
+  const [file] = filesOf(named);
   const isCurrent = file?.boot === named.boot && file.count <= named.count;
   const source = database ?? file?.owner?.database;
   const locations = [self.database, source];
@@ -181,23 +196,31 @@ function findByAncestry<J extends Candidate>(
   const missing: Version[] = [];
   for (const stamp of [named, ...earlier]) {
     if (sure.some((each) => includes(each, stamp))) continue;
-    const files = journals.filter(({ journal }) => journal === stamp.journal);
-    const successors = trusted.filter(
-      (each) => includes(each, stamp) && !isFork(each, [...files, ...local]),
-    );
-    if (files.length + successors.length === 0) missing.push(stamp);
-    sure.push(...files, ...successors);
+    const found = [...filesOf(stamp), ...successorsOf(stamp, trusted, filesOf(stamp))];
+    if (found.length === 0) missing.push(stamp);
+    sure.push(...found);
   }
+  // The database has moved twice, or a rehearsal has used this node's settings. Its own journal may
+  // have forgotten some of these entries, so it is held in their place.
+  const own = journals.find((each) => each.place === 'own' && !local.includes(each));
+  const isReplaced = (each: J): boolean =>
+    own !== undefined && source !== self.database && supersedes(own, each);
   const line = idsOf([named, ...sure]);
   const isRelated = (each: J): boolean =>
     line.some((id) => countIn(each, id) >= 0 || [...each.missing, ...each.held].includes(id));
-  const isBehind = !isCurrent || source !== self.database || sure.some((each) => each !== file);
+  const isBehind =
+    !isCurrent || source !== self.database || sure.some(({ journal }) => journal !== named.journal);
   // A test restore has its own database and settings, and must not disturb a node that is current.
   const isDoubtful = (each: J): boolean =>
     isBehind
       ? isNamesake(self, each) || isRelated(each)
       : (local.includes(each) || hasSameSettings(self, each)) && follows(each, named);
-  return { sure: [...new Set(sure)], doubtful: journals.filter(isDoubtful), missing, isBehind };
+  return {
+    sure: [...new Set(sure)].filter((each) => !isReplaced(each)),
+    doubtful: journals.filter(isDoubtful),
+    missing,
+    isBehind,
+  };
 }
 
 function findByName<J extends Candidate>(
@@ -236,21 +259,42 @@ function follows(journal: Candidate, version: Version): boolean {
   return includes(journal, version) || names.some((name) => unmerged.includes(name));
 }
 
+/** Those of the journals that include the version, and are no forks. `files` have its own journal. */
+function successorsOf<J extends Candidate>(
+  version: Version,
+  journals: readonly J[],
+  files: readonly J[],
+): readonly J[] {
+  const heirs = journals.filter((each) => includes(each, version));
+  const successors: J[] = [];
+  // The newest first, which vouches for its ancestors: a container may have left hundreds.
+  for (const heir of heirs.sort((a, b) => b.merged.length - a.merged.length)) {
+    const isAncestor = successors.some((each) => supersedes(each, heir));
+    if (isAncestor || !isFork(heir, [...files, ...journals])) successors.push(heir);
+  }
+  return successors;
+}
+
 /** Whether one of its ancestors went on without it. */
 function isFork(journal: Candidate, others: readonly Candidate[]): boolean {
-  const counts = countsIn(journal);
+  const { counts } = indexOf(journal);
   return others
     .filter((other) => !includes(other, journal))
-    .some((other) => [...countsIn(other)].some(([id, count]) => count > (counts.get(id) ?? count)));
+    .some((other) =>
+      [...indexOf(other).counts].some(([id, count]) => count > (counts.get(id) ?? count)),
+    );
 }
 
 /**
- * Whether no process can still be writing a merged journal. Another host's may be that of production,
+ * Whether a journal is merged, and no process can still be writing it. Another host's may be production's,
  * seen from a rehearsal, unless the node has since changed its host name again.
  */
 function isAbandoned(self: Owner, journal: Candidate, replay: readonly Candidate[]): boolean {
-  if (isPredecessor(self, journal)) return true;
-  return replay.some((each) => each.owner?.host !== self.host && supersedes(each, journal));
+  // An equal copy may be the same file, seen through a link.
+  const later = replay.filter((each) => versionText(each) !== versionText(journal));
+  const successors = later.filter((each) => supersedes(each, journal));
+  if (isPredecessor(self, journal)) return replay.includes(journal) || successors.length > 0;
+  return successors.some(({ owner }) => owner?.host !== self.host);
 }
 
 function latestOf<J extends Candidate>(journals: readonly J[]): readonly J[] {
@@ -258,7 +302,10 @@ function latestOf<J extends Candidate>(journals: readonly J[]): readonly J[] {
 }
 
 function supersedes(journal: Candidate, other: Candidate): boolean {
-  return journal.journal !== other.journal && journal.merged.includes(versionText(other));
+  if (journal.journal !== other.journal) return indexOf(journal).merged.has(versionText(other));
+  // One is a copy of the other's file.
+  if (journal.count !== other.count) return journal.count > other.count;
+  return journal.place === 'own' && other.place !== 'own';
 }
 
 function heldBy<J extends Candidate>(holders: readonly J[], journals: readonly J[]): readonly J[] {
@@ -270,17 +317,20 @@ function includes(journal: Candidate, version: Version): boolean {
 }
 
 function countIn(journal: Candidate, id: string): number {
-  return countsIn(journal).get(id) ?? -1;
+  return indexOf(journal).counts.get(id) ?? -1;
 }
 
-/** By ID, how much it has of itself and of each ancestor. */
-function countsIn({ journal, count, merged }: Candidate): ReadonlyMap<string, number> {
-  const counts = new Map([[journal, count]]);
-  for (const version of merged) {
+function indexOf(candidate: Candidate): Index {
+  const known = INDEXES.get(candidate);
+  if (known !== undefined) return known;
+  const counts = new Map([[candidate.journal, candidate.count]]);
+  for (const version of candidate.merged) {
     const [, id, text] = /^(\S+) \S*\/(\d+)$/.exec(version) ?? [];
     if (id !== undefined) counts.set(id, Math.max(Number(text), counts.get(id) ?? 0));
   }
-  return counts;
+  const index = { merged: new Set(candidate.merged), counts };
+  INDEXES.set(candidate, index);
+  return index;
 }
 
 function idsOf(versions: readonly Version[]): readonly string[] {

@@ -31,7 +31,7 @@ import { databaseLocation } from '../../node/store.ts';
 import { storedKeyIds } from './authorities.ts';
 import { keyIdsOf } from './authority/files/database-match.ts';
 import { readCertFile } from './authority/files/read.ts';
-import { caEntriesIn, readMarker } from './marker.ts';
+import { caEntriesIn, isListed, readMarker } from './marker.ts';
 import { secretDirectory } from './settings/cas.ts';
 import type { CaDatabase } from './stored.ts';
 
@@ -107,9 +107,12 @@ async function readCaEntries(
   const location = journalLocation(config);
   if (location === undefined) return [];
   const caKeyIds = caKeyIdsFor(config, metadata);
-  const { replay } = chooseSources(await scanJournals(location, caKeyIds), lineage);
+  const { replay, error } = chooseSources(await scanJournals(location, caKeyIds), lineage);
+  if (error !== undefined) warn(`cannot read a journal that may be newer: ${error}`);
   const { entries } = await readSources(SCHEMA, replay, CA_KINDS);
   const marker = readMarker(config, caKeyIds, warn);
-  const all = [...entries.values(), ...(marker ? caEntriesIn(marker, config) : [])];
+  const unapplied = replay.flatMap(({ held, dismissed }) => [...held, ...dismissed]);
+  const marked = marker && !isListed(marker, unapplied) ? caEntriesIn(marker, config) : [];
+  const all = [...entries.values(), ...marked];
   return all.filter((entry) => SCHEMA.invalid(entry) === undefined);
 }

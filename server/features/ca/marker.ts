@@ -53,6 +53,8 @@ export interface Marker extends TypeOf<typeof isSaved> {
   readonly fingerprint: string;
 }
 
+export type Warn = (message: string) => void;
+
 /** The marker itself, and the CRLs that were saved next to it. */
 export const MARKER_FILE_NAME = /^marker-[0-9a-f]{8}\..*(?:json|crl)$/;
 
@@ -60,7 +62,7 @@ export const MARKER_FILE_NAME = /^marker-[0-9a-f]{8}\..*(?:json|crl)$/;
 export function readMarker(
   config: Config,
   caKeyIds: readonly string[],
-  warn: (message: string) => void,
+  warn: Warn,
 ): Marker | undefined {
   const directory = secretDirectory(config);
   let file = join(directory, `marker-${hash('sha256', config.listenAddr).slice(0, 8)}.json`);
@@ -81,6 +83,11 @@ export function readMarker(
     warn(`cannot check the database for lost revocations: ${file}: ${errorMessage(error)}`);
     return undefined;
   }
+}
+
+/** Whether a list in a journal's header names the marker, by its ID or as a version. */
+export function isListed({ fingerprint }: Marker, list: readonly string[]): boolean {
+  return list.some((each) => each.split(' ')[0] === fingerprint);
 }
 
 /** Its revoked intermediates and retired roots, as entries of a journal. */

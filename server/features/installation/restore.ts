@@ -100,6 +100,9 @@ function describeBackup(
 }
 
 function describeMissingJournal(plan: RestorePlan): string {
+  if (plan.journalError !== undefined) {
+    return `cannot read the journal: ${plan.journalError}; repair it before you start the node, or ${WHAT_RETURNS}`;
+  }
   const { journalDir } = plan.config.server;
   const where = journalDir === undefined ? '' : ` in ${journalDir} (is its volume mounted?)`;
   return `this host has no journal of this database${where}, so ${WHAT_RETURNS}${unlessPeers(plan)}; ${IMPORT_CRL}`;
@@ -169,7 +172,8 @@ function showPlan(plan: RestorePlan, values: OptionValues, context: Context): vo
   });
   for (const warning of plan.warnings) warn(context, warning);
   if (plan.isOccupied && !values.has('force')) {
-    const fix = 'stop the node, then add --force (SQLite), or set the database aside and create an empty one';
+    const fix =
+      'stop the node, then add --force (SQLite), or set the database aside and create an empty one';
     warn(context, `the database is not empty; to restore, ${fix}`);
   }
 }

@@ -34,14 +34,3 @@ export function lineageRecord(database: string, earlier: readonly Version[]): St
   const fields = { database, earlier: earlier.map((version) => ({ ...version })) };
   return { ...LINEAGE, fields, dot: NO_EVENT };
 }
-
-/** A boot without the journal moves the stamp on, beyond the version that a successor has merged. */
-export async function rememberStamp(
-  store: Pick<Store, 'load' | 'commit'>,
-  location: string,
-): Promise<void> {
-  const { named, database = location, earlier } = await readLineage(store);
-  if (named === undefined || earlier.some(({ journal }) => journal === named.journal)) return;
-  const records = [lineageRecord(database, [named, ...earlier])];
-  await store.commit({ records, forget: [], meta: new Map() });
-}

@@ -57,6 +57,7 @@ export interface Scan {
 
 export interface Source extends Candidate, ScannedFile {}
 
+/** Here `isMissing` also covers a journal that was held. */
 export interface Sources extends Choice<Source> {
   /** The IDs of all the journals that there were to choose from. */
   readonly seen: readonly string[];
@@ -121,12 +122,15 @@ export function withMemory(scan: Scan, { header, entries, stamp, written }: Memo
 export function chooseSources({ location, files, errors }: Scan, lineage: Lineage): Sources {
   const candidates = files.flatMap((each) => asSource(each, location, lineage) ?? []);
   const choice = chooseJournals(location, lineage, candidates);
-  const held = choice.replay.flatMap((each) => each.held);
-  const mayNeedMore = choice.isBehind || held.some((id) => !choice.ancestry.held.includes(id));
+  const seen = candidates.map(({ journal }) => journal);
+  // An ID with a slash is that of an earlier release's marker.
+  const held = choice.replay.flatMap((each) => each.held).filter((id) => !id.includes('/'));
+  const isMissing = choice.isMissing || held.some((id) => !seen.includes(id));
   return {
     ...choice,
-    seen: candidates.map(({ journal }) => journal),
-    error: mayNeedMore ? errors[0] : undefined,
+    seen,
+    isMissing,
+    error: isMissing || choice.isBehind ? errors[0] : undefined,
   };
 }
 

@@ -276,4 +276,16 @@ test(
   }),
 );
 
+test(
+  'a held journal that has vanished is a finding',
+  onHost(async (start, host) => {
+    const { url, startProduction } = await afterRehearsal(start, host);
+    await startProduction();
+    const gossip = { peers: [url] };
+    await (await start('a', { gossip })).close();
+    rmSync(join(host.folder, journalsOf(host).find((name) => name.endsWith('.earlier'))!));
+    assert.match((await problems(await start('a', { gossip }))).join(), 'was missing');
+  }),
+);
+
 test.run();

@@ -66,7 +66,8 @@ const journalHeld = check({
       return 'unknown';
     await within(COMPARE_MS, held.refresh(node));
     const withdrawals = held.journals.flatMap((each) => each.withdrawals ?? []);
-    if (withdrawals.length === 0) return [];
+    const isCompared = held.journals.every((each) => each.withdrawals !== undefined);
+    if (withdrawals.length === 0) return isCompared ? [] : 'unknown';
     return [
       {
         code: 'journal-held',

@@ -27,12 +27,10 @@ import {
 } from '../../../node/journal/sources.ts';
 import { readStamp } from '../../../node/journal/stamped-store.ts';
 import { caKeyIdsFor, journalLocation } from '../../ca/journal.ts';
-import { type Marker, readMarker } from '../../ca/marker.ts';
+import { isListed, type Marker, readMarker, type Warn } from '../../ca/marker.ts';
 import type { HeldJournal } from './held.ts';
 import { type Database, findLoss, type Loss, readLoss, vectorIn } from './loss.ts';
 import { convertMarker, recordsIn } from './marker.ts';
-
-type Warn = (message: string) => void;
 
 /** What applies to a database, of all that is on the host. */
 export interface Journals extends Sources {
@@ -107,8 +105,8 @@ export async function readHeld(
   if (marker === undefined) return held;
   const { file, fingerprint } = marker;
   const { entries } = await convertMarker(marker, config, database, warn);
-  const version = { ...NO_ANCESTRY, journal: fingerprint, boot: '', count: 0 };
-  const source = { ...version, merged: [fingerprint], owner: undefined, place: 'other' } as const;
+  const version = { journal: fingerprint, boot: '', count: 0 };
+  const source = { ...NO_ANCESTRY, ...version, owner: undefined, place: 'other' } as const;
   return [...held, { source, file, lastMs: undefined, written: EMPTY_VECTOR, entries }];
 }
 
@@ -164,7 +162,7 @@ async function journalsFor(
     ...journals,
     ancestry: { ...ancestry, [list]: [...ancestry[list], fingerprint] },
   });
-  if ([...ancestry.merged, ...ancestry.dismissed].includes(fingerprint)) return journals;
+  if (isListed(marker, [...ancestry.merged, ...ancestry.dismissed])) return journals;
   if (hold.some(({ merged }) => merged.includes(fingerprint))) return recordedAs('merged');
   // A marker has no ancestry, so it is as doubtful as a journal that only its name has picked.
   const isJoining = role === 'member' && (await vectorIn(database)).size === 0;

@@ -22,7 +22,7 @@ import type { Config } from '../../../config/config.ts';
 import type { Engine } from '../../../node/engine.ts';
 import { type AsideFile, asideFilesOf, tidyDirectory } from '../../../node/journal/directory.ts';
 import { unreadable } from '../../../node/journal/failures.ts';
-import { lineageRecord, rememberStamp } from '../../../node/journal/lineage.ts';
+import { lineageRecord } from '../../../node/journal/lineage.ts';
 import { type Header, hasReached } from '../../../node/journal/lines.ts';
 import { type Location, ownFile } from '../../../node/journal/sources.ts';
 import { readStamp, StampedStore } from '../../../node/journal/stamped-store.ts';
@@ -138,7 +138,6 @@ export class Journal implements Fallible {
     } catch (error) {
       if (error instanceof StoreError) throw error;
       this.#opened = { kind: 'unreadable', reason: errorMessage(error) };
-      await rememberStamp(store, this.#location.owner.database);
       await recoverWithoutJournal(store, this.#writer?.memory.entries);
     }
     this.#store = store;
@@ -286,7 +285,11 @@ export class Journal implements Fallible {
     const history = isCurrent ? undefined : await readHistory(config, store, warn, journals);
     const replayed = history && (await recover(store, history, wasInUse, this.#log));
     if (journals.isMissing && !replayed) await takeNewOrigin(store);
-    if (journals.error !== undefined) throw new Error(journals.error);
+    if (journals.error !== undefined) {
+      // A new journal would cut the database off from the one that cannot be read.
+      if (journals.isMissing || !journals.continued) throw new Error(journals.error);
+      warn(`cannot read a journal that may be another node's: ${journals.error}`);
+    }
     return isCurrent ? { kind: 'current', journals } : { kind: 'replayed', journals, ...replayed };
   }
 

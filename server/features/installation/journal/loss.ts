@@ -81,11 +81,11 @@ export async function findLoss(
   const accepted = stored?.isAccepted ? stored : undefined;
   const { stamp, isMixed } = await readStamp(database);
   const hasGoneBack = wasInUse || isMixed || !hasReached(stamp, last);
-  const held = joinVectors(
+  const known = joinVectors(
     await vectorIn(database, storedVector),
     accepted?.writes ?? EMPTY_VECTOR,
   );
-  const writes = hasGoneBack ? entriesAhead(written, held) : EMPTY_VECTOR;
+  const writes = hasGoneBack ? entriesAhead(written, known) : EMPTY_VECTOR;
   const isUnverifiable = (wasInUse || isMixed) && writes.size === 0;
   const open = lost.filter(({ id }) => !accepted?.records.some((each) => each.id === id));
   const records = await stillLost(open, database);

@@ -29,10 +29,15 @@ import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import type { Store } from '../../../../io/store/store.ts';
 import type { Config } from '../../../config/config.ts';
 import type { LostRecord } from '../../../node/journal/lines.ts';
-import { caEntriesIn, fromMarker, type Marker, type MarkerEntry } from '../../ca/marker.ts';
+import {
+  caEntriesIn,
+  fromMarker,
+  type Marker,
+  type MarkerEntry,
+  type Warn,
+} from '../../ca/marker.ts';
 
 type Database = Pick<Store, 'load'>;
-type Warn = (message: string) => void;
 
 export interface Converted {
   readonly entries: readonly Draft[];

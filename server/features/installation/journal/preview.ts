@@ -12,6 +12,7 @@ import {
 } from '../../../../core/runtime/journal.ts';
 import type { Config } from '../../../config/config.ts';
 import { previewReplay } from '../../../node/journal/replay.ts';
+import type { Warn } from '../../ca/marker.ts';
 import { expectedIn, findJournals, readHeld, readHistory } from './history.ts';
 import { type Database, findLoss, type Loss, readLoss } from './loss.ts';
 import { withLostRows } from './lost-rows.ts';
@@ -24,10 +25,10 @@ export interface JournalPreview {
   /** What it will hold instead. */
   readonly held: readonly Withdrawal[];
   readonly isJournalMissing: boolean;
+  /** Set if it is missing only because it cannot be read. */
+  readonly journalError?: string | undefined;
   readonly isJournalDamaged: boolean;
 }
-
-type Warn = (message: string) => void;
 
 const NO_JOURNAL = {
   reapplied: undefined,
@@ -41,11 +42,12 @@ export async function previewStart(
   config: Config,
   warn: Warn,
 ): Promise<JournalPreview> {
+  let journalError: string | undefined;
   const preview = await compare(backup, config, warn).catch((error: unknown) => {
-    warn(`cannot read the journal: ${errorMessage(error)}`);
+    journalError = errorMessage(error);
   });
-  const { loss, ...rest } = preview ?? { ...NO_JOURNAL, loss: await readLoss(backup) };
-  return { ...rest, loss: await withLostRows(loss, backup) };
+  const found = preview ?? { ...NO_JOURNAL, journalError, loss: await readLoss(backup) };
+  return { ...found, loss: await withLostRows(found.loss, backup) };
 }
 
 async function compare(
