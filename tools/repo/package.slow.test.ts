@@ -72,8 +72,7 @@ test('whatever the packed program imports is in the package or in its dependenci
       else if (!name.startsWith('node:') && !isPackage) missing.push(name);
     }
   }
-  // The simulator loads it for --undo, after checking that it runs in a checkout.
-  assert.equal(missing, ['esbuild'], 'package.json must list these in "files" or "dependencies"');
+  assert.equal(missing, [], 'package.json must list these in "files" or "dependencies"');
 });
 
 test('the lock file tells npm not to compile better-sqlite3', () => {
