@@ -132,7 +132,10 @@ function describeLosses(plan: RestorePlan): readonly string[] {
       `the backup is missing ${describeLoss(loss)}; akamu status will report an error${unless}`,
     );
   }
-  if (plan.isJournalDamaged) losses.push('the journal is damaged, so some revocations may be lost');
+  if (plan.isJournalDamaged)
+    losses.push(
+      'the journal is damaged, so some revocations may be lost; check the CRL after the start',
+    );
   return losses;
 }
 

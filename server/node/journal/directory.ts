@@ -1,7 +1,8 @@
-// The files next to a node's journal: the journals that it has merged, and those that say that one
+// The files next to a node's journal: the journals that it has merged or holds, and those that say that one
 // was missing, damaged or another CA's.
 
 import { dirname, join } from 'node:path';
+import { isPredecessor } from '../../../core/runtime/journal-ancestry.ts';
 import { volumeOf } from '../../../io/files/volume.ts';
 import { type AsideReason, asideReason, movedPath, stemOf } from './file.ts';
 import { type Location, ownFile, type Source, type Sources } from './sources.ts';
@@ -19,13 +20,14 @@ export async function asideFilesOf(journal: string): Promise<readonly AsideFile[
   });
 }
 
-/** Where a journal that the node does not continue is, once the node has written its own. */
-export function finalPath({
-  file,
-  place,
-  journal,
-}: Pick<Source, 'file' | 'place' | 'journal'>): string {
-  return place === 'own' ? movedPath(file, journal) : file;
+/**
+ * Where a held journal is once the directory is tidy. A predecessor loses its name, by which an earlier
+ * release would replay it after a rollback.
+ */
+export function heldPath({ owner }: Location, source: Source): string {
+  const { file, place, journal } = source;
+  const moves = place === 'own' || (file.endsWith('.log') && isPredecessor(owner, source));
+  return moves ? movedPath(file, journal) : file;
 }
 
 /** Call this once the node has written its journal. */
@@ -39,5 +41,12 @@ export async function tidyDirectory(location: Location, sources: Sources): Promi
       await volumeOf(own).rename(aside.file, stemOf(own) + aside.file.slice(stemOf(file).length));
     }
   }
-  for (const source of sources.obsolete) await volumeOf(source.file).remove(finalPath(source));
+  // The writer has already moved a file that had the node's own name.
+  for (const source of sources.hold.filter(({ place }) => place !== 'own')) {
+    const path = heldPath(location, source);
+    if (path !== source.file) await volumeOf(path).rename(source.file, path);
+  }
+  for (const { file, place, journal } of sources.obsolete) {
+    await volumeOf(file).remove(place === 'own' ? movedPath(file, journal) : file);
+  }
 }

@@ -13,7 +13,8 @@ export function unwritable(reason: string): Failure {
 }
 
 export function unreadable(reason: string): Failure {
-  const fix = 'repair its volume, make the journal readable or move it away, then restart the node';
+  const fix =
+    'repair its volume or make the file readable, then restart the node; move the file away only if it is beyond repair';
   return { action: READ_ACTION, reason, fix };
 }
 

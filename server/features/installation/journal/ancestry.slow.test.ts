@@ -288,4 +288,15 @@ test(
   }),
 );
 
+test(
+  'a held journal of this host and database loses the name by which an earlier release replays it',
+  onHost(async (start, host) => {
+    const { url, startProduction } = await afterRehearsal(start, host);
+    await startProduction();
+    const a = await start('a', { gossip: { peers: [url] }, host: '127.0.0.2' });
+    assert.match(await held(a), '1 node removal');
+    assert.is(journalsOf(host).filter((name) => name.endsWith('.log')).length, 1);
+  }),
+);
+
 test.run();

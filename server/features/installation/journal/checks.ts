@@ -31,6 +31,10 @@ const dataLoss = check({
     const reapplied = countTexts(loss.reapplied).join(', ') || 'nothing';
     const missing = missingLines(loss).map((text) => `missing ${text}`);
     const peers = config.gossip?.peers.length ? 'start any node that is down, or ' : '';
+    const discard =
+      journal.held.journals.length > 0
+        ? 'if a rehearsal made these changes, discard its journal with akamu journal held; if not, '
+        : '';
     const remedy =
       loss.rowsFoundMs === undefined
         ? `${peers}use a newer database if there is one`
@@ -43,7 +47,7 @@ const dataLoss = check({
           [`reapplied from the journal: ${reapplied}`, ...missing],
           MAX_DETAILS,
         ),
-        fix: `${remedy}; otherwise see "What a restore loses" in docs/backup.md, then accept the loss`,
+        fix: `${discard}${remedy}; otherwise see "What a restore loses" in docs/backup.md, then accept the loss`,
         command: 'akamu node accept-loss',
       },
     ];
@@ -68,10 +72,13 @@ const journalHeld = check({
     const withdrawals = held.journals.flatMap((each) => each.withdrawals ?? []);
     const isCompared = held.journals.every((each) => each.withdrawals !== undefined);
     if (withdrawals.length === 0) return isCompared ? [] : 'unknown';
+    const effect = withdrawals.some(({ noun }) => noun === 'revocation')
+      ? ', and held revocations are on no CRL'
+      : '';
     return [
       {
         code: 'journal-held',
-        message: `Node ${self.name} holds ${summarize(withdrawals)} from a journal that may not be its own, and held revocations are on no CRL`,
+        message: `Node ${self.name} holds ${summarize(withdrawals)} from a journal that may not be its own${effect}`,
         details: truncateList(withdrawalLines(withdrawals), MAX_DETAILS),
         fix: 'review the list on that node, then add --apply or --discard',
         command: 'akamu journal held',
@@ -91,7 +98,7 @@ const PROBLEMS = {
   },
   missing: {
     state: 'was missing, so a restore may have undone revocations and other withdrawals',
-    fix: 'mount its volume and restart, or import the newest CRL and repeat other withdrawals; then delete this file',
+    fix: 'mount its volume or move its files here, and restart; or import the newest CRL and repeat other withdrawals; then delete this file',
   },
 } as const;
 

@@ -1,7 +1,7 @@
 // `akamu journal held`: lists the withdrawals that a node holds, and applies or discards them.
 
 import { OperatorError } from '../../../../io/operator-error.ts';
-import { formatSecond } from '../../../../io/printable.ts';
+import { formatSecond, wrap } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
@@ -11,7 +11,6 @@ import {
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
-import { messageText } from '../../../cli/layout.ts';
 import { confirm, findServer, note, report, show } from '../../../cli/server-command.ts';
 import type { ShownJournal } from './held-routes.ts';
 
@@ -29,7 +28,7 @@ const ACTIONS = {
 } as const;
 
 const NEXT_STEP =
-  "if these changes are this CA's own, repeat the command with --apply; if they come from a rehearsal, with --discard";
+  'if these changes were made in production, repeat the command with --apply, which removes no current member; otherwise, with --discard';
 const MEMBERS_STAY =
   'this command does not remove nodes that may be in use; remove any that must go with akamu node remove, then run: akamu journal held --discard';
 
@@ -62,15 +61,15 @@ export async function settleHeld(values: OptionValues, context: Context): Promis
   throw new OperatorError(`the node still holds ${left}, because ${MEMBERS_STAY}`);
 }
 
-function describe({ id, file, host, lastMs, withdrawals }: ShownJournal, width?: number): string {
+function describe({ id, file, host, lastMs, withdrawals }: ShownJournal, width = Infinity): string {
   const lines = [
     `journal ${id}`,
     `  file: ${file}`,
     ...(host === null ? [] : [`  host: ${host}`]),
     ...(lastMs === null ? [] : [`  last written: ${formatSecond(lastMs)}`]),
     ...(withdrawals.length > 0 ? withdrawals : ['withdraws nothing that is in use']).map(
-      (line) => `  ${line}`,
+      (line) => `  ${wrap(line, width - 4).join('\n    ')}`,
     ),
   ];
-  return messageText(lines.join('\n'), width);
+  return `${lines.join('\n')}\n`;
 }

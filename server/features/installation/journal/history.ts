@@ -10,7 +10,7 @@ import { SCHEMA } from '../../../../core/modules.ts';
 import { addEntry } from '../../../../core/runtime/journal.ts';
 import { isNamesake, NO_ANCESTRY, versionText } from '../../../../core/runtime/journal-ancestry.ts';
 import type { Config } from '../../../config/config.ts';
-import { finalPath } from '../../../node/journal/directory.ts';
+import { heldPath } from '../../../node/journal/directory.ts';
 import { readLineage } from '../../../node/journal/lineage.ts';
 import {
   type Contents,
@@ -99,7 +99,7 @@ export async function readHeld(
     const contents = await readSources(SCHEMA, [source], isReplayed ? [NODE.name] : undefined);
     const { entries, written, stamp, damaged } = contents;
     if (damaged.length > 0) warn(`${source.file} is damaged, so it may be missing withdrawals`);
-    const file = finalPath(source);
+    const file = heldPath(journalLocation(config)!, source);
     held.push({ source, file, lastMs: stamp?.atMs, written, entries: [...entries.values()] });
   }
   if (marker === undefined) return held;

@@ -303,12 +303,12 @@ export class Journal implements Fallible {
     if (isMerged) await this.#tidy(() => volumeOf(file).remove(file));
   }
 
-  /** Deletes journals that the node's own has merged, unless that could not be written. */
+  /** Deletes or renames earlier journals, unless the node's own could not be written. */
   async #tidy(work: () => Promise<void>): Promise<void> {
     if (this.failures.length > 0) return;
     await work().catch((error: unknown) => {
       const fields = { reason: errorMessage(error) };
-      this.#log.warn('node', 'cannot delete a journal that has been merged', fields);
+      this.#log.warn('node', 'cannot delete or rename an earlier journal', fields);
     });
   }
 }
