@@ -249,7 +249,9 @@ export class Model {
   forget(backup: Backup): void {
     const lost = this.paths
       .map(({ leaf }) => leaf.serial)
-      .filter((serial) => this.revoked.has(serial) && !backup.stored.has(`certificate ${serial}`));
+      .filter((serial) => !backup.stored.has(`certificate ${serial}`))
+      .flatMap((serial) => [serial, `key of ${serial}`])
+      .filter((id) => this.revoked.has(id));
     const kept = [...this.revocationsOf([...this.intermediates]), ...lost];
     this.#rewind(backup);
     for (const id of kept) this.revoke(id);
