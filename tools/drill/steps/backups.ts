@@ -178,9 +178,9 @@ async function startRestored(context: Context): Promise<void> {
   if (!hasPeers(model)) {
     model.rollBack(backup.stored);
     site.administrator = backup.administrator;
-    await settleJournals(node);
-    await removeLostMembers(context);
   }
+  await settleJournals(context);
+  if (!hasPeers(model)) await removeLostMembers(context);
   await settleLoss(context, backup.hasDataLoss);
   await awaitSameKey(context);
 }
@@ -231,7 +231,7 @@ export async function startFromBackup(context: Context): Promise<void> {
   await node.start();
   model.startOver(backup);
   site.administrator = backup.administrator;
-  await settleJournals(node);
+  await settleJournals(context);
   await removeLostMembers(context);
   await awaitSameKey(context);
 }
@@ -246,7 +246,7 @@ async function loseDatabase(context: Context): Promise<void> {
   const { status } = await node.admin('/admin/config', '');
   expect(status === 401, 'the admin API still needs a token', `HTTP ${status}`);
   await site.addAdministrator(node);
-  await settleJournals(node);
+  await settleJournals(context);
   model.rollBack(new Set());
   await removeLostMembers(context);
   await settleLoss(context, false);

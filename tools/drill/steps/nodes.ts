@@ -5,6 +5,7 @@ import type { Model } from '../model.ts';
 import type { Node } from '../node.ts';
 import { clusterStatus } from '../site.ts';
 import { eventually, expect } from '../violation.ts';
+import { settleJournals } from './journals.ts';
 import { saveRootKey } from './root-key.ts';
 import type { Context, Step } from './step.ts';
 
@@ -87,7 +88,6 @@ export async function startWithInterruptions(node: Node): Promise<void> {
   await node.restart();
 }
 
-/** The cluster has all that is in the node's journal, so the operator must not be asked about it. */
 async function rejoin(context: Context): Promise<void> {
   const { model, site, node } = context;
   await node.stop();
@@ -96,6 +96,7 @@ async function rejoin(context: Context): Promise<void> {
   const knowsPeer = node.settings.gossip?.peers?.some((url) => peers.includes(url));
   if (!knowsPeer) node.configureGossip({ peers });
   await startWithInterruptions(node);
+  await settleJournals(context);
   await removeLostMembers(context);
   // The backup has the node's former ID, which is now removed.
   if (model.backup?.nodeName === node.name) model.backup = undefined;

@@ -51,7 +51,7 @@ async function rehearse(context: Context): Promise<void> {
   node.setIsolated(true);
   await restoreBackup({ model, site, node });
   await node.start();
-  await settleJournals(node);
+  await settleJournals({ model, site, node });
   await withdrawEachKind({ model, site, node });
   await node.stop();
   node.rehearsalEndMs = Date.now();
@@ -103,7 +103,7 @@ async function joinStandby(
   const node = promote(context);
   await acceptInvitation({ ...context, node }, invitation);
   await start(node);
-  await settleJournals(node);
+  await settleJournals({ ...context, node });
 }
 
 /** All nodes are lost, so the only journal left is the rehearsal's. */
