@@ -11,7 +11,9 @@ import { expect } from './violation.ts';
 
 export async function isAccepted({ use, type }: Credential, node: Node): Promise<boolean> {
   const status = await use(node);
-  const isClear = status < 300 || [400, 401, 403].includes(status);
+  // A withdrawn token is tried after every step, which leads to a lockout.
+  const isLockedOut = type === 'token' && status === 429;
+  const isClear = status < 300 || isLockedOut || [400, 401, 403].includes(status);
   expect(isClear, `a node accepts or refuses every ${type}`, `${node.name}: HTTP ${status}`);
   return status < 300;
 }
