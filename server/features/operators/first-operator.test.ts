@@ -38,7 +38,7 @@ async function welcome(member: Member, text: string, isTerminal = true): Promise
   return printed;
 }
 
-test('the link is shown only on a terminal, on a node that is not joining, until an operator exists', async () => {
+test('the link is shown only on a terminal, on a node that has the data, until an operator exists', async () => {
   const member = await Member.start({ directory, name: 'a' });
   try {
     const printed = await welcome(member, '');
@@ -52,6 +52,8 @@ test('the link is shown only on a terminal, on a node that is not joining, until
     assert.is(await welcome(member, '[log]\nformat = "json"\n'), '');
     const peers = '[admin]\nlisten_addr = "0.0.0.0:1"\n[gossip]\npeers = ["http://10.0.0.2:1"]\n';
     assert.is(await welcome(member, peers), '');
+    const marked = `${peers}existing_cluster = true\n`;
+    assert.match(await welcome(member, marked), '#first=');
 
     const login = async (first: string): Promise<number> => {
       const headers = { 'Content-Type': 'application/json' };
@@ -61,7 +63,7 @@ test('the link is shown only on a terminal, on a node that is not joining, until
     assert.is(await login(secret), 401, 'a later link has replaced it');
     const [, last = ''] = /#first=(\S+)/.exec(await welcome(member, '')) ?? [];
     assert.is(await login(last), 200);
-    assert.is(await welcome(member, ''), '');
+    for (const text of ['', marked]) assert.is(await welcome(member, text), '');
   } finally {
     await member.close();
   }

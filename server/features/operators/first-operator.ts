@@ -39,9 +39,9 @@ const CHECK_MS = 500;
 export async function welcomeFirstOperator(options: FirstOperatorOptions): Promise<void> {
   const { config, engine, first, print, report } = options;
   const { bootstrapOperatorCertFile: certFile, bootstrapOperatorKeyFile: keyFile } = config.admin;
-  // A joining node gets the cluster's operators, but cannot know of them until it has synced.
-  const isAlone = (config.gossip?.peers ?? []).length === 0;
-  const isLinked = isAlone && print !== undefined && config.log.format === 'text';
+  // A node with peers can become ready without the cluster's operators, unless it waits for the data.
+  const knowsOperators = !config.gossip?.peers.length || config.gossip.existingCluster;
+  const isLinked = knowsOperators && print !== undefined && config.log.format === 'text';
   if (certFile === undefined && !isLinked) return;
   while (engine.unreadyReason !== undefined) await sleep(CHECK_MS, undefined, { ref: false });
   if (!(await isWithout(engine))) return;
