@@ -17,8 +17,8 @@ export async function markMember(values: OptionValues, context: Context): Promis
       "found no config file with [gossip]; name a cluster node's file with --config",
     );
   }
-  if (file.gossip.existingCluster) {
-    context.stderr(`${config.sourceFile} already has existing_cluster\n`);
+  if (missingSettings(file.gossip, []).length === 0) {
+    context.stderr(`${config.sourceFile} already has existing_cluster and peers\n`);
     return;
   }
   const server = { ...config, hostProof: context.hostProof };
@@ -27,6 +27,12 @@ export async function markMember(values: OptionValues, context: Context): Promis
     throw new OperatorError('this node is not ready; try again after: akamu ready --wait');
   }
   const urls = status.members.map(({ url }) => url).filter((url) => url !== status.url);
+  if (urls.length === 0 && file.gossip.existingCluster) {
+    context.stderr(
+      `${config.sourceFile} already has existing_cluster, and the node has no peers\n`,
+    );
+    return;
+  }
   if (urls.length === 0) {
     throw new OperatorError('no other node has joined yet; start one, then try again');
   }

@@ -1,4 +1,4 @@
-// Reports a cluster member whose config file would let it start a cluster of its own.
+// Reports a cluster member whose config file would let it start a cluster of its own, or names no peer.
 
 import { resolve } from 'node:path';
 import { shellWord } from '../../../../io/printable.ts';
@@ -11,7 +11,7 @@ export const UNMARKED_CHECK: Check = check({
     'cluster-unmarked': {
       severity: 'advice',
       scope: 'node',
-      doc: 'The config file has no `existing_cluster`, so without its data the node could create a second root. [Mark the file](nodes.md#mark-a-node-as-a-member).',
+      doc: 'The config file has no `existing_cluster` or no `peers`, so without its data the node could create a second root, or not find its peers. [Mark the file](nodes.md#mark-a-node-as-a-member).',
     },
   },
   run: ({ node, engine, config, self }) => {
@@ -22,13 +22,16 @@ export const UNMARKED_CHECK: Check = check({
     if (!urls?.length) return [];
     // The next start goes by the file, whether or not it was reloaded.
     const gossip = readClusterFile(config)?.gossip ?? config.gossip;
-    if (gossip.existingCluster) return [];
+    const missing = missingSettings(gossip, urls);
+    if (missing.length === 0) return [];
+    const risk = gossip.existingCluster ? 'not find its peers' : 'create a second root';
+    const settings = missing.length === 1 ? 'this setting' : 'these settings';
     return [
       {
         code: 'cluster-unmarked',
-        message: `If node ${self.name} starts without its data, it may create a second root, because its config file is missing these settings`,
-        details: missingSettings(gossip, urls).map(settingLine),
-        fix: "set them under [gossip], or run this as the file's owner",
+        message: `If node ${self.name} starts without its data, it may ${risk}, because its config file is missing ${settings}`,
+        details: missing.map(settingLine),
+        fix: "set that under [gossip], or run this as the file's owner",
         command: `akamu cluster mark --config ${shellWord(resolve(config.sourceFile))}`,
       },
     ];

@@ -158,6 +158,8 @@ test('the list follows a peer that is moved, replaced and removed, and the mark 
   await lists(first, second.url);
   await remove(first, second);
   await lists(first);
+  assert.is(await advice(first), undefined);
+  assert.is((await first.run('cluster', 'mark')).code, 0);
   await first.stop();
   await (await first.start()).until('be healthy', isHealthy);
   await first.loseVolume();
@@ -204,6 +206,12 @@ test('an unmarked file is advice, which ends with the command or the lines that 
   assert.is(await advice(first), undefined);
   first.edit(() => text + lines[1]);
   assert.equal(await advice(first), [MARK]);
+  first.edit(() => `${text}${MARK}\n`);
+  assert.equal(await advice(first), [lines[1]]);
+  assert.match((await first.run('status', '--json')).out, 'it may not find its peers');
+  assert.match((await first.run('cluster', 'mark')).err, lines[1]!);
+  assert.is(await advice(first), undefined);
+  assert.match((await first.run('cluster', 'mark')).err, 'already has existing_cluster and peers');
   first.edit(() => text + lines.join('\n'));
   assert.is(await advice(first), undefined);
   assert.equal(reload(first), [['gossip.peers', 'gossip.existing_cluster'], []]);
