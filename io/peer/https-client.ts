@@ -109,13 +109,13 @@ export class PeerClient {
   }
 }
 
-/** A call got no response. The message gives the reason. */
+/** A call got no response. The message gives the reason, and `cause` is the connection's error, if any. */
 export class NoAnswer extends Error {
   /** Whether the peer may have received the request. */
   readonly isSent: boolean;
 
-  constructor(message: string, isSent: boolean) {
-    super(message);
+  constructor(message: string, isSent: boolean, cause?: Error) {
+    super(message, cause && { cause });
     this.isSent = isSent;
   }
 }
@@ -211,7 +211,7 @@ class Post implements Dispatcher.DispatchHandler {
       queueMicrotask(() => this.start());
       return;
     }
-    this.#fail(connectionError(error));
+    this.#fail(connectionError(error), error);
   }
 
   get #isSent(): boolean {
@@ -223,8 +223,8 @@ class Post implements Dispatcher.DispatchHandler {
     this.#controller?.abort(new Error(message));
   }
 
-  #fail(message: string): void {
-    if (this.#end()) this.#reject(new NoAnswer(message, this.#isSent));
+  #fail(message: string, cause?: Error): void {
+    if (this.#end()) this.#reject(new NoAnswer(message, this.#isSent, cause));
   }
 
   /** Returns false if the call has already ended. */

@@ -155,6 +155,20 @@ export function openSession(server: DatabaseServer): Promise<Session> {
   return connector(server).openReader(() => {});
 }
 
+/** Opens the database for a command that needs the node stopped. `fix` is shown if it is running. */
+export async function openStopped(
+  schema: Schema,
+  config: DatabaseConfig,
+  fix: string,
+): Promise<Store> {
+  try {
+    return await openStore(schema, config, { mustExist: true });
+  } catch (error) {
+    if (!(error instanceof StoreError) || error.fault !== 'locked') throw error;
+    throw new OperatorError(`the node is running; ${fix}`);
+  }
+}
+
 /** Opens or creates the database. Rejects with a StoreError that names the fix. */
 export async function openStore(
   schema: Schema,

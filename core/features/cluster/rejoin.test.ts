@@ -14,6 +14,8 @@ function outcome(members: string, removed: string, more: Partial<RejoinState> = 
     members: nodes(members),
     removed: nodes(removed),
     running: new Map(),
+    failures: new Map(),
+    isForced: false,
     peers: ['http://b'],
     discovery: true,
     voters: undefined,
@@ -55,6 +57,17 @@ test('the other members must be able to continue the issuance log', () => {
     assert.is(outcome('bc', 'a', { voters: [...voters] }), 'ok');
   for (const voters of ['a', 'ab', 'abc', 'abcd'])
     assert.match(outcome('cd', 'ab', { voters: [...voters] }), 'log cannot continue');
+});
+
+test("only an unidentified server at a removed node's URL needs --force", () => {
+  const atB = (isListening: boolean) => ({
+    failures: new Map([['http://b', { reason: 'failed', isListening }]]),
+  });
+  assert.is(outcome('a', 'b', atB(true)), 'cannot identify the server at http://b (failed)');
+  assert.is(outcome('a', 'b', { ...atB(true), isForced: true }), 'ok b');
+  assert.is(outcome('a', 'b', atB(false)), 'ok b');
+  assert.is(outcome('b', 'a', atB(true)), 'ok');
+  assert.match(outcome('a', 'b', { running: running('b'), isForced: true }), 'would stop');
 });
 
 test.run();

@@ -10,6 +10,13 @@ export interface KnownNode {
   readonly url: string | null;
 }
 
+/** Why it is unknown whether a node runs at a URL. */
+export interface ProbeFailure {
+  readonly reason: string;
+  /** Something accepted the connection. */
+  readonly isListening: boolean;
+}
+
 export interface RejoinState {
   readonly self: string;
   /** By its database and its journal. Either list may include this node. */
@@ -17,6 +24,10 @@ export interface RejoinState {
   readonly removed: readonly KnownNode[];
   /** The URLs at which nodes respond now, by node ID. */
   readonly running: ReadonlyMap<string, string>;
+  /** By URL. */
+  readonly failures: ReadonlyMap<string, ProbeFailure>;
+  /** The operator has made sure that no unidentified server is a removed node. */
+  readonly isForced: boolean;
   readonly peers: readonly string[];
   readonly discovery: boolean;
   /** Undefined without an issuance log. */
@@ -27,7 +38,11 @@ export interface RejoinPlan {
   readonly former: string;
   /** The other nodes whose removal it will pass on. */
   readonly removed: readonly KnownNode[];
+  /** Those of them that may still be running. */
+  readonly unchecked: readonly (KnownNode & ProbeFailure)[];
 }
+
+const NO_URL: ProbeFailure = { reason: 'its URL is unknown', isListening: false };
 
 const NOT_REMOVED = refusal(
   'conflict',
@@ -67,7 +82,21 @@ export function planRejoin(state: RejoinState): Result<RejoinPlan> {
     return refusal('conflict', 'this node has no peer to rejoin', fix);
   }
   if (voters !== undefined && !canLogContinue(voters, members)) return LOG_ENDS;
-  return done({ former: self, removed });
+  const unchecked = removed.flatMap((each) => {
+    const failure = each.url === null ? NO_URL : state.failures.get(each.url);
+    return failure === undefined ? [] : { ...each, ...failure };
+  });
+  const unidentified = unchecked.filter(({ isListening }) => isListening);
+  if (unidentified.length > 0 && !state.isForced) {
+    const urls = new Set(unidentified.map(({ url, reason }) => `${url} (${reason})`));
+    return refusal(
+      'conflict',
+      `cannot identify the server at ${[...urls].join(' or ')}`,
+      'if it is a node that this one has removed, stop it and run akamu node rejoin there too. ' +
+        'Otherwise pass --force',
+    );
+  }
+  return done({ former: self, removed, unchecked });
 }
 
 /** A new ID has no vote, so the other members must be a majority, or the last of two voters. */

@@ -197,6 +197,10 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     options: [
       ...LOCAL_OPTIONS,
       { name: 'dry-run', doc: 'Only check, and list the nodes that this one knows as removed.' },
+      {
+        name: 'force',
+        doc: "Continue if the server at a removed node's URL cannot be identified.",
+      },
       YES,
     ],
     run: lazy(async () => (await import('./rejoin/rejoin.ts')).rejoinCluster),

@@ -7,7 +7,7 @@ import { summarize, withdrawalLines } from '../../../../core/features/installati
 import { pluralize } from '../../../../core/lib/time.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
-import { type Store, StoreError } from '../../../../io/store/store.ts';
+import type { Store } from '../../../../io/store/store.ts';
 import {
   type Context,
   EXIT,
@@ -18,9 +18,8 @@ import {
 } from '../../../cli/command.ts';
 import { requireThisHost } from '../../../cli/remote.ts';
 import { confirm, note, requireConfig, show, warn } from '../../../cli/server-command.ts';
-import type { Config } from '../../../config/config.ts';
 import { stampText } from '../../../node/journal/lines.ts';
-import { openStore } from '../../../node/store.ts';
+import { openStopped } from '../../../node/store.ts';
 import { parseSelection, resolveSelection } from './forget-selection.ts';
 import {
   planForgetting,
@@ -48,7 +47,7 @@ export async function forgetWithdrawals(values: OptionValues, context: Context):
     textOption(values, 'config'),
     'database',
   );
-  const store = await openStopped(config);
+  const store = await openStopped(SCHEMA, config.database, `stop it, ${TOO_LATE}`);
   try {
     const history = await readHistory(config, store, (message) => warn(context, message));
     const restored = await readRestored(history?.entries ?? new Map(), store);
@@ -108,13 +107,4 @@ function explainKept(count: number): string {
 async function refuseIfReplayed(store: Store): Promise<void> {
   if (Object.keys((await readLoss(store))?.reapplied ?? {}).length === 0) return;
   throw new OperatorError(`the node has already replayed its journal; ${TOO_LATE}`);
-}
-
-async function openStopped({ database }: Config): Promise<Store> {
-  try {
-    return await openStore(SCHEMA, database, { mustExist: true });
-  } catch (error) {
-    if (!(error instanceof StoreError) || error.fault !== 'locked') throw error;
-    throw new OperatorError(`the node is running; stop it, ${TOO_LATE}`);
-  }
 }

@@ -1,7 +1,9 @@
 // `akamu node rejoin` with server processes. The two sides of a partition take turns to run.
 
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { type Callback, test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -165,9 +167,21 @@ test(
     const plan = await akamu(b, 'node rejoin --dry-run');
     assert.match(plan, `${former[0]} at ${a.adminUrl}`);
     assert.match(plan, 'will stop serving');
+    assert.not.match(plan, 'cannot check');
+    const proxy = createServer((_, response) => response.writeHead(502).end());
+    await once(proxy.listen(Number(new URL(a.adminUrl).port), '127.0.0.1'), 'listening');
+    try {
+      await refuses(b, `cannot identify the server at ${a.adminUrl}`);
+      await refuses(b, `cannot check whether ${a.adminUrl} is stopped: the response`, ' --force');
+      await akamu(b, 'node rejoin --force --dry-run');
+    } finally {
+      await once(proxy.close(), 'close');
+    }
     await refuses(b, 'pass --yes', '');
+    const { out: json } = await run(a, 'node rejoin --dry-run --json');
     for (const node of [a, b]) await akamu(node, 'node rejoin --yes');
-    assert.match(await akamu(a, 'node rejoin --yes'), 'no change');
+    assert.match(await akamu(a, 'node rejoin --yes'), '(no change)\nnext: start it');
+    assert.equal(JSON.parse((await run(a, 'node rejoin --json')).out), JSON.parse(json));
 
     // It must keep looking for its peer, also after a restart, and report that one as missing.
     await start(a);

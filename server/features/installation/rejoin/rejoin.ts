@@ -12,7 +12,8 @@ import { SCHEMA } from '../../../../core/modules.ts';
 import { addEntry, type JournalEntries } from '../../../../core/runtime/journal.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { NODE_KEY_ENTRIES } from '../../../../io/peer/identity/node-keys.ts';
-import { type Store, StoreError } from '../../../../io/store/store.ts';
+import { printable } from '../../../../io/printable.ts';
+import type { Store } from '../../../../io/store/store.ts';
 import {
   type Context,
   EXIT,
@@ -25,11 +26,13 @@ import { requireThisHost } from '../../../cli/remote.ts';
 import { confirm, note, requireConfig, show, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { scanRecords } from '../../../node/scan-records.ts';
-import { openStore } from '../../../node/store.ts';
+import { openStopped } from '../../../node/store.ts';
 import { saveRejoin } from '../../cluster/rejoin.ts';
 import { storedVoters } from '../../issuance-log/open.ts';
 import { readHistory } from '../journal/history.ts';
 import { findRunningNodes } from './running-nodes.ts';
+
+type ShownPlan = Pick<RejoinPlan, 'removed'> & { readonly former: string | null };
 
 const QUESTION =
   'All data of this node will merge into the cluster. Give it a new ID? Type yes to confirm: ';
@@ -37,6 +40,7 @@ const REMOVALS_SPREAD =
   'the nodes listed as removed will stop serving once they hear from this one; if you still use ' +
   'any of them, stop it and run akamu node rejoin there too, before you start this node';
 const NEXT = 'this node gets a new ID at its next start';
+const START = 'next: start it, and run: akamu cluster status';
 
 export async function rejoinCluster(values: OptionValues, context: Context): Promise<ExitCode> {
   requireThisHost(values, context.env);
@@ -45,39 +49,48 @@ export async function rejoinCluster(values: OptionValues, context: Context): Pro
   if (config.gossip === undefined) {
     throw new OperatorError('this node is in single-node mode; restore its [gossip] section');
   }
-  const store = await openStopped(config);
+  const store = await openStopped(SCHEMA, config.database, 'stop it first');
   try {
     const metadata = await store.meta();
     const self = metadata.get('node');
+    const nodes = await readNodes(config, store, context);
     if (self === undefined || !NODE_KEY_ENTRIES.some((name) => metadata.has(name))) {
-      note(context, `${NEXT} (no change)`);
+      const removed = nodes.removed.filter(({ node }) => node !== self);
+      showPlan(values, context, { former: self ?? null, removed });
+      note(context, `${NEXT} (no change)\n${START}`);
       return EXIT.ok;
     }
-    const plan = planRejoin(await readState(self, config, store, context));
+    const { peers, discovery } = config.gossip;
+    const urls = [...nodes.members, ...nodes.removed].flatMap(({ url }) => url ?? []);
+    const probed = await findRunningNodes(config, [...peers, ...urls]);
+    const voters = await storedVoters(config, store);
+    const isForced = values.has('force');
+    const plan = planRejoin({ self, ...nodes, ...probed, isForced, peers, discovery, voters });
     if (!plan.ok) throw new OperatorError(`${plan.error}; ${plan.fix}`);
-    show(values, context, plan.value, planText);
-    const removed = plan.value.removed.map(({ node }) => node);
-    if (removed.length > 0) warn(context, REMOVALS_SPREAD);
+    const { unchecked, ...shown } = plan.value;
+    showPlan(values, context, shown);
+    for (const { node, url, reason } of unchecked)
+      warn(context, printable(`cannot check whether ${url ?? node} is stopped: ${reason}`));
     if (values.has('dry-run')) {
       note(context, 'nothing was changed');
       return EXIT.ok;
     }
     if (!(await confirm(values, context, QUESTION, 'nothing was changed'))) return EXIT.failure;
     const run = { user: systemUser(context), time: new Date().toISOString() };
+    const removed = shown.removed.map(({ node }) => node);
     await saveRejoin(store, { former: self, removed, ...run, isAudited: false });
-    note(context, `${NEXT}\nnext: start it, and run: akamu cluster status`);
+    note(context, `${NEXT}\n${START}`);
     return EXIT.ok;
   } finally {
     await store.close();
   }
 }
 
-async function readState(
-  self: string,
+async function readNodes(
   config: Config,
   store: Store,
   context: Context,
-): Promise<RejoinState> {
+): Promise<Pick<RejoinState, 'members' | 'removed'>> {
   const records: JournalEntries = new Map();
   for await (const record of scanRecords(store, NODE.name)) addEntry(SCHEMA, records, record);
   // After a restore, the next start replays these removals.
@@ -89,25 +102,15 @@ async function readState(
     [...records.values()]
       .filter((record) => NODE.read(record, 'status') === status)
       .map((record) => ({ node: record.id, url: descriptorFromRecord(record)?.url ?? null }));
-  const members = withStatus('member');
-  const removed = withStatus('removed');
-  const { peers, discovery } = config.gossip!;
-  const urls = [...members, ...removed].flatMap(({ url }) => url ?? []);
-  const running = await findRunningNodes(config, [...peers, ...urls]);
-  const voters = await storedVoters(config, store);
-  return { self, members, removed, running, peers, discovery, voters };
+  return { members: withStatus('member'), removed: withStatus('removed') };
 }
 
-function planText({ former, removed }: RejoinPlan): string {
+function showPlan(values: OptionValues, context: Context, plan: ShownPlan): void {
+  show(values, context, plan, planText);
+  if (plan.removed.length > 0) warn(context, REMOVALS_SPREAD);
+}
+
+function planText({ former, removed }: ShownPlan): string {
   const lines = removed.map(({ node, url }) => `removed    ${node}${url ? ` at ${url}` : ''}\n`);
-  return `this node  ${former}\n${lines.join('')}`;
-}
-
-async function openStopped({ database }: Config): Promise<Store> {
-  try {
-    return await openStore(SCHEMA, database, { mustExist: true });
-  } catch (error) {
-    if (!(error instanceof StoreError) || error.fault !== 'locked') throw error;
-    throw new OperatorError('the node is running; stop it first');
-  }
+  return `this node  ${former ?? 'has no ID yet'}\n${lines.join('')}`;
 }

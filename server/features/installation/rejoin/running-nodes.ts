@@ -5,6 +5,9 @@
 
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import type { ProbeFailure, RejoinState } from '../../../../core/features/cluster/rejoin.ts';
+import { errorCode } from '../../../../core/lib/errors.ts';
+import { connectionError } from '../../../../io/connection-error.ts';
 import { NODE_ID_HEADER } from '../../../../io/peer/channel/channel.ts';
 import { makeJoinRequest } from '../../../../io/peer/channel/join-config.ts';
 import { PeerClient } from '../../../../io/peer/https-client.ts';
@@ -14,24 +17,56 @@ import { readTlsTrust } from '../../../../io/pki/trust-anchors.ts';
 import type { Config } from '../../../config/config.ts';
 import { caPaths } from '../../ca/authority/config.ts';
 
-/** The URLs by node ID. */
+/** The errors of a connection that never reached the host. */
+const UNREACHABLE: readonly (string | undefined)[] = [
+  'ENOTFOUND',
+  'EAI_AGAIN',
+  'EHOSTUNREACH',
+  'EHOSTDOWN',
+  'ENETUNREACH',
+  'EADDRNOTAVAIL',
+  'ETIMEDOUT',
+  'UND_ERR_CONNECT_TIMEOUT',
+];
+const NO_NODE_ID: ProbeFailure = { reason: 'the response has no node ID', isListening: true };
+
 export async function findRunningNodes(
   config: Config,
   urls: readonly string[],
-): Promise<ReadonlyMap<string, string>> {
+): Promise<Pick<RejoinState, 'running' | 'failures'>> {
   const roots = config.ca.map((ca) => caPaths(ca).rootCert).filter(existsSync);
   const ownCas = roots.map(readTlsTrust).join('');
   const client = new PeerClient(() => ({ secureContext: trustingContext(ownCas) }));
   const { type, ...endpoint } = GOSSIP_PATHS.settings;
   const body = makeJoinRequest(randomBytes(32));
   const request = { ...endpoint, headers: { 'Content-Type': type }, body };
-  const found = await Promise.all(
+  const running = new Map<string, string>();
+  const failures = new Map<string, ProbeFailure>();
+  await Promise.all(
     [...new Set(urls)].map(async (url) => {
-      const response = await client.post({ ...request, url }).catch(() => undefined);
-      const node = response?.headers[NODE_ID_HEADER.toLowerCase()];
-      return typeof node === 'string' ? [[node, url] as const] : [];
+      try {
+        const { headers } = await client.post({ ...request, url });
+        const node = headers[NODE_ID_HEADER.toLowerCase()];
+        if (typeof node === 'string') running.set(node, url);
+        else failures.set(url, NO_NODE_ID);
+      } catch (error) {
+        const failure = probeFailure(error as Error);
+        if (failure !== undefined) failures.set(url, failure);
+      }
     }),
   );
   client.close();
-  return new Map(found.flat());
+  return { running, failures };
+}
+
+/** Undefined if every address of the host refused the connection: only that shows that no node runs. */
+export function probeFailure({ message, cause }: Error): ProbeFailure | undefined {
+  const errors: readonly unknown[] = cause instanceof AggregateError ? cause.errors : [cause];
+  const others = errors.filter((error) => errorCode(error) !== 'ECONNREFUSED');
+  if (others.length === 0) return undefined;
+  return {
+    // Without the fix, which is meant for a running node.
+    reason: cause === undefined ? message : connectionError(others[0]).split(';', 1)[0]!,
+    isListening: others.some((error) => !UNREACHABLE.includes(errorCode(error))),
+  };
 }
