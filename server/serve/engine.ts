@@ -99,7 +99,7 @@ export class ServerEngine implements Engine {
   readonly #tokens: TokenWatch;
   readonly #peerWatch: PeerWatch;
   #policy: Policy;
-  /** The peer URLs, once they have been reconfigured. */
+  /** The reloadable settings of gossip, once reconfigured. Later boots of the core use them too. */
   #reloaded: { readonly peers: readonly string[]; readonly isInvited: boolean } | undefined;
   #isStopping = false;
   #checks: NodeJS.Timeout | undefined;

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { first } from '../../crdt/lattice.ts';
 import { type Draft, keyText } from '../../crdt/record.ts';
 import { LIMITS } from '../../lib/limits.ts';
-import { DAY_MS, formatTime } from '../../lib/time.ts';
+import { DAY_MS } from '../../lib/time.ts';
 import { Client, path, serialIn } from '../../testing/client.ts';
 import { Cluster, urlOf } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
@@ -12,14 +12,18 @@ import { boundClient, createKey, KID, registerWithKey } from '../acme/testing/ea
 import { CrlScan } from '../revocation/crl-entries.ts';
 import type { Comparison } from './entries.ts';
 import {
+  deactivation,
   journalOf,
+  keyChange,
   OTHER_TOKEN,
   rehearse,
   run,
   send,
   TOKEN,
   useToken,
+  withAutoRenewal,
   withOperators,
+  withRevocation,
 } from './testing/rehearsal.ts';
 
 const IN_FORCE: Comparison = { withdrawals: [], dormant: [] };
@@ -49,14 +53,6 @@ function assertApplies(rig: Rig, entries: readonly Draft[], ...nouns: string[]):
   assert.equal(apply(rig, entries), withdrawals);
   assert.equal(compare(rig, entries), IN_FORCE);
   assertAppliesNothing(rig, entries);
-}
-
-function withRevocation(rig: Rig, reason: number) {
-  const serial = serialIn(Client.registered(rig).certificate(['a.example']).url);
-  return {
-    serial,
-    entries: rehearse(rig, (copy) => run(copy, { kind: 'revoke', serial, reason })),
-  };
 }
 
 /** The serial numbers and reasons on the CRL that the node serves. */
@@ -127,14 +123,7 @@ test('a key compromise is a withdrawal even if the certificate is already revoke
 test('deactivations and key changes are applied, even without the account', () => {
   const origin = new Rig();
   const [closed, changed] = [Client.registered(origin), Client.registered(origin)];
-  const entries = [
-    ...rehearse(origin, () => closed.post(path(closed.kid), { status: 'deactivated' }), closed),
-    ...rehearse(
-      origin,
-      (copy) => changed.post('/acme/key-change', changed.keyChange(new Client(copy))),
-      changed,
-    ),
-  ];
+  const entries = [...deactivation(closed), ...keyChange(changed)];
   for (const rig of [origin, new Rig()]) {
     assertApplies(rig, entries, 'account deactivation', 'replaced account key');
     for (const client of [closed, changed]) client.rig = rig;
@@ -158,16 +147,10 @@ for (const [state, withdraw] of Object.entries({
 
 /** A copy has canceled an auto-renewal, deactivated its authorization and recalled a certificate. */
 function withExpiringEntries() {
-  const autoRenewal = { minLifetimeMs: DAY_MS, maxDurationMs: 365 * DAY_MS };
-  const rig = new Rig({ policy: { autoRenewal, retentionMs: 30 * DAY_MS } });
-  const client = Client.registered(rig);
-  const renewal = { 'end-date': formatTime(rig.now.wallMs + 30 * DAY_MS), lifetime: 400_000 };
-  const created = client.order(['a.example'], { 'auto-renewal': renewal });
-  client.prove(created.body);
-  const order = client.finalize(created.body).body;
+  const { rig, client, order, url } = withAutoRenewal();
   const serial = serialIn(client.certificate(['b.example']).url);
   const withdraw = (copy: Rig): void => {
-    accepted(client.post(path(created.header('location')!), { status: 'canceled' }));
+    accepted(client.post(path(url), { status: 'canceled' }));
     accepted(client.post(path(order['authorizations'][0]), { status: 'deactivated' }));
     run(copy, { kind: 'recall', recall: 'leak', serials: [serial], reason: 4 });
   };

@@ -2,7 +2,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Draft } from '../../crdt/record.ts';
 import { OWNERSHIP_TTL_MS } from '../../lease/leases.ts';
-import { DAY_MS, formatTime } from '../../lib/time.ts';
+import { DAY_MS } from '../../lib/time.ts';
 import type { Command } from '../../modules.ts';
 import { Client, path, type Reply, serialIn } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
@@ -12,15 +12,19 @@ import { boundClient, createKey, KID, registerWithKey, SECRET } from '../acme/te
 import type { IssueRequest } from '../ca/issuance.ts';
 import { heldPolicy } from './held.ts';
 import {
+  deactivation,
   FINGERPRINT,
   journalOf,
+  keyChange,
   OTHER_TOKEN,
   rehearse,
   run,
   send,
   TOKEN,
   useToken,
+  withAutoRenewal,
   withOperators,
+  withRevocation,
 } from './testing/rehearsal.ts';
 
 const HELD = /this node holds a withdrawal of .*akamu journal held/;
@@ -82,14 +86,6 @@ function logIn(rig: Rig, { groups = 'admins', clientId = 'akamu', oid = 'sam' } 
     claims,
     mapping: MAPPING,
   });
-}
-
-function deactivation(client: Client): readonly Draft[] {
-  return rehearse(
-    client.rig,
-    () => accepted(client.post(path(client.kid), { status: 'deactivated' })),
-    client,
-  );
 }
 
 function readyOrder(client: Client) {
@@ -174,8 +170,7 @@ test('a held logout ends only older sessions, even if its clock was ahead', () =
 
 test('a held revocation refuses that client certificate, whether or not it is stored', () => {
   const issuer = withOperators();
-  const serial = serialIn(Client.registered(issuer).certificate(['a.example']).url);
-  const entries = rehearse(issuer, (copy) => run(copy, { kind: 'revoke', serial, reason: 4 }));
+  const { serial, entries } = withRevocation(issuer, 4);
   for (const rig of [issuer, withOperators()]) {
     assertHeld(rig, entries, [() => useCertificate(rig, serial)]);
     hold(rig, entries);
@@ -238,13 +233,7 @@ for (const [groups, held] of [
   });
 }
 
-for (const [name, withdraw] of Object.entries({
-  deactivation,
-  'key change': (client: Client) => {
-    const change = client.keyChange(new Client(client.rig));
-    return rehearse(client.rig, () => accepted(client.post('/acme/key-change', change)), client);
-  },
-})) {
+for (const [name, withdraw] of Object.entries({ deactivation, 'key change': keyChange })) {
   test(`a held ${name} refuses the account with a temporary error`, () => {
     const rig = new Rig();
     const client = Client.registered(rig);
@@ -364,17 +353,9 @@ test('a CA whose key is held issues nothing, but revokes and publishes its CRL',
 });
 
 test('a held deactivation stops the auto-renewals that need no signed request', () => {
-  const rig = new Rig({
-    policy: { autoRenewal: { minLifetimeMs: DAY_MS, maxDurationMs: 365 * DAY_MS } },
-  });
-  const client = Client.registered(rig);
-  const end = formatTime(rig.now.wallMs + 30 * DAY_MS);
-  const renewal = { 'end-date': end, lifetime: 86_400, 'allow-certificate-get': true };
-  const order = client.order(['a.example'], { 'auto-renewal': renewal }).body;
-  client.prove(order);
-  const url = client.finalize(order).body['star-certificate'];
+  const { rig, client, order } = withAutoRenewal();
   rig.advance(5 * DAY_MS);
-  assertHeld(rig, deactivation(client), [() => client.get(path(url))]);
+  assertHeld(rig, deactivation(client), [() => client.get(path(order['star-certificate']))]);
 });
 
 test('an order that is processing waits, also across a restart, until the entry is settled', () => {

@@ -171,6 +171,11 @@ export function callsPeers(gossip: GossipConfig | undefined): boolean {
   return gossip !== undefined && (gossip.discovery || gossip.peers.length > 0);
 }
 
+/** Whether the node neither calls peers nor is marked as a member of a cluster. */
+export function isAlone(gossip: GossipConfig | undefined): boolean {
+  return !callsPeers(gossip) && !gossip?.existingCluster;
+}
+
 /** The first peer on another host needs a restart: the admin port reopens, and the URL changes. */
 export function reloadGossip(next: Config, { current, started }: Reload): Config {
   const needsPort = sharesAdminPort(next) && !sharesAdminPort(started);

@@ -7,7 +7,7 @@ import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Config } from '../../config/config.ts';
 import type { FileCheck, FileSetting } from '../../config/file-settings.ts';
 import type { LoadedConfig } from '../../config/load.ts';
-import { callsPeers } from '../../config/node/gossip.ts';
+import { isAlone } from '../../config/node/gossip.ts';
 import type { ChainWarning } from '../ca/authority/chain/warnings.ts';
 import { loadCosigner } from './cosigners.ts';
 import { readLogKey } from './key-file.ts';
@@ -26,8 +26,7 @@ export function logChecks({ config }: LoadedConfig): FileCheck[] {
     const isFirst = ca.every(
       ({ keyFile, certFile }) => !existsSync(isTokenUri(keyFile) ? certFile : keyFile),
     );
-    const isAlone = !callsPeers(gossip) && !gossip?.existingCluster;
-    if (readLogKey(file) !== undefined || isFirst || isAlone) return [];
+    if (readLogKey(file) !== undefined || isFirst || isAlone(gossip)) return [];
     const fix = 'copy it from another node, or create it on a running node with: akamu log create';
     const message = `the issuance log key is missing: ${file}`;
     if (gossip?.existingCluster) throw new OperatorError(`${message}; ${fix}`);

@@ -12,7 +12,7 @@ import { OperatorError } from '../../../io/operator-error.ts';
 import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
-import { callsPeers } from '../../config/node/gossip.ts';
+import { isAlone } from '../../config/node/gossip.ts';
 import { successorAddresses } from '../ca/addresses.ts';
 import { fingerprint } from '../ca/authorities.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
@@ -38,10 +38,9 @@ function keyOf(config: Config): ReturnType<typeof readLogKey> {
 /** Throws an OperatorError when the log cannot be opened; called before anything listens. */
 export function requireLogKey(config: Config, authorities: Authorities): void {
   if (!config.mtc.enabled || keyOf(config) !== undefined) return;
-  const isAlone = !callsPeers(config.gossip) && !config.gossip?.existingCluster;
   // The first node of a cluster creates the keys that the others copy.
   const isFirst = [...authorities.values()].every(({ created }) => created !== undefined);
-  if (isAlone || isFirst) return;
+  if (isAlone(config.gossip) || isFirst) return;
   throw new OperatorError(
     `[mtc] is enabled, but ${logKeyFile(config)} is missing; copy it from another node. If ` +
       'no node has it, start one node with enabled = false and run this on it: akamu log create',

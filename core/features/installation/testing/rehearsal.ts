@@ -1,9 +1,17 @@
 // Journals of another history: what a copy of a node has withdrawn, and the node itself has not.
 
 import type { Draft } from '../../../crdt/record.ts';
+import { DAY_MS, formatTime } from '../../../lib/time.ts';
 import { type Command, SCHEMA } from '../../../modules.ts';
 import { entriesFor } from '../../../runtime/journal.ts';
-import { type Client, type JsonBody, type Reply, read } from '../../../testing/client.ts';
+import {
+  Client,
+  type JsonBody,
+  path,
+  type Reply,
+  read,
+  serialIn,
+} from '../../../testing/client.ts';
 import { accepted } from '../../../testing/expect.ts';
 import { Rig } from '../../../testing/rig.ts';
 
@@ -36,6 +44,51 @@ export function rehearse(rig: Rig, act: (copy: Rig) => void, client?: Client): r
   act(copy);
   if (client) client.rig = rig;
   return journalOf(copy);
+}
+
+/** Issues a certificate, which a copy then revokes. */
+export function withRevocation(
+  rig: Rig,
+  reason: number,
+): { readonly serial: string; readonly entries: readonly Draft[] } {
+  const serial = serialIn(Client.registered(rig).certificate(['a.example']).url);
+  return {
+    serial,
+    entries: rehearse(rig, (copy) => run(copy, { kind: 'revoke', serial, reason })),
+  };
+}
+
+/** The journal of a copy on which the client has deactivated its account. */
+export function deactivation(client: Client): readonly Draft[] {
+  return rehearse(
+    client.rig,
+    () => accepted(client.post(path(client.kid), { status: 'deactivated' })),
+    client,
+  );
+}
+
+/** The journal of a copy on which the client has changed its key. */
+export function keyChange(client: Client): readonly Draft[] {
+  const change = client.keyChange(new Client(client.rig));
+  return rehearse(client.rig, () => accepted(client.post('/acme/key-change', change)), client);
+}
+
+/** A new node with a finalized order that renews daily for 30 days. `url` is the order's. */
+export function withAutoRenewal(): {
+  readonly rig: Rig;
+  readonly client: Client;
+  readonly order: JsonBody;
+  readonly url: string;
+} {
+  const autoRenewal = { minLifetimeMs: DAY_MS, maxDurationMs: 365 * DAY_MS };
+  const rig = new Rig({ policy: { autoRenewal, retentionMs: 30 * DAY_MS } });
+  const client = Client.registered(rig);
+  const end = formatTime(rig.now.wallMs + 30 * DAY_MS);
+  const renewal = { 'end-date': end, lifetime: 86_400, 'allow-certificate-get': true };
+  const created = client.order(['a.example'], { 'auto-renewal': renewal });
+  client.prove(created.body);
+  const order = client.finalize(created.body).body;
+  return { rig, client, order, url: created.header('location')! };
 }
 
 /** Creates the administrator `root`, and `jane`, who also has a client certificate. */
