@@ -1,4 +1,4 @@
-// The scrub rebuilds the digest from the database, because a journal's replay keeps no digest and a
+// The scrub rebuilds the digest from the database, because a journal's replay may discard it and a
 // disk can lose rows. It runs after a start and after a divergence. It reads records in dot order,
 // so it also finds kinds that this version does not know. For a repair, it builds a sketch too.
 // Invariant: each record is counted once, whatever is written meanwhile, and records that share a
@@ -22,15 +22,19 @@ const MAX_OF_ONE_DOT = 10_000;
 /** The local record of a loss that no peer can repair. It stays until an operator accepts the loss. */
 export const LOST_ROWS: RecordKey = { kind: 'replica.lost', id: 'rows' };
 
+/** A database that has writes but no sums may never have kept a digest. */
+export function isDigestKnown(state: ReplicaState): boolean {
+  return storedVector(state).size === 0 || (state.hasDigest && state.digest.sums.size > 0);
+}
+
 /** Starts a scrub, replacing any that is in progress. */
 export function beginScrub(state: ReplicaState, withSketch = false): ReplicaState {
   const to = storedVector(state);
-  const isCounted = to.size === 0 || (state.hasDigest && state.digest.sums.size > 0);
   const sketch = withSketch
     ? emptySketch({ ...state.digest, horizonDay: compareDay(state) })
     : null;
   const progress = to.size === 0 ? null : { from: EMPTY_VECTOR, to, sums: new Map(), sketch };
-  return { ...state, hasDigest: isCounted, scrub: progress };
+  return { ...state, hasDigest: isDigestKnown(state), scrub: progress };
 }
 
 /** The sketch, unless the expiry watermark has moved since it was begun. */

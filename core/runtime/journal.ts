@@ -4,6 +4,7 @@
 // Invariant: a replay only adds what the database lacks, under an origin that has never written.
 // Never here: the file, or when to replay (server/features/installation/journal).
 
+import type { KeyedHash } from '../crdt/digest.ts';
 import type { JournalRule, Reapplied } from '../crdt/journal-rule.ts';
 import { joinFields, leqFields } from '../crdt/merge.ts';
 import {
@@ -18,6 +19,7 @@ import {
 } from '../crdt/record.ts';
 import { type Change, type ReplicaState, reincarnate, write } from '../crdt/replica.ts';
 import type { Schema } from '../crdt/schema.ts';
+import { isDigestKnown } from '../crdt/scrub.ts';
 import { nextIncarnation } from '../gossip/sync/incarnation.ts';
 import { assert } from '../lib/assert.ts';
 
@@ -142,7 +144,12 @@ export function beginReplay(state: ReplicaState): ReplicaState {
 }
 
 /** Applies a page of writes. `rows` are the stored versions of their records, in the same order. */
-export function replay(state: ReplicaState, writes: readonly Draft[], rows: Rows): Replayed {
+export function replay(
+  state: ReplicaState,
+  writes: readonly Draft[],
+  rows: Rows,
+  hash?: KeyedHash,
+): Replayed {
   const { schema } = state;
   const joined = new Map<string, Change>();
   writes.forEach((each, at) => {
@@ -157,8 +164,8 @@ export function replay(state: ReplicaState, writes: readonly Draft[], rows: Rows
   for (const change of replicated) {
     assert(schema.invalid(change) === undefined, `a replayed ${change.kind} must be valid`);
   }
-  // Without a hash the digest becomes unknown, and the scrub after the boot rebuilds it.
-  const update = write(state, undefined, replicated);
+  // Without a hash the digest becomes unknown, so the next scrub cannot notice lost rows.
+  const update = write(state, isDigestKnown(state) ? hash : undefined, replicated);
   return {
     state: update.state,
     put: update.put,

@@ -164,10 +164,10 @@ export class Member {
     if (needRestart.length > 0) throw new Error(`a reload cannot change ${needRestart.join(', ')}`);
   }
 
-  /** Runs the task that compares the database with the journal. */
-  checkRows(when: 'now' | 'if due' = 'now'): Promise<void> {
+  /** Runs the task that compares the database with the journal, as if 30 seconds had passed. */
+  checkRows(): Promise<void> {
     const { journal, rowCheck } = this.#server.node;
-    if (when === 'now') journal.rows.dueMonoMs = 0;
+    journal.rows.dueMonoMs -= 30_000;
     return rowCheck.run(this.engine.operator());
   }
 

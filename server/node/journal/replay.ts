@@ -2,6 +2,7 @@
 // The decisions are in core/runtime/journal.ts.
 // Invariant: each page commits with the replica's state, so an interrupted replay can be repeated.
 
+import type { KeyedHash } from '../../../core/crdt/digest.ts';
 import { changedMetadata } from '../../../core/crdt/metadata.ts';
 import { keyText, type StoredRecord } from '../../../core/crdt/record.ts';
 import type { ReplicaState } from '../../../core/crdt/replica.ts';
@@ -47,6 +48,7 @@ export async function replayInto(
   stored: ReplicaState,
   entries: JournalEntries,
   progress: Progress,
+  hash?: KeyedHash,
 ): Promise<readonly Withdrawal[]> {
   let state = beginReplay(stored);
   await store.commit({ records: [], forget: [], meta: changedMetadata(stored, state) });
@@ -54,7 +56,7 @@ export async function replayInto(
   for await (const { writes, rows, withdrawals, done } of pagesOf(state.schema, entries, store)) {
     progress(done, entries.size);
     if (writes.length === 0) continue;
-    const { put, local, state: next } = replay(state, writes, rows);
+    const { put, local, state: next } = replay(state, writes, rows, hash);
     const meta = changedMetadata(state, next);
     await store.commit({ records: [...put, ...local], forget: [], meta });
     state = next;

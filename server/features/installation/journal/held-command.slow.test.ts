@@ -2,7 +2,6 @@
 // and the manual's rehearsal. Each test continues where the previous one ended.
 
 import { execFile } from 'node:child_process';
-import { X509Certificate } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -12,19 +11,13 @@ import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { journalFileOf } from '../../../../tools/database/journal-file.ts';
 import { AkamuProcess, ENTRY_POINT } from '../../../../tools/rig/akamu-process.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
-import { runCommand } from '../../../cli/testing/command.ts';
 import { enter } from '../../../cli/testing/node-directory.ts';
+import { akamu, createCertificate } from './testing/host.ts';
 
 const home = process.cwd();
 const root = tempDir();
 let node: AkamuProcess;
 let serial = '';
-
-async function akamu(line: string, code = 0): Promise<string> {
-  const run = await runCommand(line.split(' '));
-  assert.is(run.code, code, `${line}: ${run.out}${run.err}`);
-  return run.out + run.err;
-}
 
 function restore(): Promise<string> {
   rmSync('akamu.db.before-restore', { force: true });
@@ -36,8 +29,7 @@ test.before(async () => {
   node = await AkamuProcess.create({ directory: join(root, 'node'), validation });
   enter(node.directory, { '../passphrase': 'a long passphrase' });
   await node.start();
-  await akamu('cert create a.example.com --out a.crt');
-  serial = new X509Certificate(readFileSync('a.crt')).serialNumber.toLowerCase();
+  serial = await createCertificate('a');
   await akamu('backup akamu.backup --ca-files ../passphrase');
 });
 test.after(async () => {

@@ -138,7 +138,7 @@ export class Journal implements Fallible {
     } catch (error) {
       if (error instanceof StoreError) throw error;
       this.#opened = { kind: 'unreadable', reason: errorMessage(error) };
-      await recoverWithoutJournal(store, this.#writer?.memory.entries);
+      await recoverWithoutJournal(this.#config, store, this.#writer?.memory.entries);
     }
     this.#store = store;
     const loss = await storedLoss(store);
@@ -283,7 +283,7 @@ export class Journal implements Fallible {
     if (!wasInUse && this.#writer?.error === undefined)
       await this.rows.repair(store, journals.replay);
     const history = isCurrent ? undefined : await readHistory(config, store, warn, journals);
-    const replayed = history && (await recover(store, history, wasInUse, this.#log));
+    const replayed = history && (await recover(config, store, history, wasInUse, this.#log));
     if (journals.isMissing && !replayed) await takeNewOrigin(store);
     if (journals.error !== undefined) {
       // A new journal would cut the database off from the one that cannot be read.

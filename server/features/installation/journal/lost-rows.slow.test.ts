@@ -1,8 +1,6 @@
 // What the commands and OCSP show after a single node has lost the row of a revoked certificate.
 
 import { execFileSync } from 'node:child_process';
-import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -12,14 +10,9 @@ import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
+import { akamu, createCertificate } from './testing/host.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
-
-async function akamu(line: string, code = 0): Promise<string> {
-  const run = await runCommand(line.split(' '));
-  assert.is(run.code, code, `${line}: ${run.out}${run.err}`);
-  return (run.out + run.err).replace(/\s+/g, ' ');
-}
 
 const status = async (): Promise<string> => (await runCommand(['status', '--json'])).out;
 
@@ -30,8 +23,7 @@ test('OCSP still says revoked, and the last intact backup is kept until the loss
   process.chdir(node.directory);
   try {
     await node.start();
-    await akamu('cert create a.example.com --out a.crt');
-    await akamu(`cert revoke ${new X509Certificate(readFileSync('a.crt')).serialNumber} --yes`);
+    await akamu(`cert revoke ${await createCertificate('a')} --yes`);
     await akamu('backup ../night');
     await node.stop();
     const connection = connectSqlite(node.databaseFile, 5000);

@@ -2,6 +2,7 @@
 // Invariant: the loss is stored before the replay changes anything, so a crash cannot hide it.
 
 import { randomBytes } from 'node:crypto';
+import type { KeyedHash } from '../../../../core/crdt/digest.ts';
 import { countWithdrawals, summarize } from '../../../../core/features/installation/withdrawals.ts';
 import { SOME_OPERATOR } from '../../../../core/features/operators/journal-rule.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
@@ -12,9 +13,11 @@ import {
 } from '../../../../core/runtime/journal.ts';
 import type { Log } from '../../../../io/log.ts';
 import type { Progress } from '../../../../io/progress.ts';
+import type { Config } from '../../../config/config.ts';
 import { loadIdentity } from '../../../node/identity.ts';
 import { replayInto } from '../../../node/journal/replay.ts';
 import { readStamp, type StampedStore } from '../../../node/journal/stamped-store.ts';
+import { findDigestHash } from './digest-hash.ts';
 import { applyRequest } from './forgetting.ts';
 import { expectedIn, type History } from './history.ts';
 import { describeLoss, findLoss, saveLoss } from './loss.ts';
@@ -24,6 +27,7 @@ const PROGRESS_MS = 2_000;
 
 /** Returns the history that is still open, and a summary of what was put back in force. */
 export async function recover(
+  config: Config,
   store: StampedStore,
   history: History,
   wasInUse: boolean,
@@ -38,7 +42,8 @@ export async function recover(
   const entries = await applyRequest(store, history, (message) => log.warn('node', message));
   // The damaged lines may have been the only ones of an operator.
   if (history.damaged.length > 0) addEntry(SCHEMA, entries, SOME_OPERATOR);
-  const withdrawals = await replayAll(store, entries, logProgress(log), history.reached);
+  const hash = await findDigestHash(config, store);
+  const withdrawals = await replayAll(store, entries, logProgress(log), hash, history.reached);
   if (loss)
     await saveLoss(store, { ...loss, reapplied: countWithdrawals(withdrawals, loss.reapplied) });
   const reapplied = summarize(withdrawals);
@@ -47,12 +52,13 @@ export async function recover(
 
 /** Assumes the worst of a journal that cannot be read: the database went back, and had an operator. */
 export async function recoverWithoutJournal(
+  config: Config,
   store: StampedStore,
   unsaved?: JournalEntries,
 ): Promise<void> {
   const entries: JournalEntries = new Map(unsaved);
   addEntry(SCHEMA, entries, SOME_OPERATOR);
-  await replayAll(store, entries, () => {});
+  await replayAll(store, entries, () => {}, await findDigestHash(config, store));
 }
 
 /** A database without its journal may be a copy, whose writes must not pass for the original's. */
@@ -64,12 +70,13 @@ async function replayAll(
   store: StampedStore,
   entries: JournalEntries,
   progress: Progress,
+  hash?: KeyedHash,
   reached?: number,
 ): Promise<readonly Withdrawal[]> {
   const boot = randomBytes(4).toString('hex');
   await store.mark(boot, reached);
   const { replica } = await loadIdentity(store, SCHEMA, boot);
-  return replayInto(store, replica, entries, progress);
+  return replayInto(store, replica, entries, progress, hash);
 }
 
 function logProgress(log: Log): Progress {

@@ -1,57 +1,24 @@
 // A server in this process whose database loses or reverts single rows, while its stamps stay.
 
-import { X509Certificate } from 'node:crypto';
-import { appendFileSync, copyFileSync, readdirSync, readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Callback, test } from 'uvu';
+import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
-import { copySqlite } from '../../../../io/store/sql/sqlite-backup.ts';
-import { connectSqlite } from '../../../../io/store/sql/sqlite-driver.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../../io/store/testing/test-database.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
-import { type Start, withMembers } from '../../../testing/members.ts';
+import { withMembers } from '../../../testing/members.ts';
 import { MAX_BYTES_AT_START } from './row-check.ts';
+import { crlOf, issue, onHost, post, revoke, withLaterRevocation } from './testing/host.ts';
 
 const KEEP = 'CREATE TABLE kept AS SELECT * FROM records';
 const lose = (kind: string) => `DELETE FROM records WHERE kind = '${kind}'`;
 const revert = (kind: string) => `REPLACE INTO records SELECT * FROM kept WHERE kind = '${kind}'`;
 
-/** `sql` and `file` are for the database of the member `a`. */
-function onHost(
-  run: (start: Start, sql: (text: string) => void, file: string) => Promise<void>,
-): Callback {
-  return () =>
-    withMembers((start, _, directory) => {
-      const file = join(directory, 'a.db');
-      const sql = (text: string): void => {
-        const connection = connectSqlite(file, 5000);
-        connection.exec(text);
-        connection.close();
-      };
-      return run(start, sql, file);
-    });
-}
-
-async function issue(member: Member, client = new AcmeClient()): Promise<string> {
-  await client.register(member);
-  const { pem } = await client.certificate([member], 'a.test');
-  return new X509Certificate(pem).serialNumber.toLowerCase();
-}
-
-async function post(member: Member, path: string, body: object = {}): Promise<{ token: string }> {
-  const text = JSON.stringify(body);
-  const headers = { ...member.asHost('POST', path, text), 'Content-Type': 'application/json' };
-  const response = await fetch(member.url + path, { method: 'POST', headers, body: text });
-  assert.ok(response.ok, path);
-  return (await response.json()) as { token: string };
-}
-
 async function issueRevoked(member: Member): Promise<string> {
   const serial = await issue(member);
-  await post(member, '/admin/revoke', { serial });
+  await revoke(member, serial);
   return serial;
 }
 
@@ -62,11 +29,7 @@ function coreOf(member: Member) {
 }
 
 async function assertRevoked(member: Member, serial: string): Promise<void> {
-  const der = await (await fetch(`${member.acmeUrl}/ca/crl`)).arrayBuffer();
-  assert.equal(
-    parseCrl(new Uint8Array(der)).revoked.map((each) => each.serial),
-    [serial],
-  );
+  assert.equal(await crlOf(member), [serial]);
 }
 
 async function statusWith(member: Member, token?: string): Promise<number> {
@@ -101,13 +64,13 @@ for (const [how, damage] of Object.entries({ lost: lose, reverted: revert })) {
   for (const isRunning of [false, true]) {
     test(
       `a revocation stays in force if its row is ${how} on a ${isRunning ? 'running' : 'stopped'} node`,
-      onHost(async (start, sql) => {
+      onHost(async (start, host) => {
         let member = await start('a');
         const serial = await issue(member);
-        sql(KEEP);
-        await post(member, '/admin/revoke', { serial });
+        host.sql(KEEP);
+        await revoke(member, serial);
         if (!isRunning) await member.close();
-        sql(damage('certificate'));
+        host.sql(damage('certificate'));
         if (isRunning) {
           // The node caches a CRL without the entry.
           await (await fetch(`${member.acmeUrl}/ca/crl`)).arrayBuffer();
@@ -125,23 +88,22 @@ for (const [how, damage] of Object.entries({ lost: lose, reverted: revert })) {
 
 test(
   'a large journal is checked after the start, and then not again until that is due',
-  onHost(async (start, sql, file) => {
+  onHost(async (start, host) => {
     const first = await start('a');
     const serial = await issueRevoked(first);
     await first.close();
-    const folder = join(file, '../a');
-    const journal = join(folder, readdirSync(folder).find((name) => name.endsWith('.log'))!);
+    const { journal } = host;
     const [line] = /^.*"certificate".*\n/m.exec(readFileSync(journal, 'utf8'))!;
     appendFileSync(journal, line.repeat(Math.ceil(MAX_BYTES_AT_START / line.length)));
-    sql(lose('certificate'));
+    host.sql(lose('certificate'));
     const second = await start('a');
     assert.not.match(second.lines.join('\n'), 'repairing from the journal');
-    await second.checkRows('if due');
+    await second.checkRows();
     await second.logged(/recovered/);
     await second.ready();
     await assertRevoked(second, serial);
-    sql(lose('revoked-serial'));
-    await second.checkRows('if due');
+    host.sql(lose('revoked-serial'));
+    await second.checkRows();
     assert.is(second.engine.unreadyReason, undefined);
   }),
 );
@@ -170,7 +132,7 @@ for (const server of [POSTGRES, MARIADB]) {
 
 test(
   'a cluster node repairs a revocation while its peer is down, and fetches the certificate later',
-  onHost(async (start, sql) => {
+  onHost(async (start, host) => {
     const peer = await start('b', { gossip: {} });
     const gossip = { peers: [peer.url] };
     const first = await start('a', { gossip });
@@ -184,7 +146,7 @@ test(
       );
     await untilStored(peer);
     await Promise.all([first.close(), peer.close()]);
-    sql(lose('certificate'));
+    host.sql(lose('certificate'));
     const second = await start('a', { gossip, port: first.port, waitUntilReady: false });
     assert.ok(await load(second, 'revoked-serial'));
     await start('b', { gossip: {}, port: peer.port });
@@ -197,19 +159,20 @@ test(
 
 test(
   'a reverted account stays deactivated, and a replaced token stays invalid',
-  onHost(async (start, sql) => {
+  onHost(async (start, host) => {
     const member = await start('a');
     const client = new AcmeClient();
     await client.register(member);
-    const { token } = await post(member, '/admin/operators', {
+    const created = await post(member, '/admin/operators', {
       name: 'jane',
       role: 'administrator',
     });
+    const { token } = (await created.json()) as { token: string };
     assert.is(await statusWith(member, token), 200);
-    sql(KEEP);
+    host.sql(KEEP);
     await client.post(member, client.kid, { status: 'deactivated' });
     await post(member, '/admin/operators/jane/token');
-    sql(`${revert('account')}; ${revert('operator')}`);
+    host.sql(`${revert('account')}; ${revert('operator')}`);
     await repairWhileRunning(member);
     assert.match(JSON.stringify((await client.post(member, client.kid, {})).body), /deactivated/);
     assert.is(await statusWith(member, token), 401);
@@ -218,11 +181,11 @@ test(
 
 test(
   'losing every trace of the operators does not open the admin listener',
-  onHost(async (start, sql) => {
+  onHost(async (start, host) => {
     const first = await start('a');
     await post(first, '/admin/operators', { name: 'jane', role: 'administrator' });
     await first.close();
-    sql(
+    host.sql(
       `${lose('operator')}; ${lose('operator.seen')}; DELETE FROM meta WHERE key LIKE 'manifest/%'`,
     );
     assert.is(await statusWith(await start('a')), 401);
@@ -231,29 +194,29 @@ test(
 
 test(
   'a lost certificate is reported across restarts, until a backup is restored',
-  onHost(async (start, sql, file) => {
+  onHost(async (start, host) => {
     const first = await start('a');
     await issue(first);
     await first.close();
-    await copySqlite(file, `${file}.backup`);
-    sql(lose('certificate'));
+    await host.backUp();
+    host.sql(lose('certificate'));
     for (let round = 0; round < 2; round++) {
       const member = await start('a');
       assert.match(await problems(member), /lost some rows/);
       await member.close();
     }
-    copyFileSync(`${file}.backup`, file);
+    host.restore();
     await assertHealthy(await start('a'));
   }),
 );
 
 test(
   'a row that is not JSON is reported, and the node keeps serving',
-  onHost(async (start, sql) => {
+  onHost(async (start, host) => {
     const first = await start('a');
     await issue(first);
     await first.close();
-    sql("UPDATE records SET fields = '{' WHERE kind = 'order'");
+    host.sql("UPDATE records SET fields = '{' WHERE kind = 'order'");
     const second = await start('a');
     assert.match(await problems(second), /lost some rows/);
     await issue(second);
@@ -263,14 +226,14 @@ test(
 
 test(
   'a replay, and switching gossip on and off, lose no rows',
-  onHost(async (start, _, file) => {
+  onHost(async (start, host) => {
     const first = await start('a');
     await post(first, '/admin/operators', { name: 'jane', role: 'administrator' });
-    await copySqlite(file, `${file}.backup`);
+    await host.backUp();
     await issueRevoked(first);
     await post(first, '/admin/operators/jane/token');
     await first.close();
-    copyFileSync(`${file}.backup`, file);
+    host.restore();
     const restored = await start('a');
     await post(restored, '/admin/data-loss/accept');
     await assertHealthy(restored);
@@ -286,12 +249,12 @@ test(
 
 test(
   'a database that goes back under a writing node is one loss, not two',
-  onHost(async (start, sql) => {
+  onHost(async (start, host) => {
     const member = await start('a');
-    sql(KEEP);
+    host.sql(KEEP);
     await issue(member);
     // Only the rows go back, as if a later write had stored the digest again.
-    sql(
+    host.sql(
       `BEGIN; DELETE FROM records; INSERT INTO records SELECT * FROM kept; ${lose('journal.stamp')}; COMMIT`,
     );
     await member.logged(/recovered/);
@@ -300,5 +263,34 @@ test(
     assert.not.match(await problems(member), 'rows');
   }),
 );
+
+test(
+  'a replay does not hide the rows that a backup had already lost',
+  onHost(async (start, host) => {
+    const serial = await withLaterRevocation(start, host);
+    host.restore();
+    host.sql(lose('order'));
+    const member = await start('a');
+    await assertRevoked(member, serial);
+    assert.match(await problems(member), 'rows');
+    await post(member, '/admin/data-loss/accept');
+    await member.close();
+    await assertHealthy(await start('a'));
+  }),
+);
+
+for (const hasSecret of [true, false]) {
+  test(
+    `a replay ${hasSecret ? 'with' : 'without'} the secret's file finds no lost rows in an intact backup`,
+    onHost(async (start, host) => {
+      const serial = await withLaterRevocation(start, host);
+      host.restore();
+      if (!hasSecret) rmSync(join(host.folder, 'cluster-secret.pem'));
+      const member = await start('a');
+      await assertRevoked(member, serial);
+      assert.not.match(await problems(member), 'rows');
+    }),
+  );
+}
 
 test.run();

@@ -32,9 +32,8 @@ const CHECK_ACTION = 'compare the database with its journal';
 
 /** Some 57,000 revocations, which take about five seconds. A larger journal is checked after the start. */
 export const MAX_BYTES_AT_START = 10_000_000;
-const MIN_INTERVAL_MS = 600_000;
-/** An hour for 100,000 entries, so that an idle node's work does not grow with its journal. */
-const INTERVAL_PER_ENTRY_MS = 36;
+/** An hour for 100,000 revocations, so that an idle node's work does not grow with its journal. */
+const INTERVAL_PER_BYTE_MS = 0.2;
 
 /** `reboot` discards the running core, so that the next boot repairs the database. */
 export function rowCheckTask(
@@ -52,8 +51,8 @@ export function rowCheckTask(
 }
 
 export class RowCheck implements Fallible {
-  /** When a running node checks next. */
-  dueMonoMs: number = performance.now() + MIN_INTERVAL_MS;
+  /** The first run of the background tasks after this time checks again. */
+  dueMonoMs = 0;
   readonly #isSingleNode: boolean;
   readonly #log: Log;
   #hasFoundDamage = false;
@@ -85,7 +84,7 @@ export class RowCheck implements Fallible {
     await this.#attempt(async () => {
       const undone = await this.#findUndone(store, source.file);
       if (undone.size === 0) return;
-      // The replay discards the digest, so the scrub will not see this loss. A peer would.
+      // This replay discards the digest, so the scrub will not report the loss again. A peer would see it.
       const isAlone = this.#isSingleNode || !(await hasOtherMembers(store));
       if (isAlone) await saveLostRows(store, {});
       this.#log.error(
@@ -139,9 +138,8 @@ export class RowCheck implements Fallible {
     pause?: () => Promise<void>,
   ): Promise<JournalEntries> {
     const entries: JournalEntries = new Map();
-    await readJournal(file, { schema: SCHEMA, entries });
-    this.dueMonoMs =
-      performance.now() + Math.max(MIN_INTERVAL_MS, entries.size * INTERVAL_PER_ENTRY_MS);
+    const { entryBytes } = await readJournal(file, { schema: SCHEMA, entries });
+    this.dueMonoMs = performance.now() + entryBytes * INTERVAL_PER_BYTE_MS;
     // By key, because a database stores its rows in that order.
     const keys = [...entries.keys()].sort();
     const undone: JournalEntries = new Map();

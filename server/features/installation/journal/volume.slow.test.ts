@@ -1,18 +1,8 @@
 // A real server and real commands, while the volume of `journal_dir` is missing, read-only or hung.
 
-import { X509Certificate } from 'node:crypto';
-import {
-  copyFileSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { copySqlite } from '../../../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../../../io/store/sql/sqlite-driver.ts';
 import { FaultyVolume } from '../../../../io/testing/faulty-volume.ts';
@@ -20,6 +10,7 @@ import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { runAkamu } from '../../../../tools/rig/akamu-command.ts';
 import { AkamuProcess } from '../../../../tools/rig/akamu-process.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
+import { akamu, createCertificate, crlOf } from './testing/host.ts';
 
 const WARNING = 'cannot use its journal';
 const home = process.cwd();
@@ -28,17 +19,6 @@ let node: AkamuProcess;
 /** Both are valid in `old.db`. The first has been revoked since. */
 let first = '';
 let second = '';
-
-async function akamu(line: string): Promise<string> {
-  const { code, out, err } = await runCommand(line.split(' '));
-  assert.is(code, 0, `${line}: ${out}${err}`);
-  return out + err;
-}
-
-async function issue(name: string): Promise<string> {
-  await akamu(`cert create ${name}.example.com --out ${name}.crt`);
-  return new X509Certificate(readFileSync(`${name}.crt`)).serialNumber.toLowerCase();
-}
 
 const revoke = (serial: string) => akamu(`cert revoke ${serial} --yes`);
 
@@ -51,9 +31,8 @@ async function findings(): Promise<string> {
 }
 
 async function assertRevoked(...serials: string[]): Promise<void> {
-  const der = await (await fetch(`${node.origin}/ca/crl`)).arrayBuffer();
-  const listed = parseCrl(new Uint8Array(der)).revoked.map(({ serial }) => serial);
-  assert.equal(listed.sort(), serials.sort());
+  const listed = await crlOf({ acmeUrl: node.origin });
+  assert.equal(listed?.sort(), serials.sort());
 }
 
 async function stopAndRestore(): Promise<void> {
@@ -77,8 +56,8 @@ test.before.each(async () => {
   const server = { journal_dir: volume.directory };
   node = await AkamuProcess.create({ directory, validation, server, tls: false });
   await node.start();
-  first = await issue('a');
-  second = await issue('b');
+  first = await createCertificate('a');
+  second = await createCertificate('b');
   await copySqlite('akamu.db', 'old.db');
   assert.not.match(await revoke(first), WARNING);
   assert.is(await findings(), '');

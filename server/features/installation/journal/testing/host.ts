@@ -1,4 +1,4 @@
-// A member's files, and the requests with which the journal's tests change and inspect it.
+// A member's files, and the requests and commands with which the journal's tests change and inspect it.
 
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -7,6 +7,8 @@ import type { Callback } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCrl } from '../../../../../io/pki/x509/crl-reader.ts';
 import { copySqlite } from '../../../../../io/store/sql/sqlite-backup.ts';
+import { connectSqlite } from '../../../../../io/store/sql/sqlite-driver.ts';
+import { runCommand } from '../../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../../testing/acme-client.ts';
 import type { Member } from '../../../../testing/member.ts';
 import { type Start, withMembers } from '../../../../testing/members.ts';
@@ -23,6 +25,12 @@ export class Host {
 
   get journal(): string {
     return join(this.folder, readdirSync(this.folder).find((name) => name.endsWith('.log'))!);
+  }
+
+  sql(text: string): void {
+    const connection = connectSqlite(this.database, 5000);
+    connection.exec(text);
+    connection.close();
   }
 
   backUp(): Promise<void> {
@@ -49,14 +57,27 @@ export async function post(member: Member, path: string, body: object = {}): Pro
   const text = JSON.stringify(body);
   const headers = { ...member.asHost('POST', path, text), 'Content-Type': 'application/json' };
   const response = await fetch(member.url + path, { method: 'POST', headers, body: text });
-  assert.is(response.status, 200, await response.clone().text());
+  assert.ok(response.ok, await response.clone().text());
   return response;
+}
+
+/** Runs a command in the current directory, which must end with this code. Returns all its output. */
+export async function akamu(line: string, code = 0): Promise<string> {
+  const run = await runCommand(line.split(' '));
+  assert.is(run.code, code, `${line}: ${run.out}${run.err}`);
+  return run.out + run.err;
+}
+
+/** Writes NAME.crt to the current directory, and returns its serial number. */
+export async function createCertificate(name: string): Promise<string> {
+  await akamu(`cert create ${name}.example.com --out ${name}.crt`);
+  return new X509Certificate(readFileSync(`${name}.crt`)).serialNumber.toLowerCase();
 }
 
 export const revoke = (member: Member, serial: string) => post(member, '/admin/revoke', { serial });
 
 /** Undefined if the node does not serve its CRL. */
-export async function crlOf(member: Member): Promise<string[] | undefined> {
+export async function crlOf(member: Pick<Member, 'acmeUrl'>): Promise<string[] | undefined> {
   const response = await fetch(`${member.acmeUrl}/ca/crl`);
   const der = new Uint8Array(await response.arrayBuffer());
   return response.ok ? parseCrl(der).revoked.map(({ serial }) => serial) : undefined;
