@@ -178,10 +178,11 @@ test(
       await once(proxy.close(), 'close');
     }
     await refuses(b, 'pass --yes', '');
-    const { out: json } = await run(a, 'node rejoin --dry-run --json');
+    const { out: listed } = await run(a, 'node rejoin --dry-run');
+    assert.match(listed, former[1]!);
     for (const node of [a, b]) await akamu(node, 'node rejoin --yes');
     assert.match(await akamu(a, 'node rejoin --yes'), '(no change)\nnext: start it');
-    assert.equal(JSON.parse((await run(a, 'node rejoin --json')).out), JSON.parse(json));
+    assert.is((await run(a, 'node rejoin')).out, listed);
 
     // It must keep looking for its peer, also after a restart, and report that one as missing.
     await start(a);
