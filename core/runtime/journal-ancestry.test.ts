@@ -280,4 +280,19 @@ test('a moved journal is held again if the header has lost its ID', () => {
   );
 });
 
+test('a discarded journal is not held again after a rename and the loss of the database', () => {
+  const { node } = withWithdrawal('member');
+  node.commit(['rehearsed']);
+  for (const host of ['second', 'third']) {
+    node.settle(true);
+    node.owner = { ...OWNER, host };
+    node.database = EMPTY;
+    node.start();
+  }
+  assert.equal(
+    node.held.flatMap(({ entries }) => entries),
+    [],
+  );
+});
+
 test.run();

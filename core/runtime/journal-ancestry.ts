@@ -115,7 +115,9 @@ export function chooseJournals<J extends Candidate>(
   const own = journals.filter(
     (each) => each.place === 'own' || (each.place === 'moved' && isPredecessor(node.owner, each)),
   );
-  const dismissed = union([...replay, ...own].map((each) => each.dismissed));
+  const dismissed = union(
+    [...replay, ...own, ...doubtful.filter(isHere)].map((each) => each.dismissed),
+  );
   const others = [...new Set([...doubtful, ...own])].filter(
     (each) => !replay.some((other) => other === each || supersedes(other, each)),
   );

@@ -33,6 +33,9 @@ export function heldPath({ owner }: Location, source: Source): string {
 /** Call this once the node has written its journal. */
 export async function tidyDirectory(location: Location, sources: Sources): Promise<void> {
   const own = ownFile(location);
+  // A node that starts afresh does not miss the journal of the host's earlier database.
+  if (sources.replay.length === 0 && !sources.isMissing)
+    await volumeOf(own).remove(`${stemOf(own)}.missing`);
   // Findings must outlast a change of name.
   for (const { file, owner } of sources.replay) {
     const isRenamed = file !== own && owner?.database === location.owner.database;

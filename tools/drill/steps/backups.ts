@@ -165,9 +165,12 @@ async function restoreAndForget(context: Context): Promise<void> {
   const { model, node } = context;
   await node.refuse('journal forget --yes', /stop it/);
   await restoreFile(node, backupFile(context));
-  await node.dryRun('journal forget');
-  await node.run('journal forget --yes');
-  model.forget(model.backup!);
+  // Held withdrawals cannot be forgotten, so the operator then settles them as after any restore.
+  if (!(await node.attempt('journal forget --dry-run')).text.includes('cannot forget')) {
+    await node.dryRun('journal forget');
+    await node.run('journal forget --yes');
+    model.forget(model.backup!);
+  }
   await startRestored(context);
 }
 

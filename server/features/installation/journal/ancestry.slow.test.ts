@@ -58,7 +58,6 @@ async function afterRehearsal(start: Start, host: Host) {
   await revoke(rehearsal, serial);
   await rehearsal.close();
   rmSync(host.database);
-  rmSync(host.journal.replace(/log$/, 'missing'));
   return {
     serial,
     url: b.url,

@@ -30,6 +30,7 @@ import {
 } from './forgetting.ts';
 import { readHistory } from './history.ts';
 import { readLoss } from './loss.ts';
+import { previewStart } from './preview.ts';
 
 const QUESTION =
   'The certificates, keys and tokens marked "forget" will be valid again. Forget this? Type yes to confirm: ';
@@ -37,6 +38,8 @@ const TOO_LATE = 'restore the backup again, and run this command before you star
 const AFTERWARDS = 'then replace any stolen token, and repeat your own changes';
 const PEERS_REMEMBER =
   'other nodes still have these changes, and will send them back unless you restore and forget there too';
+const DISCARD =
+  'start it, list them with akamu journal held, repeat those that must stay, and discard the rest';
 const REPLACES = 'this replaces the earlier run of akamu journal forget, and its options';
 
 export async function forgetWithdrawals(values: OptionValues, context: Context): Promise<ExitCode> {
@@ -52,6 +55,12 @@ export async function forgetWithdrawals(values: OptionValues, context: Context):
     const history = await readHistory(config, store, (message) => warn(context, message));
     const restored = await readRestored(history?.entries ?? new Map(), store);
     if (restored.pending.length === 0) await refuseIfReplayed(store);
+    const { held } = await previewStart(store, config, () => {});
+    if (held.length > 0) {
+      const message = `the node will hold ${summarize(held)}, which this command cannot forget; ${DISCARD}`;
+      if (restored.pending.length === 0) throw new OperatorError(message);
+      warn(context, message);
+    }
     const selection = resolveSelection(typed, restored);
     const { forgotten, kept, lost } = await planForgetting(restored, selection, store);
     const plan = { forgotten: withdrawalLines(forgotten), kept: withdrawalLines(kept) };

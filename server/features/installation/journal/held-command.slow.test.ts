@@ -64,6 +64,7 @@ test('restore and status say that its journal is missing, and that another is no
   await node.stop();
   assert.match(await akamu('restore akamu.backup --dry-run'), `would hold revocation: ${serial}`);
   assert.match(await restore(), /no journal of this database.*will not apply 1 revocation/s);
+  assert.match(await akamu('journal forget --yes', 1), 'will hold 1 revocation');
   await node.start();
   assert.match(await akamu('status --json', 1), /journal-held.*journal-replaced/s);
 });

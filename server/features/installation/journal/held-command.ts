@@ -57,8 +57,9 @@ export async function settleHeld(values: OptionValues, context: Context): Promis
   const outcome = await callRoute(server, route, choice, 'journals');
   report(values, context, outcome, ({ settled }) => `${done} ${settled || 'no withdrawals'}`);
   if (outcome.journals.length === 0) return EXIT.ok;
+  const id = choice.journal === undefined ? '' : ` ${choice.journal}`;
   const left = outcome.journals.map(({ summary }) => summary).join(' and ');
-  throw new OperatorError(`the node still holds ${left}, because ${MEMBERS_STAY}`);
+  throw new OperatorError(`the node still holds ${left}, because ${MEMBERS_STAY}${id}`);
 }
 
 function describe({ id, file, host, lastMs, withdrawals }: ShownJournal, width = Infinity): string {
