@@ -3,7 +3,7 @@
 
 import { DURABILITIES } from '../core/gossip/contract.ts';
 import type { Pending } from './check/checker.ts';
-import { knowsWritersOf } from './check/explanation.ts';
+import { completesDownload } from './check/explanation.ts';
 import { HoldUps } from './check/hold-ups.ts';
 import { MS, SECOND } from './lib/clock.ts';
 import { stream } from './lib/prng.ts';
@@ -96,7 +96,7 @@ export class Outage {
         const sources = peers.filter(({ isReady, startedEmpty }) => isReady || !startedEmpty);
         // A restored peer may have lost the data that the node had begun to download.
         const hasSource = sources.some(({ index, disk }) => {
-          return mayCall(node.index, index, world.options) && knowsWritersOf(node.disk, disk);
+          return mayCall(node.index, index, world.options) && completesDownload(node.disk, disk);
         });
         if (world.excused('nothing-to-copy', isNew && !hasSource)) continue;
         yield { who: 'nodes', node: node.index, reason: `n${node.index} is not ready` };

@@ -6,7 +6,7 @@ import { entryFromText } from '../../core/crdt/manifest.ts';
 import { keyText, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { pluralize } from '../../core/lib/time.ts';
-import { AHEAD, HORIZON, SEEN } from '../world/disk.ts';
+import { AHEAD, CURSOR, HORIZON, SEEN } from '../world/disk.ts';
 import type { DiskView, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Finding, Observed } from './checker.ts';
@@ -15,6 +15,8 @@ import { isMergeAt, storedBy } from './writes.ts';
 
 const LINES = 12;
 const MAX_NAMES = 4096;
+/** This many writes beyond the vector may come from greetings, so they do not show a download. */
+const GREETING_WRITES = 20;
 
 /** Seconds since the run began, to the millisecond. */
 export function timeText(atUs: number): string {
@@ -148,13 +150,23 @@ export function horizonOf({ metadata }: DiskView): number {
   return Number(metadata.get(HORIZON) ?? 0);
 }
 
-/** Whether the vector on `disk` knows of every node that a partial download has writes from. */
-export function knowsWritersOf(partial: DiskView, disk: DiskView): boolean {
-  const nodeOf = (origin: string) => origin.split('.', 1)[0];
-  const known = [...vectorOfDisk(disk).keys()].map(nodeOf);
-  return [...partial.metadata.keys()]
-    .filter((name) => name.startsWith(AHEAD))
-    .every((name) => known.includes(nodeOf(name.slice(AHEAD.length))));
+/**
+ * Whether a copy of `disk` ends the download on `partial`. It does not if part of that download stays
+ * beyond both vectors, and neither knows its source: the source may have had other data.
+ */
+export function completesDownload(partial: DiskView, disk: DiskView): boolean {
+  const vector = new Map(vectorOfDisk(partial));
+  for (const [origin, seq] of vectorOfDisk(disk))
+    vector.set(origin, Math.max(seq, vector.get(origin) ?? 0));
+  const known = [...vector.keys()].map((origin) => origin.split('.', 1)[0]);
+  let knowsSources = true;
+  let writesAhead = 0;
+  for (const [name, value] of partial.metadata) {
+    if (name.startsWith(CURSOR)) knowsSources &&= known.includes(name.slice(CURSOR.length));
+    if (name.startsWith(AHEAD))
+      writesAhead += Math.max(0, Number(value) - (vector.get(name.slice(AHEAD.length)) ?? 0));
+  }
+  return knowsSources || writesAhead <= GREETING_WRITES;
 }
 
 /** The version vector stored on this disk. */

@@ -9,7 +9,7 @@ import { originalVector } from '../../core/gossip/sync/vector-codec.ts';
 import type { JsonObject } from '../../core/lib/json.ts';
 import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
 import { isCompleteDelta, recordsIn } from '../check/deltas.ts';
-import { knowsWritersOf, nodeFinding, vectorOfDisk } from '../check/explanation.ts';
+import { completesDownload, nodeFinding, vectorOfDisk } from '../check/explanation.ts';
 import { storedBy } from '../check/writes.ts';
 import { MS } from '../lib/clock.ts';
 import { hasAheadKey } from '../world/disk.ts';
@@ -107,8 +107,8 @@ function describeViolation(
 ): string | undefined {
   const { disk } = world.nodes[step.node]!;
   if (at.state === 'ready') return 'was ready and now fails /readyz, although it is still a member';
-  // That peer may be a restored node, which lacks the rest of an earlier download.
-  if (at.missingSyncs > 0 && showsNothingMissing(step.input) && knowsWritersOf(disk, disk)) {
+  // That peer may have been restored or wiped, and lack the rest of an earlier download.
+  if (at.missingSyncs > 0 && showsNothingMissing(step.input) && completesDownload(disk, disk)) {
     at.missingSyncs--;
     at.hadPartialData ||= hasAheadKey(disk.metadata);
   }

@@ -23,6 +23,8 @@ export class History {
   readonly findings: Finding[] = [];
   readonly unlisted: Set<number> = new Set();
   readonly paused: Set<number> = new Set();
+  /** The nodes that started empty and are not ready yet. */
+  readonly joining: Set<number> = new Set();
   readonly world: WorldView;
   readonly #checker: Checker;
   readonly #ledger: Ledger;
@@ -72,7 +74,8 @@ export class History {
     const now = { wallMs: EPOCH_MS, monoMs: 1 };
     const isPaused = this.paused.has(index);
     const state = { isUp: true, isReady: true, isPaused, boot: 1, now: () => now };
-    return { index, id: `n${index}`, disk, policy: POLICY, ...state };
+    const joining = this.joining.has(index) && { isReady: false, startedEmpty: true };
+    return { index, id: `n${index}`, disk, policy: POLICY, ...state, ...joining };
   }
 
   get invariants(): readonly string[] {

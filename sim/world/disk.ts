@@ -19,6 +19,8 @@ import type { Changes, DiskView } from './observation.ts';
 export const ESTABLISHED = 'replica/established';
 export const SEEN = 'replica/seen/';
 export const AHEAD = 'replica/ahead/';
+/** A new node's unfinished downloads, by source. */
+export const CURSOR = 'cursor/';
 /** The day of its expiry watermark. */
 export const HORIZON = 'replica/horizon';
 
