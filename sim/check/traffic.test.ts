@@ -65,6 +65,18 @@ test('a warning needs a cause, and readiness a log line', () => {
   assert.match(findingOf([gossipLog], isSilent), 'becomes ready without logging it');
 });
 
+test('a peer that owes no response must not be called slow', () => {
+  const blames = editing((one) => {
+    if (one.kind !== 'send-sync') return [one];
+    const message = 'slow peer is delaying requests';
+    return [
+      one,
+      { kind: 'log', level: 'warn', target: 'gossip', message, fields: { peer: one.peer } },
+    ];
+  });
+  assert.match(findingOf([gossipLog], blames), /logs "slow peer.* without a cause/);
+});
+
 test('a pause makes neither node late', () => {
   const pause = {
     kind: 'pause',

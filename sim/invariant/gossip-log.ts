@@ -124,10 +124,11 @@ class Process implements Judge {
         error ??= lineError({ line: effect, peer, past, step, traffic, world, older: this.#older });
       }
     }
-    for (const { peer, inFlight } of traffic.links) {
-      // A node that is downloading or has yielded holds its syncs back.
-      if (inFlight > 0 || traffic.isLoading || !traffic.hasRounds)
-        past.awaited.set(peer, past.steps + 1);
+    // A node that is downloading or has yielded holds its syncs back.
+    const holdsBack = traffic.isLoading || !traffic.hasRounds;
+    for (const link of traffic.allLinks) {
+      if (link.inFlight > 0 || (holdsBack && traffic.links.includes(link)))
+        past.awaited.set(link.peer, past.steps + 1);
     }
     error ??= this.#firstContactError();
     const { source } = traffic.gossip;
