@@ -2,6 +2,8 @@
 // node validates and merges with the release's schema, and has only the release's commands.
 // Invariant: a handler neither reads nor changes a kind or field that the release does not know.
 // Replication still stores and forwards them, as the release did.
+// Misses: `stored` and `select` return whole records, and so does `records` outside commands, because
+// digests are computed from them.
 
 import type { Kind } from '../../core/crdt/kind.ts';
 import { type Fields, isLocal } from '../../core/crdt/record.ts';
@@ -11,7 +13,7 @@ import type { Module as RuntimeModule } from '../../core/runtime/module.ts';
 import { Registry } from '../../core/runtime/registry.ts';
 import { refusal } from '../../core/runtime/result.ts';
 import type { Transaction as RuntimeTransaction } from '../../core/runtime/transaction.ts';
-import { hasFeature } from '../world/release.ts';
+import { asSeenBy, hasFeature } from '../world/release.ts';
 import { type AkamuRelease, runsCommand } from './description.ts';
 
 type Module = RuntimeModule<Akamu>;
@@ -54,7 +56,9 @@ function confined(module: Module, release: AkamuRelease): Module {
     ...module,
     commands: mapped(commands, (command, name) => {
       if (!runsCommand(release, name)) return UNKNOWN_COMMAND;
-      return { ...command, run: confine(command.run) };
+      const run: typeof command.run = (tx, ...args) =>
+        command.run(hideUnknownInBatches(tx, release), ...args);
+      return { ...command, run: confine(run) };
     }),
     jobs: mapped(jobs, (job) => ({ ...job, run: confine(job.run) })),
     inputs: mapped(inputs as { [kind: string]: (tx: Transaction) => undefined }, confine),
@@ -99,6 +103,27 @@ function hideUnknown(tx: Transaction, { spell }: AkamuRelease): Transaction {
       const kept = 'deleted' in known ? undefined : tx.peek({ kind, id })?.fields;
       if (Object.keys(known).length > 0)
         write({ kind, id }, { ...part(kind, kept ?? {}, false), ...known });
+    }
+  };
+  return tx;
+}
+
+/** Overrides `records` of one transaction, except for gossip, which replicates whole records. */
+function hideUnknownInBatches(tx: Transaction, release: AkamuRelease): Transaction {
+  const whole = tx.records.bind(tx);
+  const gossip = tx.gossip.bind(tx);
+  const known: typeof whole = (keys) =>
+    whole(keys).map((record) => {
+      if (record === undefined || isLocal(record)) return record;
+      return tx.replica.schema.kind(record.kind) && asSeenBy(release, record);
+    });
+  tx.records = known;
+  tx.gossip = (input) => {
+    tx.records = whole;
+    try {
+      return gossip(input);
+    } finally {
+      tx.records = known;
     }
   };
   return tx;
