@@ -25,7 +25,7 @@ const LINES: readonly (readonly [words: readonly string[], offered: readonly str
   ],
   [
     ['--config', 'x', 'node', 're'],
-    ['register', 'remove'],
+    ['register', 'rejoin', 'remove'],
   ],
   [['node', 'register', '-c', 'x', 'my'], [FILES]],
   [['node', 'remove', ''], []],
