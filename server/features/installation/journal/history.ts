@@ -38,6 +38,8 @@ export interface Journals extends Sources {
   readonly newer: readonly Source[];
   readonly marker?: Marker;
   readonly heldMarker?: Marker;
+  /** What a marker that is held from now on lists. Not all of that can be made into entries. */
+  readonly listed?: Expected['lost'];
 }
 
 /** What a start replays. */
@@ -69,14 +71,14 @@ export async function readHistory(
 ): Promise<History | undefined> {
   const journals = found ?? (await findJournals(config, database, warn));
   if (journals === undefined) return undefined;
-  const { replay, holdsRemovals, newer, marker } = journals;
-  if (replay.length + newer.length === 0 && marker === undefined) return undefined;
+  const { replay, holdsRemovals, newer, marker, listed = [] } = journals;
+  if (replay.length + newer.length + listed.length === 0 && marker === undefined) return undefined;
   const reached = Math.max(0, ...replay.map(({ count }) => count));
   const history = { ...(await readSources(SCHEMA, replay)), newer, reached };
   for (const [key, entry] of holdsRemovals ? history.entries : []) {
     if (isNodeRemoval(entry)) history.entries.delete(key);
   }
-  if (marker === undefined) return history;
+  if (marker === undefined) return { ...history, lost: [...history.lost, ...listed] };
   const { entries, lost } = await convertMarker(marker, config, database, warn);
   for (const entry of entries) addEntry(SCHEMA, history.entries, entry);
   return { ...history, lost };
@@ -164,9 +166,10 @@ async function journalsFor(
   });
   if (isListed(marker, [...ancestry.merged, ...ancestry.dismissed])) return journals;
   if (hold.some(({ merged }) => merged.includes(fingerprint))) return recordedAs('merged');
+  if (wasHeld(fingerprint)) return { ...recordedAs('held'), heldMarker: marker };
   // A marker has no ancestry, so it is as doubtful as a journal that only its name has picked.
   const isJoining = role === 'member' && (await vectorIn(database)).size === 0;
-  return isJoining || isMissing || wasHeld(fingerprint)
-    ? { ...recordedAs('held'), heldMarker: marker }
+  return isJoining || isMissing
+    ? { ...recordedAs('held'), heldMarker: marker, listed: recordsIn(marker) }
     : { ...recordedAs('merged'), marker };
 }

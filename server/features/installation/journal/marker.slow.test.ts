@@ -107,6 +107,10 @@ test('what an earlier release has withdrawn after a rollback is journaled at the
 
 test('a node that joins with an empty database holds what a marker reports', async () => {
   await node.stop();
+  // Only the first marker has a saved CRL, which names the issuer of one revocation.
+  const names = markerFiles().map(([name]) => name!);
+  const [first] = names.find((name) => name.endsWith('.crl'))!.split('.');
+  for (const name of names) if (!name.startsWith(first!)) rmSync(join(node.caDirectory, name));
   rmSync(journalFileOf(node));
   rmSync(node.databaseFile);
   node.setGossip({ peers: ['http://127.0.0.1:1'], interval_secs: 1 });
@@ -118,7 +122,8 @@ test('a node that joins with an empty database holds what a marker reports', asy
   await node.start();
   assert.equal(await crl(), {});
   await akamu('journal held --apply --yes');
-  assert.not.equal(await crl(), {});
+  assert.is(Object.keys(await crl()).length, 1);
+  assert.is((await akamu('node accept-loss --dry-run')).match(/lost: revocation/g)!.length, 2);
   await node.stop();
   await node.start();
   assert.match(await akamu('journal held'), 'nothing is held');
