@@ -50,7 +50,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'leaves pruned rows on the disk',
     what: 'a single node drops the deletions from its commits',
-    catchers: ['answers', 'liveness: pruning'],
+    catchers: ['answers', 'digests', 'liveness: pruning'],
     seeds: 2,
     options: { ...PRUNING, nodes: 1 },
     build: onEffect(() => (effect) => [
