@@ -30,13 +30,12 @@ import {
   requireWritable,
 } from '../../../cli/output-file.ts';
 import { readPassphraseFile } from '../../../cli/passphrase-file.ts';
-import { formatDetails, formatTimestamp } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
 import { newKey, passwordError, toPkcs12 } from '../../ca/authority/leaves/key-bundle.ts';
 import { serialOf } from '../../ca/cli/serial.ts';
-import type { Previewed } from '../api/schemas/manual.ts';
-import { mayBeOneName, shownNames } from '../queries/names.ts';
+import { mayBeOneName } from '../queries/names.ts';
 import { outputOf, replacing, save } from './manual-files.ts';
+import { type Files, summaryOf } from './manual-summary.ts';
 import { certificateNamedBy } from './serial.ts';
 
 /** A request without its CSR. */
@@ -194,28 +193,4 @@ function termsOf(values: OptionValues) {
   const ca = textOption(values, 'ca');
   const commonName = textOption(values, 'common-name');
   return { commonName, profile, ca, days: days === undefined ? undefined : Number(days) };
-}
-
-type Files = readonly (readonly [what: string, path: string | undefined])[];
-
-function summaryOf(
-  certificate: Previewed & { readonly serial?: string },
-  files: Files = [],
-): string {
-  const { serial = null, names, ignored, notBeforeMs, notAfterMs, ca, profile } = certificate;
-  // An older server does not send these.
-  const { subject = [], keyUsages = [], extendedKeyUsages = [], added = [] } = certificate;
-  return formatDetails([
-    ['serial', serial],
-    ['names', shownNames({ names }).join(', ')],
-    ['subject', subject.join(', ')],
-    ['usages', [...keyUsages, ...extendedKeyUsages].join(', ')],
-    ...ignored.map((label, index) => [index === 0 ? 'left out' : '', label] as const),
-    ['added', added.join(', ')],
-    ['valid', `${formatTimestamp(notBeforeMs)} to ${formatTimestamp(notAfterMs)} UTC`],
-    ['key type', certificate.keyType],
-    ['ca', ca],
-    ['profile', profile],
-    ...files.map(([what, path = null]) => [what, path] as const),
-  ]);
 }
