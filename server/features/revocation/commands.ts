@@ -29,7 +29,7 @@ export const REVOCATION_COMMANDS: readonly Command[] = [
     ],
     argument: { ...SERIAL, isOptional: true },
     options: [...CERTIFICATE_FILTERS, REASON, YES, ...SERVER_OPTIONS, JSON_OPTION],
-    run: lazy(async () => (await import('./cli/revoke.ts')).revokeCertificates),
+    run: lazy(async () => (await import('./cli/bulk-revoke.ts')).revokeCertificates),
   },
   {
     words: ['cert', 'import'],

@@ -1,40 +1,19 @@
-// `akamu revoke` and `akamu cert revoke`. Invariant: arguments are validated before the server is
-// called, exactly the confirmed certificates are revoked, and repeating a command is not an error.
+// `akamu revoke`. Invariant: arguments are validated before the server is called, and repeating
+// the command is not an error.
 
 import { existsSync } from 'node:fs';
-import { isJsonObject } from '../../../../core/lib/json.ts';
 import { reasonName } from '../../../../core/lib/revocation-reason.ts';
-import { pluralize } from '../../../../core/lib/time.ts';
-import { truncateList } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
-import {
-  AdminFailure,
-  type AdminServer,
-  callRoute,
-  requireAllowed,
-} from '../../../cli/admin-client.ts';
+import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
-  EXIT,
-  type ExitCode,
   type OptionValues,
   operatorPath,
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
-import { fetchFound } from '../../../cli/search-results.ts';
-import {
-  alreadySuffix,
-  confirm,
-  findServer,
-  printError,
-  report,
-  show,
-} from '../../../cli/server-command.ts';
-import { fetchLive, PREVIEW, preview, queryOf } from '../../acme/cli/certificates.ts';
-import { warnAboutFilters } from '../../acme/cli/filters.ts';
+import { alreadySuffix, findServer, report } from '../../../cli/server-command.ts';
 import { serialFrom } from '../../acme/cli/serial.ts';
-import type { CertificateItem } from '../../acme/queries/certificates.ts';
 import { shownNames } from '../../acme/queries/names.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { SERIAL_DIGITS, serialDigits, serialOf } from '../../ca/cli/serial.ts';
@@ -43,11 +22,6 @@ import { ensureStored } from '../import/certificate-file.ts';
 
 type Revoked = Api['POST /admin/revoke']['response'];
 
-type Failure = { readonly serial: string; readonly reason: string };
-
-/** Revoking more than this calls for a decision about the CA itself. */
-const MAX_REVOKED = 10_000;
-const AT_ONCE = 8;
 /** This CA's serial numbers have 32 digits, or fewer if leading zeros were dropped. */
 const MIN_FULL_SERIAL_DIGITS = 28;
 
@@ -87,88 +61,4 @@ function revokedText(revoked: Revoked): string {
   const name = reasonName(reason) ?? reason;
   const since = revokedMs === null ? '' : ` as of ${new Date(revokedMs).toISOString()}`;
   return `${serial} (${shownNames(revoked).join(', ')}) is revoked${since}, reason ${name}${alreadySuffix(changed)}`;
-}
-
-/** Revokes the given certificate, or all matching ones after a preview and confirmation. */
-export async function revokeCertificates(
-  values: OptionValues,
-  context: Context,
-): Promise<ExitCode> {
-  const query = queryOf(values);
-  const hasFilter = Object.values(query).some((value) => value !== undefined);
-  if (values.has('SERIAL')) {
-    if (hasFilter) throw new UsageError('give either a serial number or filters, not both');
-    await revokeCertificate(values, context);
-    return EXIT.ok;
-  }
-  const reason = parseReason(textOption(values, 'reason') ?? 'unspecified');
-  if (typeof reason === 'string') throw new UsageError(reason);
-  if (!hasFilter) {
-    throw new UsageError(
-      'give a serial number, or select certificates with a filter, such as --name, --account or --key',
-    );
-  }
-  const server = await findServer(values, context);
-  await requireAllowed(server, 'POST', '/admin/revoke');
-  // Revoking an expired certificate dismisses the warning about it.
-  const state = query.renewal === 'missed' ? 'expired' : 'valid';
-  const { items, next } =
-    state === 'valid'
-      ? await fetchLive(server, query, MAX_REVOKED)
-      : await fetchFound(server, 'GET /admin/certs', { ...query, state }, MAX_REVOKED);
-  if (next !== null)
-    throw new AdminFailure(`more than ${MAX_REVOKED} certificates match; use a narrower filter`);
-  if (items.length === 0) {
-    await warnAboutFilters(server, query, context);
-    context.stderr(`no ${state} certificates match; nothing to revoke\n`);
-    if (values.has('json')) show(values, context, { revoked: [], failed: [] }, () => '');
-    return EXIT.ok;
-  }
-  return (await revokeFound(server, values, context, items, reason)) ? EXIT.ok : EXIT.failure;
-}
-
-async function revokeFound(
-  server: AdminServer,
-  values: OptionValues,
-  context: Context,
-  items: readonly CertificateItem[],
-  reason: number,
-): Promise<boolean> {
-  preview(context, items);
-  const question = `Permanently revoke ${pluralize(items.length, 'certificate')}? Type yes to confirm: `;
-  if (!(await confirm(values, context, question, 'nothing was revoked'))) return false;
-  const revoked: string[] = [];
-  const failed: Failure[] = [];
-  const unlisted: Failure[] = [];
-  const left = [...items];
-  const work = async (): Promise<void> => {
-    for (let next = left.shift(); next !== undefined; next = left.shift()) {
-      const { serial } = next;
-      try {
-        await callRoute(server, 'POST /admin/revoke', { serial, reason });
-        revoked.push(serial);
-      } catch (error) {
-        if (!(error instanceof AdminFailure)) throw error;
-        (isUnlisted(error) ? unlisted : failed).push({ serial, reason: error.message });
-      }
-    }
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
-  const failures = failed.map(({ serial, reason: why }) => `${serial}: ${why}`);
-  for (const line of truncateList(failures, PREVIEW)) printError(context, line);
-  for (const why of new Set(unlisted.map((each) => each.reason))) printError(context, why);
-  const counts = [
-    `${pluralize(revoked.length, 'certificate')} revoked`,
-    ...(unlisted.length > 0 ? [`${unlisted.length} stored but on no CRL`] : []),
-    ...(failed.length > 0 ? [`${failed.length} failed; run the command again to retry`] : []),
-  ];
-  context.stderr(`${counts.join(', ')}\n`);
-  const result = { revoked, failed: [...failed, ...unlisted] };
-  if (values.has('json')) show(values, context, result, () => '');
-  return result.failed.length === 0;
-}
-
-/** Such a revocation is stored, so running the command again would skip it. */
-function isUnlisted({ answer }: AdminFailure): boolean {
-  return isJsonObject(answer) && answer['code'] === 'not_published';
 }
