@@ -151,7 +151,7 @@ export function isSelfIssued({ issuer, subject }: Certificate): boolean {
   return equalBytes(issuer, subject);
 }
 
-export function isCaCertificate({ extensions }: Certificate): boolean {
+export function isCaCertificate({ extensions }: Pick<Certificate, 'extensions'>): boolean {
   const constraints = findExtension(extensions, 'basicConstraints');
   return constraints !== undefined && readBasicConstraints(constraints.value).ca;
 }

@@ -26,13 +26,16 @@ export function distributionPointsOf(extensions: readonly Extension[]): Distribu
   const what = 'cRLDistributionPoints';
   const found = findExtension(extensions, 'crlDistributionPoints');
   const points = found ? readChildren(readDer(found.value, TAG.sequence, what), what) : [];
-  return points.map(({ content }) => {
-    const fields = new DerReader(content, what);
-    const names = readNames(fields, what);
-    const reasons = readReasons(fields, 1, what);
-    const isIndirect = fields.optional(contextTag(2, 'constructed'), 'cRLIssuer') !== undefined;
-    return { names, reasons, isIndirect };
-  });
+  return points.map(readDistributionPoint);
+}
+
+export function readDistributionPoint({ content }: DerValue): DistributionPoint {
+  const what = 'cRLDistributionPoints';
+  const fields = new DerReader(content, what);
+  const names = readNames(fields, what);
+  const reasons = readReasons(fields, 1, what);
+  const isIndirect = fields.optional(contextTag(2, 'constructed'), 'cRLIssuer') !== undefined;
+  return { names, reasons, isIndirect };
 }
 
 export function crlUrlsOf(extensions: readonly Extension[]): readonly string[] {

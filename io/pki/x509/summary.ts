@@ -84,7 +84,8 @@ export function nameText(name: Uint8Array): string {
   return parts.join(', ');
 }
 
-function keyTypeText(spki: Uint8Array): string {
+/** Such as `ECDSA P-256` or `RSA 2048`. Throws DerError. */
+export function keyTypeText(spki: Uint8Array): string {
   const what = 'the public key';
   const fields = readSequence(spki, what);
   const kind = kindOfAlgorithm(fields.next(TAG.sequence, 'the algorithm').bytes);

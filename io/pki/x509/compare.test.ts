@@ -1,0 +1,158 @@
+import { generateKeyPairSync } from 'node:crypto';
+import fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { characterString, contextTag, encode, integer, sequence, setOf, TAG } from '../der.ts';
+import { type Contents, compareCertificates, plannedContents } from './compare.ts';
+import * as x from './extensions.ts';
+import { encodeName } from './name.ts';
+import { encodedOid, OID, type Oid } from './oids.ts';
+
+const spkiOf = (namedCurve: string) =>
+  generateKeyPairSync('ec', { namedCurve }).publicKey.export({ type: 'spki', format: 'der' });
+const NAME = encodeName({ commonName: 'a' });
+const BASE = { subject: NAME, issuer: NAME, spki: spkiOf('P-256') };
+
+const having = (...extensions: Uint8Array[]) => plannedContents({ ...BASE, extensions });
+const named = (...rdns: Uint8Array[]) => ({ ...having(), subject: sequence(...rdns) });
+const rdn = (type: Oid, text: string, tag: number = TAG.utf8String) =>
+  setOf(sequence(encodedOid(type), characterString(tag, text)));
+const dns = (text: string) => characterString(x.GENERAL_NAME.dns, text);
+const uri = (text: string) => characterString(x.GENERAL_NAME.uri, text);
+const ip = (...bytes: number[]) => encode(x.GENERAL_NAME.ip, Uint8Array.from(bytes));
+const other = (oid: Oid, ...members: Uint8Array[]) =>
+  having(x.extension(oid, 'not critical', sequence(...members)));
+
+function constrained(permitted: Uint8Array[], excluded: Uint8Array[] = []): Contents {
+  const lists = [permitted, excluded].map((bases, field) => {
+    return encode(contextTag(field, 'constructed'), ...bases.map((base) => sequence(base)));
+  });
+  return other('nameConstraints', ...lists);
+}
+
+function expect(old: Contents, renewal: Contents, ...expected: string[]): void {
+  const found = compareCertificates(old, renewal);
+  assert.equal(
+    found.map(({ kind, message }) => message.replace('the renewal', `${kind}:`)),
+    expected,
+  );
+}
+
+test('subjects are compared by their fields and order, and by encoding only for a CA', () => {
+  const cn = rdn('commonName', 'a');
+  const ou = rdn('organizationalUnit', 'b');
+  expect(named(ou, ou, cn), named(ou, cn), 'dropped: drops OU "b" from the subject');
+  expect(named(cn), named(ou, cn), 'widened: adds OU "b" to the subject');
+  expect(
+    named(cn, ou),
+    named(ou, cn),
+    "changed: changes the order or grouping of the subject's fields",
+  );
+  const { subject } = named(rdn('commonName', 'a', TAG.printableString));
+  expect({ ...having(), subject }, having());
+  const ca = having(x.basicConstraintsCa());
+  expect({ ...ca, subject }, ca, 'changed: changes the encoding of the subject');
+});
+
+test('SANs are compared in full, in their canonical form and in any order', () => {
+  const sans = (...names: Uint8Array[]) => other('subjectAltName', ...names);
+  expect(sans(dns('A.test'), dns('b.test')), sans(dns('b.test'), dns('a.test')));
+  expect(sans(dns('a')), sans(dns('b')), 'dropped: drops SAN "a"', 'widened: adds SAN "b"');
+  const long = `urn:x:${'y'.repeat(99)}`;
+  assert.is(compareCertificates(sans(uri(`${long}1`)), sans(uri(`${long}2`))).length, 2);
+});
+
+test('a missing usage extension allows every usage', () => {
+  const client = having(x.extKeyUsage(['clientAuth']));
+  expect(having(), client, 'dropped: allows only extended key usage clientAuth instead of any');
+  expect(client, having(), 'widened: allows any extended key usage');
+  expect(having(x.extKeyUsage(['anyExtendedKeyUsage'])), having());
+  expect(
+    having(x.extKeyUsage(['clientAuth'], 'critical')),
+    client,
+    'widened: no longer marks extKeyUsage as critical',
+  );
+  expect(
+    having(x.keyUsage(['keyAgreement'])),
+    having(x.keyUsage(['crlSign'])),
+    'dropped: drops key usage keyAgreement',
+    'widened: adds key usage crlSign',
+  );
+});
+
+test('basic constraints are compared by what they allow', () => {
+  const ca = (pathLength?: number) => having(x.basicConstraintsCa(pathLength));
+  expect(having(), having(x.basicConstraintsLeaf()));
+  expect(having(), ca(), 'widened: adds CA:TRUE');
+  expect(ca(0), ca(), 'widened: changes the path length from 0 to any');
+  expect(ca(1), ca(0), 'dropped: changes the path length from 1 to 0');
+});
+
+test('name constraints are compared by the names that they allow', () => {
+  const a = dns('a.test');
+  const sub = dns('x.a.test');
+  expect(constrained([a, sub]), constrained([a], [dns('b.test')]));
+  expect(constrained([sub]), constrained([a]), 'widened: also permits DNS "a.test"');
+  expect(constrained([a]), constrained([a, dns('ba.test')]), 'widened: also permits DNS "ba.test"');
+  expect(constrained([a]), constrained([a], [sub]), 'dropped: no longer permits DNS "x.a.test"');
+  expect(constrained([a, uri('a.test')]), constrained([a]), 'widened: also permits all URI names');
+  expect(constrained([a]), having(), 'widened: also permits all DNS names');
+  const everyAddress = [8, 32].map((length) => ip(...new Uint8Array(length)));
+  const ten = constrained([ip(10, 0, 0, 0, 255, 0, 0, 0)]);
+  const wider = 'widened: also permits IP "10.0.0.0/8"';
+  expect(constrained([], everyAddress), ten, wider);
+  expect(constrained([ip(10, 1, 0, 0, 255, 255, 0, 0)]), ten, wider);
+});
+
+test('a lost revocation location is reported, and a new one is not', () => {
+  const crl = having(x.crlDistributionPoints('http://a/'));
+  expect(having(), crl);
+  expect(
+    crl,
+    having(x.noRevAvail()),
+    'dropped: drops CRL location "http://a/"',
+    'widened: adds extension noRevAvail',
+  );
+  const ocsp = (url: string) => having(x.authorityInfoAccess({ ocsp: url }));
+  expect(
+    ocsp('http://a/'),
+    ocsp('http://b/'),
+    'dropped: replaces OCSP location "http://a/" with OCSP location "http://b/"',
+  );
+});
+
+test('policies, must-staple and unknown extensions are compared', () => {
+  expect(
+    having(x.certificatePolicies('1.2.3')),
+    having(),
+    'dropped: drops certificate policy 1.2.3',
+  );
+  expect(other('1.3.6.1.5.5.7.1.24', integer(5)), having(), 'dropped: drops extension tlsFeature');
+  expect(other('1.2.3', integer(1)), other('1.2.3'), 'changed: changes extension 1.2.3');
+});
+
+test('a weaker key and another issuer are reported', () => {
+  const strong = { ...having(), spki: spkiOf('P-384') };
+  expect(having(), strong);
+  expect(strong, having(), 'changed: has a weaker key: ECDSA P-256 instead of ECDSA P-384');
+  const issuer = encodeName({ commonName: 'b' });
+  expect(
+    having(),
+    { ...having(), issuer },
+    'changed: has another issuer: "CN=b" instead of "CN=a"',
+  );
+});
+
+test('any extension equals itself, and its differences are printable', () => {
+  const oids = fc.constantFrom(...Object.values(OID).filter((oid) => oid.startsWith('2.5.29')));
+  fc.assert(
+    fc.property(oids, fc.uint8Array(), (oid, bytes) => {
+      const odd = other(oid, bytes);
+      expect(odd, odd);
+      for (const { message } of compareCertificates(odd, having()))
+        assert.not.match(message, /\p{Cc}/u);
+    }),
+  );
+});
+
+test.run();
