@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { shortSerial } from '../../core/lib/serial.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
-import { listedSerial } from '../features/acme/cli/serial.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
 import type { Context } from './command.ts';
@@ -165,8 +165,8 @@ test('the effective configuration is printed as TOML that can be loaded again', 
 });
 
 test('serial numbers assigned by the log are distinguishable in a list', () => {
-  assert.is(listedSerial('01000000000009'), '01000000000009');
-  assert.is(listedSerial('0123456789abcdef'.repeat(2)), '0123456789ab');
+  assert.is(shortSerial('01000000000009'), '01000000000009');
+  assert.is(shortSerial('0123456789abcdef'.repeat(2)), '0123456789ab');
 });
 
 test.run();

@@ -49,11 +49,6 @@ export function namesText(names: readonly string[], max: number = MAX_NAMES): st
   return names.slice(0, max).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }
 
-/** As `akamu cert list` shortens it. Sequential serials are short, and differ at the end. */
-export function shortSerial(serial: string): string {
-  return serial.length <= 16 ? serial : serial.slice(0, 12);
-}
-
 /** Restores PEM line breaks, since pages get their data with control characters replaced. */
 export function pemText(pem: string): string {
   return pem.replaceAll('\uFFFD', '\n');

@@ -3,16 +3,9 @@
 // (`akamu log verify` does).
 
 import type { NodeNames } from '../../../core/gossip/contract.ts';
+import { shortSerial } from '../../../core/lib/serial.ts';
 import { filterForm, renderCommand, searchField } from '../../console/controls.ts';
-import {
-  badge,
-  dateTime,
-  day,
-  mono,
-  namesText,
-  number,
-  shortSerial,
-} from '../../console/format.ts';
+import { badge, dateTime, day, mono, namesText, number } from '../../console/format.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
 import type { ConsolePage } from '../../console/page.ts';

@@ -3,6 +3,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
+import { serialDigits, shortSerial } from '../../../../core/lib/serial.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import {
   formatDate,
@@ -32,13 +33,12 @@ import {
   timeOption,
 } from '../../../cli/search-results.ts';
 import { findServer, note, show } from '../../../cli/server-command.ts';
-import { serialDigits } from '../../ca/cli/serial.ts';
 import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
 import { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CertificateDetails, CertificateItem } from '../queries/certificates.ts';
 import { shownNames, withoutType } from '../queries/names.ts';
 import { warnAboutFilters } from './filters.ts';
-import { certificateNamedBy, listedSerial, serialFrom } from './serial.ts';
+import { certificateNamedBy, mayMeanFile, serialFrom } from './serial.ts';
 
 const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
 /** Marks the certificates of the nodes' own listeners, which `akamu status` does not count. */
@@ -59,9 +59,12 @@ export async function listCertificates(values: OptionValues, context: Context): 
 export async function showCertificate(values: OptionValues, context: Context): Promise<void> {
   const text = textOption(values, 'SERIAL')!;
   const server = await findServer(values, context);
-  const prefix = beginningOf(text);
-  const isFile = text === '-' || (prefix === undefined && isFilePath(operatorPath(context, text)));
-  if (isFile) return show(values, context, await certificateNamedBy(server, text, context), textOf);
+  const prefix = serialDigits(text);
+  const path = operatorPath(context, text);
+  if (text === '-' || (prefix === undefined ? isFilePath(path) : mayMeanFile(text, path))) {
+    const { stored } = await certificateNamedBy(server, text, context);
+    return show(values, context, stored, textOf);
+  }
   const serial =
     (prefix && (await serialFrom(server, prefix))) ?? (await latestFor(server, text, context));
   if (serial === undefined) {
@@ -141,7 +144,7 @@ export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] 
   if ((afterMs ?? 0) > (beforeMs ?? Infinity))
     throw new UsageError('--expires-after must not be later than --expires-before');
   const serialText = textOption(values, 'serial');
-  const serial = serialText === undefined ? undefined : beginningOf(serialText);
+  const serial = serialText === undefined ? undefined : serialDigits(serialText);
   if (serialText !== undefined && serial === undefined)
     throw new UsageError('--serial must be hexadecimal');
   if (values.has('progress') && !values.has('recall')) {
@@ -160,17 +163,11 @@ export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] 
   };
 }
 
-/** The digits of a serial number or a prefix of one, in any common notation. */
-function beginningOf(text: string): string | undefined {
-  const digits = serialDigits(text).replace(/^(?:00)+(?=..)/, '');
-  return /^[0-9a-f]{1,40}$/.test(digits) ? digits : undefined;
-}
-
 function rowOf(item: CertificateItem): readonly string[] {
   const { serial, notAfterMs, state, renewed } = item;
   const standing = state === 'valid' && renewed ? 'renewed' : state;
   const names = shownNames(item).join(', ') + (item.account === SERVER ? ` (${OWN})` : '');
-  return [listedSerial(serial), formatDate(notAfterMs), standing, names];
+  return [shortSerial(serial), formatDate(notAfterMs), standing, names];
 }
 
 function textOf(certificate: CertificateDetails): string {

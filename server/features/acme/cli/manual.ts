@@ -17,7 +17,6 @@ import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
   type OptionValues,
-  operatorPath,
   repeatedOption,
   splitList,
   textOption,
@@ -32,7 +31,6 @@ import {
 import { readPassphraseFile } from '../../../cli/passphrase-file.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
 import { newKey, passwordError, toPkcs12 } from '../../ca/authority/leaves/key-bundle.ts';
-import { serialOf } from '../../ca/cli/serial.ts';
 import { mayBeOneName } from '../queries/names.ts';
 import { outputOf, replacing, save } from './manual-files.ts';
 import { type Files, summaryOf } from './manual-summary.ts';
@@ -71,12 +69,11 @@ export async function renewCertificate(values: OptionValues, context: Context): 
     throw new FileError(given, 'is encrypted', fix);
   }
   const server = await findServer(values, context);
-  const old = await certificateNamedBy(server, given, context);
+  const { stored: old, file } = await certificateNamedBy(server, given, context);
   const request = { ...terms, renews: old.serial };
   if (csr !== undefined) return issueForCsr(values, context, request, csr, server);
   const name = old.commonNames?.at(-1) ?? old.names[0] ?? old.serial;
-  const isFile = given !== '-' && serialOf(given) === undefined;
-  const options = isFile ? replacing(values, operatorPath(context, given)) : values;
+  const options = file === undefined ? values : replacing(values, file);
   return issueForNewKey(options, context, request, name, { server, keyType: keyTypeIn(old.pem) });
 }
 

@@ -1,34 +1,78 @@
-// Shortens serial numbers for lists, and finds the certificate that a serial number or a file means.
+// Finds the certificate that a command's argument means: a serial number, its prefix or a file.
 // Invariant: for a file, the serial number alone is no match, because other CAs use the same ones.
 
 import type { X509Certificate } from 'node:crypto';
+import { existsSync, statSync } from 'node:fs';
+import { SERIAL_DIGITS, serialOf, serialPrefix } from '../../../../core/lib/serial.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { readX509Certificates } from '../../../../io/pki/credentials.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
+import { quote, shellWord } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
-import { type Context, operatorPath } from '../../../cli/command.ts';
+import { type Context, operatorPath, UsageError } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
-import { SERIAL_DIGITS, serialDigits, serialOf } from '../../ca/cli/serial.ts';
 import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
 
-/** Short serial numbers are sequential, so they differ only at the end. */
-const MAX_SHOWN = 16;
+/** A file, which is `-` for standard input, or a full serial number. The server may know neither. */
+export type Target = { readonly file: string } | { readonly serial: string };
 
-/** A serial number as shown in lists. */
-export function listedSerial(serial: string): string {
-  return serial.length <= MAX_SHOWN ? serial : serial.slice(0, SERIAL_DIGITS);
+/** This CA's serial numbers have 32 digits, or fewer if leading zeros were dropped. */
+const MIN_FULL_SERIAL_DIGITS = 28;
+
+/** Throws if the text names one certificate as a file, and another as a serial number. */
+export async function resolveTarget(
+  server: AdminServer,
+  text: string,
+  context: Context,
+): Promise<Target> {
+  const file = operatorPath(context, text);
+  if (serialOf(text) === undefined) return { file };
+  const serial = await fullSerial(server, text);
+  if (!mayMeanFile(text, file)) return { serial };
+  const stored = await fetchCertificate(server, serial);
+  if (stored === undefined) return { file };
+  if (pemIn(file) === stored.pem) return { serial };
+  throw new UsageError(
+    `${quote(text)} is both a file and the serial number of another certificate; ` +
+      `give ${shellWord(`./${text}`)} for the file, or 0x${serial} for the serial number`,
+  );
 }
 
-/** The full serial number with this prefix; undefined if there is none. */
-export async function serialFrom(
+/** The stored certificate that the text means, and its file if the text named one. */
+export async function certificateNamedBy(server: AdminServer, text: string, context: Context) {
+  const target = await resolveTarget(server, text, context);
+  if ('serial' in target) {
+    const stored = await fetchCertificate(server, target.serial);
+    return { stored: stored ?? (await refuseUnknown(server, text)), file: undefined };
+  }
+  const { file } = target;
+  const { stored } = await lookUpFile(server, file);
+  if (stored !== undefined) return { stored, file: file === '-' ? undefined : file };
+  const fix =
+    'if it is a CA certificate, see akamu ca show; if another program issued it with this CA, first run: akamu cert import';
+  throw new FileError(file, 'is not a certificate that this server knows', fix);
+}
+
+/** Throws the error for a serial number that no stored certificate has. */
+export async function refuseUnknown(
   server: AdminServer,
-  beginning: string,
-): Promise<string | undefined> {
-  const query = { serial: beginning };
-  const { items } = await fetchFound(server, 'GET /admin/certs', query, 2);
+  text: string,
+  advice = '',
+): Promise<never> {
+  await refuseSubordinate(server, text);
+  const fix =
+    serialPrefix(text) === undefined
+      ? `give at least its first ${SERIAL_DIGITS} digits, as shown by akamu cert list`
+      : "pass the certificate's file, or check the serial number with: akamu cert list";
+  throw new AdminFailure(`certificate not found; ${fix}${advice}`);
+}
+
+/** The stored serial number that equals these digits, or else the one that starts with them. */
+export async function serialFrom(server: AdminServer, digits: string): Promise<string | undefined> {
+  const exact = await fetchCertificate(server, serialOf(digits)!);
+  if (exact !== undefined) return exact.serial;
+  const { items } = await fetchFound(server, 'GET /admin/certs', { serial: digits }, 2);
   if (items.length <= 1) return items[0]?.serial;
-  // A short serial number can also be the prefix of others.
-  if (await fetchCertificate(server, beginning)) return beginning;
   throw new AdminFailure('more than one serial number has this prefix; give more digits');
 }
 
@@ -42,38 +86,53 @@ export async function fetchCertificate(server: AdminServer, serial: string) {
   }
 }
 
-/** The stored certificate for a serial number, a prefix as lists show it, or a file. */
-export async function certificateNamedBy(server: AdminServer, text: string, context: Context) {
-  const given = serialOf(text);
-  if (given === undefined) {
-    const file = operatorPath(context, text);
-    const { stored } = await lookUpFile(server, file);
-    if (stored !== undefined) return stored;
-    const fix =
-      'if it is a CA certificate, see akamu ca show; if another program issued it with this CA, first run: akamu cert import';
-    throw new FileError(file, 'is not a certificate that this server knows', fix);
-  }
-  const digits = serialDigits(text);
-  const full = digits.length >= SERIAL_DIGITS ? await serialFrom(server, digits) : undefined;
-  const stored = await fetchCertificate(server, full ?? given);
-  if (stored !== undefined) return stored;
-  await refuseSubordinate(server, digits);
-  const fix = `give at least the first ${SERIAL_DIGITS} digits that akamu cert list shows`;
-  throw new AdminFailure(`certificate not found; ${fix}`);
-}
-
 /** Reads a certificate's file, which may also hold its chain and its key, and asks the server for it. */
 export async function lookUpFile(server: AdminServer, file: string) {
-  const [leaf, ...others] = lowestOf(readX509Certificates(file));
-  if (leaf === undefined || others.length > 0)
-    throw new FileError(file, 'has several certificates', 'give one at a time');
+  const leaf = readLeaf(file);
   const pem = toPem('CERTIFICATE', leaf.raw);
   const serial = serialOf(leaf.serialNumber);
   const found = serial === undefined ? undefined : await fetchCertificate(server, serial);
   const stored = found?.pem === pem ? found : undefined;
-  if (stored === undefined && leaf.ca)
-    await refuseSubordinate(server, leaf.serialNumber.toLowerCase());
+  if (stored === undefined && leaf.ca) await refuseSubordinate(server, leaf.serialNumber);
   return { pem, serial, stored };
+}
+
+/** Whether text that reads as a serial number may have been meant as the file of that name. */
+export function mayMeanFile(text: string, file: string): boolean {
+  const stats = existsSync(file) ? statSync(file) : undefined;
+  // The shell creates an empty file for a command's own output.
+  if (!stats?.isFile() || stats.size === 0) return false;
+  // A long name is no coincidence: such a file is about the certificate with that number.
+  return serialPrefix(text) === undefined || pemIn(file) !== undefined;
+}
+
+async function fullSerial(server: AdminServer, text: string): Promise<string> {
+  const whole = serialOf(text)!;
+  const prefix = serialPrefix(text);
+  if (prefix === undefined) return whole;
+  try {
+    return (await serialFrom(server, prefix)) ?? whole;
+  } catch (error) {
+    // A node that cannot search can still revoke by the full number.
+    if (error instanceof AdminFailure && prefix.length >= MIN_FULL_SERIAL_DIGITS) return whole;
+    throw error;
+  }
+}
+
+/** Undefined if the file cannot be read as one certificate. */
+function pemIn(file: string): string | undefined {
+  try {
+    return toPem('CERTIFICATE', readLeaf(file).raw);
+  } catch (error) {
+    if (error instanceof FileError) return undefined;
+    throw error;
+  }
+}
+
+function readLeaf(file: string): X509Certificate {
+  const [leaf, ...others] = lowestOf(readX509Certificates(file));
+  if (leaf !== undefined && others.length === 0) return leaf;
+  throw new FileError(file, 'has several certificates', 'give one at a time');
 }
 
 /** The leaves, or else the CAs that have issued no other certificate in the file. */

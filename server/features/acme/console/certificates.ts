@@ -1,6 +1,7 @@
 // The list of certificates, with its filters, total and CSV export.
 // Invariant: the rows, the total and the export come from the same search.
 
+import { shortSerial } from '../../../../core/lib/serial.ts';
 import {
   activeFields,
   type Choice,
@@ -18,7 +19,6 @@ import {
   number,
   pluralize,
   relative,
-  shortSerial,
 } from '../../../console/format.ts';
 import { heading, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';

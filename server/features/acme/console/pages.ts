@@ -1,7 +1,7 @@
 // The console pages for certificates, orders, accounts and EAB keys.
 
+import { serialPrefix } from '../../../../core/lib/serial.ts';
 import type { ConsolePage } from '../../../console/page.ts';
-import { normalizeSerial } from '../queries/certificates.ts';
 import { accountPage, accountsPage } from './accounts.ts';
 import { certificatePage } from './certificate.ts';
 import { certificateQuery, certificatesPage } from './certificates.ts';
@@ -55,7 +55,7 @@ export const ACME_PAGES: readonly ConsolePage[] = [
 
 /** Searches by serial number, key or account if the text looks like one, and else by name. */
 function searchQuery(text: string): Record<string, string> {
-  const serial = normalizeSerial(text);
+  const serial = serialPrefix(text);
   if (serial !== undefined) return { serial };
   if (/^[\w-]{43}$/.test(text)) return { key: text };
   return /^[\w-]{27}$/.test(text) ? { account: text } : { name: text };

@@ -70,12 +70,6 @@ const MAX_BATCH = 10_000;
 export type CertificateItem = Infer<typeof CERTIFICATE_ITEM>;
 export type CertificateDetails = Infer<typeof CERTIFICATE_DETAILS>;
 
-/** Normalizes a serial number as tools print it; undefined if the text is not one. */
-export function normalizeSerial(text: string): string | undefined {
-  const digits = text.replace(/[:\s]/g, '').toLowerCase();
-  return /^[0-9a-f]{12,40}$/.test(digits) ? digits : undefined;
-}
-
 export function findCertificates(
   reader: Reader,
   search: CertificateSearch,

@@ -2,11 +2,12 @@
 
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
+import { serialPrefix } from '../../../../core/lib/serial.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { scanRecords } from '../../../node/scan-records.ts';
 import type { HasIssued } from '../../ca/authorities.ts';
 import type { IssuedCertificates } from '../../issuance-log/routes.ts';
-import { findCertificates, normalizeSerial } from './certificates.ts';
+import { findCertificates } from './certificates.ts';
 
 export const hasIssued: HasIssued = async (store, ca) => {
   for await (const record of scanRecords(store, CERTIFICATE.name)) {
@@ -20,7 +21,7 @@ export function certificateSource(reader: Reader): IssuedCertificates {
     kind: CERTIFICATE.name,
     read: (record) => CERTIFICATE.read(record, 'made'),
     find: async (text, limit) => {
-      const serial = normalizeSerial(text);
+      const serial = serialPrefix(text);
       const search = { ...(serial ? { serial } : { name: text }), limit };
       const { items, next } = await findCertificates(reader, search, Date.now());
       return { items: items.filter(({ account }) => account !== IMPORTED), next };

@@ -3,6 +3,13 @@
 // signed CAs that Akamu has never seen.
 
 import {
+  MIN_PREFIX_DIGITS,
+  matchSerial,
+  SERIAL_DIGITS,
+  serialDigits,
+  serialOf,
+} from '../../../../core/lib/serial.ts';
+import {
   type Certificate,
   formatIssuer,
   isSelfIssued,
@@ -13,11 +20,7 @@ import { isSignedBy } from '../authority/chain/chain.ts';
 import { requireSwitched } from '../authority/changes/new-root.ts';
 import { CaError } from '../authority/config.ts';
 import { latestGeneration } from '../authority/history/key-history.ts';
-import { SERIAL_DIGITS, serialDigits, serialOf } from './serial.ts';
 import type { CaSession } from './session.ts';
-
-/** A shorter number, such as OpenSSL's 01 or 1000, could match the start of ours by chance. */
-const MIN_PREFIX_DIGITS = 5;
 
 /** The value of --revoke, completed if it is a long enough prefix. Throws CaError. */
 export async function serialToRevoke(
@@ -31,19 +34,16 @@ export async function serialToRevoke(
   if (serial === undefined) {
     throw new CaError('--revoke must be a hex serial number, as printed by openssl x509 -serial');
   }
-  const digits = serialDigits(text).replace(/^(?:00)+/, '');
-  const isPrefix = digits.length >= MIN_PREFIX_DIGITS;
-  const matches = known.filter(
-    (each) => each.serial === serial || (isPrefix && each.serial.startsWith(digits)),
-  );
-  const own = matches.filter((each) => isSignedBy(each, root));
-  const isUnique = own.length === 1 && digits.length >= SERIAL_DIGITS;
-  const named = isUnique ? own[0] : own.find((each) => each.serial === serial);
-  if (named !== undefined) {
+  const digits = serialDigits(text)!;
+  const signed = known.filter((each) => isSignedBy(each, root));
+  const [named, ...others] = matchSerial(text, signed);
+  if (named !== undefined && others.every((each) => each.serial === named.serial)) {
     requireIntermediate(session, named);
     return named.serial;
   }
   if (session.values.has('force')) return serial;
+  const own = matchSerial(text, signed, MIN_PREFIX_DIGITS);
+  const matches = matchSerial(text, known, MIN_PREFIX_DIGITS);
   const mistake = mismatch(own, matches) ?? (await issuedMistake(session, digits, serial));
   if (mistake === undefined) return serial;
   throw new CaError(

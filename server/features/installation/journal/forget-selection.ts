@@ -9,12 +9,12 @@ import {
   type Restored,
 } from '../../../../core/features/installation/forgetting.ts';
 import { revokedSerialOf } from '../../../../core/features/installation/lost-certificates.ts';
+import { matchSerial, serialDigits, serialOf } from '../../../../core/lib/serial.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { quote } from '../../../../io/printable.ts';
 import { listOption, type OptionValues, UsageError } from '../../../cli/command.ts';
 import { timeOption } from '../../../cli/search-results.ts';
-import { SERIAL_DIGITS, serialDigits, serialOf } from '../../ca/cli/serial.ts';
 
 const LIST_THEM = 'list the revocations with: akamu journal forget --dry-run';
 
@@ -44,24 +44,23 @@ export function resolveSelection(typed: LostSelection, restored: Restored): Lost
   if (hasPeriod(typed) && !lost.some((each) => isInPeriod(typed, each))) {
     throw new OperatorError(`no revocation that would be kept is in this period; ${LIST_THEM}`);
   }
-  const known = new Set([
+  const serials = new Set([
     ...lost.map(({ serial }) => serial),
     ...pending.flatMap(({ entry }) => revokedSerialOf(restored.entries.get(entry)!) ?? []),
   ]);
+  const known = [...serials].map((serial) => ({ serial }));
   return { ...typed, serials: (typed.serials ?? []).map((text) => fullSerial(text, known)) };
 }
 
-function fullSerial(text: string, known: ReadonlySet<string>): string {
-  const serial = serialOf(text)!;
-  if (known.has(serial)) return serial;
-  const prefix = serialDigits(text);
-  const [only, other] =
-    prefix.length < SERIAL_DIGITS ? [] : [...known].filter((each) => each.startsWith(prefix));
+function fullSerial(text: string, known: readonly { readonly serial: string }[]): string {
+  const [only, other] = matchSerial(text, known);
   if (only === undefined) {
     throw new OperatorError(
       `no revocation to forget matches --serial ${quote(text)}; ${LIST_THEM}`,
     );
   }
-  if (other === undefined) return only;
-  throw new OperatorError(`more than one serial number starts with ${prefix}; give more digits`);
+  if (other === undefined) return only.serial;
+  throw new OperatorError(
+    `more than one serial number starts with ${serialDigits(text)}; give more digits`,
+  );
 }

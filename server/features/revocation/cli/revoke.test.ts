@@ -105,10 +105,37 @@ test('a serial prefix as long as lists show is accepted, but a shorter one is no
   assert.match(short.err, /certificate not found.*at least its first 12 digits/);
   const wrong = serial.slice(0, 12).replace(/.$/, (digit) => (digit === '0' ? '1' : '0'));
   assert.match((await akamu('revoke', wrong)).err, /certificate not found/);
-  for (const length of [12, 13]) {
+  for (const length of [12, 13, 29]) {
     const { code, err } = await akamu('revoke', serial.slice(0, length).toUpperCase());
     assert.is(code, 0, err);
     assert.ok(err.startsWith(`${serial} (b.example.com) is revoked`), err);
+  }
+});
+
+test('a file that is named like a serial number never selects another certificate', async () => {
+  const client = new AcmeClient();
+  await client.register(member);
+  const shown = async (text: string) =>
+    JSON.parse((await akamu('cert', 'show', text, '--json')).out);
+  for (const name of ['c.example.com', 'd.example.com']) await client.certificate([member], name);
+  const inFile = await shown('c.example.com');
+  const other = await shown('d.example.com');
+  const start = process.cwd();
+  process.chdir(directory);
+  try {
+    for (const name of [other.serial, inFile.serial, 'ada']) writeFileSync(name, inFile.pem);
+    for (const command of [['revoke'], ['cert', 'renew'], ['cert', 'show']]) {
+      const { code, err } = await akamu(...command, other.serial);
+      assert.is(code, 2, err);
+      assert.match(err, `give ./${other.serial} for the file, or 0x${other.serial} for`);
+    }
+    for (const text of ['ada', inFile.serial, `./${other.serial}`])
+      assert.match((await akamu('revoke', text)).err, '(c.example.com) is revoked');
+    assert.is((await shown(`0x${other.serial}`)).state, 'valid');
+    writeFileSync(other.serial, 'notes about this certificate');
+    assert.match((await akamu('revoke', other.serial)).err, '(d.example.com) is revoked');
+  } finally {
+    process.chdir(start);
   }
 });
 

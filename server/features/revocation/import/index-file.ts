@@ -2,13 +2,13 @@
 // between them: status, expiry, revocation, serial number, file name and subject.
 
 import type { Revocation } from '../../../../core/features/acme/records/serial-entry.ts';
+import { serialOf } from '../../../../core/lib/serial.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { TAG } from '../../../../io/pki/der.ts';
 import { readTime } from '../../../../io/pki/der-reader.ts';
 import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { ATTRIBUTE_LABELS, attributesOf } from '../../../../io/pki/x509/name.ts';
 import { refuse } from '../../../../io/pki/x509/refusal.ts';
-import { serialOf } from '../../ca/cli/serial.ts';
 
 export interface IndexLine {
   readonly serial: string;

@@ -2,6 +2,7 @@
 // Invariant: it never vouches for a certificate that was missing from the list because it came later.
 
 import { timestampNode } from '../../../../core/crdt/hlc.ts';
+import { shortSerial } from '../../../../core/lib/serial.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printableData } from '../../../../io/printable.ts';
 import { groupBy } from '../../../api/find.ts';
@@ -16,7 +17,6 @@ import {
 import { fetchPages, table } from '../../../cli/search-results.ts';
 import { confirm, findServer, report } from '../../../cli/server-command.ts';
 import { checkFilters, isIssuedBy } from '../../acme/cli/filters.ts';
-import { listedSerial } from '../../acme/cli/serial.ts';
 import type { CoverageItem } from './schemas.ts';
 
 export async function vouchForImports(values: OptionValues, context: Context): Promise<ExitCode> {
@@ -59,7 +59,7 @@ async function fetchUncovered(
 
 function listText(certificates: readonly CoverageItem[]): string {
   const rows = printableData(certificates).map(({ serial, gap, names }) => {
-    return [listedSerial(serial), gap!, names.join(', ')];
+    return [shortSerial(serial), gap!, names.join(', ')];
   });
   return `${table([['SERIAL', 'PROBLEM', 'NAMES'], ...rows], true).join('\n')}\n`;
 }
