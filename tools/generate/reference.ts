@@ -10,6 +10,7 @@ import { findingTypes } from '../../server/health/monitor.ts';
 import { ALL_METRICS } from '../../server/metrics.ts';
 import { ROUTES } from '../../server/routes.ts';
 import { CHECKS } from '../../server/serve/health.ts';
+import { roleRows } from './roles.ts';
 import { STATE_DIAGRAMS } from './state-diagrams.ts';
 
 type Row = readonly string[];
@@ -28,6 +29,9 @@ export const REFERENCE: Readonly<Record<string, Readonly<Record<string, string>>
   },
   'docs/internals/replication.md': STATE_DIAGRAMS,
   'docs/metrics.md': { metrics: table(['Metric', 'Meaning'], metricRows()) },
+  'docs/operators.md': {
+    roles: table(['Task', 'Minimum role', 'If limited to some CAs'], roleRows(ROUTES)),
+  },
   'docs/troubleshooting.md': {
     findings: table(['Code', 'Severity', 'What to do'], findingRows()),
   },

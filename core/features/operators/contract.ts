@@ -17,7 +17,7 @@ export type OperatorCommand =
       readonly operator: string;
       readonly name: string;
       readonly role: Role;
-      /** Restricts the operator to viewing and revoking the certificates of these CAs. */
+      /** Restricts the operator to these CAs, with which a `ca_ra` can still issue and revoke. */
       readonly cas?: readonly string[];
       readonly credential: string;
       /** How long the token is valid. By default, or if 0, it never expires. */

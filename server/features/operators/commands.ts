@@ -17,8 +17,8 @@ const CA: Option = {
   name: 'ca',
   value: 'IDS',
   doc:
-    'Limit the operator to viewing and revoking certificates of these CAs, such as ' +
-    'internal,lab. Use "*" for all CAs.',
+    'Limit the operator to these CAs, such as internal,lab. An auditor can view their ' +
+    'certificates, and a ca_ra can also issue and revoke them. Use "*" for all CAs.',
 };
 
 export const OPERATOR_COMMANDS: readonly Command[] = [

@@ -129,7 +129,7 @@ function rightsFields(role: string, cas: readonly string[] | null): Html {
   const choices = ROLES.map((value) => [value, capitalized(roleName(value))] as const);
   return html`<label>Role ${renderSelect('role', choices, role)}</label>
 <label>Limit to these CAs <input name="cas:texts" value="${cas?.join(', ')}" placeholder="CA IDs, or * for no limit" autocomplete="off">
-<span class="note">Only the Auditor and CA RA roles can be limited.</span></label>`;
+<span class="note">Only the Auditor and CA RA roles can be limited. A CA RA can still issue and revoke certificates with these CAs.</span></label>`;
 }
 
 function daysField(placeholder: string): Html {
