@@ -1,10 +1,9 @@
 // Creates sets of files atomically: each is written as `NAME.new` and synced, then all are renamed
 // in turn. The last rename commits the set.
-// Invariant: no file is ever seen half written, and only `replaceFile` overwrites one.
+// Invariant: no file is ever seen half written. Never here: overwriting an operator's file
+// (replace.ts).
 
 import {
-  chmodSync,
-  chownSync,
   closeSync,
   existsSync,
   fsyncSync,
@@ -13,7 +12,6 @@ import {
   readFileSync,
   renameSync,
   rmSync,
-  statSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
@@ -84,18 +82,6 @@ export function syncDirectory(path: string): void {
   } finally {
     closeSync(directory);
   }
-}
-
-/** Replaces a file's content atomically, preserving who can read it. */
-export function replaceFile(path: string, content: string): void {
-  const { mode, uid, gid } = statSync(path);
-  dropPending(path);
-  writePending({ path, content, mode: mode & 0o777 });
-  // The umask applies to a new file.
-  chmodSync(pendingPath(path), mode & 0o777);
-  // Root may be running this on behalf of the server's user.
-  if (process.getuid?.() === 0) chownSync(pendingPath(path), uid, gid);
-  settle(path);
 }
 
 /** Removes a pending file, if there is one. */

@@ -97,13 +97,14 @@ export function decodeText(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** Undoes `readTextFile` for an edited text: restores the encoding, byte order mark and bare CRs. */
+/** Gives a text the encoding, byte order mark and line endings of another file, if that is text. */
 export function encodeLike(original: Uint8Array, text: string): Buffer {
+  if (decodeText(original) === undefined) return Buffer.from(text);
   const encoding = detectEncoding(original);
   const before = new TextDecoder(encoding, { ignoreBOM: true }).decode(original);
-  const hasBareCrs = before.includes('\r') && !before.includes('\n');
+  const [ending, ...others] = new Set(before.match(/\r\n?|\n/g));
   const mark = before.startsWith('\uFEFF') ? '\uFEFF' : '';
-  const after = mark + (hasBareCrs ? text.replaceAll('\n', '\r') : text);
+  const after = mark + (ending && others.length === 0 ? text.replace(/\r?\n/g, ending) : text);
   const bytes = Buffer.from(after, encoding === 'utf-8' ? 'utf8' : 'utf16le');
   return encoding === 'utf-16be' ? bytes.swap16() : bytes;
 }

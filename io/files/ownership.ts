@@ -9,14 +9,13 @@ import {
   fchmodSync,
   fchownSync,
   fstatSync,
-  lstatSync,
   mkdirSync,
   openSync,
   statSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import { OperatorError } from '../operator-error.ts';
 import { dropPending, type NewFile, pendingPath, settle, writePending } from './durable-files.ts';
+import { followLinks } from './links.ts';
 
 export interface Permissions {
   readonly mode: number;
@@ -52,15 +51,7 @@ export function withoutPublicAccess({ mode, uid, gid }: Permissions): Permission
 
 /** With a link, the server's user could otherwise have root create its files in any directory. */
 function requireSafeLinks(directory: string): void {
-  if (process.getuid?.() !== 0) return;
-  const { uid } = statSync(directory);
-  for (let path = directory; path !== dirname(path); path = dirname(path)) {
-    const link = lstatSync(path);
-    if (!link.isSymbolicLink() || link.uid === 0 || link.uid === uid) continue;
-    throw new OperatorError(
-      `${path} is a link into another user's directory; if that is intended, run: chown -h root ${path}`,
-    );
-  }
+  if (process.getuid?.() === 0) followLinks(directory);
 }
 
 function setPermissions(path: string, former: Permissions | undefined): void {

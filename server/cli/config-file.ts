@@ -5,7 +5,7 @@
 import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorCode } from '../../core/lib/errors.ts';
-import { createNodeFile, withoutPublicAccess } from '../../io/files/ownership.ts';
+import { replaceFiles, requireReplaceable } from '../../io/files/replace.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { DEFAULT_CONFIG_FILE } from '../config/load.ts';
 import { type OptionValues, textOption } from './command.ts';
@@ -24,15 +24,15 @@ export class ConfigFile {
     this.path = path ?? DEFAULT_CONFIG_FILE;
     this.option = this.path === DEFAULT_CONFIG_FILE ? '' : ` --config ${this.path}`;
     this.#isForced = values.has('force');
-    if (!this.#isForced && existsSync(this.path)) throw this.#error('EEXIST');
-    this.#attempt(() => accessSync(dirname(resolve(this.path)), constants.W_OK));
+    if (!existsSync(this.path))
+      this.#attempt(() => accessSync(dirname(resolve(this.path)), constants.W_OK));
+    else if (this.#isForced) requireReplaceable(this.path);
+    else throw this.#error('EEXIST');
   }
 
   write(text: string): void {
-    this.#attempt(() => {
-      if (this.#isForced && existsSync(this.path)) overwrite(this.path, text);
-      else writeFileSync(this.path, text, { flag: 'wx', mode: FILE_MODE });
-    });
+    if (this.#isForced && existsSync(this.path)) overwrite(this.path, text);
+    else this.#attempt(() => writeFileSync(this.path, text, { flag: 'wx', mode: FILE_MODE }));
   }
 
   #attempt(action: () => void): void {
@@ -52,9 +52,5 @@ export class ConfigFile {
 
 /** A service may read the file as its owner or through its group. A public file becomes private. */
 function overwrite(path: string, text: string): void {
-  const before = withoutPublicAccess(statSync(path));
-  createNodeFile(
-    { path, content: Buffer.from(text).toString('latin1'), mode: FILE_MODE },
-    () => before,
-  );
+  replaceFiles({ path, content: text, becomesPrivate: (statSync(path).mode & 0o007) !== 0 });
 }

@@ -55,6 +55,17 @@ export function readCaKey(pem: string): Reading<CaKey> {
   });
 }
 
+/** The public key of an unencrypted key in PEM, even if Akamu cannot sign with its type. */
+export function spkiOfPrivateKey(pem: string): Uint8Array | undefined {
+  try {
+    return createPublicKey(pem).export({ type: 'spki', format: 'der' });
+  } catch {
+    // Older versions of Node.js do not know ML-DSA.
+    const key = readCaKey(pem);
+    return key.ok ? key.value.publicKey.spki : undefined;
+  }
+}
+
 export function isInMemory(key: Signer): key is CaKey {
   return 'toPem' in key;
 }

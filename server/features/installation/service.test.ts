@@ -1,7 +1,7 @@
 // `akamu service install` in a scratch root, with a recorder in place of useradd and the like.
 // .ci/pages runs the real programs, in mount namespaces.
 
-import { existsSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -119,6 +119,43 @@ test('a key in a certificate file stays behind, also if the installation is repe
   assert.match(await install(), 'copied only the certificates in /home/me/data/ca/root.pem');
   assert.equal(filesIn(state), { ...DATA, 'data/ca/cert.pem': cert, 'data/ca/root.pem': cert });
   assert.is(readFileSync('data/ca/root.pem', 'utf8'), cert! + key);
+});
+
+test("a key's password goes next to the config file, and one among the data is reported", async () => {
+  const setting = `${listeners}[ca]\nkey_password_file = "key-password"\n`;
+  put({ 'akamu.toml': setting, 'key-password': 'secret' });
+  assert.not.match(await install(), 'warning');
+  const [state, password] = [`${root}/var/lib/akamu`, `${root}/etc/akamu/key-password`];
+  assert.equal(filesIn(state), DATA);
+  assert.is(configAt(`${root}/etc/akamu/akamu.toml`).ca[0]!.keyPasswordFile, password);
+  assert.equal(
+    [readFileSync(password, 'utf8'), statSync(password).mode & 0o777],
+    ['secret', 0o640],
+  );
+  assert.ok(calls.includes('chown root:akamu /etc/akamu/key-password'));
+
+  put({ [`${root}/etc/akamu/akamu.toml`]: setting, [`${state}/key-password`]: 'secret' });
+  assert.match(await install(), /warning: .*move\s\/var\/lib\/akamu\/key-password/s);
+});
+
+test('installing again keeps a linked config file, and a draft next to it', async () => {
+  await install();
+  const [file, target] = [`${root}/etc/akamu/akamu.toml`, `${root}/etc/managed.toml`];
+  put({ [target]: listeners, [`${file}.new`]: 'draft' });
+  rmSync(file);
+  symlinkSync(target, file);
+  await install();
+  assert.is(realpathSync(file), target);
+  assert.match(readFileSync(target, 'utf8'), '/var/lib/akamu/data/akamu.db');
+  assert.is(readFileSync(`${file}.new`, 'utf8'), 'draft');
+});
+
+test('the evidence of a lost journal moves too', async () => {
+  const stem = 'data/ca/journal-0123456789ab';
+  const evidence = { [`${stem}.missing`]: '', [`${stem}.17.damaged`]: 'torn' };
+  put(evidence);
+  await install();
+  assert.equal(filesIn(`${root}/var/lib/akamu`), { ...DATA, ...evidence });
 });
 
 test('next keys move too, and need not exist yet', async () => {

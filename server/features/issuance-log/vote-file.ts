@@ -15,7 +15,7 @@ import {
 import { open, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errorCode } from '../../../core/lib/errors.ts';
-import { replaceFile } from '../../../io/files/durable-files.ts';
+import { replaceFiles } from '../../../io/files/replace.ts';
 
 const NAME = 'log-votes';
 /** Far longer than any valid content. */
@@ -42,7 +42,7 @@ export class VoteFile {
     if (text === undefined) return true;
     const [, , log] = text.trim().split(' ');
     if (log !== undefined) return log === this.#log;
-    replaceFile(this.#file, this.#named(text));
+    replaceFiles({ path: this.#file, content: this.#named(text), mayTakeOver: true });
     return true;
   }
 

@@ -81,6 +81,8 @@ export interface Contents extends Expected {
 
 /** A journal, or one that was moved out of the way as another history's or another CA's. */
 export const JOURNAL_FILE_NAME: RegExp = /^journal-[0-9a-f]{12}\.(?:log|\w+\.(?:earlier|foreign))$/;
+/** The files that show that a journal was damaged or missing. */
+export const LOSS_FILE_NAME: RegExp = /^journal-[0-9a-f]{12}\.(?:missing|\w+\.damaged)$/;
 
 export function ownFile({ directories: [directory], owner }: Location): string {
   const name = hash('sha256', JSON.stringify([owner.host, owner.config, owner.address]));

@@ -17,6 +17,7 @@ import { basicConstraintsCa } from '../../../../io/pki/x509/extensions.ts';
 import { makeIssuer } from '../../../../io/pki/x509/issuer.ts';
 import { OID } from '../../../../io/pki/x509/oids.ts';
 import { openSqlite } from '../../../../io/store/sql/sqlite.ts';
+import { withFailingRename } from '../../../../io/testing/failing-rename.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { type CertifyOptions, OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
@@ -232,9 +233,9 @@ test("a renewal marks easy-rsa's basicConstraints as critical", async () => {
 
 test('if cert_file cannot be written, the message names it and --output helps', async () => {
   const host = Host.under('readonly', {});
-  // Unlike permissions, this also stops root.
-  mkdirSync(host.pki.path('ca/cert.pem.new'));
-  await host.refuses('renew --root-key @root.key', /cannot write .*cert\.pem .* --output FILE/);
+  await withFailingRename(host.pki.path('ca/cert.pem'), () =>
+    host.refuses('renew --root-key @root.key', /cannot write .*cert\.pem .* --output FILE/),
+  );
   const before = await host.latest();
   await host.succeeds('renew --root-key @root.key --output @next.pem');
   cpSync(host.pki.path('next.pem'), host.pki.path('ca/cert.pem'));

@@ -2,10 +2,10 @@
 // Invariant: everything is opened before anything is changed, and a key file is never deleted.
 
 import { randomBytes } from 'node:crypto';
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
-import { replaceFile } from '../../../../io/files/durable-files.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
+import { replaceFiles, requireReplaceable } from '../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { readCertificates } from '../../../../io/pki/credentials.ts';
 import { keyFileText, loadKeyFile, PasswordError } from '../../../../io/pki/signer/key-file.ts';
@@ -76,17 +76,17 @@ export async function encryptKeys(values: OptionValues, context: Context): Promi
   const printStep = (file: string): void => {
     if (!values.has('json')) context.print(`encrypted ${file}\n`);
   };
+  if (!values.has('dry-run')) for (const file of encrypted) requireReplaceable(file);
   const steps = encrypted.map((file) => `encrypt ${file}`);
   if (!(await approveWithAccess(command, steps))) return;
   for (const [index, file] of files.entries()) {
-    // Replacing a symbolic link would leave the unencrypted key behind.
-    write(file, () => replaceFile(realpathSync(file), texts[index]!));
+    replaceFiles({ path: file, content: texts[index]! });
     // Confirms that the server will be able to open it.
     loadKeyFile(file, { ...ca, requireEncryptedKey: true });
     printStep(file);
   }
   if (secret !== undefined) {
-    write(secretFile, () => writeSecretFile(secretFile, secret, config.ca));
+    writeSecretFile(secretFile, secret, config.ca);
     printStep(secretFile);
   }
   show(values, context, { encrypted }, () => '');
@@ -299,14 +299,5 @@ function certificatesIn(file: string): string {
   } catch (error) {
     if (error instanceof FileError && error.code === undefined) return '';
     throw error;
-  }
-}
-
-function write(file: string, action: () => void): void {
-  try {
-    action();
-  } catch (error) {
-    const fix = 'run this as a user who may write to its directory';
-    throw new OperatorError(`cannot replace ${file} (${(error as Error).message}); ${fix}`);
   }
 }

@@ -2,13 +2,12 @@
 // of one. Invariant: nothing is written until all checks have passed.
 // Never here: what an invitation carries (server/features/cluster/setup/invitation.ts).
 
-import { realpathSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename } from 'node:path';
 import { isLoopback, listenText, parseListenAddress } from '../../../../io/address.ts';
-import { replaceFile } from '../../../../io/files/durable-files.ts';
-import { encodeLike, MAX_FILE_BYTES, readFileBytes } from '../../../../io/files/operator-file.ts';
+import { MAX_FILE_BYTES } from '../../../../io/files/operator-file.ts';
 import { readPassphrase, requireLength } from '../../../../io/files/passphrase.ts';
+import { replaceFiles } from '../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
@@ -64,8 +63,7 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
     throw new OperatorError('the files that the config refers to are too large for an invitation');
   }
   if (loaded !== before) {
-    const bytes = encodeLike(readFileBytes(before.file), loaded.text);
-    replaceFile(realpathSync(before.file), bytes.toString('latin1'));
+    replaceFiles({ path: before.file, content: loaded.text });
     note(
       context,
       `updated [gossip] in ${before.file}: other nodes will connect to ${urls[0]}\n` +

@@ -1,5 +1,6 @@
 // Plans where a node's files live once it is a service. Files with relative paths, and files that
 // the service cannot see, go to its state directory; the others stay where the operator put them.
+// A key's password goes next to the config file instead, so that a copy of the data opens no key.
 // Invariant: planning changes nothing, and fails if a file would be overwritten.
 
 import { createHash } from 'node:crypto';
@@ -33,7 +34,7 @@ import {
 } from '../../../config/file-settings.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
 import { indexToml } from '../../../config/locate.ts';
-import { JOURNAL_FILE_NAME } from '../../../node/journal/sources.ts';
+import { JOURNAL_FILE_NAME, LOSS_FILE_NAME } from '../../../node/journal/sources.ts';
 import { PENDING_EXPORTS_NAME } from '../../ca/key-export.ts';
 import { MARKER_FILE_NAME } from '../../ca/marker.ts';
 import { isNextKeySetting, SECRET_FILE_NAME } from '../../ca/settings/cas.ts';
@@ -47,6 +48,7 @@ export interface Move {
   readonly keepsOriginal: boolean;
   /** What to write instead, if a certificate file also holds a key. That key stays in the original. */
   readonly certificates: string | undefined;
+  readonly isPassword: boolean;
 }
 
 export interface Relocation {
@@ -55,6 +57,8 @@ export interface Relocation {
   readonly moves: readonly Move[];
   /** The settings whose files stay outside the state directory, with absolute paths. */
   readonly outside: readonly FileSetting[];
+  /** Passwords that were in the state directory already. A running node may need them there. */
+  readonly exposedPasswords: ReadonlySet<string>;
 }
 
 /** `directory` is the one in which the node has run so far. */
@@ -63,23 +67,26 @@ export function planRelocation(
   loaded: LoadedConfig,
   directory: string,
 ): Relocation {
-  const { state } = servicePaths(system);
+  const { state, config } = servicePaths(system);
   const written = indexToml(loaded.text);
   const changes: Change[] = [];
   const moves = new Map<string, Move>();
   const outside: FileSetting[] = [];
+  const exposedPasswords = new Set<string>();
   for (const setting of fileSettings(loaded.config)) {
     const { path, file, use } = setting;
     const from = resolve(directory, file);
     const stays = isWithin(state, from) || (isAbsolute(file) && !isHidden(system, from));
     const below = isWithin(directory, from) ? relative(directory, from) : join('imported', from);
-    const to = stays ? from : join(state, below);
-    if (!isWithin(state, to)) outside.push({ ...setting, file: to });
+    const isPassword = path.at(-1) === 'key_password_file';
+    const to = stays ? from : join(isPassword ? dirname(config) : state, below);
+    if (isPassword && isWithin(state, to)) exposedPasswords.add(to);
+    if (to === from && !isWithin(state, to)) outside.push({ ...setting, file: to });
     // The root's files follow the other two unless they are set.
     const isDerived = String(path.at(-1)).startsWith('root_') && written.find(path) === undefined;
     const isDatabase = path.join('.') === 'database.url';
     if (to !== file && !isDerived) changes.push([path, isDatabase ? `sqlite://${to}` : to]);
-    if (stays) continue;
+    if (to === from) continue;
     const isInput = use === 'input' && !isNextKeySetting(path);
     if (isInput && !existsSync(from)) {
       throw new OperatorError(`${path.join('.')} refers to ${from}, which does not exist`);
@@ -91,18 +98,23 @@ export function planRelocation(
       const isCertificate = isFile && isCertificateFile(loaded.config, source, directory);
       const certificates = isCertificate ? withoutKeys(source) : undefined;
       const keepsOriginal = isInput || certificates !== undefined;
-      const move = { from: source, to: targets[index]!, keepsOriginal, certificates };
+      const move = { from: source, to: targets[index]!, keepsOriginal, certificates, isPassword };
       requireFreeDestination(move);
       if (isFile) moves.set(source, move);
     }
   }
-  return { text: withSettings(loaded.text, changes), moves: [...moves.values()], outside };
+  return {
+    text: withSettings(loaded.text, changes),
+    moves: [...moves.values()],
+    outside,
+    exposedPasswords,
+  };
 }
 
 /** Durably copies the files to their new places. The originals stay until the service is whole. */
 export function copyFiles(moves: readonly Move[]): void {
-  for (const { from, to, certificates } of moves) {
-    makeDirectory(dirname(to), 0o700);
+  for (const { from, to, certificates, isPassword } of moves) {
+    makeDirectory(dirname(to), isPassword ? 0o755 : 0o700);
     dropPending(to);
     if (certificates === undefined) copyFileSync(from, pendingPath(to));
     else writeFileSync(pendingPath(to), certificates);
@@ -139,7 +151,10 @@ function withCompanions(
 function journalsIn({ path, use }: FileSetting, file: string): readonly string[] {
   const folder = isDirectorySetting(path) ? file : dirname(file);
   const names = use === 'state' && existsSync(folder) ? readdirSync(folder) : [];
-  return names.filter((name) => JOURNAL_FILE_NAME.test(name) || MARKER_FILE_NAME.test(name));
+  return names.filter(
+    (name) =>
+      JOURNAL_FILE_NAME.test(name) || LOSS_FILE_NAME.test(name) || MARKER_FILE_NAME.test(name),
+  );
 }
 
 /** The certificates in a file; undefined if it holds nothing else. */

@@ -10,8 +10,10 @@ import {
   pendingPath,
   readIfPresent,
   settle,
+  syncDirectory,
   writePending,
 } from '../../../../io/files/durable-files.ts';
+import { replaceFiles } from '../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
@@ -28,6 +30,7 @@ import { installProgram, MAIN, type Program } from './program.ts';
 import { copyFiles, type Move, planRelocation } from './relocation.ts';
 import {
   isCredential,
+  isHidden,
   isWithin,
   makeDirectory,
   mustRun,
@@ -77,6 +80,7 @@ export async function installService(system: System, installation: Installation)
   copyFiles(plan.moves);
   mustRun(system, 'chown', '-R', '-h', OWNER, paths.state);
   try {
+    for (const { to, isPassword } of plan.moves) if (isPassword) shareReadOnly(system, to);
     installConfig(system, program, plan.text, loaded.config);
   } catch (error) {
     // The node may keep running in its old location, and stale copies would block the next attempt.
@@ -88,6 +92,12 @@ export async function installService(system: System, installation: Installation)
   report(`wrote ${paths.unit}`);
   if (installCommand(system, program)) report(`wrote ${paths.command}`);
   retire(isInPlace ? undefined : loaded.file, plan.moves, report);
+  for (const file of plan.exposedPasswords) {
+    report(
+      `warning: a copy of ${paths.state} would include the key's password; ` +
+        `move ${file} to ${dirname(paths.config)}, update key_password_file, and restart`,
+    );
+  }
   // This is how sd_booted(3) detects systemd.
   if (existsSync(join(system.root, 'run/systemd/system'))) {
     mustRun(system, 'systemctl', 'daemon-reload');
@@ -199,11 +209,12 @@ function installConfig(system: System, program: Program, text: string, config: C
   const { config: file } = servicePaths(system);
   makeDirectory(dirname(file));
   chmodSync(dirname(file), 0o750);
-  dropPending(file);
-  writePending({ path: file, content: bytesOf(text), mode: 0o600 });
+  mustRun(system, 'chown', `root:${SERVICE_USER}`, dirname(file));
+  // NAME.new could be the operator's draft.
+  const trial = `${file}.${process.pid}.trial`;
   try {
-    chmodSync(pendingPath(file), 0o640);
-    mustRun(system, 'chown', `root:${SERVICE_USER}`, dirname(file), pendingPath(file));
+    replaceFiles({ path: trial, content: text, becomesPrivate: true });
+    shareReadOnly(system, trial);
     // Variables and systemd's credentials exist only while the service runs.
     const needsService = config.externalSecrets.some(({ source }) => {
       return 'env' in source || isCredential(source.file);
@@ -215,14 +226,31 @@ function installConfig(system: System, program: Program, text: string, config: C
       'check',
       '--start-only',
       '--config',
-      pendingPath(file),
+      trial,
     ];
     const failure = needsService ? undefined : runAsService(system, program.node, ...check);
     if (failure !== undefined) throw new OperatorError(`the service would not start:\n${failure}`);
-    settle(file);
+    if (isReachable(system, file)) replaceFiles({ path: file, content: text });
+    else renameSync(trial, file);
+    shareReadOnly(system, file);
+    syncDirectory(dirname(file));
   } finally {
-    dropPending(file);
+    rmSync(trial, { force: true });
   }
+}
+
+/** False if the file is missing, or is a link that the service could not follow. */
+function isReachable(system: System, file: string): boolean {
+  if (!existsSync(file)) return false;
+  const target = realpathSync(file);
+  return (
+    !isHidden(system, target) && runAsService(system, 'test', '-x', dirname(target)) === undefined
+  );
+}
+
+function shareReadOnly(system: System, file: string): void {
+  mustRun(system, 'chown', `root:${SERVICE_USER}`, file);
+  chmodSync(file, 0o640);
 }
 
 /** Puts `akamu` on the PATH, unless a package manager has. Returns whether it did. */

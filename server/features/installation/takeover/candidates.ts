@@ -1,11 +1,11 @@
 // Works out which keys in another CA's folder could be the one that signs its certificates.
-// Invariant: a CA with a subordinate that may be the real issuer is never a sure choice, because a
-// root key must not go online by accident.
+// Invariant: a CA is never a sure choice while another may be the real issuer. In particular, a root
+// key must not go online by accident.
 
-import { createPublicKey } from 'node:crypto';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { type Certificate, isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
-import { readCaKey } from '../../../../io/pki/x509/keys.ts';
+import { spkiOfPrivateKey } from '../../../../io/pki/x509/keys.ts';
+import { isSameName } from '../../../../io/pki/x509/name.ts';
 import { isSignedBy } from '../../ca/authority/chain/chain.ts';
 import type { Folder, KeyFile } from './folder.ts';
 import { findOldCa, type OldCa } from './old-ca.ts';
@@ -14,6 +14,8 @@ export interface Candidate extends KeyFile {
   readonly wasEncrypted: boolean;
   /** While the key is encrypted, this is a guess, or undefined if there is none. */
   readonly ca: OldCa | undefined;
+  /** It is encrypted, and named like a file that is no CA certificate. */
+  readonly seemsLeaf?: boolean;
 }
 
 export interface Shortlist {
@@ -25,7 +27,7 @@ export interface Shortlist {
 /** Parsing a key takes a millisecond, so of those named like a leaf, only this many are parsed. */
 const MAX_LEAF_KEYS = 500;
 
-/** The keys that belong to a CA certificate, and the encrypted ones that might. */
+/** The keys that belong to a CA certificate, and all encrypted ones. */
 export function findCandidates(folder: Folder, nowMs: number): readonly Candidate[] {
   const publicKeys = folder.cas.map(({ spki }) => Buffer.from(spki));
   let leafKeys = 0;
@@ -35,7 +37,7 @@ export function findCandidates(folder: Folder, nowMs: number): readonly Candidat
     const seemsLeaf = namesake !== undefined && guess === undefined;
     if (pem === undefined) {
       const ca = guess && findOldCa(folder, guess, nowMs);
-      return seemsLeaf ? [] : [{ file, pem, wasEncrypted: true, ca }];
+      return [{ file, pem, wasEncrypted: true, ca, seemsLeaf }];
     }
     if (seemsLeaf && ++leafKeys > MAX_LEAF_KEYS) return [];
     const ca = ownerOf(folder, pem, nowMs);
@@ -45,12 +47,16 @@ export function findCandidates(folder: Folder, nowMs: number): readonly Candidat
 
 /** The CA whose certificate matches an unencrypted key, even if Akamu cannot sign with its type. */
 export function ownerOf(folder: Folder, pem: string, nowMs: number): OldCa | undefined {
-  const spki = spkiOf(pem);
+  const spki = spkiOfPrivateKey(pem);
   return spki && findOldCa(folder, spki, nowMs);
 }
 
-export function shortlist(folder: Folder, candidates: readonly Candidate[]): Shortlist {
-  const unknown = candidates.filter(({ ca }) => ca === undefined);
+export function shortlist(
+  folder: Folder,
+  candidates: readonly Candidate[],
+  nowMs: number,
+): Shortlist {
+  const unknown = candidates.filter(({ ca, seemsLeaf }) => ca === undefined && !seemsLeaf);
   const owned = withoutCopies(candidates.filter(({ ca }) => ca !== undefined));
   const lowest = preferring(owned, (upper) => {
     const { certificate } = upper.ca!;
@@ -60,22 +66,45 @@ export function shortlist(folder: Folder, candidates: readonly Candidate[]): Sho
   });
   const best = preferring(lowest, ({ ca }) => ca!.flaw === undefined);
   if (best.length === 0) return { keys: unknown, isSure: unknown.length === 1 };
-  const isDoubtful = best.some(({ ca }) => {
+  const rivals = keylessCas(folder, owned, nowMs);
+  const encrypted = candidates.filter((each) => each.pem === undefined && !best.includes(each));
+  const hasSkipped = folder.skipped.length > 0;
+  // The key of a CA in use may have any name, or be in a PKCS#12 file, which is skipped.
+  if (rivals.some((ca) => isInUse(folder, ca)) && (encrypted.length > 0 || hasSkipped))
+    return { keys: [...new Set([...best, ...unknown, ...encrypted])], isSure: false };
+  const mayHaveRival = unknown.length > 0 && (rivals.length > 0 || hasSkipped);
+  const mayHaveSubordinate = best.some(({ ca }) => {
     const upper = ca!.certificate;
     // A skipped file may hold the certificate of its intermediate.
     const isIdleRoot = isSelfIssued(upper) && !folder.leaves.hasAnyOf(upper);
-    if (isIdleRoot && folder.skipped.length > 0) return true;
+    if (isIdleRoot && hasSkipped) return true;
     return folder.cas
       .filter((lower) => !equalBytes(lower.spki, upper.spki) && isSignedBy(lower, upper))
       .some((lower) => unknown.length > 0 || mayIssue(folder, lower, upper));
   });
-  if (isDoubtful) return { keys: [...best, ...unknown], isSure: false };
+  if (mayHaveRival || mayHaveSubordinate) return { keys: [...best, ...unknown], isSure: false };
   return { keys: best, isSure: best.length === 1 };
 }
 
 /** Whether a key belongs to one of this CA's parents. */
 export function isAbove({ ca }: Candidate, { parents }: OldCa): boolean {
   return ca !== undefined && parents.some(({ spki }) => equalBytes(spki, ca.certificate.spki));
+}
+
+/** The unexpired CAs that are not in the chain of any of these keys. */
+function keylessCas(
+  { cas }: Folder,
+  owned: readonly Candidate[],
+  nowMs: number,
+): readonly Certificate[] {
+  const known = owned.flatMap(({ ca }) => [ca!.certificate, ...ca!.parents, ...ca!.alternate]);
+  return cas.filter(({ spki, notAfterMs }) => {
+    return notAfterMs > nowMs && !known.some((each) => equalBytes(each.spki, spki));
+  });
+}
+
+function isInUse({ leaves, crls }: Folder, ca: Certificate): boolean {
+  return leaves.hasAnyOf(ca) || crls.some(({ issuer }) => isSameName(issuer, ca.subject));
 }
 
 /** A subordinate counts as the issuing CA, unless only its parent has leaves. */
@@ -97,14 +126,4 @@ function withoutCopies(owned: readonly Candidate[]): readonly Candidate[] {
 function preferring<T>(all: readonly T[], isPreferred: (each: T) => boolean): readonly T[] {
   const preferred = all.filter(isPreferred);
   return preferred.length > 0 ? preferred : all;
-}
-
-function spkiOf(pem: string): Uint8Array | undefined {
-  const key = readCaKey(pem);
-  if (key.ok) return key.value.publicKey.spki;
-  try {
-    return createPublicKey(pem).export({ type: 'spki', format: 'der' });
-  } catch {
-    return undefined;
-  }
 }

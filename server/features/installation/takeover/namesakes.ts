@@ -3,10 +3,9 @@
 // else, and the operator must not be asked for the password of every leaf.
 // Invariant: a guess only decides which key is opened. Its content decides whether it is used.
 
-import { basename, dirname, relative, sep } from 'node:path';
+import { dirname, relative, sep } from 'node:path';
+import { stemOf } from '../../../../io/pki/file-stem.ts';
 
-/** Words and suffixes that only name the file type, as in "ca.pem" and "cakey". */
-const FILE_KIND = /(?:key|cert|certificate|crt)$|^(?:pem|der|cer|csr|req|pub|priv|private|enc)$/;
 /** Bounds the search if each leaf has a directory of its own, with the same file names. */
 const MAX_COMPARED = 100;
 
@@ -32,14 +31,6 @@ export class Namesakes {
     const directory = byDirectory.has(own) ? own : nearest(own, byDirectory.keys());
     return Buffer.from(byDirectory.get(directory)!, 'latin1');
   }
-}
-
-function stemOf(file: string): string {
-  return basename(file)
-    .toLowerCase()
-    .split(/[-_. ]/)
-    .flatMap((word) => word.replace(FILE_KIND, '') || [])
-    .join(' ');
 }
 
 function nearest(own: string, directories: Iterable<string>): string {

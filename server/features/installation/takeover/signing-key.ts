@@ -65,7 +65,7 @@ export async function findSigningKey(
 async function pick(search: Search, found: readonly Candidate[]): Promise<Candidate> {
   const { folder } = search;
   for (let candidates = found; ; ) {
-    const { keys, isSure } = shortlist(folder, candidates);
+    const { keys, isSure } = shortlist(folder, candidates, search.nowMs);
     if (keys.length === 0) {
       const fix = 'if it is elsewhere, name it with --from-key FILE';
       throw notFound(folder, 'no key for a CA certificate', fix);
@@ -115,7 +115,7 @@ async function choose(search: Search, keys: readonly Candidate[]): Promise<Candi
   const { prompt, stderr } = search.context;
   const doubt =
     keys.length === 1
-      ? 'this CA may have a subordinate CA, whose key was not found'
+      ? 'the issuer may be another CA or a subordinate CA, whose key was not found'
       : "several keys could be the CA's signing key";
   const list = keys
     .slice(0, MAX_LISTED)

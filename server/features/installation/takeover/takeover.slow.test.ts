@@ -16,6 +16,7 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
+import { withFailingRename } from '../../../../io/testing/failing-rename.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
@@ -195,6 +196,28 @@ test("names do not matter, and the root's password does not select the root", as
   await assertTakenOver(await init(...passwordOption('issuing')), 'issuing');
 });
 
+test('an encrypted key that may belong to another CA is not passed over', async () => {
+  placeStepCa();
+  pki.certify('company', { days: 3000 });
+  pki.certify('real', { by: 'company' });
+  pki.certify('web', { by: 'real', extensions: LEAF });
+  encrypt('real');
+  place({ 'certs/certnew.cer': 'real.pem company.pem', 'secrets/signer.key': 'real.enc' });
+  assertRefused(await init(...passwordOption('issuing')), /signer\.key.*--from-key/s);
+  // Now it is named like a leaf's key, but that leaf shows that its CA is in use.
+  place({ 'certs/signer.crt': 'web.pem' });
+  assertRefused(await init(...passwordOption('issuing')), /signer\.key.*--from-key/s);
+  const named = ['--from-key', `${OLD}/secrets/signer.key`];
+  await assertTakenOver(await init(...passwordOption('real'), ...named), 'real');
+});
+
+test("another CA's certificate alone raises no doubt", async () => {
+  placeStepCa();
+  pki.certify('partner');
+  place({ 'certs/partner.crt': 'partner.pem' });
+  await assertTakenOver(await init(...passwordOption('issuing')), 'issuing');
+});
+
 test("DER, renewals and stray files leave the newest chain and the root's newest CRL", async () => {
   pki.certify('renewed', { by: 'root', csr: 'issuing.csr', days: 2000 });
   pki.run('x509', '-in', 'root.pem', '-outform', 'DER', '-out', 'root.der');
@@ -323,11 +346,13 @@ test('nothing is overwritten, written into the old folder, or left after a failu
   const password = passwordOption('issuing');
   assertRefused(await init(...password, '--config', `${OLD}/a.toml`), 'must stay as it is');
   assertRefused(await init(...password, '--key-password-file', `${OLD}/new`), 'must stay as it is');
-  mkdirSync('../directory.toml');
-  assertRefused(
-    await init(...password, '--force', '--config', '../directory.toml'),
-    'cannot write',
-  );
+  writeFileSync('../busy.toml', '');
+  await withFailingRename('../busy.toml', async () => {
+    assertRefused(
+      await init(...password, '--force', '--config', '../busy.toml'),
+      'cannot be written',
+    );
+  });
   await assertTakenOver(await init(...password), 'issuing');
   assert.match((await init(...password)).err, 'file already exists');
   assert.match((await init(...password, '--force')).err, 'already has a CA');

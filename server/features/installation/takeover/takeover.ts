@@ -3,7 +3,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import { existsSync, lstatSync, realpathSync, rmSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import { chainConstraintError } from '../../../../core/lib/names/name-constraints.ts';
 import { CRL_LABEL } from '../../../../core/lib/pem.ts';
@@ -14,6 +14,7 @@ import {
   settle,
   writePending,
 } from '../../../../io/files/durable-files.ts';
+import { realPathOf } from '../../../../io/files/links.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { keyFileText } from '../../../../io/pki/signer/key-file.ts';
@@ -193,11 +194,6 @@ function removingOnFailure(paths: readonly string[], write: () => void): void {
 
 function firstMissing(path: string): string {
   return exists(dirname(path)) ? path : firstMissing(dirname(path));
-}
-
-/** Resolves links in a path whose end may not exist yet. */
-function realPathOf(path: string): string {
-  return existsSync(path) ? realpathSync(path) : join(realPathOf(dirname(path)), basename(path));
 }
 
 /** A dangling link counts too. */

@@ -2,16 +2,14 @@
 // tree's right edge, from which any larger tree can be built. A few kilobytes for any log.
 // Invariant: inconsistent state is rejected when it is read.
 
+import { mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { subtreeHash, type Tile } from '../../../../core/features/issuance-log/tiles.ts';
 import { isHash } from '../../../../core/features/issuance-log/tree-hash.ts';
 import { equalBytes, fromBase64, toBase64 } from '../../../../core/lib/bytes.ts';
-import {
-  dropPending,
-  readIfPresent,
-  settle,
-  writePending,
-} from '../../../../io/files/durable-files.ts';
+import { readIfPresent } from '../../../../io/files/durable-files.ts';
 import { decodeText } from '../../../../io/files/operator-file.ts';
+import { replaceFiles } from '../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import { readCheckpoint } from '../checkpoint.ts';
@@ -41,10 +39,9 @@ export function readAuditState(file: string): AuditState | undefined {
 
 export function writeAuditState(file: string, { note, edge }: AuditState): void {
   const tiles = edge.map(({ hashes }) => toBase64(hashes));
-  dropPending(file);
-  const content = Buffer.from(`${JSON.stringify({ note, edge: tiles }, undefined, 1)}\n`);
-  writePending({ path: file, content: content.toString('latin1'), mode: 0o644 });
-  settle(file);
+  const content = `${JSON.stringify({ note, edge: tiles }, undefined, 1)}\n`;
+  mkdirSync(dirname(file), { recursive: true });
+  replaceFiles({ path: file, content, mayTakeOver: true });
 }
 
 function parse(text: string): AuditState | undefined {

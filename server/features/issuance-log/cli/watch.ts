@@ -2,7 +2,7 @@
 // Invariant: each certificate is reported once, in log order; any that could not be printed are
 // left for the next run. Never here: verifying the log (verify.ts).
 
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { domainToASCII } from 'node:url';
 import { readEntry } from '../../../../core/features/issuance-log/entry.ts';
@@ -11,6 +11,7 @@ import { equalBytes, fromBase64 } from '../../../../core/lib/bytes.ts';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { hostInCommonName } from '../../../../core/lib/names/person.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
+import { replaceFiles } from '../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { findExtension, readAltNames } from '../../../../io/pki/x509/extension-reader.ts';
@@ -203,7 +204,6 @@ function writePosition(file: string, pattern: string, index: number): void {
   if (!existsSync(dirname(file))) {
     throw new OperatorError(`the directory for ${file} does not exist; create it first`);
   }
-  const fresh = `${file}.${process.pid}.new`;
-  writeFileSync(fresh, `${plainJson(Object.fromEntries(positions))}\n`);
-  renameSync(fresh, file);
+  const content = `${plainJson(Object.fromEntries(positions))}\n`;
+  replaceFiles({ path: file, content, mayTakeOver: true });
 }

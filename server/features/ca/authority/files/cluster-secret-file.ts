@@ -4,16 +4,16 @@
 // Invariant: the file is replaced atomically, and only its owner can read a new one. It is protected
 // like the CA keys: by their token or their password.
 
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { fromUtf8, toUtf8 } from '../../../../../core/lib/bytes.ts';
 import {
   dropPending,
   readIfPresent,
-  replaceFile,
   settle,
   writePending,
 } from '../../../../../io/files/durable-files.ts';
 import { readTextFile } from '../../../../../io/files/operator-file.ts';
+import { replaceFiles } from '../../../../../io/files/replace.ts';
 import { ClusterSecret } from '../../../../../io/peer/identity/cluster-secret.ts';
 import { fromPem, toPem } from '../../../../../io/pki/pem.ts';
 import {
@@ -92,7 +92,7 @@ export function encryptedSecretText(text: string, cas: KeySettings): string {
 export function writeSecretFile(file: string, saved: SavedSecret, cas: KeySettings = []): void {
   const content = encode(saved, cas);
   if (existsSync(file)) {
-    replaceFile(realpathSync(file), content);
+    replaceFiles({ path: file, content, mayTakeOver: true });
     return;
   }
   dropPending(file);

@@ -4,18 +4,14 @@
 import { existsSync } from 'node:fs';
 import { errorCode } from '../../../../../core/lib/errors.ts';
 import { scanPem } from '../../../../../core/lib/pem.ts';
-import {
-  dropPending,
-  replaceFile,
-  settle,
-  writePending,
-} from '../../../../../io/files/durable-files.ts';
+import { dropPending, settle, writePending } from '../../../../../io/files/durable-files.ts';
 import {
   decodeText,
   MAX_FILE_BYTES,
   readFileBytes,
 } from '../../../../../io/files/operator-file.ts';
 import { createNodeFile } from '../../../../../io/files/ownership.ts';
+import { replaceFiles } from '../../../../../io/files/replace.ts';
 import { knownDer, splitDerValues } from '../../../../../io/pki/der-kind.ts';
 import { CaError } from '../config.ts';
 
@@ -32,7 +28,7 @@ export function saveCertificates(path: string, pem: string, remedy: string): voi
       .sections.filter(({ label }) => label.endsWith('PRIVATE KEY'))
       .map(({ start, end }) => text.slice(start, end));
     if (keys.length === 0 && hasKey(path)) throw new Error('it also has a key in DER format');
-    replaceFile(path, [...keys, pem].join('\n'));
+    replaceFiles({ path, content: [...keys, pem].join('\n') });
   });
 }
 

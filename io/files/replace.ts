@@ -1,0 +1,190 @@
+// Replaces an operator's files, or creates them. Every command that overwrites one does so here.
+// Invariant: a file keeps its owner, group, mode, symbolic links and encoding, and is never seen half
+// written. If that is impossible for one file, all stay as they were.
+
+import { spawnSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import {
+  accessSync,
+  closeSync,
+  constants,
+  fchmodSync,
+  fchownSync,
+  fstatSync,
+  fsyncSync,
+  lstatSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { errorCode } from '../../core/lib/errors.ts';
+import { readIfPresent, syncDirectory } from './durable-files.ts';
+import { followLinks } from './links.ts';
+import { encodeLike, FileError } from './operator-file.ts';
+
+export interface Replacement {
+  readonly path: string;
+  /** Text gets the old file's encoding and line endings. */
+  readonly content: string | Uint8Array;
+  /** The file gains a secret, so its mode becomes 0600. Other new files get 0644. */
+  readonly becomesPrivate?: boolean;
+  /** The bytes that `content` is based on. The file must still have them. */
+  readonly expected?: Uint8Array;
+  /** Only the caller uses the file, so it may become the owner if it cannot keep the old one. */
+  readonly mayTakeOver?: boolean;
+}
+
+/** The new content, in a temporary file next to the target. */
+interface Staged extends Replacement {
+  readonly target: string;
+  readonly temporary: string;
+  /** Undefined if the file is new. */
+  readonly before: Uint8Array | undefined;
+}
+
+const COPY_TIMEOUT_MS = 10_000;
+
+/** Throws FileError. */
+export function replaceFiles(...files: readonly Replacement[]): void {
+  const staged: Staged[] = [];
+  try {
+    for (const file of files) staged.push(writing(file.path, () => stage(file)));
+    for (const file of staged) writing(file.path, () => requireUnchanged(file));
+    // Dangling links hide this until now.
+    if (new Set(staged.map(({ target }) => target)).size < staged.length)
+      throw new FileError(files[0]!.path, 'would be written twice', 'check its links');
+    commit(staged);
+  } finally {
+    for (const { temporary } of staged) rmSync(temporary, { force: true });
+  }
+}
+
+/** Throws the FileError that `replaceFiles` would, and changes nothing. */
+export function requireReplaceable(path: string): void {
+  writing(path, () => {
+    // An empty file would fit on a full disk.
+    const { target, temporary } = stage({ path, content: '\n' });
+    rmSync(temporary);
+    if (isImmutable(target)) throw new FileError(path, 'is immutable', 'clear that with chattr -i');
+    if (isMountPoint(target))
+      throw new FileError(path, 'is a mount point', 'mount its directory instead');
+  });
+}
+
+function stage(file: Replacement): Staged {
+  const { path, content, becomesPrivate } = file;
+  const target = followLinks(path);
+  // NAME.new could be the operator's draft. Servers that load a whole directory skip hidden files.
+  const temporary = join(dirname(target), `.akamu-${randomUUID()}`);
+  const old = openExisting(path, target);
+  let handle: number | undefined;
+  try {
+    handle = openSync(temporary, 'wx', old === undefined && !becomesPrivate ? 0o644 : 0o600);
+    if (old !== undefined) copyPermissions(old, handle, file);
+    const before = old === undefined ? undefined : readFileSync(old);
+    const isEncoded = typeof content === 'string' && before !== undefined;
+    writeFileSync(handle, isEncoded ? encodeLike(before, content) : content);
+    fsyncSync(handle);
+    return { ...file, target, temporary, before };
+  } catch (error) {
+    if (handle !== undefined) rmSync(temporary);
+    throw error;
+  } finally {
+    for (const each of [old, handle]) if (each !== undefined) closeSync(each);
+  }
+}
+
+function openExisting(path: string, target: string): number | undefined {
+  const stats = lstatSync(target, { throwIfNoEntry: false });
+  if (stats === undefined) return undefined;
+  if (!stats.isFile()) throw new FileError(path, 'is not a regular file', 'specify a file name');
+  // The directory's owner could have put a link or a pipe in its place.
+  return openSync(target, constants.O_NOFOLLOW | constants.O_NONBLOCK);
+}
+
+function copyPermissions(from: number, to: number, file: Replacement): void {
+  const { mode, uid, gid } = fstatSync(from);
+  try {
+    fchownSync(to, uid, gid);
+  } catch {
+    const now = fstatSync(to);
+    const groupMatters = ((mode >> 3) & 0o7) !== (mode & 0o7);
+    if (!file.mayTakeOver && (now.uid !== uid || (now.gid !== gid && groupMatters))) {
+      const problem = `would lose its owner or group (${uid}:${gid})`;
+      throw new FileError(file.path, problem, 'run this as root');
+    }
+  }
+  if (!file.becomesPrivate) copyExtendedAttributes(from, to);
+  const wanted = file.becomesPrivate ? 0o600 : mode & 0o777;
+  // Some file systems, such as FAT, have one mode for all files, and reject a change.
+  if ((fstatSync(to).mode & 0o7777) !== wanted) fchmodSync(to, wanted);
+}
+
+/** Node.js cannot read an ACL or a SELinux label. GNU cp can, and any other rejects these options. */
+function copyExtendedAttributes(from: number, to: number): void {
+  spawnSync('/bin/cp', ['--attributes-only', '--preserve=all', '/dev/fd/3', '/dev/fd/4'], {
+    stdio: ['ignore', 'ignore', 'ignore', from, to],
+    timeout: COPY_TIMEOUT_MS,
+  });
+}
+
+function requireUnchanged({ path, target, expected }: Staged): void {
+  if (expected === undefined || readFileSync(target).equals(expected)) return;
+  throw new FileError(path, 'is being edited', 'try again');
+}
+
+function commit(staged: readonly Staged[]): void {
+  for (const [index, { path, temporary, target }] of staged.entries()) {
+    try {
+      writing(path, () => renameSync(temporary, target));
+    } catch (error) {
+      for (const replaced of staged.slice(0, index)) undo(replaced);
+      throw error;
+    }
+  }
+  for (const { path, target } of staged) writing(path, () => syncDirectory(dirname(target)));
+}
+
+function undo({ target, before }: Staged): void {
+  if (before === undefined) rmSync(target);
+  else replaceFiles({ path: target, content: before });
+}
+
+function isImmutable(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK);
+    return false;
+  } catch (error) {
+    return errorCode(error) === 'EPERM';
+  }
+}
+
+/** Containers often mount single files, which cannot be renamed over. See proc_pid_mountinfo(5). */
+function isMountPoint(path: string): boolean {
+  const octal = (character: string) => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`;
+  const escaped = Buffer.from(path.replace(/[ \t\n\\]/g, octal)).toString('latin1');
+  const mounts = readIfPresent('/proc/self/mountinfo')?.split('\n') ?? [];
+  return mounts.some((line) => line.split(' ')[4] === escaped);
+}
+
+/** Turns a system error into a FileError. */
+function writing<T>(path: string, action: () => T): T {
+  try {
+    return action();
+  } catch (error) {
+    const code = errorCode(error);
+    if (error instanceof FileError || code === undefined) throw error;
+    throw new FileError(path, `cannot be written (${code})`, fixFor(code), code);
+  }
+}
+
+function fixFor(code: string): string {
+  if (code === 'ENOENT') return 'its directory is missing, so create it or choose another path';
+  if (code === 'ENOSPC' || code === 'EDQUOT') return 'free some disk space';
+  if (code === 'EACCES' || code === 'EPERM')
+    return 'run this as a user who may read it and write to its directory';
+  return 'choose another path';
+}
