@@ -1,19 +1,17 @@
 // Checks the file for a certificate before anything is signed, and standard output afterwards.
 // Invariant: a file that exists is replaced only with --force.
 
-import { accessSync, constants, existsSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { existsSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
-import { pendingPath } from '../../io/files/durable-files.ts';
 import { FileError } from '../../io/files/operator-file.ts';
+import { requireReplaceable } from '../../io/files/replace.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import type { Context, OptionValues } from './command.ts';
 
 export const PKCS12_NAME = /\.(?:p12|pfx)$/i;
 
 /** A device that is given PEM in a file named `.der` or `.p12` rejects it without saying why. */
-export function requireFittingName(path: string, format: string): void {
-  if (format !== 'pem') return;
+export function requireFittingName(path: string): void {
   const reason = 'the output is PEM, but this extension means another format';
   if (PKCS12_NAME.test(path)) {
     const fix = 'use .crt; PKCS#12 includes the key, so it needs akamu cert create --format pkcs12';
@@ -26,18 +24,9 @@ export function requireFittingName(path: string, format: string): void {
 
 export function requireWritable(path: string, values: OptionValues): void {
   if (values.has('dry-run')) return;
-  const isFile = !existsSync(path) || statSync(path).isFile();
-  if (!isFile) throw new FileError(path, 'is not a regular file', 'specify a file name');
+  requireReplaceable(path);
   if (existsSync(path) && !values.has('force')) {
     throw new FileError(path, 'already exists', 'choose another name, or pass --force');
-  }
-  if (existsSync(pendingPath(path))) {
-    throw new FileError(pendingPath(path), 'is in the way of a temporary file', 'move it');
-  }
-  try {
-    accessSync(dirname(path), constants.W_OK);
-  } catch {
-    throw new FileError(path, 'its directory is missing or not writable', 'choose another path');
   }
 }
 

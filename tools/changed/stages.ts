@@ -127,7 +127,14 @@ export const RULES: readonly Rule[] = [
     ],
     stages: ['verifiers'],
   },
-  { paths: ['.ci/hosts', '.ci/blocks', '.ci/checks'], stages: ['pages', 'vpn', 'verifiers'] },
+  {
+    paths: ['server/features/acme/cli/files/', 'io/files/replace', 'io/files/links', '.ci/renewal'],
+    stages: ['renewal'],
+  },
+  {
+    paths: ['.ci/hosts', '.ci/blocks', '.ci/checks'],
+    stages: ['pages', 'vpn', 'renewal', 'verifiers'],
+  },
   {
     paths: [
       'package',

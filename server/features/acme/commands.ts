@@ -173,7 +173,7 @@ export const ACME_COMMANDS: readonly Command[] = [
     summary: 'Issue a certificate with the names and profile of an earlier one.',
     details: [
       'Generates a new key like cert create, or signs --csr like cert sign. Given a file, a new key',
-      'and certificate replace that file and the key beside it, which needs --force or --out. The',
+      'and certificate replace the old ones where they are, which needs --force. The',
       'current policy applies, and a revoked certificate is refused. The old certificate stays valid.',
       'An imported certificate has no profile, so pass --profile for a person or a workload.',
     ],

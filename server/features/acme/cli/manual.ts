@@ -2,16 +2,15 @@
 // Invariant: a new key never leaves this machine, and the output files are checked before anything is
 // issued.
 
-import { resolve } from 'node:path';
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
-import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { type Certificate, parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { KEY_TYPES, type KeyType } from '../../../../io/pki/x509/key-type.ts';
 import { findCsr } from '../../../../io/pki/x509/manual-csr.ts';
 import { keyTypeOf, readPublicKey } from '../../../../io/pki/x509/public-key.ts';
-import { plainJson, printableData } from '../../../../io/printable.ts';
+import { plainJson, printable, printableData } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
@@ -22,25 +21,25 @@ import {
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
-import {
-  PKCS12_NAME,
-  requireFittingName,
-  requirePrinted,
-  requireWritable,
-} from '../../../cli/output-file.ts';
+import { PKCS12_NAME, requirePrinted, requireWritable } from '../../../cli/output-file.ts';
 import { readPassphraseFile } from '../../../cli/passphrase-file.ts';
-import { findServer, show } from '../../../cli/server-command.ts';
-import { newKey, passwordError, toPkcs12 } from '../../ca/authority/leaves/key-bundle.ts';
+import { findServer, show, warn } from '../../../cli/server-command.ts';
+import { newKey, passwordError } from '../../ca/authority/leaves/key-bundle.ts';
 import { mayBeOneName } from '../queries/names.ts';
-import { outputOf, replacing, save } from './manual-files.ts';
+import { renewalOutput, renewedChainFile } from './files/in-place.ts';
+import { fileNameFor, keyOptionsOf } from './files/options.ts';
+import { chainFile, pemOutput, pkcs12Output, save, targetsOf } from './files/output.ts';
 import { type Files, summaryOf } from './manual-summary.ts';
 import { certificateNamedBy } from './serial.ts';
 
 /** A request without its CSR. */
 type Request = Omit<Api['POST /admin/certs/sign']['input'], 'csr'>;
 
-const PUBLIC = 0o644;
-const PRIVATE = 0o600;
+interface Renewal {
+  readonly server: AdminServer;
+  readonly old: Certificate;
+}
+
 const KEY_OPTIONS = ['format', 'key-type', 'key-out', 'password-file'];
 
 export async function signCsr(values: OptionValues, context: Context): Promise<void> {
@@ -53,7 +52,7 @@ export async function createCertificate(values: OptionValues, context: Context):
   const request = { names: namesOf(values, 'NAME'), ...termsOf(values) };
   const name = request.commonName ?? request.names[0];
   if (name === undefined) throw new UsageError('give at least one NAME, or --common-name');
-  await issueForNewKey(values, context, request, name);
+  await issueForNewKey(values, context, request, operatorPath(context, fileNameFor(name)));
 }
 
 export async function renewCertificate(values: OptionValues, context: Context): Promise<void> {
@@ -71,10 +70,11 @@ export async function renewCertificate(values: OptionValues, context: Context): 
   const server = await findServer(values, context);
   const { stored: old, file } = await certificateNamedBy(server, given, context);
   const request = { ...terms, renews: old.serial };
-  if (csr !== undefined) return issueForCsr(values, context, request, csr, server);
+  const renewal = { server, old: parseCertificate(fromPem(old.pem)[0]!.der) };
+  if (csr !== undefined) return issueForCsr(values, context, request, csr, renewal);
   const name = old.commonNames?.at(-1) ?? old.names[0] ?? old.serial;
-  const options = file === undefined ? values : replacing(values, file);
-  return issueForNewKey(options, context, request, name, { server, keyType: keyTypeIn(old.pem) });
+  const defaultOut = file ?? operatorPath(context, fileNameFor(name));
+  return issueForNewKey(values, context, request, defaultOut, renewal);
 }
 
 async function issueForCsr(
@@ -82,20 +82,20 @@ async function issueForCsr(
   context: Context,
   request: Request,
   file: string,
-  found?: AdminServer,
+  renewal?: Renewal,
 ): Promise<void> {
   const der = findCsr(readFileBytes(file));
   if (!der.ok) throw new FileError(file, der.reason, 'use the CSR exactly as the device wrote it');
   const body = { ...request, csr: toPem('CERTIFICATE REQUEST', der.value) };
   const out = textOption(values, 'out');
-  if (out !== undefined) {
-    requireFittingName(out, 'pem');
-    requireWritable(out, values);
-  }
-  const server = found ?? (await findServer(values, context));
+  const targetAt = (path: string) =>
+    renewal ? renewedChainFile(path, renewal.old) : chainFile(path);
+  const certificate = out === undefined ? undefined : targetAt(out);
+  if (certificate) requireWritable(certificate.path, values);
+  const server = renewal?.server ?? (await findServer(values, context));
   if (values.has('dry-run')) return preview(values, context, server, body);
   const signed = await callRoute(server, 'POST /admin/certs/sign', body, 'chainPem');
-  if (out !== undefined) save(signed, [{ path: out, content: signed.chainPem, mode: PUBLIC }]);
+  if (certificate) save({ certificate }, signed);
   show(
     values,
     context,
@@ -108,49 +108,40 @@ async function issueForCsr(
   await requirePrinted(context, `get the certificate with: akamu cert show ${signed.serial}`);
 }
 
-/** `name` gives the default file names. */
 async function issueForNewKey(
   values: OptionValues,
   context: Context,
   request: Request,
-  name: string,
-  defaults: { readonly server?: AdminServer; readonly keyType?: KeyType | undefined } = {},
+  defaultOut: string,
+  renewal?: Renewal,
 ): Promise<void> {
-  const output = outputOf(values, context, name);
-  const { format, keyType = defaults.keyType, out, keyOut, passwordFile } = output;
+  const options = keyOptionsOf(values, defaultOut);
+  const { format, keyType = renewal && keyTypeIn(renewal.old), out, passwordFile } = options;
   const password =
     passwordFile === undefined ? newPassphrase() : readPassphraseFile(passwordFile, context);
   const error = passwordError(password);
   if (error !== undefined) throw new OperatorError(`${error}; change it in ${passwordFile}`);
-  for (const path of keyOut === undefined ? [out] : [out, keyOut]) {
-    requireFittingName(path, format);
-    requireWritable(path, values);
-  }
-  const server = defaults.server ?? (await findServer(values, context));
+  const asPem = () =>
+    renewal ? renewalOutput(options, renewal.old, Date.now()) : pemOutput(options);
+  const output = format === 'pem' ? asPem() : pkcs12Output(out, format, password);
+  for (const { path } of targetsOf(output)) requireWritable(path, values);
+  if (output.warning !== undefined) warn(context, output.warning);
+  const server = renewal?.server ?? (await findServer(values, context));
   const key = await newKey(keyType);
   const body = { ...request, csr: key.csrPem };
   if (values.has('dry-run')) return preview(values, context, server, body);
   const signed = await callRoute(server, 'POST /admin/certs/sign', body, 'chainPem');
-  if (format !== 'pem') {
-    const content = Buffer.from(toPkcs12(key, signed, format, password)).toString('latin1');
-    save(signed, [{ path: out, content, mode: PRIVATE }]);
-  } else if (resolve(keyOut!) === resolve(out)) {
-    save(signed, [{ path: out, content: signed.chainPem + key.keyPem, mode: PRIVATE }]);
-  } else {
-    save(signed, [
-      { path: keyOut!, content: key.keyPem, mode: PRIVATE },
-      { path: out, content: signed.chainPem, mode: PUBLIC },
-    ]);
-  }
+  save(output, { ...signed, keyPem: key.keyPem });
+  const keyFile = output.key?.path ?? out;
   const isNew = format !== 'pem' && passwordFile === undefined;
   if (values.has('json')) {
-    const files = { file: out, keyFile: keyOut ?? out };
+    const files = { file: out, keyFile };
     context.print(`${plainJson({ ...signed, ...files, ...(isNew && { password }) })}\n`);
     return;
   }
   const written: Files = [
     ['certificate', out],
-    ['key', keyOut ?? out],
+    ['key', printable(keyFile)],
   ];
   context.stderr(summaryOf(printableData(signed), written));
   if (!isNew) return;
@@ -169,8 +160,8 @@ async function preview(
 }
 
 /** Undefined for a type that Akamu does not generate, such as RSA 1024. */
-function keyTypeIn(pem: string): KeyType | undefined {
-  const key = readPublicKey(parseCertificate(fromPem(pem)[0]!.der).spki);
+function keyTypeIn({ spki }: Certificate): KeyType | undefined {
+  const key = readPublicKey(spki);
   return KEY_TYPES.find((type) => key.ok && type === keyTypeOf(key.value));
 }
 

@@ -159,7 +159,7 @@ test('a certificate that cannot be recorded or delivered is an error that names 
   await node.start();
   request('sub');
   const blocksFile = async () => {
-    mkdirSync(pki.path('sub.pem.new'));
+    mkdirSync(pki.path('sub.pem'));
     return 'yes';
   };
   for (const [option, context] of [

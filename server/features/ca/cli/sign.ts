@@ -3,8 +3,8 @@
 // handed out only once the server has recorded it.
 
 import { errorMessage } from '../../../../core/lib/errors.ts';
-import { settle, writePending } from '../../../../io/files/durable-files.ts';
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
+import { replaceFiles } from '../../../../io/files/replace.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { type CertificatePlan, formatSubject } from '../../../../io/pki/x509/certificate.ts';
 import { summarize } from '../../../../io/pki/x509/summary.ts';
@@ -51,7 +51,7 @@ export async function signSubordinate(values: OptionValues, context: Context): P
     throw new FileError(file, request.reason, 'create a new CSR on the subordinate CA');
   const out = textOption(values, 'out');
   if (out !== undefined) {
-    requireFittingName(out, 'pem');
+    requireFittingName(out);
     requireWritable(out, values);
   }
 
@@ -103,8 +103,7 @@ async function deliver(
   const fix = `the certificate ${serial} was recorded, so get it with: akamu ca show --ca ${ca} --json`;
   if (out !== undefined) {
     try {
-      writePending({ path: out, content: chainPem, mode: 0o644 });
-      settle(out);
+      replaceFiles({ path: out, content: chainPem });
     } catch (error) {
       throw new CaError(`${errorMessage(error)}; ${fix}`, { cause: error });
     }

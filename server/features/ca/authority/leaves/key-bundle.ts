@@ -35,7 +35,7 @@ export async function newKey(type: KeyType = DEFAULT_KEY_TYPE): Promise<NewKey> 
 
 /** A PKCS#12 file with the key and the whole chain, including the root. */
 export function toPkcs12(
-  { keyPem }: NewKey,
+  { keyPem }: Pick<NewKey, 'keyPem'>,
   { names, chainPem, rootPem }: Issued,
   format: Exclude<KeyFormat, 'pem'>,
   password: string,

@@ -1,0 +1,79 @@
+// Edits the certificates and keys in an operator's file, whether it is PEM or DER.
+// Invariant: everything else in the file keeps its bytes.
+
+import { scanPem } from '../../core/lib/pem.ts';
+import { decodeText, encodeLike, readFileBytes } from '../files/operator-file.ts';
+import { type DerKind, knownDer, splitDerValues } from './der-kind.ts';
+import { fromPem, toPem } from './pem.ts';
+
+export interface Block {
+  readonly label: string;
+  readonly der: Uint8Array;
+}
+
+export interface Part extends Block {
+  readonly kind: DerKind | undefined;
+  /** The text since the previous part. */
+  readonly preamble: string;
+  /** The PEM block as it is written. */
+  readonly source: string;
+}
+
+export interface CredentialFile {
+  readonly path: string;
+  readonly bytes: Uint8Array;
+  readonly isPem: boolean;
+  readonly parts: readonly Part[];
+  /** The text after the last part. */
+  readonly trailer: string;
+}
+
+/** What `openssl ca` and `-text` print above a block. It would describe the old one. */
+const DUMP = /^(?:Certificate:\s+Data:|(?:\w+ )?Private-Key:)[\s\S]*/m;
+/** A block may be indented, as in YAML, or on one line, as in JSON. */
+const LINE_BREAK = /^-----BEGIN [^-]+-----((?:\s|\\[rn])+)/;
+const LAST_BREAK = /(?:\r\n?|\n|(?:\\r)?\\n)[ \t]*$/;
+
+/** Throws FileError. */
+export function readCredentialFile(
+  path: string,
+  bytes: Uint8Array = readFileBytes(path),
+): CredentialFile {
+  // Notes between the blocks may be in any encoding.
+  const text = decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
+  const { sections } = scanPem(text);
+  if (sections.length === 0)
+    return { path, bytes, isPem: false, parts: splitDerValues(bytes).map(derPart), trailer: '' };
+  const parts = sections.map(({ start, end }, index) => {
+    return pemPart(text.slice(sections[index - 1]?.end ?? 0, start), text.slice(start, end));
+  });
+  return { path, bytes, isPem: true, parts, trailer: text.slice(sections.at(-1)!.end) };
+}
+
+/** The file's bytes, with each of these parts replaced by any number of blocks. */
+export function withParts(
+  { bytes, isPem, parts, trailer }: CredentialFile,
+  changes: ReadonlyMap<Part, readonly Block[]>,
+): Uint8Array {
+  if (!isPem)
+    return Buffer.concat(parts.flatMap((part) => changes.get(part) ?? part).map(({ der }) => der));
+  const text = parts.map((part) => textOf(part, changes.get(part))).join('') + trailer;
+  return decodeText(bytes) === undefined ? Buffer.from(text, 'latin1') : encodeLike(bytes, text);
+}
+
+function derPart(der: Uint8Array): Part {
+  return { kind: undefined, label: '', ...knownDer(der), der, preamble: '', source: '' };
+}
+
+function pemPart(preamble: string, source: string): Part {
+  const { label, der, encrypted } = fromPem(source)[0]!;
+  return { kind: encrypted ? 'encrypted key' : knownDer(der)?.kind, label, der, preamble, source };
+}
+
+function textOf({ preamble, source }: Part, blocks: readonly Block[] | undefined): string {
+  if (blocks === undefined) return preamble + source;
+  const notes = preamble.replace(DUMP, '');
+  if (blocks.length === 0) return notes.replace(LAST_BREAK, '');
+  const pem = blocks.map(({ label, der }) => toPem(label, der)).join('');
+  return notes + pem.trimEnd().replaceAll('\n', LINE_BREAK.exec(source)?.[1] ?? '\n');
+}

@@ -1,0 +1,53 @@
+// Finds certificates and keys among the parts of a file.
+// Invariant: a key belongs to a certificate only if their public keys match.
+
+import { equalBytes } from '../../../../../core/lib/bytes.ts';
+import { FileError } from '../../../../../io/files/operator-file.ts';
+import {
+  type CredentialFile,
+  type Part,
+  readCredentialFile,
+} from '../../../../../io/pki/credential-file.ts';
+import { splitDerValues } from '../../../../../io/pki/der-kind.ts';
+import { toPem } from '../../../../../io/pki/pem.ts';
+import { type Certificate, parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
+import { spkiOfPrivateKey } from '../../../../../io/pki/x509/keys.ts';
+import { attempt } from '../../../../../io/pki/x509/refusal.ts';
+
+/** Undefined if the file is missing or cannot be read. */
+export function tryReading(path: string): CredentialFile | undefined {
+  try {
+    return readCredentialFile(path);
+  } catch (error) {
+    if (error instanceof FileError) return undefined;
+    throw error;
+  }
+}
+
+export function certificateIn({ kind, der }: Part): Certificate | undefined {
+  if (kind !== 'certificate') return undefined;
+  // OpenSSL's "TRUSTED CERTIFICATE" appends trust settings.
+  const reading = attempt('it', () => parseCertificate(splitDerValues(der)[0]!));
+  return reading.ok ? reading.value : undefined;
+}
+
+export function copiesOf({ der }: Certificate, { parts }: CredentialFile): readonly Part[] {
+  return parts.filter((part) => equalBytes(part.der.subarray(0, der.length), der));
+}
+
+export function keysOf({ spki }: Certificate, { parts }: CredentialFile): readonly Part[] {
+  return parts.filter(({ kind, label, der }) => {
+    const own = kind === 'private key' ? spkiOfPrivateKey(toPem(label, der)) : undefined;
+    return own !== undefined && equalBytes(own, spki);
+  });
+}
+
+export function encryptedKeysIn({ parts }: CredentialFile): readonly Part[] {
+  return parts.filter(({ kind }) => kind === 'encrypted key');
+}
+
+export function hasAnyKey({ parts }: CredentialFile): boolean {
+  return parts.some(
+    ({ kind }) => kind === 'private key' || kind === 'encrypted key' || kind === 'PKCS#12',
+  );
+}

@@ -1,0 +1,177 @@
+// Which files a renewal replaces, what they keep, and when it refuses.
+
+import { createPrivateKey, randomBytes } from 'node:crypto';
+import { chmodSync, linkSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { fromPem, toPem } from '../../../../../io/pki/pem.ts';
+import { parseCertificate, signCertificate } from '../../../../../io/pki/x509/certificate.ts';
+import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
+import { encodeName } from '../../../../../io/pki/x509/name.ts';
+import { tempDir } from '../../../../../io/testing/temp-dir.ts';
+import { enter, filesIn } from '../../../../cli/testing/node-directory.ts';
+import { renewalOutput, renewedChainFile } from './in-place.ts';
+import { keyOptionsOf } from './options.ts';
+import { save } from './output.ts';
+
+const NOW_MS = Date.UTC(2030, 0);
+
+function certify(commonName, parent?, signer = generateCaKey('ec:P-256', randomBytes)) {
+  const subject = encodeName({ commonName });
+  const names = { serial: randomBytes(8), subject, issuer: parent?.subject ?? subject };
+  const period = { notBeforeMs: NOW_MS, notAfterMs: NOW_MS + 1000 };
+  const plan = { ...names, ...period, spki: signer.publicKey.spki, extensions: [] };
+  const der = signCertificate(plan, parent?.signer ?? signer);
+  return { subject, signer, der, pem: toPem('CERTIFICATE', der), key: signer.toPem() };
+}
+
+const root = certify('root');
+const [ca, formerCa, other] = [certify('ca', root), certify('former', root), certify('other')];
+const OLD = { ...certify('db', formerCa), parent: formerCa.pem };
+const NEW = { ...certify('db', ca), parent: ca.pem };
+const chain = ({ pem, parent }) => pem + parent;
+const exported = ({ key }, options) => createPrivateKey(key).export({ format: 'pem', ...options });
+const ENCRYPTED = exported(OLD, { type: 'pkcs8', cipher: 'aes-128-cbc', passphrase: 'secret' });
+const DH = toPem('DH PARAMETERS', Uint8Array.of(0x30, 0));
+const home = process.cwd();
+test.after.each(() => process.chdir(home));
+
+/** The search includes the parent directory. */
+function enterWith(files) {
+  enter(`${tempDir()}/tls`, files);
+}
+
+function renew(file: string, options = {}) {
+  const given = keyOptionsOf(new Map(Object.entries(options)), file);
+  const output = renewalOutput(given, parseCertificate(OLD.der), NOW_MS);
+  save(output, { serial: '1', chainPem: chain(NEW), keyPem: NEW.key });
+  return output;
+}
+
+/** Each gives the files of a service for a certificate. The first file is renewed. */
+const LAYOUTS = {
+  'side by side': (c) => ({ 'db.crt': chain(c), 'db.key': c.key, 'db.key.new': 'draft' }),
+  cfssl: (c) => ({ 'db.pem': chain(c), 'db-key.pem': c.key, 'db.key': other.key }),
+  'certs/ and private/': (c) => ({ 'certs/db.pem': chain(c), 'private/db.key': c.key }),
+  'unrelated names': (c) => ({
+    'full.pem': chain(c),
+    'x.pem': c.key,
+    'x-old.pem': OLD.key,
+    'y.key': ENCRYPTED,
+  }),
+  'one file': (c) => ({
+    'db.pem': `# notes\n${c.key}${chain(c)}${root.pem}${other.pem}${DH}${other.key}end`,
+  }),
+  'a key file with the certificate': (c) => ({
+    'db.crt': chain(c),
+    'db.key': c.key + chain(c) + DH,
+  }),
+  OpenVPN: (c) => ({
+    'db.ovpn': `<cert>\n${chain(c)}</cert>\n<ca>\n${formerCa.pem}</ca>\n<key>\n${c.key}</key>\n`,
+  }),
+  JSON: (c) => ({ 'db.json': JSON.stringify({ cert: chain(c), key: c.key }) }),
+  CRLF: (c) => ({ 'db.crt': chain(c).replaceAll('\n', '\r\n'), 'db.key': c.key }),
+  'SEC 1': (c) => ({ 'db.crt': chain(c), 'db.key': exported(c, { type: 'sec1' }) }),
+};
+for (const [name, layout] of Object.entries(LAYOUTS)) {
+  test(`only the certificate and its key change: ${name}`, () => {
+    enterWith(layout(OLD));
+    assert.is(renew(Object.keys(layout(OLD))[0]!).warning, undefined);
+    assert.equal(filesIn('.'), layout(NEW));
+  });
+}
+
+test('DER, UTF-16 and Latin-1 files stay so', () => {
+  for (const encode of [
+    (pem: string) => Buffer.from(fromPem(pem)[0]!.der),
+    (pem: string) => Buffer.from(`\uFEFF${pem}`, 'utf16le'),
+    (pem: string) => Buffer.from(`# Müller\n${pem}`, 'latin1'),
+  ]) {
+    enterWith({});
+    writeFileSync('db.der', encode(chain(OLD)));
+    writeFileSync('db.key', encode(OLD.key));
+    renew('db.der');
+    assert.equal(
+      [readFileSync('db.der'), readFileSync('db.key')],
+      [chain(NEW), NEW.key].map(encode),
+    );
+  }
+});
+
+test("the key is found next to a link's target, and the old text dump is dropped", () => {
+  const dump = 'Certificate:\n    Data:\n        Serial Number: 1\n';
+  enterWith({ 'real/a.crt': dump + OLD.pem, 'real/a.key': OLD.key });
+  symlinkSync('real/a.crt', 'db.crt');
+  renew('db.crt');
+  assert.equal(filesIn('real'), { 'a.crt': chain(NEW), 'a.key': NEW.key });
+});
+
+const REFUSALS = {
+  'a missing key': [{ 'db.key.bak': OLD.key }, /holds its key.*--key-out/],
+  "another certificate's key": [{ 'db.key': other.key }, /holds its key.*--key-out/],
+  'an encrypted key': [{ 'db.key': ENCRYPTED, 'x.key': OLD.key }, /no password.*--csr/],
+  'two copies of the key': [{ 'a.key': OLD.key, 'b.key': OLD.key }, /same key.*--key-out/],
+  'a shared key': [
+    { 'db.key': OLD.key, 'web.crt': certify('web', ca, OLD.signer).pem },
+    /web\.crt.*--csr/,
+  ],
+  'a chain file that needs the key': [
+    { 'privkey.pem': OLD.key, 'fullchain.pem': chain(OLD) },
+    /fullchain/,
+  ],
+  'another certificate': [{ 'db.crt': other.pem, 'db.key': OLD.key }, /does not hold.*--out/],
+  'trust settings': [
+    { 'db.crt': toPem('TRUSTED CERTIFICATE', Buffer.of(...OLD.der, 0x30, 0)), 'db.key': OLD.key },
+    /trust.*--out/,
+  ],
+};
+for (const [name, [files, message]] of Object.entries(REFUSALS)) {
+  test(`it refuses before issuance: ${name}`, () => {
+    enterWith({ 'db.crt': OLD.pem, ...files });
+    const options = keyOptionsOf(new Map(), 'db.crt');
+    assert.throws(() => renewalOutput(options, parseCertificate(OLD.der), NOW_MS), message);
+  });
+}
+
+test('a copy is reported, and a hard link needs --key-out', () => {
+  const files = { 'db.crt': OLD.pem, 'db.key': OLD.key };
+  enterWith({ ...files, 'bundle.pem': chain(OLD) });
+  assert.match(renew('db.crt').warning, 'bundle.pem');
+  enterWith(files);
+  linkSync('db.key', '../jail.key');
+  assert.throws(() => renew('db.crt'), /hard links/);
+  renew('db.crt', { 'key-out': 'db.key' });
+  assert.is(filesIn('.')['db.key'], NEW.key);
+});
+
+test("a default name never overwrites another's key, but explicit names do", () => {
+  enterWith({ 'db.key': other.key });
+  assert.throws(() => renew('db.crt'), /does not hold this certificate's key/);
+  renew('x.crt', { out: 'db.crt' });
+  assert.equal(filesIn('.'), { 'db.crt': chain(NEW), 'db.key': NEW.key });
+});
+
+test('--key-out moves the key, and a file that first gains one becomes private', () => {
+  for (const [before, keyOut, after, mode] of [
+    [{ a: OLD.pem }, 'a', { a: chain(NEW) + NEW.key }, 0o600],
+    [{ a: OLD.pem + ENCRYPTED }, 'a', { a: chain(NEW) + NEW.key }, 0o640],
+    [{ a: OLD.pem + OLD.key, b: '' }, 'b', { a: chain(NEW), b: NEW.key }, 0o600],
+    [{ a: OLD.pem, b: ENCRYPTED }, 'b', { a: chain(NEW), b: NEW.key }, 0o640],
+  ]) {
+    enterWith(before);
+    chmodSync(keyOut, 0o640);
+    renew('a', { 'key-out': keyOut });
+    assert.equal([filesIn('.'), statSync(keyOut).mode & 0o777], [after, mode]);
+  }
+});
+
+test('a renewal for the same key leaves that key in the file', () => {
+  const chainPem = certify('db', ca, OLD.signer).pem + ca.pem;
+  for (const key of [OLD.key, ENCRYPTED]) {
+    enterWith({ a: chain(OLD) + key });
+    save({ certificate: renewedChainFile('a', parseCertificate(OLD.der)) }, { chainPem });
+    assert.equal(filesIn('.'), { a: chainPem + key });
+  }
+});
+
+test.run();

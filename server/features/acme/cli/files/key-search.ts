@@ -1,0 +1,127 @@
+// Finds the key of a certificate that is renewed in place, and the other files that depend on it.
+// Invariant: a name only says where to look first. In doubt it refuses, because the key is overwritten.
+
+import { readdirSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { equalBytes } from '../../../../../core/lib/bytes.ts';
+import { realPathOf } from '../../../../../io/files/links.ts';
+import { FileError } from '../../../../../io/files/operator-file.ts';
+import type { CredentialFile } from '../../../../../io/pki/credential-file.ts';
+import { stemOf } from '../../../../../io/pki/file-stem.ts';
+import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
+import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
+import { printable } from '../../../../../io/printable.ts';
+import { certificateIn, encryptedKeysIn, keysOf, tryReading } from './contents.ts';
+import { defaultKeyPath } from './options.ts';
+
+export interface FoundKey {
+  readonly file: CredentialFile;
+  /** Other files that hold the old key, or a certificate for it. */
+  readonly outdated: readonly string[];
+}
+
+export const KEEP_KEY = 'keep the key with --csr FILE';
+
+const DIRECTORIES = ['.', 'private', 'keys', '../private', '../keys'];
+/** One of these extensions, or none. */
+const CREDENTIAL_NAME = /\.(?:key|pem|der|pk?8|crt|cer|cert)$|^[^.]+$/i;
+const BACKUP_NAME = /(?:^|[-_. ])(?:bak|backup|copy|old|orig)(?:$|[-_. ])|~$/i;
+/** Parsing a key takes a millisecond, so of the files with unrelated names, only this many are read. */
+const MAX_UNRELATED = 500;
+
+/** Undefined if no nearby file has the key. Throws FileError if it must not be replaced. */
+export function findKey(
+  own: CredentialFile,
+  old: Certificate,
+  nowMs: number,
+): FoundKey | undefined {
+  const { usual, namesakes, unrelated } = filesNear(own.path);
+  const file = firstWithKey(old, [[own], usual, namesakes, unrelated]);
+  if (file === undefined) return undefined;
+  const others = [...usual, ...namesakes, ...unrelated].filter((each) => each !== file);
+  const copies = others.filter((each) => keysOf(old, each).length > 0);
+  const usersIn = ({ parts }: CredentialFile): readonly Certificate[] =>
+    parts
+      .flatMap((part) => certificateIn(part) ?? [])
+      .filter(({ spki, notAfterMs }) => equalBytes(spki, old.spki) && notAfterMs > nowMs);
+  const users = others.filter((each) => usersIn(each).length > 0);
+
+  // Scripts rebuild bundles from the files that `cert create` wrote. In another layout, such as
+  // cert.pem and fullchain.pem, the service may be reading the other file.
+  const isOwnLayout = file === own || usual.includes(file);
+  const stranded =
+    [own, file, ...users].find((each) => usersIn(each).some((one) => !hasSameNames(one, old))) ??
+    users.find(({ bytes }) => !isOwnLayout && !equalBytes(bytes, own.bytes));
+  if (stranded !== undefined && copies.length === 0) {
+    const problem = `is also the key of a certificate in ${printable(stranded.path)}`;
+    throw refusal(file, problem, `${KEEP_KEY}, or name the new key's file with --key-out FILE`);
+  }
+  return { file, outdated: [...new Set([...copies, ...users])].map(({ path }) => printable(path)) };
+}
+
+/** `groups` are in order of likelihood. */
+function firstWithKey(
+  old: Certificate,
+  groups: readonly (readonly CredentialFile[])[],
+): CredentialFile | undefined {
+  for (const group of groups) {
+    const [first, second] = group.filter((each) => keysOf(old, each).length > 0);
+    if (first !== undefined && second !== undefined) {
+      const problem = `has the same key as ${printable(second.path)}`;
+      throw refusal(first, problem, 'name the one to replace with --key-out FILE');
+    }
+    if (first !== undefined) return first;
+    const encrypted = group.find((each) => encryptedKeysIn(each).length > 0);
+    if (encrypted !== undefined && group !== groups.at(-1)) {
+      const problem = 'has an encrypted key, and a new key would have no password';
+      throw refusal(encrypted, problem, `${KEEP_KEY}, or accept that with --key-out FILE`);
+    }
+  }
+  return undefined;
+}
+
+/** The other files around a certificate's file and its link's target, each once. */
+function filesNear(path: string) {
+  const starts = [path, realPathOf(path)];
+  const seen = new Set([realPathOf(path)]);
+  const read = (paths: readonly string[]): readonly CredentialFile[] =>
+    paths.flatMap((each) => {
+      const real = realPathOf(each);
+      if (seen.has(real)) return [];
+      seen.add(real);
+      return tryReading(each) ?? [];
+    });
+  const stems = starts.map(stemOf);
+  const nearby = starts.flatMap((start) =>
+    DIRECTORIES.flatMap((directory) => filesIn(join(dirname(start), directory))),
+  );
+  const likely = nearby.filter((each) => {
+    return CREDENTIAL_NAME.test(basename(each)) && !BACKUP_NAME.test(basename(each));
+  });
+  return {
+    usual: read([defaultKeyPath(path)]),
+    namesakes: read(nearby.filter((each) => stems.includes(stemOf(each)))),
+    unrelated: read(likely.slice(0, MAX_UNRELATED)),
+  };
+}
+
+function filesIn(directory: string): readonly string[] {
+  try {
+    // To the reader, "-" would be standard input.
+    const names = readdirSync(directory).filter((name) => name !== '-');
+    return names.sort().map((name) => join(directory, name));
+  } catch {
+    return [];
+  }
+}
+
+/** A renewal may have changed the subject of a certificate that has SANs. */
+function hasSameNames(a: Certificate, b: Certificate): boolean {
+  const namesOf = ({ subject, extensions }: Certificate) =>
+    findExtension(extensions, 'subjectAltName')?.value ?? subject;
+  return equalBytes(namesOf(a), namesOf(b));
+}
+
+function refusal({ path }: CredentialFile, problem: string, fix: string): FileError {
+  return new FileError(printable(path), problem, fix);
+}

@@ -1,0 +1,48 @@
+// Reads the options of `akamu cert create` and `renew` that say what to generate, and where it goes.
+
+import { KEY_TYPES, type KeyType } from '../../../../../io/pki/x509/key-type.ts';
+import { type OptionValues, textOption, UsageError } from '../../../../cli/command.ts';
+import { PKCS12_NAME } from '../../../../cli/output-file.ts';
+import { KEY_FORMATS, type KeyFormat } from '../../../ca/authority/leaves/key-formats.ts';
+
+export interface KeyOptions {
+  readonly format: KeyFormat;
+  readonly keyType: KeyType | undefined;
+  readonly out: string;
+  readonly isOutGiven: boolean;
+  readonly keyOut: string | undefined;
+  readonly passwordFile: string | undefined;
+}
+
+/** `defaultOut` is the file for a PEM certificate. */
+export function keyOptionsOf(values: OptionValues, defaultOut: string): KeyOptions {
+  const given = textOption(values, 'out');
+  const keyOut = textOption(values, 'key-out');
+  const implied = PKCS12_NAME.test(given ?? '') ? 'pkcs12' : 'pem';
+  const format = KEY_FORMATS.find((each) => each === (textOption(values, 'format') ?? implied));
+  if (format === undefined)
+    throw new UsageError(`--format must be one of ${KEY_FORMATS.join(', ')}`);
+  const keyType = KEY_TYPES.find((each) => each === textOption(values, 'key-type'));
+  if (values.has('key-type') && !keyType)
+    throw new UsageError(`--key-type must be one of ${KEY_TYPES.join(', ')}`);
+  const passwordFile = textOption(values, 'password-file');
+  const isPem = format === 'pem';
+  if (isPem && passwordFile !== undefined)
+    throw new UsageError('--password-file requires --format pkcs12');
+  if (!isPem && keyOut !== undefined)
+    throw new UsageError('--key-out does not apply to PKCS#12; use --out');
+  const out = given ?? (isPem ? defaultOut : withExtension(defaultOut, 'p12'));
+  return { format, keyType, out, isOutGiven: given !== undefined, keyOut, passwordFile };
+}
+
+export function fileNameFor(name: string): string {
+  return `${name.replace(/^[.-]|[^\p{L}\d.@-]/gu, '_')}.crt`;
+}
+
+export function defaultKeyPath(out: string): string {
+  return withExtension(out, 'key');
+}
+
+function withExtension(path: string, extension: string): string {
+  return `${path.replace(/\.(?:crt|cer|pem)$/i, '')}.${extension}`;
+}

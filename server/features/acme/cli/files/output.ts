@@ -1,0 +1,94 @@
+// The files that `akamu cert sign`, `create` and `renew` write.
+// Invariant: a key stays with its certificate, and a file that first gains a key becomes private.
+
+import { existsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { errorMessage } from '../../../../../core/lib/errors.ts';
+import { isSamePath, realPathOf } from '../../../../../io/files/links.ts';
+import { FileError } from '../../../../../io/files/operator-file.ts';
+import { type Replacement, replaceFiles } from '../../../../../io/files/replace.ts';
+import { OperatorError } from '../../../../../io/operator-error.ts';
+import { requireFittingName } from '../../../../cli/output-file.ts';
+import { toPkcs12 } from '../../../ca/authority/leaves/key-bundle.ts';
+import type { KeyFormat } from '../../../ca/authority/leaves/key-formats.ts';
+import type { Signed } from '../../api/schemas/manual.ts';
+import { hasAnyKey, tryReading } from './contents.ts';
+import { defaultKeyPath, type KeyOptions } from './options.ts';
+
+export interface Issued extends Pick<Signed, 'serial' | 'names' | 'chainPem' | 'rootPem'> {
+  /** Absent if a CSR was signed. */
+  readonly keyPem?: string;
+}
+
+/** A file that is chosen before issuance, and filled afterwards. */
+export interface Target {
+  readonly path: string;
+  readonly fill: (issued: Issued) => Replacement;
+}
+
+export interface Output {
+  readonly certificate: Target;
+  /** Absent unless the key has a file of its own. */
+  readonly key?: Target;
+  readonly warning?: string;
+}
+
+export function pemOutput({
+  out,
+  keyOut = defaultKeyPath(out),
+}: Pick<KeyOptions, 'out' | 'keyOut'>): Output {
+  if (!isSamePath(keyOut, out)) return { certificate: chainFile(out), key: keyFile(keyOut) };
+  requireFittingName(out);
+  return { certificate: secretFile(out, ({ chainPem, keyPem }) => chainPem + keyPem) };
+}
+
+export function pkcs12Output(
+  out: string,
+  format: Exclude<KeyFormat, 'pem'>,
+  password: string,
+): Output {
+  const pack = (issued: Issued) => toPkcs12({ keyPem: issued.keyPem! }, issued, format, password);
+  return { certificate: secretFile(out, pack) };
+}
+
+export function chainFile(path: string): Target {
+  requireFittingName(path);
+  return { path, fill: ({ chainPem }) => ({ path, content: chainPem }) };
+}
+
+export function keyFile(path: string): Target {
+  requireFittingName(path);
+  return secretFile(path, ({ keyPem }) => keyPem!);
+}
+
+export function targetsOf({ certificate, key }: Output): readonly Target[] {
+  return key === undefined ? [certificate] : [certificate, key];
+}
+
+export function save(output: Output, issued: Issued): void {
+  try {
+    replaceFiles(...targetsOf(output).map(({ fill }) => fill(issued)));
+  } catch (error) {
+    const fix = `the certificate was issued; to revoke it, run: akamu revoke ${issued.serial}`;
+    throw new OperatorError(`${errorMessage(error)}; ${fix}`, { cause: error });
+  }
+}
+
+function secretFile(path: string, contentOf: (issued: Issued) => Replacement['content']): Target {
+  requireNotPlanted(path);
+  const fill = (issued: Issued): Replacement => {
+    requireNotPlanted(path);
+    const old = tryReading(path);
+    return { path, content: contentOf(issued), becomesPrivate: !old || !hasAnyKey(old) };
+  };
+  return { path, fill };
+}
+
+/** In a directory such as /tmp, any user could have created the file, and would then own the key. */
+function requireNotPlanted(path: string): void {
+  if (!existsSync(path)) return;
+  const isOurs = (uid: number): boolean => uid === 0 || uid === process.geteuid?.();
+  const isShared = (directory: string): boolean => (statSync(directory).mode & 0o1002) === 0o1002;
+  if (isOurs(statSync(path).uid) || ![path, realPathOf(path)].map(dirname).some(isShared)) return;
+  throw new FileError(path, "is another user's file in a shared directory", 'choose another path');
+}
