@@ -21,7 +21,7 @@ test('a new node that has all the data and stays unready is caught', () => {
   assert.equal(waitsWith({}), CAUGHT);
 });
 
-test('a new node may wait for a source that its peers do not know, whoever wrote the data', () => {
+test("a new node may wait for a source that its peers do not know, regardless of the data's origin", () => {
   for (const origin of ['n1.1', 'n2.1'])
     assert.equal(waitsWith({ 'cursor/n2': '{}', [`replica/ahead/${origin}`]: '21' }), []);
 });

@@ -25,7 +25,7 @@ export type Announcement = {
   readonly opened: number;
   readonly settings: Fingerprints;
   readonly label?: NodeLabel;
-  /** It was set up to join a cluster that has data. */
+  /** Its config has `existing_cluster`. This is the name on the wire. */
   readonly isInvited?: true;
 };
 

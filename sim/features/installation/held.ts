@@ -2,7 +2,7 @@
 // If withdrawals are missing, an operator applies this cluster's journal, or discards a rehearsal's.
 
 import { type Draft, keyText } from '../../../core/crdt/record.ts';
-import { SOME_OPERATOR } from '../../../core/features/operators/journal-rule.ts';
+import { entriesToRelease } from '../../../core/features/installation/held.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import { seenSeq } from '../../check/explanation.ts';
 import { MS, SECOND } from '../../lib/clock.ts';
@@ -58,16 +58,15 @@ function settle(held: HeldJournal, running: Process, machine: Machine, env: Envi
       }),
     );
 
-  /** Dormant entries stay held, unless the data has all of the journal's writes. */
   const releaseIfSettled = (): void => {
-    const written = [...held.file.written];
-    const isOwn = written.length > 0 && written.every(([of, seq]) => seenSeq(disk, of) >= seq);
-    if (held.entries.length > 0 && !isOwn) {
+    const { written } = held.file;
+    const hasAllWrites = [...written].every(([of, seq]) => seenSeq(disk, of) >= seq);
+    const last = entriesToRelease(held.entries, written, hasAllWrites);
+    if (last === undefined) {
       running.later(Math.max(CHECK_US, env.options.gossipIntervalMs * MS), check);
       return;
     }
-    const hasOperator = held.entries.some(({ kind }) => kind === SOME_OPERATOR.kind);
-    send('apply-entries', hasOperator ? [SOME_OPERATOR] : [], () => {
+    send('apply-entries', last, () => {
       journal.add(held.entries);
       release('in force');
     });

@@ -28,9 +28,9 @@ import {
   removeRequest,
   saveRequest,
 } from './forgetting.ts';
-import { readHistory } from './history.ts';
+import { findJournals, readHeld, readHistory } from './history.ts';
 import { readLoss } from './loss.ts';
-import { previewStart } from './preview.ts';
+import { previewHeld } from './preview.ts';
 
 const QUESTION =
   'The certificates, keys and tokens marked "forget" will be valid again. Forget this? Type yes to confirm: ';
@@ -52,10 +52,13 @@ export async function forgetWithdrawals(values: OptionValues, context: Context):
   );
   const store = await openStopped(SCHEMA, config.database, `stop it, ${TOO_LATE}`);
   try {
-    const history = await readHistory(config, store, (message) => warn(context, message));
+    const report = (message: string): void => warn(context, message);
+    const journals = await findJournals(config, store, report);
+    const history = await readHistory(config, store, report, journals);
     const restored = await readRestored(history?.entries ?? new Map(), store);
     if (restored.pending.length === 0) await refuseIfReplayed(store);
-    const { held } = await previewStart(store, config, () => {});
+    const doubtful = journals ? await readHeld(config, store, report, journals) : [];
+    const held = await previewHeld(doubtful, restored.pending, store);
     if (held.length > 0) {
       const message = `the node will hold ${summarize(held)}, which this command cannot forget; ${DISCARD}`;
       if (restored.pending.length === 0) throw new OperatorError(message);

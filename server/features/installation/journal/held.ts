@@ -4,7 +4,7 @@
 
 import { type Draft, keyText } from '../../../../core/crdt/record.ts';
 import type { VersionVector } from '../../../../core/crdt/version-vector.ts';
-import { SOME_OPERATOR } from '../../../../core/features/operators/journal-rule.ts';
+import { entriesToRelease } from '../../../../core/features/installation/held.ts';
 import { LIMITS } from '../../../../core/lib/limits.ts';
 import type { Withdrawal } from '../../../../core/runtime/journal.ts';
 import type { Candidate } from '../../../../core/runtime/journal-ancestry.ts';
@@ -128,13 +128,10 @@ export class HeldJournals {
   async #releaseIfSettled(node: Core, journal: HeldJournal): Promise<void> {
     const { entries, written, withdrawals } = journal;
     if (withdrawals!.length > 0) return;
-    if (entries.length > 0) {
-      // They are dormant. If the data has all of the journal's writes, they are of this history.
-      if (written.size === 0 || !(await this.#holder.hasWrites(written))) return;
-      if (entries.some(({ kind }) => kind === SOME_OPERATOR.kind))
-        valueIn(await node.command({ kind: 'apply-entries', entries: [SOME_OPERATOR] }));
-      await this.#holder.adopt(entries);
-    }
+    const last = entriesToRelease(entries, written, await this.#holder.hasWrites(written));
+    if (last === undefined) return;
+    if (last.length > 0) valueIn(await node.command({ kind: 'apply-entries', entries: last }));
+    if (entries.length > 0) await this.#holder.adopt(entries);
     await this.#release(journal, 'in force');
   }
 

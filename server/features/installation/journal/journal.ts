@@ -3,7 +3,6 @@
 // Invariant: the core never boots on a database that lacks a journaled withdrawal. A journal that
 // cannot be read or written is a failure, and never keeps the node from starting.
 
-import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { storedVector } from '../../../../core/crdt/replica.ts';
@@ -23,14 +22,14 @@ import type { Engine } from '../../../node/engine.ts';
 import { type AsideFile, asideFilesOf, tidyDirectory } from '../../../node/journal/directory.ts';
 import { unreadable } from '../../../node/journal/failures.ts';
 import { lineageRecord } from '../../../node/journal/lineage.ts';
-import { type Header, hasReached } from '../../../node/journal/lines.ts';
+import { hasReached } from '../../../node/journal/lines.ts';
 import { type Location, ownFile } from '../../../node/journal/sources.ts';
 import { readStamp, StampedStore } from '../../../node/journal/stamped-store.ts';
 import { JournalWriter } from '../../../node/journal/writer.ts';
 import { journalLocation } from '../../ca/journal.ts';
+import { catchUp, headerFor, type Opened } from './catch-up.ts';
 import { auditForgetting } from './forgetting.ts';
 import { type HeldJournal, HeldJournals, type Outcome } from './held.ts';
-import { findJournals, type History, type Journals, readHeld, readHistory } from './history.ts';
 import {
   excuseWrites,
   type Loss,
@@ -41,7 +40,7 @@ import {
   vectorIn,
 } from './loss.ts';
 import { acceptLostRows, withLostRows } from './lost-rows.ts';
-import { recover, recoverWithoutJournal, takeNewOrigin } from './recovery.ts';
+import { recoverWithoutJournal } from './recovery.ts';
 import { RowCheck } from './row-check.ts';
 
 declare module '../../../api/route.ts' {
@@ -55,17 +54,6 @@ declare module '../../../health/check.ts' {
     readonly journal: Journal;
   }
 }
-
-/** What `open` has found, for `begin`. */
-type Opened =
-  | { readonly kind: 'current'; readonly journals: Journals }
-  | {
-      readonly kind: 'replayed';
-      readonly journals: Journals;
-      readonly history?: History;
-      readonly reapplied?: string;
-    }
-  | { readonly kind: 'unreadable'; readonly reason: string };
 
 export interface JournalBoot {
   /** The boot ID that is stored in the database. */
@@ -134,7 +122,9 @@ export class Journal implements Fallible {
     if (last && !hasReached((await readStamp(database)).stamp, last)) await sleep(SETTLE_MS);
     const store = await StampedStore.open(database, SCHEMA);
     try {
-      this.#opened = await this.#catchUp(store, wasInUse);
+      const { held, rows } = this;
+      const parts = { config: this.#config, log: this.#log, held, rows, writer: this.#writer };
+      this.#opened = await catchUp(parts, store, wasInUse);
     } catch (error) {
       if (error instanceof StoreError) throw error;
       this.#opened = { kind: 'unreadable', reason: errorMessage(error) };
@@ -272,27 +262,6 @@ export class Journal implements Fallible {
     return unstamped !== undefined && !coversAll(await vectorIn(database, storedVector), unstamped);
   }
 
-  /** Replays what the database needs, and holds what it may need. */
-  async #catchUp(store: StampedStore, wasInUse: boolean): Promise<Opened> {
-    const config = this.#config;
-    const warn = (message: string): void => this.#log.warn('node', message);
-    const journals = (await findJournals(config, store, warn, this.#writer?.memory))!;
-    this.held.replace(await readHeld(config, store, warn, journals));
-    const isCurrent =
-      !wasInUse && this.#writer?.error === undefined && (await isOrdinaryStart(store, journals));
-    if (!wasInUse && this.#writer?.error === undefined)
-      await this.rows.repair(store, journals.replay);
-    const history = isCurrent ? undefined : await readHistory(config, store, warn, journals);
-    const replayed = history && (await recover(config, store, history, wasInUse, this.#log));
-    if (journals.isMissing && !replayed) await takeNewOrigin(store);
-    if (journals.error !== undefined) {
-      // A new journal would cut the database off from the one that cannot be read.
-      if (journals.isMissing || !journals.continued) throw new Error(journals.error);
-      warn(`cannot read a journal that may be another node's: ${journals.error}`);
-    }
-    return isCurrent ? { kind: 'current', journals } : { kind: 'replayed', journals, ...replayed };
-  }
-
   async #release({ source, file, written }: HeldJournal, outcome: Outcome): Promise<void> {
     const writer = this.#writer;
     if (writer === undefined) return;
@@ -311,28 +280,4 @@ export class Journal implements Fallible {
       this.#log.warn('node', 'cannot delete or rename an earlier journal', fields);
     });
   }
-}
-
-/** Whether there is one intact journal, which has seen the database's last commit. */
-async function isOrdinaryStart(store: StampedStore, journals: Journals): Promise<boolean> {
-  const { continued, replay, newer, marker } = journals;
-  if (continued?.header === undefined || replay.length > 1 || newer.length > 0 || marker)
-    return false;
-  const { stamp, isComplete, damagedLines } = continued.summary;
-  const isSame = hasReached(store.stamp, stamp) && hasReached(stamp, store.stamp);
-  // An earlier release may have used the database since.
-  const isLastBoot = stamp?.boot === (await store.meta()).get('boot');
-  return isSame && isLastBoot && isComplete && damagedLines === 0;
-}
-
-function headerFor({ owner }: Location, caKeyIds: readonly string[], journals: Journals): Header {
-  const { continued, replay, ancestry } = journals;
-  const earlier = replay.flatMap(({ header }) => header?.caKeyIds ?? []);
-  return {
-    id: continued?.journal ?? randomBytes(8).toString('hex'),
-    owner,
-    caKeyIds: [...new Set([...earlier, ...caKeyIds])],
-    ...ancestry,
-    lost: continued?.header?.lost ?? [],
-  };
 }

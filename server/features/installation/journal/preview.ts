@@ -13,6 +13,7 @@ import {
 import type { Config } from '../../../config/config.ts';
 import { previewReplay } from '../../../node/journal/replay.ts';
 import type { Warn } from '../../ca/marker.ts';
+import type { HeldJournal } from './held.ts';
 import { expectedIn, findJournals, readHeld, readHistory } from './history.ts';
 import { type Database, findLoss, type Loss, readLoss } from './loss.ts';
 import { withLostRows } from './lost-rows.ts';
@@ -50,6 +51,21 @@ export async function previewStart(
   return { ...found, loss: await withLostRows(found.loss, backup) };
 }
 
+/** What the held journals withdraw from a backup, apart from what a replay does anyway. */
+export async function previewHeld(
+  journals: readonly HeldJournal[],
+  reapplied: readonly Withdrawal[],
+  backup: Database,
+): Promise<readonly Withdrawal[]> {
+  const entries: JournalEntries = new Map();
+  for (const entry of journals.flatMap((each) => each.entries)) {
+    if (!hasExpired(SCHEMA, entry, Date.now())) addEntry(SCHEMA, entries, entry);
+  }
+  const known = new Set(reapplied.map(withdrawalKey));
+  const held = await previewReplay(SCHEMA, entries, backup);
+  return held.filter((each) => !known.has(withdrawalKey(each)));
+}
+
 async function compare(
   backup: Database,
   config: Config,
@@ -62,18 +78,14 @@ async function compare(
   const history = await readHistory(config, backup, warn, journals);
   const replays = history !== undefined && (replay.length > 0 || marker !== undefined);
   const reapplied = replays ? await previewReplay(SCHEMA, history.entries, backup) : undefined;
-  const entries: JournalEntries = new Map();
-  for (const entry of (await readHeld(config, backup, warn, journals)).flatMap(
-    (each) => each.entries,
-  )) {
-    if (!hasExpired(SCHEMA, entry, Date.now())) addEntry(SCHEMA, entries, entry);
-  }
-  const known = new Set(reapplied?.map(withdrawalKey));
-  const held = await previewReplay(SCHEMA, entries, backup);
   return {
     loss: await (history ? findLoss(expectedIn(history), backup) : readLoss(backup)),
     reapplied,
-    held: held.filter((each) => !known.has(withdrawalKey(each))),
+    held: await previewHeld(
+      await readHeld(config, backup, warn, journals),
+      reapplied ?? [],
+      backup,
+    ),
     isJournalMissing: isMissing || (!replays && hold.length === 0),
     isJournalDamaged: history !== undefined && history.damaged.length > 0,
   };
