@@ -6,6 +6,10 @@ export interface HolderSample {
   /** Each is a UTF8String, or a tag with its content. */
   readonly commonNames?: readonly (string | readonly [tag: number, ...content: number[]])[];
   readonly dnsName?: string;
+  readonly mailbox?: string;
+  readonly uri?: string;
+  /** The subject's OU. */
+  readonly unit?: string;
   readonly upn?: string;
   readonly purposes?: readonly (keyof typeof PURPOSES)[];
   readonly isCa?: boolean;
@@ -18,6 +22,9 @@ const UPN = '2b060104018237140203';
 export function holderDer({
   commonNames = [],
   dnsName,
+  mailbox,
+  uri,
+  unit,
   upn,
   purposes,
   isCa,
@@ -26,7 +33,10 @@ export function holderDer({
     const [tag, ...content] = typeof name === 'string' ? [0x0c, ...toUtf8(name)] : name;
     return der(0x31, der(0x30, oid('550403'), der(tag!, content)));
   });
+  if (unit) subject.unshift(der(0x31, der(0x30, oid('55040b'), der(0x0c, [...toUtf8(unit)]))));
   const altNames = [
+    ...(mailbox === undefined ? [] : [der(0x81, [...toUtf8(mailbox)])]),
+    ...(uri === undefined ? [] : [der(0x86, [...toUtf8(uri)])]),
     ...(dnsName === undefined ? [] : [der(0x82, [...toUtf8(dnsName)])]),
     ...(upn === undefined ? [] : [der(0xa0, oid(UPN), der(0xa0, der(0x0c, [...toUtf8(upn)])))]),
   ];

@@ -2,31 +2,72 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { first } from '../../crdt/lattice.ts';
 import type { StoredRecord } from '../../crdt/record.ts';
-import { candidateOf, findReplaced } from './replacement.ts';
+import { type HeldSample, holderSpec } from '../../testing/holder-spec.ts';
+import { type Candidate, candidateOf, findReplaced } from './replacement.ts';
 
-/** `names` are `type:value`. */
-function candidate(account: string, names: readonly string[], recalledMs?: number) {
-  const identifiers = names.map((name) => ({
-    type: name.split(':')[0]!,
-    value: name.split(':')[1]!,
-  }));
-  const made = first('0000000000000-0000-a', { account, identifiers, notAfterMs: 9 });
-  const record = { kind: 'certificate', id: account, fields: { made, status: 'valid' } };
-  return { ...candidateOf(record as unknown as StoredRecord, 0), issuedMs: 2, recalledMs };
+const WEB = { cn: 'web.test', dnsName: 'web.test' };
+const CAROL = { cn: 'carol', dnsName: 'localhost' };
+const DAVE = { cn: 'dave', dnsName: 'localhost' };
+
+function fresh(account: string, sample: HeldSample, fields = {}): Candidate {
+  const made = first('', {
+    ...holderSpec(account, sample),
+    notBeforeMs: 2,
+    notAfterMs: 9,
+  } as never);
+  const record = { kind: 'certificate', id: '', fields: { made, status: 'valid', ...fields } };
+  return candidateOf(record as unknown as StoredRecord, 0);
 }
 
-function replaces(imported: readonly string[], manual: readonly string[]): boolean {
-  return findReplaced([candidate('imported', imported, 1), candidate('manual', manual)]).length > 0;
+function recalled(account: string, sample: HeldSample, fields = {}): Candidate {
+  return fresh(account, sample, { recall: first('', { id: 'r', atMs: 1 }), ...fields });
+}
+
+/** Each candidate's serial number is its index. */
+function replaced(...candidates: readonly Candidate[]): readonly number[] {
+  return findReplaced(candidates.map((one, at) => ({ ...one, id: `${at}` }))).map(Number);
 }
 
 test("a person's new certificate replaces the imported one, which lists fewer of the names", () => {
-  assert.ok(replaces(['other:Jane Doe'], ['cn:Jane Doe']));
-  assert.ok(replaces(['dns:jdoe'], ['cn:JDoe']));
-  assert.ok(replaces(['email:j@a.test'], ['cn:Jane Doe', 'email:j@a.test']));
-  assert.ok(replaces(['other:j@a.test'], ['upn:j@a.test']));
-  assert.ok(replaces(['other:Jane Doe'], ['cn:Jane Doe', 'upn:j@a.test']));
-  assert.not(replaces(['other:Jane Doe'], ['cn:Joe Doe']));
-  assert.not(replaces(['email:j@a.test'], ['cn:Jane Doe']));
+  const replaces = (old: HeldSample, next = old) =>
+    replaced(recalled('imported', old), fresh('manual', next)).length > 0;
+  assert.not(replaces({ cn: 'Jane Doe' }, { cn: 'Joe Doe' }));
+  assert.not(replaces({ cn: 'Jane Doe', mailbox: 'j@a.test' }, { cn: 'Jane Doe' }));
+  assert.ok(replaces({ cn: 'Jane Doe' }));
+  assert.ok(replaces({ cn: 'JDoe' }));
+  assert.ok(replaces({ cn: 'Jane Doe', mailbox: 'j@a.test' }));
+  assert.ok(replaces({ upn: 'j@a.test' }));
+  assert.ok(replaces({ cn: 'Jane Doe', upn: 'j@a.test' }));
+});
+
+test('holders who share a name neither replace nor wait for each other', () => {
+  const old = [recalled('imported', CAROL), recalled('imported', DAVE)];
+  assert.equal(replaced(...old, fresh('manual', DAVE), fresh('manual', DAVE)), [1]);
+});
+
+test('a successor counts for only one certificate, even after that one is revoked', () => {
+  const old = recalled('imported', WEB);
+  const next = fresh('ann', WEB);
+  assert.equal(replaced(old, old, next), []);
+  assert.equal(replaced(old, old, next, fresh('manual', WEB)), [0, 1]);
+  assert.equal(replaced(old, recalled('ann', WEB), next), [1]);
+  assert.not(replaced(old, recalled('ann', WEB, { status: 'revoked' }), next).includes(0));
+});
+
+test('successors from before 0.7 replace holders who share a name only all together', () => {
+  const old = [recalled('imported', CAROL), recalled('imported', DAVE)];
+  const next = fresh('ann', { dnsName: 'localhost', isLegacy: true });
+  assert.equal(replaced(...old, next), []);
+  assert.equal(replaced(...old, next, next), [0, 1]);
+});
+
+test('a manual renewal replaces only its predecessor, unless it is revoked or recalled itself', () => {
+  const old = recalled('manual', CAROL);
+  const next = { ...CAROL, renews: ['1'] };
+  assert.equal(replaced(old, old, fresh('manual', next, { status: 'revoked' })), []);
+  assert.equal(replaced(old, old, recalled('manual', next)), []);
+  assert.equal(replaced(old, old, fresh('manual', next), fresh('manual', next)), [1]);
+  assert.equal(replaced(old, old, fresh('manual', { ...next, unit: 'New' })), [1]);
 });
 
 test.run();

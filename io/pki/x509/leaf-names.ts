@@ -6,6 +6,7 @@ import {
   identifierKey,
   readIdentifier,
 } from '../../../core/lib/names/identifier.ts';
+import { MAX_IMPORTED_NAME, primaryNames } from '../../../core/lib/names/imported-names.ts';
 import { hostInCommonName } from '../../../core/lib/names/person.ts';
 import { sanitizeLine } from '../../printable.ts';
 import { TAG } from '../der.ts';
@@ -16,9 +17,7 @@ import { type RawName, rawName } from './general-name.ts';
 import { commonNamesOf } from './name.ts';
 import { unlessMalformed } from './refusal.ts';
 
-const MAX_LENGTH = 250;
-
-/** The SANs other than UPNs, or else the common name, or else the UPNs. Throws DerError. */
+/** The names that an import stores. Throws DerError. */
 export function leafNames(certificate: Certificate): readonly Identifier[] {
   const { extensions, subject } = certificate;
   const commonNames = unlessMalformed(() => commonNamesOf(subject, 'the subject')) ?? [];
@@ -28,14 +27,14 @@ export function leafNames(certificate: Certificate): readonly Identifier[] {
   const extension = findExtension(extensions, what);
   const values = extension ? readChildren(readDer(extension.value, TAG.sequence, what), what) : [];
   const sans = values.flatMap((value) => unlessMalformed(() => rawName(value)) ?? []);
-  // These names decide whether it is renewed, and a machine that moves to ACME loses its UPN.
-  const others = sans.filter(({ type }) => type !== 'upn');
   // Active Directory has a common name for each container. The holder's comes last.
   const own = commonNames.filter(
     (text, at) => at === commonNames.length - 1 || hostInCommonName(text),
   );
-  const candidates = [others.map(altName), own.map(commonName), sans.map(altName)];
-  const names = candidates.find((each) => each.length > 0) ?? [];
+  const all = [...sans, ...own.map((text): RawName => ({ type: 'cn', text }))];
+  const names = primaryNames(all).map((name) =>
+    name.type === 'cn' ? commonName(name.text) : altName(name),
+  );
   return [...new Map(names.map((name) => [identifierKey(name), name])).values()];
 }
 
@@ -51,5 +50,5 @@ function commonName(value: string): Identifier {
 
 /** Records accept identifiers of unknown types, which can be searched and shown like the rest. */
 function otherName(text: string): Identifier {
-  return { type: 'other' as Identifier['type'], value: sanitizeLine(text, MAX_LENGTH) };
+  return { type: 'other' as Identifier['type'], value: sanitizeLine(text, MAX_IMPORTED_NAME) };
 }

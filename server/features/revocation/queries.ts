@@ -11,7 +11,9 @@ import {
   recallStartMs,
   replacedMsOf,
 } from '../../../core/features/acme/records/recall.ts';
-import { TERMS, termOf } from '../../../core/features/acme/records/search-terms.ts';
+import { certificateSpec } from '../../../core/features/acme/records/records.ts';
+import { isOperatorManaged, serialKey } from '../../../core/features/acme/records/same-holder.ts';
+import { successorTerm, TERMS, termOf } from '../../../core/features/acme/records/search-terms.ts';
 import {
   type Candidate,
   candidateOf,
@@ -20,13 +22,14 @@ import {
   hasNamedSuccessor,
   isValid,
 } from '../../../core/features/revocation/replacement.ts';
+import { primaryNames } from '../../../core/lib/names/imported-names.ts';
 import type { Reader } from '../../../io/store/reader.ts';
-import { groupBy, loadRecords, oneOf } from '../../api/find.ts';
+import { groupBy, loadRecords, oneOf, paddedChunks } from '../../api/find.ts';
 import type { Infer } from '../../api/schema.ts';
 import { type ChangeSource, QueryCache } from '../../node/query-cache.ts';
 import { REPLACED, REVOKED, WAITING } from '../acme/queries/certificates.ts';
+import { allWithTerms, queryHits } from '../acme/queries/hits.ts';
 import { resolveTerms } from '../acme/queries/patterns.ts';
-import { namesOf, queryHits } from '../acme/queries/renewals.ts';
 import type { RECALLS } from './schemas.ts';
 
 export type RecallItem = Infer<typeof RECALLS>['items'][number];
@@ -206,7 +209,8 @@ export async function replacedAmong(
 ): Promise<readonly string[]> {
   const replaced: string[] = [];
   const unmarked = records.filter((record) => replacedMsOf(record) === undefined);
-  for (const [name, group] of groupBy(unmarked, (record) => namesOf(record)[0] ?? '')) {
+  const renewed = await renewedByOperators(reader, unmarked, nowMs);
+  for (const [name, group] of groupBy(unmarked, fleetName)) {
     let serials = cache.get(name);
     // Many clients do not say which certificate a new one replaces (RFC 9773 §5).
     if (serials === undefined && !group.every(hasNamedSuccessor)) {
@@ -215,10 +219,34 @@ export async function replacedAmong(
       if (history.length > CACHED_FROM) cache.set(name, serials);
     }
     for (const record of group) {
-      if (hasNamedSuccessor(record) || serials?.has(record.id)) replaced.push(record.id);
+      const { id } = record;
+      if (hasNamedSuccessor(record) || renewed.has(id) || serials?.has(id)) replaced.push(id);
     }
   }
   return replaced;
+}
+
+/** A name that all certificates of its fleet have, whether or not they were imported. */
+function fleetName(record: StoredRecord): string {
+  return primaryNames(certificateSpec(record).identifiers)[0]?.value ?? '';
+}
+
+/** The records that `akamu cert renew` has replaced. A successor may spell their names differently. */
+async function renewedByOperators(
+  reader: Reader,
+  records: readonly StoredRecord[],
+  nowMs: number,
+): Promise<ReadonlySet<string>> {
+  const managed = records.filter((record) => isOperatorManaged(certificateSpec(record).account));
+  const serials: string[] = [];
+  for (const terms of paddedChunks(managed.map(({ id }) => successorTerm(serialKey(id))))) {
+    const hits = await queryHits(reader, allWithTerms(terms), [...terms, nowMs]);
+    for (const { id } of hits) serials.push(id);
+  }
+  const successors = await loadRecords(reader, 'certificate', serials);
+  return new Set(
+    findReplaced([...managed, ...successors.values()].map((one) => candidateOf(one, nowMs))),
+  );
 }
 
 /**

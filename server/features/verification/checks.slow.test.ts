@@ -243,7 +243,7 @@ test('a person whom an earlier release imported is found, and reported while ACM
   assert.equal(await codes(), ['client-auth-open']);
   await node.stop();
   const database = connectSqlite(node.databaseFile);
-  database.exec("DELETE FROM search_terms WHERE term IN ('cn:jdoe', 'client:default', 'holder')");
+  database.exec("DELETE FROM search_terms WHERE term IN ('cn:jdoe', 'client:default', 'holder-2')");
   database.close();
   await node.start();
   assert.match(await run('cert list --name JDOE'), 'CN=jdoe, jane@example.com');

@@ -124,7 +124,9 @@ export function changesStatus(certificate: Draft, reason: number): boolean {
 /** Stores a certificate that has no order record. Returns its names, for the audit log. */
 export function storeWithoutOrder(
   tx: Transaction,
-  about: Pick<CertificateSpec, 'ca' | 'order' | 'account' | 'operator' | 'profile'>,
+  about: Pick<CertificateSpec, 'ca' | 'order' | 'account' | 'operator' | 'profile'> & {
+    readonly renews?: readonly string[];
+  },
   names: readonly Identifier[],
   { serial, ...issued }: IssuedCertificate,
 ): string {

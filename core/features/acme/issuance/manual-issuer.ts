@@ -62,10 +62,10 @@ export function renewedCertificate(
   { renews, cas }: IssuerRequest,
 ): CertificateSpec | undefined {
   if (renews === undefined) return undefined;
-  // A peer may have revoked it a moment ago.
-  tx.trySync('a renewal');
   const certificate = issuedCertificate(tx, renews);
   if (certificate === undefined || !isWithin(cas, certificateSpec(certificate).ca)) {
+    // A peer may have issued it a moment ago.
+    tx.trySync('a renewal');
     const detail = 'certificate not found; check the serial number with: akamu cert list';
     throw problem('malformed', detail, { status: 404 });
   }

@@ -1,8 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { registerMember } from '../../../crdt/fields.ts';
 import type { Identifier } from '../../../lib/names/identifier.ts';
 import { DAY_MS } from '../../../lib/time.ts';
-import { type Reply, read } from '../../../testing/client.ts';
+import { Client, type Reply, read } from '../../../testing/client.ts';
 import { encodeCsr, POLICY, plainIssue, Rig } from '../../../testing/rig.ts';
 import type { IssueRequest } from '../../ca/issuance.ts';
 import type { Profile } from '../../ca/profile.ts';
@@ -205,6 +206,20 @@ test('an IP address is not the CN where clients would check it against DNS name 
   assert.is(commonName(new Rig(), ip), ip.value);
   assert.is(commonName(constrained, ip, dns('nas.test')), ip.value);
   assert.is(commonName(constrained, ip), undefined);
+});
+
+test('a renewal records its predecessors, unless it renews an ACME certificate', () => {
+  const rig = new Rig();
+  const renew = (renews?: string) => String(issue(rig, { renews }).body['serial']);
+  const recorded = (serial: string) =>
+    registerMember(rig.record('certificate', serial), 'made', 'renews');
+  Client.registered(rig).certificate(['a.example.com']);
+  const ordered = rig.select({ kind: 'certificate', limit: 1 })[0]!.id;
+  assert.equal([recorded(ordered), recorded(renew(ordered))], [[], []]);
+  const line = [renew()];
+  for (let count = 0; count < 20; count++) line.push(renew(line.at(-1)));
+  assert.equal(line.slice(0, 3).map(recorded), [[], line.slice(0, 1), line.slice(0, 2)]);
+  assert.equal(recorded(line[20]!), [line[0], ...line.slice(5, 20)]);
 });
 
 test.run();

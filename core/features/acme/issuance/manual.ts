@@ -30,6 +30,7 @@ import { requireOneKind } from '../orders/order.ts';
 import { cappedByChain, readPeriod } from '../orders/period.ts';
 import { mailTerms } from '../orders/profile.ts';
 import { MANUAL } from '../records/records.ts';
+import { predecessorsAfter } from '../records/same-holder.ts';
 import { Problem, problem } from '../web/problem.ts';
 import { isForIdentities } from './identities.ts';
 import { type ManualRequest, manualDenial, requestManualCertificate } from './issue.ts';
@@ -153,10 +154,11 @@ function conclude(
   const { certificate } = answer;
   const { serial, spkiHash, notBeforeMs, notAfterMs } = certificate;
   // The policy may have changed, or a certificate been revoked, while the signer was busy.
-  renewedCertificate(tx, command);
+  const renewed = renewedCertificate(tx, command);
   requireSupported(tx, identifiers);
   requireApproved(manualDenial(tx, { ...outgoing, key: { ...outgoing.key, spkiHash } }));
-  const about = { ca, order, account: MANUAL, operator: by, ...(profile && { profile }) };
+  const renews = renewed ? predecessorsAfter(command.renews!, renewed) : [];
+  const about = { ca, order, account: MANUAL, operator: by, renews, ...(profile && { profile }) };
   const names = storeWithoutOrder(tx, about, identifiers, certificate);
   audit(tx, { kind: 'certificate-issued-manually', serial, names, profile, by });
   const chainPem = chainOf(tx.policy, tx.get('certificate', serial)!);
@@ -167,6 +169,8 @@ function conclude(
 /** Resolves the profile, the CA and the validity, as a new order does. Throws a Problem. */
 function planned(tx: Transaction, command: ManualCommand): ManualRequest {
   const { csr, key, days, commonName } = command;
+  // A peer may have revoked the old certificate a moment ago.
+  if (command.renews !== undefined) tx.trySync('a renewal');
   const identifiers = sortIdentifiers(command.identifiers);
   const { choice, ca } = manualIssuer(tx, command);
   if (!isForIdentities(identifiers, choice?.profile)) requireOneKind(identifiers);

@@ -150,6 +150,8 @@ export function concludeIssuance(
   const about = {
     order: id,
     account,
+    // Its presence tells this certificate from those of earlier releases: see `predecessorsOf`.
+    renews: [],
     ...(profile !== undefined && { profile }),
     ...(renewalOf !== undefined && { renewalOf }),
     ...(sender && { sender }),

@@ -3,6 +3,7 @@
 // Invariant: any text can be read. A common name is for searching and display, and authorizes nothing.
 
 import { fromUtf8, toHex } from '../../../lib/bytes.ts';
+import { MAX_IMPORTED_NAME } from '../../../lib/names/imported-names.ts';
 import { certificateFields, children, typeOf, type Value } from './certificate-fields.ts';
 
 export interface Holder {
@@ -11,7 +12,16 @@ export interface Holder {
   readonly principalNames: readonly string[];
   /** It has a DNS name, an IP address or an email address as a SAN. */
   readonly hasAltNames: boolean;
+  readonly hasUris: boolean;
+  /** Its whole subject, in a form for comparing. Empty if the subject is. */
+  readonly subject: string;
+  /** In a form for comparing: its UPNs, and the SANs that an import cannot store whole. */
+  readonly otherNames: string;
   readonly isCa: boolean;
+  /** It has an EKU extension. */
+  readonly hasPurposes: boolean;
+  /** It has the EKU serverAuth. */
+  readonly isServer: boolean;
   /** It is a leaf with the EKU clientAuth, and without serverAuth. */
   readonly isClientOnly: boolean;
 }
@@ -23,6 +33,7 @@ const MAX_NAME_LENGTH = 256;
 
 const OID = {
   commonName: '550403',
+  emailAddress: '2a864886f70d010901',
   subjectAltName: '551d11',
   basicConstraints: '551d13',
   extKeyUsage: '551d25',
@@ -30,7 +41,13 @@ const OID = {
   serverAuth: '2b06010505070301',
   clientAuth: '2b06010505070302',
 } as const;
-const TAG = { boolean: 0x01, universalString: 0x1c, bmpString: 0x1e, otherName: 0xa0 } as const;
+const TAG = {
+  boolean: 0x01,
+  universalString: 0x1c,
+  bmpString: 0x1e,
+  uri: 0x86,
+  otherName: 0xa0,
+} as const;
 /** rfc822Name, dNSName and iPAddress. */
 const ALT_NAME_TAGS = [0x81, 0x82, 0x87];
 
@@ -43,13 +60,53 @@ export function holderOf(base64: string): Holder {
   const [flag] = membersOf(OID.basicConstraints);
   const isCa = flag?.tag === TAG.boolean && flag.content.some((byte) => byte !== 0);
   const purposes = membersOf(OID.extKeyUsage).map(({ content }) => toHex(content));
+  const altNames = membersOf(OID.subjectAltName);
   return {
     commonNames: commonNamesIn(subject),
-    principalNames: principalNamesIn(membersOf(OID.subjectAltName)),
-    hasAltNames: membersOf(OID.subjectAltName).some(({ tag }) => ALT_NAME_TAGS.includes(tag)),
+    principalNames: principalNamesIn(altNames),
+    hasAltNames: altNames.some(({ tag }) => ALT_NAME_TAGS.includes(tag)),
+    hasUris: altNames.some(({ tag }) => tag === TAG.uri),
+    subject: comparableSubject(subject),
+    otherNames: comparableOtherNames(altNames),
     isCa,
+    hasPurposes: purposes.length > 0,
+    isServer: purposes.includes(OID.serverAuth),
     isClientOnly: !isCa && purposes.includes(OID.clientAuth) && !purposes.includes(OID.serverAuth),
   };
+}
+
+/** Ignores case, composition and extra spaces. Unlike a search, it keeps Weiß and Weiss apart. */
+export function foldCase(text: string): string {
+  return text.normalize('NFC').toLowerCase().replace(/ +/g, ' ').trim();
+}
+
+/** RFC 5280 §7.1: the order of the RDNs matters, but not the order within one, or the string type. */
+function comparableSubject(subject: Value | undefined): string {
+  return children(subject)
+    .map((rdn) => children(rdn).map(comparableAttribute).sort().join('+'))
+    .join();
+}
+
+function comparableAttribute(attribute: Value): string {
+  const type = typeOf(attribute);
+  const [, value] = children(attribute);
+  const text = value ? textOf(value) : '';
+  const folded = type === OID.emailAddress ? text.replace(/@[^@]*$/, foldCase) : foldCase(text);
+  return `${type}=${JSON.stringify(folded)}`;
+}
+
+function comparableOtherNames(altNames: readonly Value[]): string {
+  const isStoredWhole = ({ tag, content }: Value): boolean =>
+    ALT_NAME_TAGS.includes(tag) || (tag === TAG.uri && content.length <= MAX_IMPORTED_NAME);
+  const comparable = (name: Value): string => {
+    const [upn] = principalNamesIn([name]);
+    return upn === undefined ? toHex(name.bytes) : JSON.stringify(foldCase(upn));
+  };
+  return altNames
+    .filter((name) => !isStoredWhole(name))
+    .map(comparable)
+    .sort()
+    .join();
 }
 
 function commonNamesIn(subject: Value | undefined): readonly string[] {

@@ -24,8 +24,7 @@ export type OrderSpec = Value<typeof ORDER, 'made'>;
 export type AuthorizationSpec = Value<typeof AUTHORIZATION, 'made'>;
 export type CertificateSpec = Value<typeof CERTIFICATE, 'made'>;
 
-/** Takes the place of an account in certificates that an operator issued manually. */
-export const MANUAL = 'manual';
+export { MANUAL } from './server-account.ts';
 
 /** What computing a status needs: a transaction, or records read directly from a database. */
 export interface RecordSource extends Pick<Transaction, 'get' | 'need'> {

@@ -7,12 +7,22 @@
 import { MAX_TERM_LENGTH, type SearchTerm } from '../../../crdt/columns.ts';
 import { registerValue } from '../../../crdt/lattice.ts';
 import type { Fields } from '../../../crdt/record.ts';
+import { list, object, type Shape, string, time } from '../../../crdt/shape.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../../lib/json.ts';
+import type { IdentifierType } from '../../../lib/names/identifier.ts';
 import { isIdentifierType, NAME_TYPES } from '../../../lib/names/name-types.ts';
+import { shortHash } from '../../../lib/short-hash.ts';
 import { DAY_MS } from '../../../lib/time.ts';
 import { IMPORTED } from '../../ca/imported.ts';
 import { certificateGroup } from './certificate-group.ts';
 import { holderOf } from './certificate-holder.ts';
+import {
+  identifyHolder,
+  offeredKeys,
+  predecessorsOf,
+  serialKey,
+  withoutSource,
+} from './same-holder.ts';
 
 /** The fields of terms. Those without a colon take no value. */
 export const TERMS = {
@@ -22,8 +32,10 @@ export const TERMS = {
   commonName: 'cn:',
   /** Imported and manual certificates that are for TLS clients only, by CA key. */
   client: 'client:',
-  /** Marks the imported and manual certificates for which the two above have been derived. */
-  holder: 'holder',
+  /** Imported and manual certificates, by a hash of each key that they offer (same-holder.ts). */
+  successor: 'renews:',
+  /** Marks the imported and manual certificates that have all their `holderTerms`. 0.6 derived fewer. */
+  holder: 'holder-2',
   account: 'account:',
   key: 'key:',
   address: 'from:',
@@ -50,6 +62,14 @@ export const MAX_VALUES = 100;
 const PROBLEM = /^urn:ietf:params:acme:error:(\w{1,40})$/;
 /** Longer than the window in which failures are counted. Clients can fail any number of times. */
 const FAILURE_RETENTION_MS = 90 * DAY_MS;
+
+const isHolderSpec = object({
+  account: string,
+  identifiers: list(object({ type: string as Shape<IdentifierType>, value: string })),
+  der: string,
+  spkiHash: string,
+  notAfterMs: time,
+});
 
 const NONE: readonly SearchTerm[] = [];
 
@@ -90,8 +110,26 @@ export function holderTerms(fields: Fields): readonly SearchTerm[] {
   return [
     ...[...new Set(others)].flatMap((name) => at(notAfterMs, TERMS.commonName, name)),
     ...(isClientOnly ? at(notAfterMs, TERMS.client, ca) : NONE),
+    ...successorTerms(fields),
     ...at(notAfterMs, TERMS.holder),
   ];
+}
+
+/** The terms by which the certificates that this one can renew find it. */
+export function successorTerms(fields: Fields): readonly SearchTerm[] {
+  const made = registerValue(fields['made']);
+  if (!isHolderSpec(made)) return NONE;
+  const holder = identifyHolder(made);
+  const keys = [
+    ...holder.names.slice(0, MAX_VALUES).flatMap((name) => offeredKeys(holder, [name])),
+    ...predecessorsOf(made).map(serialKey),
+  ];
+  return [...new Set(keys.map(successorTerm))].map((term) => ({ term, atMs: made.notAfterMs }));
+}
+
+/** A collision is harmless, because readers compare the keys themselves. */
+export function successorTerm(key: string): string {
+  return TERMS.successor + shortHash(withoutSource(key));
 }
 
 /** The terms of the certificates that verify alike. */

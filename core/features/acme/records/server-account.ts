@@ -1,3 +1,6 @@
-// What takes the place of an account in the server's own certificates. No account has this ID.
+// What takes the place of an account in certificates that have no ACME order. No account has these IDs.
 
+/** The server's own certificates. */
 export const SERVER = 'server';
+/** Certificates that an operator issued manually. */
+export const MANUAL = 'manual';

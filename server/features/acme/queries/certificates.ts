@@ -41,9 +41,10 @@ import type { Inputs } from '../../../api/shape.ts';
 import type { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CERTIFICATE_DETAILS, CERTIFICATE_ITEM } from '../api/schemas/certificates.ts';
 import { clientDetails, matchesClient } from './clients.ts';
+import { type Hit, queryHits } from './hits.ts';
 import { withoutType } from './names.ts';
 import { resolveTerms } from './patterns.ts';
-import { type Hit, namedAs, nameHits, queryHits, Renewals } from './renewals.ts';
+import { namedAs, nameHits, Renewals } from './renewals.ts';
 import { expiryRange, renewalFilter } from './unrenewed.ts';
 import { hasUntrustedChain } from './untrusted.ts';
 
@@ -122,9 +123,10 @@ export async function findPositions(
   const filters = await filtersOf(reader, search, nowMs);
   const filterByRenewal = renewal && (await renewalFilter(reader, renewal, nowMs, cas));
   const positions = new Map<string, Position>();
+  const renewals = new Renewals(reader, nowMs, cas);
   let { after } = search;
   // A certificate has a row for each matching name. Every batch has room for a whole certificate.
-  let size = limit + 1 + MAX_VALUES + MAX_COMMON_NAMES;
+  let size = Math.min(limit, MAX_BATCH) + 1 + MAX_VALUES + MAX_COMMON_NAMES;
   while (positions.size <= limit) {
     // The cursor comes first: of two bounds on a column, SQLite seeks to the first.
     const { sql, values } = all([afterCursor(after, direction), ...filters]);
@@ -136,10 +138,10 @@ export async function findPositions(
     let hits: readonly Hit[] = rows.filter(({ id }) => id !== cutOff);
     after = hits.at(-1);
     if (filterByRenewal) hits = await filterByRenewal(hits);
-    if (notRenewed) hits = await expandToNames(reader, hits, isForReplacement(search));
-    const renewals = new Renewals(reader, nowMs, cas);
-    if (notRenewed) hits = await renewals.notRenewed(hits);
-    else if (cas !== undefined) hits = await renewals.visible(hits);
+    if (notRenewed || cas !== undefined) hits = await renewals.visible(hits);
+    if (notRenewed) {
+      hits = await renewals.notRenewed(await expandToNames(reader, hits, isForReplacement(search)));
+    }
     for (const hit of hits) positions.set(hit.id, hit);
     if (cutOff === undefined || after === undefined) break;
     size = Math.min(MAX_BATCH, size * BATCH_GROWTH);

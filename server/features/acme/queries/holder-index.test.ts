@@ -16,7 +16,7 @@ import {
 } from './testing/databases.ts';
 
 const HOLDER_TERMS = `FROM search_terms
-  WHERE term = 'holder' OR term LIKE 'cn:%' OR term LIKE 'client:%'`;
+  WHERE term = 'holder-2' OR term LIKE 'cn:%' OR term LIKE 'client:%'`;
 
 function imported(seq: number, holder: HolderSample, names = [`host${seq}.test`], to = 9) {
   return certificateOf(seq, { names, from: -9, to, account: 'imported', der: holderDer(holder) });

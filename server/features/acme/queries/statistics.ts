@@ -5,13 +5,15 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
-import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
+import { MANUAL, SERVER } from '../../../../core/features/acme/records/server-account.ts';
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { type IssuerStanding, standingOf } from '../../../../core/features/ca/standing.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import type { Sql } from '../../../api/find.ts';
+import { paddedChunks, placeholders, type Sql } from '../../../api/find.ts';
 import type { Infer } from '../../../api/schema.ts';
 import type { STATISTICS } from '../api/schemas/statistics.ts';
+import { findPositions } from './certificates.ts';
 import { describeProblem } from './problems.ts';
 import { notRenewedAt } from './renewals.ts';
 import { findUnrenewed, needingRenewal } from './unrenewed.ts';
@@ -112,6 +114,7 @@ export async function countAll(
   const ending = await weekly(ofTerm(TERMS.ends, nowMs));
   const revoked = await weekly(ofTerm(TERMS.revoked, nowMs));
   const notRenewed = await weekly(notRenewedAt(reader, nowMs), 'sum(is_due)');
+  const managed = await managedNotRenewed(reader, nowMs, todayMs, issuers);
   const unrenewed = await findUnrenewed(reader, nowMs);
   const overdue = needingRenewal(unrenewed, 'overdue');
   const overdueWeeks = overdue
@@ -137,8 +140,8 @@ export async function countAll(
       fromMs: todayMs + at * WEEK_MS,
       untilMs: todayMs + (at + 1) * WEEK_MS,
       ending: countOf(ending, at) - countOf(revoked, at),
-      notRenewed: countOf(notRenewed, at),
-      due: at < WEEKS_DUE ? countOf(notRenewed, at, 1) : 0,
+      notRenewed: countOf(notRenewed, at) + countOf(managed, at),
+      due: at < WEEKS_DUE ? countOf(notRenewed, at, 1) + countOf(managed, at, 1) : 0,
       overdue: overdueWeeks.filter((week) => week === at).length,
     })),
     days: Array.from({ length: DAYS }, (_, at) => ({
@@ -148,6 +151,38 @@ export async function countAll(
     })),
     reasons: await reasonsSince(reader, firstMs),
   };
+}
+
+/** Counts by week what `notRenewedAt` leaves out, because SQL cannot compare subjects. */
+async function managedNotRenewed(
+  reader: Reader,
+  nowMs: number,
+  todayMs: number,
+  issuers: readonly IssuerStanding[],
+): Promise<Counts> {
+  const counts = new Map<number, readonly number[]>();
+  const endsBeforeMs = todayMs + WEEKS * WEEK_MS;
+  const search = {
+    state: 'valid',
+    notRenewed: true,
+    endsBeforeMs,
+    issuers,
+    limit: Infinity,
+  } as const;
+  for (const account of [IMPORTED, MANUAL]) {
+    const positions = await findPositions(reader, { ...search, account }, nowMs);
+    for (const serials of paddedChunks(positions.map(({ id }) => id))) {
+      const sql = `SELECT not_before_ms, not_after_ms FROM certificates
+        WHERE serial IN (${placeholders(serials)})`;
+      for (const [notBefore, notAfter] of await reader.rows(sql, serials)) {
+        const notAfterMs = Number(notAfter);
+        const week = Math.floor((notAfterMs - todayMs) / WEEK_MS);
+        const isDue = 3 * (notAfterMs - nowMs) <= notAfterMs - Number(notBefore);
+        counts.set(week, [countOf(counts, week) + 1, countOf(counts, week, 1) + Number(isDue)]);
+      }
+    }
+  }
+  return counts;
 }
 
 /** Selects the times of failures within a range. */

@@ -9,6 +9,7 @@ import {
   issuedMsOf,
   orderSpec,
 } from '../../../../core/features/acme/records/records.ts';
+import { isOperatorManaged } from '../../../../core/features/acme/records/same-holder.ts';
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { canceledMsOf } from '../../../../core/features/acme/star/auto-renewal.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
@@ -159,8 +160,10 @@ async function findCandidates(
       const key = `${account} ${names}`;
       const next = latest.get(key);
       if (next && next.notBeforeMs > notBeforeMs && next.notAfterMs > notAfterMs) continue;
-      // These rows do not show whether a successor belongs to one of `cas`.
-      if (cas === undefined) latest.set(key, { notBeforeMs, notAfterMs });
+      // These rows do not show whether a successor belongs to one of `cas`, or what its subject is.
+      if (cas === undefined && !isOperatorManaged(String(account))) {
+        latest.set(key, { notBeforeMs, notAfterMs });
+      }
       const overdueMs = overdueFromMs(notBeforeMs, notAfterMs);
       candidates.push({ serial: cursor.id, overdueMs, notAfterMs });
     }
@@ -175,17 +178,16 @@ async function unrenewedAmong(
   cas?: readonly string[],
 ): Promise<readonly Unrenewed[]> {
   const found: Unrenewed[] = [];
+  const ofValid = new Renewals(reader, nowMs, cas);
+  // Revoking a retired host's last certificate must not bring up the one before it.
+  const ofExpired = new Renewals(reader, nowMs, cas, { countsRevoked: true });
   for (let at = 0; at < candidates.length; at += LONG_LIST) {
     const serials = candidates.slice(at, at + LONG_LIST);
     const records = await loadRecords(reader, 'certificate', serials);
     const hits = [...records.values()].flatMap(nameHits);
     const valid = hits.filter(({ atMs }) => atMs > nowMs);
     const expired = hits.filter(({ atMs }) => atMs <= nowMs);
-    const left = [
-      ...(await new Renewals(reader, nowMs, cas).notRenewed(valid)),
-      // Revoking a retired host's last certificate must not bring up the one before it.
-      ...(await new Renewals(reader, nowMs, cas, { countsRevoked: true }).notRenewed(expired)),
-    ];
+    const left = [...(await ofValid.notRenewed(valid)), ...(await ofExpired.notRenewed(expired))];
     const unrenewed = new Set(left.map(({ id }) => id));
     // Keeping the candidates' order, which is by expiry, makes the result cheap to sort.
     const ordered = serials.filter((id) => unrenewed.has(id)).map((id) => records.get(id)!);

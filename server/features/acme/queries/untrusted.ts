@@ -11,20 +11,11 @@ import { DIALECTS } from './renewals.ts';
 
 type Issuers = readonly IssuerStanding[];
 
-/** Both are NULL for a damaged row. */
-const FIELDS = {
-  sqlite: {
-    ca: `CASE WHEN json_valid(r.fields) THEN json_extract(r.fields, '$.made.value.ca') END`,
-    issued: `CASE WHEN json_valid(r.fields) THEN json_extract(r.fields, '$.made.at') END`,
-  },
-  postgres: {
-    ca: `(akamu_json(r.fields) #>> '{made,value,ca}')`,
-    issued: `(akamu_json(r.fields) #>> '{made,at}') COLLATE "C"`,
-  },
-  mariadb: {
-    ca: `JSON_VALUE(r.fields, '$.made.value.ca')`,
-    issued: `JSON_VALUE(r.fields, '$.made.at')`,
-  },
+/** The timestamp of a certificate's record; NULL for a damaged row. */
+const ISSUED = {
+  sqlite: `CASE WHEN json_valid(r.fields) THEN json_extract(r.fields, '$.made.at') END`,
+  postgres: `(akamu_json(r.fields) #>> '{made,at}') COLLATE "C"`,
+  mariadb: `JSON_VALUE(r.fields, '$.made.at')`,
 };
 
 const NEVER: Sql = { sql: '(1 = 0)', values: [] };
@@ -64,14 +55,14 @@ export async function countUntrusted(
 }
 
 function inPeriods({ dialect }: Reader, issuers: Issuers, nowMs: number): Sql {
-  const { ca, issued } = FIELDS[dialect];
+  const issued = ISSUED[dialect];
   const periods = brokenIssuers(issuers, nowMs).flatMap(({ id, untrusted }) => {
     return untrusted.map(({ fromMs, untilMs = MAX_TIMESTAMP_MS }) => {
       return [id, fromMs, untilMs, timestampBound(fromMs), timestampBound(untilMs)];
     });
   });
   if (periods.length === 0) return NEVER;
-  const { notBeforeMs, integer } = DIALECTS[dialect];
+  const { ca, notBeforeMs, integer } = DIALECTS[dialect];
   const began = `CAST(${notBeforeMs} AS ${integer})`;
   const condition = `${ca} = ? AND CASE WHEN r.owner = '${IMPORTED}'
     THEN ${began} >= ? AND ${began} < ? ELSE ${issued} >= ? AND ${issued} < ? END`;

@@ -9,9 +9,10 @@ import { ACCOUNT, CERTIFICATE } from '../../../../core/features/acme/records/kin
 import {
   accountKey,
   authorizationSpec,
-  type CertificateSpec,
+  certificateSpec,
   orderSpec,
 } from '../../../../core/features/acme/records/records.ts';
+import { successorTerms } from '../../../../core/features/acme/records/search-terms.ts';
 import { fromBase64 } from '../../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { type Checker, perRow } from '../../../check/checker.ts';
@@ -103,7 +104,7 @@ function certificate(record: StoredRecord): Entries {
     'renewed' in record.fields && 'replaced',
     new RegExp(`^group:${group}$`),
     isRevoked && new RegExp(`^revoked-group:${group}$`),
-    ...(owner === 'imported' || spec.operator !== undefined ? holderTerms(spec) : []),
+    ...(owner === 'imported' || spec.operator !== undefined ? holderTerms(record) : []),
   ];
   return {
     columns: { owner, name: names.join(), expiresMs: notAfterMs },
@@ -114,14 +115,17 @@ function certificate(record: StoredRecord): Entries {
 }
 
 /** A common name or a UPN has a second term if a search by name would not find it. */
-function holderTerms({ identifiers, der, ca }: CertificateSpec): readonly string[] {
+function holderTerms(record: StoredRecord): readonly string[] {
+  const { identifiers, der, ca } = certificateSpec(record);
   const texts = identifiers.filter(({ type, value }) => {
     return (type === 'cn' || type === 'upn') && /[^ -~]|\.$/.test(value);
   });
   // Only real certificates have an EKU.
   const isClientOnly = fromBase64(der)?.join().includes(CLIENT_ONLY_EKU);
   const client = isClientOnly ? [`client:${ca}`] : [];
-  return [...texts.map(({ value }) => termOf('cn', value)), ...client, 'holder'];
+  // These are hashes. The database tests check that they find the right certificates.
+  const hashes = successorTerms(record.fields).map(({ term }) => term);
+  return [...texts.map(({ value }) => termOf('cn', value)), ...client, ...hashes, 'holder-2'];
 }
 
 /** Statistics count failures by their problem type, even after their records are deleted. */

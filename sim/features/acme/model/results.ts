@@ -1,5 +1,6 @@
 // The reference model for the results, writes and audit events of ACME's commands.
 
+import { registerObject } from '../../../../core/crdt/fields.ts';
 import { CERTIFICATE, EAB } from '../../../../core/features/acme/records/kinds.ts';
 import {
   accountKey,
@@ -113,7 +114,7 @@ export const ACME_MODELS: CommandModels = {
       return auditedRefusal('issuance_denied', answered);
     const renewed = old ? { der: old.der, isImported: old.account === 'imported' } : null;
     const result = { patterns: profile?.allowedIdentifiers ?? [], renewed };
-    return { result, needsSync: renews !== undefined };
+    return { result };
   },
 
   // manual-issuance.ts judges whether a request is denied.
@@ -143,6 +144,7 @@ export const ACME_MODELS: CommandModels = {
       ...certificateSpec(record),
       account: MANUAL,
       operator: BY,
+      renews: lineageOf(renews, answered),
       spkiHash: key.spkiHash,
     };
     return {
@@ -157,6 +159,14 @@ export const ACME_MODELS: CommandModels = {
 /** Whether the node does not have the certificate that a command renews. */
 function isMissing({ renews }: Pick<ManualCommand, 'renews'>, { before }: Answered): boolean {
   return renews !== undefined && before('certificate', renews)?.fields['made'] === undefined;
+}
+
+/** A renewal lists the first certificate of its line, and up to 15 of the latest. */
+function lineageOf(serial: string | undefined, { before }: Answered): readonly unknown[] {
+  const old = registerObject(before('certificate', serial ?? '')?.fields['made']);
+  if (old['account'] !== MANUAL && old['account'] !== 'imported') return [];
+  const [first, ...rest] = [old['renews'] ?? [], serial].flat();
+  return [first, ...rest.slice(-15)];
 }
 
 function auditedRefusal(code: Refusal['code'], { response }: Answered): Expected {

@@ -193,7 +193,7 @@ function issuance(
     writes: {
       [`order/${id}`]: { status: 'valid', certificate: { serial } },
       [`certificate/${serial}`]: isNew
-        ? { made: { ...about, ...certificate }, status: 'valid' }
+        ? { made: { ...about, renews: [], ...certificate }, status: 'valid' }
         : { made: ANYTHING },
       ...(replaced && {
         [`certificate/${replaced}`]: { replaced: isFirst ? { order: id } : ANYTHING },

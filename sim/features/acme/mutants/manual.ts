@@ -1,5 +1,7 @@
 // Defects in manual issuance. The rules in sim/check/mutant.ts apply.
 
+import { registerObject } from '../../../../core/crdt/fields.ts';
+import { type First, first } from '../../../../core/crdt/lattice.ts';
 import { acme } from '../../../../core/features/acme/module.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { FEATURES } from '../../../../core/gossip/versions/protocol.ts';
@@ -24,6 +26,12 @@ import { withClosedNames } from '../rules.ts';
 const options = { clients: 0, manualPerHour: 7200 };
 
 const HIDES_REVOCATION = reading('certificate', (fields) => ({ ...fields, status: 'valid' }));
+const HIDES_PREDECESSORS = reading('certificate', (fields) => {
+  const made = fields['made'] as First | undefined;
+  return made
+    ? { ...fields, made: first(made.at, { ...registerObject(made), renews: [] }) }
+    : fields;
+});
 
 export const MANUAL_MUTANTS: readonly Mutant[] = [
   {
@@ -133,6 +141,15 @@ export const MANUAL_MUTANTS: readonly Mutant[] = [
     options,
     build: UNCHANGED,
     patches: [inManualIssuance(patch(Transaction, 'trySync', () => () => {}))],
+  },
+  {
+    name: "drops a renewal's earlier predecessors",
+    what: 'revoking a superseded certificate makes the one before it count as not renewed',
+    catchers: ['results'],
+    seeds: 2,
+    options,
+    build: UNCHANGED,
+    patches: [inManualIssuance(HIDES_PREDECESSORS)],
   },
   {
     name: 'accepts identities from ACME clients',

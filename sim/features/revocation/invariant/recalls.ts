@@ -3,6 +3,7 @@
 // After one node's clock has jumped far ahead, true time decides what is due.
 // Misses: a replacement that is overlooked, unless the client named the old certificate.
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { CERTIFICATE, NOTICE } from '../../../../core/features/acme/records/kinds.ts';
 import { replacedMsOf } from '../../../../core/features/acme/records/recall.ts';
@@ -64,7 +65,11 @@ function wrongOutcome(call: Advance, serial: string): string | undefined {
 }
 
 function wrongReplacement(call: Advance, versions: ReadonlySet<StoredRecord>): Wrong | undefined {
+  const renewedByHand = new Set(
+    [...versions].flatMap((one) => registerMember(one, 'made', 'renews')),
+  );
   const noted = call.command.serials.flatMap((serial) => {
+    if (renewedByHand.has(serial)) return [];
     const was = call.before('certificate', serial);
     const is = call.after('certificate', serial);
     const isNoted = was && is && replacedMsOf(was) === undefined && replacedMsOf(is) !== undefined;

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { type Callback, suite } from 'uvu';
 import type { StoredRecord } from '../../../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../../../core/modules.ts';
+import { type HeldSample, holderSpec } from '../../../../../core/testing/holder-spec.ts';
 import type { Reader } from '../../../../../io/store/reader.ts';
 import { connectSqlite } from '../../../../../io/store/sql/sqlite-driver.ts';
 import { readSqlite } from '../../../../../io/store/sql/sqlite-reader.ts';
@@ -158,6 +159,10 @@ export interface Sample {
   readonly account?: string;
   readonly operator?: string;
   readonly der?: string;
+  /** In place of `names`, which are DNS names. */
+  readonly identifiers?: readonly { readonly type: string; readonly value: string }[];
+  /** Without it, the certificate is from before 0.7. */
+  readonly renews?: readonly string[];
   readonly isRevoked?: boolean;
   /** The ID of its STAR order. */
   readonly renewalOf?: string;
@@ -175,7 +180,8 @@ export function certificateOf(seq: number, sample: Sample): StoredRecord {
     der: sample.der ?? 'MIIB',
     ...(sample.operator !== undefined && { operator: sample.operator }),
     ...(sample.renewalOf !== undefined && { renewalOf: sample.renewalOf }),
-    identifiers: names.map((name) => ({ type: 'dns', value: name })),
+    ...(sample.renews && { renews: sample.renews }),
+    identifiers: sample.identifiers ?? names.map((name) => ({ type: 'dns', value: name })),
     notBeforeMs: NOW + Math.round(from * HOUR),
     notAfterMs: NOW + Math.round(to * HOUR),
   };
@@ -190,4 +196,10 @@ export function certificateOf(seq: number, sample: Sample): StoredRecord {
       ...(recalled && { recall: { at: 'stamp', value: recalled } }),
     },
   };
+}
+
+/** A certificate with a real subject. By default it is overdue, and later ones have higher numbers. */
+export function heldBy(seq: number, account: string, sample: HeldSample & Partial<Sample>) {
+  const period = { from: seq / 100 - 900, to: seq / 100 + 9 };
+  return certificateOf(seq, { names: [], ...period, ...sample, ...holderSpec(account, sample) });
 }

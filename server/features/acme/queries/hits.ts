@@ -1,0 +1,35 @@
+// Reads the rows of the search index that have certain terms.
+
+import type { Reader } from '../../../../io/store/reader.ts';
+import { placeholders, type Sql } from '../../../api/find.ts';
+
+/** A row of `search_terms` for a certificate; `atMs` is its expiry. */
+export interface Hit {
+  readonly term: string;
+  readonly atMs: number;
+  readonly id: string;
+}
+
+/** The statement's parameters are the terms and the earliest expiry. `condition` applies to the row `t`. */
+export function allWithTerms(terms: readonly string[], condition = 'TRUE'): string {
+  return `SELECT term, at_ms, id FROM search_terms t
+    WHERE term IN (${placeholders(terms)}) AND at_ms > ? AND ${condition}`;
+}
+
+/** Like `allWithTerms`, but selects only each term's certificates that expire last. */
+export function latestWithTerms(terms: readonly string[], condition = 'TRUE'): string {
+  return `SELECT t.term, t.at_ms, t.id
+    FROM (SELECT term, max(at_ms) AS at_ms FROM search_terms
+      WHERE term IN (${placeholders(terms)}) AND at_ms > ? GROUP BY term) latest
+    JOIN search_terms t ON t.term = latest.term AND t.at_ms = latest.at_ms WHERE ${condition}`;
+}
+
+/** Runs a statement that selects term, time and id. */
+export async function queryHits(
+  reader: Reader,
+  sql: string,
+  values: Sql['values'],
+): Promise<Hit[]> {
+  const rows = await reader.rows(sql, values);
+  return rows.map(([term, atMs, id]) => ({ term: `${term}`, atMs: Number(atMs), id: `${id}` }));
+}

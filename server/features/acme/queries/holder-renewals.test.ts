@@ -1,0 +1,98 @@
+// Every view must agree on which imported and manual certificates are renewed, on each database.
+
+import * as assert from 'uvu/assert';
+import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import { replacedAmong } from '../../revocation/queries.ts';
+import { type CertificateSearch, findCertificates } from './certificates.ts';
+import { countAll } from './statistics.ts';
+import { counting, HOUR, heldBy, NOW, onEachDatabase } from './testing/databases.ts';
+import { scanUnrenewed } from './unrenewed.ts';
+
+const CAROL = { cn: 'carol', dnsName: 'localhost' };
+const WEB = { cn: 'web.test', dnsName: 'web.test' };
+
+function numbers(items: readonly { readonly serial: string }[]): readonly number[] {
+  return items.map(({ serial }) => Number(serial)).sort((a, b) => a - b);
+}
+
+async function assertUnrenewed(reader: Reader, expected: readonly number[]): Promise<void> {
+  const find = async (search: Partial<CertificateSearch>) =>
+    (await findCertificates(reader, { limit: 50, ...search }, NOW)).items;
+  assert.equal(numbers(await find({ notRenewed: true })), expected);
+  assert.equal(numbers(await find({ renewal: 'overdue' })), expected);
+  assert.equal(
+    numbers((await find({ state: 'valid' })).filter(({ renewed }) => !renewed)),
+    expected,
+  );
+  const { notRenewed, due, overdue } = (await countAll(reader, NOW)).weeks[0]!;
+  assert.equal([notRenewed, due, overdue], Array(3).fill(expected.length));
+}
+
+onEachDatabase('holders', {
+  'only the same holder renews, also before the index is complete': async ({
+    reader,
+    write,
+    exec,
+  }) => {
+    await write(
+      heldBy(1, 'imported', CAROL),
+      heldBy(2, 'imported', { ...CAROL, cn: 'dave' }),
+      heldBy(3, 'manual', { ...CAROL, cn: 'dave' }),
+      heldBy(4, 'ann', { dnsName: 'localhost' }),
+      heldBy(5, 'manual', { cn: 'client', unit: 'Sales' }),
+      heldBy(6, 'manual', { cn: 'client', unit: 'Support' }),
+      heldBy(7, 'manual', { mailbox: 'j@a.test', upn: 'j@a.test' }),
+      heldBy(8, 'manual', { mailbox: 'j@a.test' }),
+      heldBy(9, 'imported', { ...WEB, unit: 'IT' }),
+      heldBy(10, 'ann', WEB),
+      heldBy(11, 'imported', { cn: 'Jo Doe', unit: 'Old' }),
+      heldBy(12, 'manual', { cn: 'Jo Doe', isLegacy: true }),
+      heldBy(13, 'imported', { cn: 'Al Doe', unit: 'Old' }),
+      heldBy(14, 'manual', { cn: 'Al Doe', renews: ['000013'] }),
+    );
+    const expected = [1, 3, 4, 5, 6, 7, 8, 10, 12, 14];
+    await assertUnrenewed(reader, expected);
+    await exec(`DELETE FROM search_terms WHERE term = '${TERMS.holder}' OR term LIKE 'renews:%'`);
+    await assertUnrenewed(reader, expected);
+  },
+
+  'a recorded renewal counts while any successor in its line is valid': async ({
+    reader,
+    write,
+  }) => {
+    const old = heldBy(1, 'imported', { ...CAROL, recall: ['r', -1000] });
+    await write(old, heldBy(2, 'manual', { cn: 'C D', renews: ['000001'], isRevoked: true }));
+    await assertUnrenewed(reader, [1]);
+    assert.equal(await replacedAmong(reader, [old], NOW), []);
+    await write(heldBy(3, 'manual', { cn: 'C D', renews: ['000001', '000002'], to: 1, ca: 'lab' }));
+    await assertUnrenewed(reader, [3]);
+    assert.equal(await replacedAmong(reader, [old], NOW), ['000001']);
+    const limited = await findCertificates(
+      reader,
+      { notRenewed: true, cas: ['default'], limit: 9 },
+      NOW,
+    );
+    assert.equal(numbers(limited.items), [1]);
+    const later = await scanUnrenewed(reader, NOW + 2 * HOUR, await scanUnrenewed(reader, NOW));
+    assert.equal(numbers(later.found), [1, 3]);
+  },
+
+  'a page does not read the other holders of a shared name': async ({ reader, write }) => {
+    await write(
+      ...Array.from({ length: 300 }, (_, at) =>
+        heldBy(at, 'imported', { ...CAROL, cn: `user${at}` }),
+      ),
+    );
+    const counted = counting(reader);
+    const { items } = await findCertificates(counted, { soonest: true, limit: 5 }, NOW);
+    assert.not(items.some(({ renewed }) => renewed));
+    assert.ok(counted.count < 200, `${counted.count} rows`);
+  },
+
+  'a damaged successor does not stop the statistics': async ({ reader, write, exec }) => {
+    await write(heldBy(1, 'imported', CAROL), heldBy(2, 'imported', CAROL));
+    await exec(`UPDATE records SET fields = '{"made' WHERE id = '000002'`);
+    assert.is((await countAll(reader, NOW)).weeks[0]!.notRenewed, 1);
+  },
+}).run();
