@@ -16,6 +16,7 @@ import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
   type OptionValues,
+  operatorPath,
   repeatedOption,
   splitList,
   textOption,

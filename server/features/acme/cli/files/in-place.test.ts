@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fromPem, toPem } from '../../../../../io/pki/pem.ts';
 import { parseCertificate, signCertificate } from '../../../../../io/pki/x509/certificate.ts';
-import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
+import { type CaKey, generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../../io/pki/x509/name.ts';
 import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import { enter, filesIn } from '../../../../cli/testing/node-directory.ts';
@@ -14,9 +14,15 @@ import { renewalOutput, renewedChainFile } from './in-place.ts';
 import { keyOptionsOf } from './options.ts';
 import { save } from './output.ts';
 
+type Files = Record<string, string>;
+
 const NOW_MS = Date.UTC(2030, 0);
 
-function certify(commonName, parent?, signer = generateCaKey('ec:P-256', randomBytes)) {
+function certify(
+  commonName: string,
+  parent?: { subject: Uint8Array; signer: CaKey },
+  signer = generateCaKey('ec:P-256', randomBytes),
+) {
   const subject = encodeName({ commonName });
   const names = { serial: randomBytes(8), subject, issuer: parent?.subject ?? subject };
   const period = { notBeforeMs: NOW_MS, notAfterMs: NOW_MS + 1000 };
@@ -29,27 +35,29 @@ const root = certify('root');
 const [ca, formerCa, other] = [certify('ca', root), certify('former', root), certify('other')];
 const OLD = { ...certify('db', formerCa), parent: formerCa.pem };
 const NEW = { ...certify('db', ca), parent: ca.pem };
-const chain = ({ pem, parent }) => pem + parent;
-const exported = ({ key }, options) => createPrivateKey(key).export({ format: 'pem', ...options });
-const ENCRYPTED = exported(OLD, { type: 'pkcs8', cipher: 'aes-128-cbc', passphrase: 'secret' });
+const chain = ({ pem, parent }: typeof OLD) => pem + parent;
+const exported = ({ key }: typeof OLD, options: object) =>
+  createPrivateKey(key).export({ format: 'pem', type: 'pkcs8', ...options }) as string;
+const ENCRYPTED = exported(OLD, { cipher: 'aes-128-cbc', passphrase: 'secret' });
 const DH = toPem('DH PARAMETERS', Uint8Array.of(0x30, 0));
+const ISSUED = { serial: '1', names: [], chainPem: chain(NEW), rootPem: root.pem };
 const home = process.cwd();
 test.after.each(() => process.chdir(home));
 
 /** The search includes the parent directory. */
-function enterWith(files) {
+function enterWith(files: Files) {
   enter(`${tempDir()}/tls`, files);
 }
 
-function renew(file: string, options = {}) {
+function renew(file: string, options: Record<string, string> = {}) {
   const given = keyOptionsOf(new Map(Object.entries(options)), file);
   const output = renewalOutput(given, parseCertificate(OLD.der), NOW_MS);
-  save(output, { serial: '1', chainPem: chain(NEW), keyPem: NEW.key });
+  save(output, { ...ISSUED, keyPem: NEW.key });
   return output;
 }
 
 /** Each gives the files of a service for a certificate. The first file is renewed. */
-const LAYOUTS = {
+const LAYOUTS: Record<string, (certificate: typeof OLD) => Files> = {
   'side by side': (c) => ({ 'db.crt': chain(c), 'db.key': c.key, 'db.key.new': 'draft' }),
   cfssl: (c) => ({ 'db.pem': chain(c), 'db-key.pem': c.key, 'db.key': other.key }),
   'certs/ and private/': (c) => ({ 'certs/db.pem': chain(c), 'private/db.key': c.key }),
@@ -106,7 +114,7 @@ test("the key is found next to a link's target, and the old text dump is dropped
   assert.equal(filesIn('real'), { 'a.crt': chain(NEW), 'a.key': NEW.key });
 });
 
-const REFUSALS = {
+const REFUSALS: Record<string, [Files, RegExp]> = {
   'a missing key': [{ 'db.key.bak': OLD.key }, /holds its key.*--key-out/],
   "another certificate's key": [{ 'db.key': other.key }, /holds its key.*--key-out/],
   'an encrypted key': [{ 'db.key': ENCRYPTED, 'x.key': OLD.key }, /no password.*--csr/],
@@ -136,7 +144,7 @@ for (const [name, [files, message]] of Object.entries(REFUSALS)) {
 test('a copy is reported, and a hard link needs --key-out', () => {
   const files = { 'db.crt': OLD.pem, 'db.key': OLD.key };
   enterWith({ ...files, 'bundle.pem': chain(OLD) });
-  assert.match(renew('db.crt').warning, 'bundle.pem');
+  assert.match(renew('db.crt').warning!, 'bundle.pem');
   enterWith(files);
   linkSync('db.key', '../jail.key');
   assert.throws(() => renew('db.crt'), /hard links/);
@@ -157,7 +165,7 @@ test('--key-out moves the key, and a file that first gains one becomes private',
     [{ a: OLD.pem + ENCRYPTED }, 'a', { a: chain(NEW) + NEW.key }, 0o640],
     [{ a: OLD.pem + OLD.key, b: '' }, 'b', { a: chain(NEW), b: NEW.key }, 0o600],
     [{ a: OLD.pem, b: ENCRYPTED }, 'b', { a: chain(NEW), b: NEW.key }, 0o640],
-  ]) {
+  ] as [Files, string, Files, number][]) {
     enterWith(before);
     chmodSync(keyOut, 0o640);
     renew('a', { 'key-out': keyOut });
@@ -169,7 +177,10 @@ test('a renewal for the same key leaves that key in the file', () => {
   const chainPem = certify('db', ca, OLD.signer).pem + ca.pem;
   for (const key of [OLD.key, ENCRYPTED]) {
     enterWith({ a: chain(OLD) + key });
-    save({ certificate: renewedChainFile('a', parseCertificate(OLD.der)) }, { chainPem });
+    save(
+      { certificate: renewedChainFile('a', parseCertificate(OLD.der)) },
+      { ...ISSUED, chainPem },
+    );
     assert.equal(filesIn('.'), { a: chainPem + key });
   }
 });
