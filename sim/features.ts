@@ -4,6 +4,7 @@ import { planFollowUps } from './features/acme/client/follow-ups.ts';
 import { planEdgeCases } from './features/acme/edge-case-plan.ts';
 import { planRekeys } from './features/cluster/rekey.ts';
 import { results } from './features/results.ts';
+import { planLostFiles } from './features/revocation/lost-files.ts';
 import { planRaces } from './races/plan.ts';
 import './akamu/types.ts';
 import { APPLICATION } from './akamu/application.ts';
@@ -105,6 +106,7 @@ export const PLANNERS: readonly Planner[] = [
   planOidc,
   planImports,
   planEvidence,
+  planLostFiles,
   planConfirmations,
   planEdgeCases(FEATURES),
   planSubordinates,

@@ -140,6 +140,11 @@ test('responses about certificates, accounts, orders and the logs match their sc
     await api.ok('POST', '/admin/import/vouch', { serial: imported.serial });
     const lines = ['R\t490101000000Z\t240101000000Z\t0A\tunknown\t/CN=lost'];
     await api.ok('POST', '/admin/import/index', { lines, source: 'index.txt', ca: 'default' });
+    const valid = ['V\t490101000000Z\t\t0B\tunknown\t/CN=mislaid'];
+    await api.ok('POST', '/admin/import/index', { lines: valid, source: 'index.txt' });
+    const [line] = (await api.ok('GET', '/admin/import/lines'))['items'];
+    await api.ok('POST', '/admin/import/lines/vouch', { ids: [line.id] });
+    await api.ok('POST', '/admin/revoke-serial', { ca: 'default', serial: line.serial });
     await api.ok('POST', '/admin/data-loss/accept');
     await api.ok('POST', '/admin/journal/held/apply');
     await api.ok('POST', '/admin/journal/held/discard');

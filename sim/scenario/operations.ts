@@ -152,6 +152,8 @@ export const OPERATIONS: {
     'revoke-recalled': { of: OF, pick: PICK },
     import: { of: OF, pick: PICK },
     'add-evidence': { pick: PICK },
+    'index-line': { pick: PICK },
+    'revoke-serial': { pick: PICK },
     ocsp: { of: OF, pick: PICK },
     fetch: { pick: PICK },
     'take-duty': {},

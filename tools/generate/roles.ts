@@ -19,7 +19,7 @@ const TASKS: Readonly<Record<string, RegExp>> = {
   'Revoke EAB keys, recall certificates, and test notifications':
     /^POST (eab|recalls|notifications)\//,
   'Deactivate accounts, import and prune certificates, and revoke unknown serial numbers':
-    /^POST (accounts|import|retention|revoked-serials)/,
+    /^POST (accounts|import|retention|revoke-serial)/,
   'Manage operators, CAs, nodes, the journal and the configuration':
     / (operators|ca\b|key-exports|gossip|clock|journal|changes|data-loss|reload)/,
 };

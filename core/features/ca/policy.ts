@@ -82,3 +82,8 @@ export function caById(policy: WithCas, id: string): CaPolicy | undefined {
 export function idsOf({ id, aliases = [] }: Pick<CaPolicy, 'id' | 'aliases'>): readonly string[] {
   return [id, ...aliases];
 }
+
+/** The ID of the configured CA that an issuer's key belongs to. */
+export function configuredCaId(policy: WithCas, issuer: string): string {
+  return (caById(policy, issuer)?.id ?? issuer).split('.', 1)[0]!;
+}

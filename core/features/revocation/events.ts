@@ -15,6 +15,14 @@ export const revocationEvent = defineEvents({
     'info',
     'ca: imported certificates vouched for',
   ),
+  'index-lines-noted': event<{ count: number; source: string } & By>(
+    'info',
+    'ca: index lines not applied',
+  ),
+  'index-line-vouched': event<{ serial: string; subject: string } & By>(
+    'info',
+    'ca: index line vouched for',
+  ),
 });
 
 export const audit = auditor(revocationEvent);

@@ -1,47 +1,15 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { fromHex, toBase64, toBase64Url, toUtf8 } from '../../lib/bytes.ts';
+import { fromHex, toBase64Url } from '../../lib/bytes.ts';
 import { pemBlock } from '../../lib/pem.ts';
 import { DAY_MS, formatTime } from '../../lib/time.ts';
 import { Client } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted } from '../../testing/expect.ts';
-import { POLICY, Rig } from '../../testing/rig.ts';
+import { Rig } from '../../testing/rig.ts';
 import { LOG } from '../issuance-log/testing/logged.ts';
-import { type CrlEntry, CrlScan } from './crl-entries.ts';
-import type { ImportItem } from './import.ts';
 import { candidateOf, findReplaced } from './replacement.ts';
-
-const [CA] = POLICY.cas;
-const NOW_MS = new Rig().now.wallMs;
-const REVOKED_MS = NOW_MS - DAY_MS;
-
-function leaf(serial: string, spkiHash = 'key'): ImportItem {
-  const info = { spkiHash, notBeforeMs: NOW_MS - 9 * DAY_MS, notAfterMs: NOW_MS + 9 * DAY_MS };
-  const der = toBase64(toUtf8(JSON.stringify({ serial, ...info })));
-  const identifiers = [{ type: 'dns', value: 'a.example.com' } as const];
-  return { ca: CA.id, serial, certificate: { ...info, der, identifiers } };
-}
-
-function entry(serial: string, reason = 4, ca = CA.id): ImportItem {
-  return { ca, serial, revocation: { atMs: REVOKED_MS, reason } };
-}
-
-function outcomes(rig: Rig, ...items: ImportItem[]): readonly string[] {
-  const { body } = rig.administer({ kind: 'import', items })!;
-  return JSON.parse(String(body)).results.flatMap(Object.values);
-}
-
-function status(rig: Rig, serial: string, ca = CA.id) {
-  return new Client(rig).get(`/ca/${ca}/status/${serial}`).body;
-}
-
-function crl(rig: Rig, ca = CA.id): readonly string[] {
-  const scan = new CrlScan({ ca, shownMs: NOW_MS, thisUpdateMs: NOW_MS }, 1);
-  const entries: CrlEntry[] = [];
-  while (scan.query) entries.push(...scan.take(rig.select(scan.query)));
-  return entries.map(({ serial, reason }) => `${serial} ${reason}`);
-}
+import { CA, crl, entry, leaf, NOW_MS, outcomes, REVOKED_MS, status } from './testing/imports.ts';
 
 test('the signature of a revoked or unknown key proves nothing', () => {
   const rig = new Rig({ policy: { cas: [{ ...CA, isRevoked: true }] } });

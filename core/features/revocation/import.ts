@@ -66,10 +66,8 @@ export function importItems(tx: Transaction, command: ImportCommand, by: string 
   }
   // A peer may have one of these serial numbers.
   tx.trySync('an import');
-  if (!featureGate(tx.node, 'certificate-import').enabled) {
-    const fix = 'see which nodes to upgrade or start with: akamu cluster status';
-    return refusal('conflict', 'some nodes may not support imports', fix);
-  }
+  const closed = closedImportGate(tx, 'imports');
+  if (closed) return closed;
   load(tx, items);
   const results = items.map((item) => {
     const result = plan(tx, item);
@@ -82,6 +80,25 @@ export function importItems(tx: Transaction, command: ImportCommand, by: string 
     audit(tx, { kind: 'certificates-imported', certificates, revocations, source, by });
   }
   return done({ results });
+}
+
+/** Refuses while some node may leave imported records off its CRL. */
+export function closedImportGate(tx: Transaction, feature: string) {
+  if (featureGate(tx.node, 'certificate-import').enabled) return undefined;
+  const fix = 'see which nodes to upgrade or start with: akamu cluster status';
+  return refusal('conflict', `some nodes may not support ${feature}`, fix);
+}
+
+/** Whether a revocation without the certificate would add anything to this issuer's entries. */
+export function changesEntries(
+  tx: Transaction,
+  ca: string,
+  serial: string,
+  reason: number,
+): boolean {
+  const known = revocationBy(issuerIds(tx, ca), tx.get(REVOKED_SERIAL.name, serial));
+  const isNewCompromise = reason === REVOCATION_REASONS.keyCompromise && known?.reason !== reason;
+  return known === undefined || isNewCompromise;
 }
 
 /** Loads all that the items may read in two batches, instead of one by one. */
@@ -123,9 +140,7 @@ function planCertificate(tx: Transaction, { ca, serial }: ImportItem, leaf: Leaf
 function planRevocation(tx: Transaction, item: ImportItem, { reason }: Revocation): ImportOutcome {
   const certificate = matchingCertificate(tx, item);
   if (certificate) return changesStatus(certificate, reason) ? 'imported' : 'known';
-  const known = revocationBy(issuerIds(tx, item.ca), tx.get(REVOKED_SERIAL.name, item.serial));
-  const isNewCompromise = reason === REVOCATION_REASONS.keyCompromise && known?.reason !== reason;
-  return known === undefined || isNewCompromise ? 'imported' : 'known';
+  return changesEntries(tx, item.ca, item.serial, reason) ? 'imported' : 'known';
 }
 
 function apply(tx: Transaction, item: ImportItem, result: ItemResult, by: string): void {
@@ -157,6 +172,6 @@ function matchingCertificate(tx: Transaction, { ca, serial }: ImportItem): Draft
   return stored && issuerIds(tx, ca).includes(certificateSpec(stored).ca) ? stored : undefined;
 }
 
-function issuerIds({ policy }: Transaction, id: string): readonly string[] {
+export function issuerIds({ policy }: Transaction, id: string): readonly string[] {
   return idsOf(caById(policy, id) ?? { id });
 }

@@ -11,7 +11,7 @@ import { activeRecall, recallOf, replacedMsOf } from '../acme/records/recall.ts'
 import { issuedCertificate } from '../acme/records/records.ts';
 import { changeRecall, RECALL_PAGE } from './recall.ts';
 import { hasNamedSuccessor, isValid } from './replacement.ts';
-import { revokeSerial } from './revoke.ts';
+import { revokeStored } from './revoke.ts';
 
 export interface AdvanceCommand {
   readonly serials: readonly string[];
@@ -48,7 +48,7 @@ export function advanceRecalls(tx: Transaction, command: AdvanceCommand) {
   for (const certificate of due.slice(0, REVOKED_AT_ONCE)) {
     const recall = recallOf(certificate)!;
     const revocation = { serial: certificate.id, reason: recall.reason, recall };
-    revokeSerial(tx, revocation, `recall ${recall.id}`);
+    revokeStored(tx, revocation, `recall ${recall.id}`);
   }
   return done({ remaining: [...idsOf(due.slice(REVOKED_AT_ONCE)), ...serials.slice(page.length)] });
 }

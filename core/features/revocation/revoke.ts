@@ -29,22 +29,14 @@ export interface RevokeCommand {
   readonly cas?: readonly string[];
 }
 
-export function revokeSerial(tx: Transaction, command: RevokeCommand, by: string = LOCAL) {
+export function revokeStored(tx: Transaction, command: RevokeCommand, by: string = LOCAL) {
   const { serial, reason = REVOCATION_REASONS.unspecified, recall, cas } = command;
-  if (!isSerial(serial)) {
-    const fix = 'use lowercase hex with an even number of digits and no colons';
-    return refusal('invalid_request', 'invalid serial number', fix);
-  }
-  if (!isRevocationReason(reason)) {
-    return refusal(
-      'invalid_request',
-      'invalid revocation reason',
-      'use 0 to 6, 9 or 10 (RFC 5280 §5.3.1)',
-    );
-  }
+  const invalid = invalidRevocation(serial, reason);
+  if (invalid) return invalid;
   const certificate = issuedCertificate(tx, serial);
   if (!certificate || !isWithin(cas, certificateSpec(certificate).ca)) {
-    const fix = "pass the certificate's file, or check the serial number with: akamu cert list";
+    const fix =
+      'check the serial number with akamu cert list, or have an administrator revoke it with --without-certificate (POST /admin/revoke-serial)';
     return refusal('not_found', 'certificate not found', fix);
   }
   const stands = (activeRecall(tx, certificate) ?? null) as Json;
@@ -67,4 +59,19 @@ export function revokeSerial(tx: Transaction, command: RevokeCommand, by: string
     changed: isNew,
     ...(missing && { missingCrl: missing }),
   });
+}
+
+export function invalidRevocation(serial: string, reason: number) {
+  if (!isSerial(serial)) {
+    const fix = 'use lowercase hex with an even number of digits and no colons';
+    return refusal('invalid_request', 'invalid serial number', fix);
+  }
+  if (!isRevocationReason(reason)) {
+    return refusal(
+      'invalid_request',
+      'invalid revocation reason',
+      'use 0 to 6, 9 or 10 (RFC 5280 §5.3.1)',
+    );
+  }
+  return undefined;
 }

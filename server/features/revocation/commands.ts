@@ -67,6 +67,7 @@ export const REVOCATION_COMMANDS: readonly Command[] = [
     ],
     options: [
       { name: 'ca', value: 'ID', doc: 'Only the certificates of this CA.' },
+      { name: 'index-lines', doc: 'Review the lines of index.txt that were not applied instead.' },
       { ...DRY_RUN, doc: 'Only list them.' },
       YES,
       ...SERVER_OPTIONS,
@@ -83,7 +84,20 @@ export const REVOCATION_COMMANDS: readonly Command[] = [
       'file, it imports it first, which needs an administrator.',
     ],
     argument: SERIAL,
-    options: [...SERVER_OPTIONS, REASON, JSON_OPTION],
+    options: [
+      ...SERVER_OPTIONS,
+      REASON,
+      {
+        name: 'without-certificate',
+        doc: 'Revoke a certificate that Akamu has no record of. Needs its full serial number, --ca and an administrator.',
+      },
+      { name: 'ca', value: 'ID', doc: 'With --without-certificate: the CA that issued it.' },
+      {
+        name: 'force',
+        doc: 'With --without-certificate: accept a serial number that looks like a mistake.',
+      },
+      JSON_OPTION,
+    ],
     run: lazy(async () => (await import('./cli/revoke.ts')).revokeCertificate),
   },
   {

@@ -13,10 +13,12 @@ export const revocationFeature: Feature = {
     (await import('./checks.ts')).RECALL_CHECK,
     (await import('./refused-crls.ts')).CRL_CHECK,
     (await import('./import/check.ts')).COVERAGE_CHECK,
+    (await import('./import/unapplied-lines.ts')).INDEX_CHECK,
   ],
   commands: REVOCATION_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
   routes: async () => [
+    ...(await import('./serial-route.ts')).SERIAL_ROUTES,
     ...(await import('./routes.ts')).RECALL_ROUTES,
     ...(await import('./import/routes.ts')).IMPORT_ROUTES,
   ],

@@ -68,6 +68,10 @@ function acknowledgedByResult(command: Command, response: WebResponse): readonly
   switch (command.kind) {
     case 'revoke':
       return keysOf('certificate', command.serial);
+    case 'revoke-serial': {
+      const kind = bodyOf(response)['withoutCertificate'] ? 'revoked-serial' : 'certificate';
+      return keysOf(kind, command.serial);
+    }
     case 'issue-manually':
       return keysOf('certificate', String(bodyOf(response)['serial']));
     case 'deactivate':

@@ -49,7 +49,15 @@ function changesIn({ kind, id, fields }: StoredRecord): readonly Change[] {
         ['ca: certificates recalled', has('recall')],
       ];
     case 'revoked-serial':
-      return (fields['entries'] as readonly string[]).map((entry) => [IMPORT, entry]);
+      return (fields['entries'] as readonly string[]).map((entry) => [
+        'ca: certificate revoked',
+        entry,
+      ]);
+    case 'index-line':
+      return [
+        ['ca: index lines not applied', replaced('line') || has('line')],
+        ['ca: index line vouched for', replaced('vouched') || has('vouched')],
+      ];
     case 'import-evidence': {
       const event = 'crl' in made ? 'CRL imported' : 'imported certificates vouched for';
       return [[`ca: ${event}`, has('made')]];

@@ -14,6 +14,8 @@ import { ocsp } from './invariant/ocsp.ts';
 import { recalls } from './invariant/recalls.ts';
 import { advanceRecalls, scheduleRecall } from './jobs.ts';
 import { fetchFile, requestStatus } from './lookups.ts';
+import { LOST_FILE_MODELS } from './lost-file-results.ts';
+import { runIndexLine, runRevokeSerial } from './lost-files.ts';
 import { MUTANTS } from './mutants.ts';
 import { RECALL_KINDS, recallCommandOf } from './recalls.ts';
 import { REVOCATION_MODELS } from './results.ts';
@@ -31,10 +33,12 @@ export const REVOCATION: Feature = {
     fetch: fetchFile,
     import: runImport,
     'add-evidence': runEvidence,
+    'index-line': runIndexLine,
+    'revoke-serial': runRevokeSerial,
     ocsp: requestStatus,
     'schedule-recall': job(scheduleRecall),
     'advance-recalls': job(advanceRecalls),
   },
-  models: REVOCATION_MODELS,
+  models: { ...REVOCATION_MODELS, ...LOST_FILE_MODELS },
   edgeCases: REVOCATION_EDGE_CASES,
 };

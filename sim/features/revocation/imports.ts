@@ -57,7 +57,7 @@ export const runEvidence: Operation = (operator, { node, with: what }) => {
   const pick = Number(what['pick'] ?? 0);
   const command =
     pick % 2 === 1
-      ? ({ kind: 'vouch', serial: oldItem(operator.world.crypto, pick, 0).serial } as const)
+      ? ({ kind: 'vouch', serial: oldCertificate(operator.world.crypto, pick).serial } as const)
       : ({ kind: 'add-crl-evidence', ca: 'default', crl: oldCrl(pick % 3) } as const);
   operator.commandAny(node, command, false);
 };
@@ -80,7 +80,19 @@ export const runImport: Operation = (operator, { node, with: what }) => {
 };
 
 function oldItem(crypto: SimCrypto, pick: number, offset: number): ImportItem {
-  const index = (pick + offset) % OLD_CERTIFICATES;
+  const item = oldCertificate(crypto, pick + offset);
+  const isRevoked = ((pick + offset) % OLD_CERTIFICATES) % 2 === 0;
+  const revocation = oldRevocation(pick);
+  if (pick % 4 === 1 && isRevoked) return { ca: item.ca, serial: item.serial, revocation };
+  return pick % 4 === 2 && isRevoked ? { ...item, revocation } : item;
+}
+
+export function oldRevocation(pick: number) {
+  return { atMs: EPOCH_MS - 2 * DAY_MS, reason: REASONS[pick % REASONS.length]! };
+}
+
+export function oldCertificate(crypto: SimCrypto, pick: number) {
+  const index = pick % OLD_CERTIFICATES;
   const name = `imported-${index}`;
   const identifiers = [{ type: 'dns', value: `${name}.example` }] as const;
   const issued = crypto.issue({
@@ -93,10 +105,7 @@ function oldItem(crypto: SimCrypto, pick: number, offset: number): ImportItem {
   });
   assert(issued.ok, 'the earlier CA must issue every certificate to import');
   const { serial, ...leaf } = issued.certificate;
-  const revocation = { atMs: EPOCH_MS - 2 * DAY_MS, reason: REASONS[pick % REASONS.length]! };
-  if (pick % 4 === 1 && index % 2 === 0) return { ca: 'default', serial, revocation };
-  const item = { ca: 'default', serial, certificate: { ...leaf, identifiers } };
-  return pick % 4 === 2 && index % 2 === 0 ? { ...item, revocation } : item;
+  return { ca: 'default', serial, certificate: { ...leaf, identifiers } };
 }
 
 /** Revocations, with the certificate if it is a manual one: no client will ask to download that. */

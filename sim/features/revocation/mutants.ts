@@ -107,6 +107,14 @@ export const MUTANTS: readonly Mutant[] = [
     })),
   },
   {
+    name: 'revokes a shortened serial number',
+    what: 'a revocation without the certificate skips the checks for mistakes',
+    catchers: ['results'],
+    seeds: 4,
+    options: { clients: 0, importsPerHour: 3600 },
+    build: onCommand('revoke-serial', () => ({ force: true })),
+  },
+  {
     name: 'keeps a base CRL as a complete one',
     what: 'the evidence of a CRL loses its need for a delta CRL',
     catchers: ['results'],

@@ -14,10 +14,11 @@ export type MissingCrl = { readonly cause: string; readonly fix: string };
 export function missingCrl(tx: Transaction, certificate: Draft): MissingCrl | undefined {
   const { ca, notAfterMs } = certificateSpec(certificate);
   if (notAfterMs <= tx.now.wallMs || caById(tx.policy, ca) !== undefined) return undefined;
-  return explain(tx.policy, ca);
+  return explainMissingCrl(tx.policy, ca);
 }
 
-function explain(policy: Policy, id: string): MissingCrl {
+/** For an issuer that has no CRL on this node. */
+export function explainMissingCrl(policy: Policy, id: string): MissingCrl {
   if (id === LOG_CA) {
     return {
       cause: 'the issuance log is not open on this node',

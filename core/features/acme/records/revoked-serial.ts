@@ -1,5 +1,5 @@
-// Revocations whose certificates are not stored, from an import or from the journal. A record's ID is
-// the serial number. Issuers can share a serial number, so the record holds a set of CRL entries.
+// Revocations whose certificates are not stored, from an import, an administrator or the journal.
+// A record's ID is the serial number. Issuers can share one, so the record holds a set of CRL entries.
 // Invariant: it is never deleted, because the certificate's expiry may be unknown.
 
 import { registerMember } from '../../../crdt/fields.ts';

@@ -108,7 +108,9 @@ function totalOf({ items, total }: CertificateList): Html | undefined {
 
 /** The search field takes a MAC address for the start of a serial number. */
 function macAddressHint(query: URLSearchParams): Html | undefined {
-  const digits = query.get('serial') ?? '';
+  // Without its leading zeros, an address is too short for that, and is searched as typed.
+  const digits =
+    query.get('serial') ?? query.get('name')?.replace(/[\s:]/g, '').toLowerCase() ?? '';
   if (!/^[0-9a-f]{12}$/.test(digits)) return undefined;
   const pattern = digits.replace(/../g, '*$&');
   return html`<p class="note">If that is a MAC address, <a href="${UI}/certificates?name=${pattern}">search for it as a name</a>.</p>`;

@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
+import type { Context } from '../../../cli/command.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
@@ -19,13 +20,21 @@ test.before(async () => {
 });
 test.after(() => member.close());
 
-async function akamuAt(port: number, args: readonly string[]): Promise<CommandRun> {
+async function akamuAt(
+  port: number,
+  args: readonly string[],
+  context: Partial<Context> = {},
+): Promise<CommandRun> {
   const file = join(directory, `${port}.toml`);
   writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${port}"\n`);
-  return runCommand([...args, '--config', file]);
+  return runCommand([...args, '--config', file], context);
 }
 
-const akamu = (...args: string[]): Promise<CommandRun> => akamuAt(member.port, args);
+const akamu = (...args: string[]): Promise<CommandRun> =>
+  akamuAt(member.port, args, {
+    hostProof: async (_, { method, target, body }) =>
+      member.asHost(method, target, body).Authorization,
+  });
 
 test('invalid values are usage errors that list the valid ones', async () => {
   const wrong: [args: string[], said: RegExp][] = [
@@ -38,6 +47,9 @@ test('invalid values are usage errors that list the valid ones', async () => {
       /not an RFC 5280 revocation reason\nReasons: 0 unspecified, 1 key/,
     ],
     [['revoke', 'ab', '--reason', '-1'], /not an RFC 5280 revocation reason/],
+    [['revoke', 'ab', '--without-certificate'], /needs --ca/],
+    [['revoke', 'ab', '--ca', 'default'], /--ca needs --without-certificate/],
+    [['revoke', 'a.pem', '--without-certificate', '--ca', 'default'], /not a file/],
     [['account', 'deactivate'], /needs ID: Account ID \(the last part of the account URL\)/],
     [['account', 'deactivated', 'x'], /did you mean "deactivate"\?/],
     [['eab'], /"eab" needs a subcommand/],
@@ -137,6 +149,33 @@ test('a file that is named like a serial number never selects another certificat
   } finally {
     process.chdir(start);
   }
+});
+
+test('a line of index.txt without a certificate is revoked as advised, or vouched for', async () => {
+  const file = join(directory, 'index.txt');
+  const review = async (flag: string) => (await akamu('cert', 'vouch', '--index-lines', flag)).out;
+  const importLines = async (...lines: string[]) => {
+    writeFileSync(file, `${lines.join('\n').replaceAll(' ', '\t')}\n`);
+    const { code, err } = await akamu('cert', 'import', file);
+    assert.is(code, 0, err);
+    return (await review('--dry-run')).match(/CN=\w+/g) ?? [];
+  };
+  const lines = [
+    'V 490101000000Z  0A unknown /CN=leaver',
+    'V 490101000000Z  0B unknown /CN=stayer',
+    'V 200101000000Z  0C unknown /CN=expired',
+  ];
+  assert.equal(await importLines(...lines), ['CN=leaver', 'CN=stayer']);
+  const { err } = await akamu('revoke', '0x000A', '--reason', '1');
+  const revoked = await akamu(.../run: akamu (.*)/.exec(err)![1]!.split(' '));
+  assert.match(revoked.err, /not blocked.*0a \(\/CN=leaver\) is revoked .* keyCompromise/s);
+  assert.match((await akamu('audit', 'list', '--json')).out, 'CN=leaver');
+  await akamu('cert', 'vouch', '--yes');
+  assert.match(await review('--yes'), /^0b \/CN=stayer\n.*\n$/);
+  assert.equal(await importLines(...lines), []);
+  const withdrawn = 'R 490101000000Z 240101000000Z 0B unknown /CN=stayer';
+  assert.equal(await importLines(withdrawn), ['CN=stayer']);
+  assert.equal(await importLines(...lines), ['CN=stayer']);
 });
 
 test('a missed renewal is dismissed by revoking the expired certificate', async () => {

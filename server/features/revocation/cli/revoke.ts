@@ -18,6 +18,7 @@ import { refuseUnknown, resolveTarget } from '../../acme/cli/serial.ts';
 import { shownNames } from '../../acme/queries/names.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { ensureStored } from '../import/certificate-file.ts';
+import { lostFileAdvice, revokeWithoutCertificate } from './revoke-serial.ts';
 
 type Revoked = Api['POST /admin/revoke']['response'];
 
@@ -32,13 +33,19 @@ export async function revokeCertificate(values: OptionValues, context: Context):
     );
   }
   if (typeof reason === 'string') throw new UsageError(reason);
+  if (values.has('without-certificate')) {
+    const revoked = await revokeWithoutCertificate(values, context, reason);
+    return report(values, context, revoked, revokedText);
+  }
+  const stray = ['ca', 'force'].find((name) => values.has(name));
+  if (stray !== undefined) throw new UsageError(`--${stray} needs --without-certificate`);
   const server = await findServer(values, context);
   const target = await resolveTarget(server, text, context);
   const serial = 'file' in target ? await ensureStored(server, target.file) : target.serial;
   const answer = await callRoute(server, 'POST /admin/revoke', { serial, reason }, 'serial').catch(
-    (error: unknown) => {
-      if (error instanceof AdminFailure && error.status === 404) return refuseUnknown(server, text);
-      throw error;
+    async (error: unknown) => {
+      if (!(error instanceof AdminFailure && error.status === 404)) throw error;
+      return refuseUnknown(server, text, await lostFileAdvice(server, serial, reason));
     },
   );
   report(values, context, answer, revokedText);
@@ -48,5 +55,6 @@ function revokedText(revoked: Revoked): string {
   const { serial, reason, revokedMs, changed } = revoked;
   const name = reasonName(reason) ?? reason;
   const since = revokedMs === null ? '' : ` as of ${new Date(revokedMs).toISOString()}`;
-  return `${serial} (${shownNames(revoked).join(', ')}) is revoked${since}, reason ${name}${alreadySuffix(changed)}`;
+  const names = shownNames(revoked).join(', ');
+  return `${serial}${names && ` (${names})`} is revoked${since}, reason ${name}${alreadySuffix(changed)}`;
 }

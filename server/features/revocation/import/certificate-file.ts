@@ -12,11 +12,16 @@ export async function ensureStored(server: AdminServer, file: string): Promise<s
   if (stored !== undefined) return stored.serial;
   const input = { certificates: [pem] };
   const { results } = await callRoute(server, 'POST /admin/import/certs', input, 'results');
-  const { outcome, detail } = results[0]!;
+  const { outcome, detail, ca } = results[0]!;
   if (outcome === 'imported' || outcome === 'known') return serial!;
   if (outcome === 'ca-certificate') {
     const fix = 'to revoke an intermediate, see: akamu ca root-list --help';
     throw new FileError(file, `is ${SKIP_REASONS[outcome]}`, fix);
+  }
+  if (outcome === 'serial-taken' && ca !== undefined) {
+    const command = `akamu revoke ${serial} --without-certificate --ca ${ca.split('.', 1)[0]} --force`;
+    const fix = `to revoke every certificate of that CA with this number, run: ${command}`;
+    throw new AdminFailure(`cannot revoke ${file}: ${SKIP_REASONS[outcome]}; ${fix}`);
   }
   throw new AdminFailure(
     `cannot revoke ${file}: ${SKIP_REASONS[outcome]}${detail ? ` (${detail})` : ''}`,

@@ -6,7 +6,7 @@ import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { IMPORT_EVIDENCE } from '../../../../core/features/revocation/evidence.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { check } from '../../../health/check.ts';
-import { QueryCache } from '../../../node/query-cache.ts';
+import { type ChangeSource, QueryCache } from '../../../node/query-cache.ts';
 import { brokenIssuers } from '../../acme/queries/untrusted.ts';
 import { issuerStandings } from '../../ca/issuers.ts';
 import { addCoverage, type IssuerCoverage, uncoveredText } from './coverage-counts.ts';
@@ -30,11 +30,7 @@ export const COVERAGE_CHECK = check({
     if (node === 'stopped') return 'unknown';
     if (reader === undefined) return [];
     const issuerIds = knownIssuers(authorities).map(({ ids }) => ids);
-    const checksum = await CHECKSUM.read(
-      node,
-      {},
-      (previous) => previous ?? importChecksum(reader),
-    );
+    const checksum = await cachedImportChecksum(node, reader);
     const key = [checksum, issuerIds, brokenIssuers(issuerStandings(authorities), nowMs)];
     const uncovered = await UNCOVERED.read(node, { nowMs, key }, (previous) => {
       return previous ?? findUncovered(reader, authorities, nowMs);
@@ -48,6 +44,10 @@ export const COVERAGE_CHECK = check({
 });
 
 /** Changes when a certificate is imported, and when an imported one is revoked or deleted. */
+export function cachedImportChecksum(node: ChangeSource, reader: Reader): Promise<string> {
+  return CHECKSUM.read(node, {}, (previous) => previous ?? importChecksum(reader));
+}
+
 async function importChecksum(reader: Reader): Promise<string> {
   const sql = `SELECT count(*), sum(i.at_ms % 1000003), count(r.id) FROM search_terms i
     LEFT JOIN search_terms r ON r.term = ? AND r.at_ms = i.at_ms AND r.id = i.id WHERE i.term = ?`;

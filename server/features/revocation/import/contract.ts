@@ -28,3 +28,18 @@ export const SKIP_REASONS = {
 
 export type SkipReason = keyof typeof SKIP_REASONS;
 export type Outcome = 'imported' | 'known' | SkipReason;
+
+/** What is stored under the serial number of an unapplied line of index.txt. */
+const LINE_CERTIFICATES = {
+  missing: 'no certificate',
+  other: 'serial number taken',
+  valid: 'valid here',
+} as const;
+
+export function lineProblem(line: {
+  readonly status: string;
+  readonly certificate: keyof typeof LINE_CERTIFICATES;
+}): string {
+  const problem = LINE_CERTIFICATES[line.certificate];
+  return line.status === 'valid' ? problem : `${line.status}, but ${problem}`;
+}

@@ -8,7 +8,7 @@ import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
 import { fetchPages } from '../../../cli/search-results.ts';
 import { addCoverage, GAP_TEXTS, uncoveredText } from './coverage-counts.ts';
 import type { Planned } from './dry-run.ts';
-import { crlFacts, whyNoEvidence } from './facts.ts';
+import { crlFacts, isFromAkamu, whyNoEvidence } from './facts.ts';
 import type { Summary } from './summary.ts';
 
 /** Stands for the certificates of an issuer that were not imported. */
@@ -18,6 +18,8 @@ export class CoverageReport {
   readonly #summary: Summary;
   /** From the CRLs of this import. */
   readonly #evidence: Evidence[] = [];
+  /** By issuer: why one of its CRLs is no evidence. */
+  readonly #caveats = new Map<string, string>();
 
   constructor(summary: Summary) {
     this.#summary = summary;
@@ -26,9 +28,12 @@ export class CoverageReport {
   /** Takes a CRL that the server has accepted. */
   addCrl(file: string, ca: string, der: Uint8Array, hasInvalidEntry: boolean): void {
     const crl = parseAnyCrl(der);
+    const facts = crlFacts(crl);
     const addedMs = Date.now();
-    const caveat = hasInvalidEntry ? 'an entry is invalid' : whyNoEvidence(crl, addedMs);
-    if (caveat === undefined) this.#evidence.push({ ca, addedMs, crl: crlFacts(crl) });
+    const caveat = hasInvalidEntry ? 'an entry is invalid' : whyNoEvidence(crl, facts, addedMs);
+    if (caveat === undefined) this.#evidence.push({ ca, addedMs, crl: facts });
+    // Akamu's own CRL, as after a restore, is not expected to be evidence.
+    else if (!isFromAkamu(crl)) this.#caveats.set(ca, `${file} is no evidence, because ${caveat}`);
     this.#summary.crlFiles.push({ file, signedMs: crl.thisUpdateMs, ...(caveat && { caveat }) });
   }
 
@@ -64,11 +69,13 @@ export class CoverageReport {
       if (text === undefined) continue;
       this.#summary.warn(`${text.message}; ${text.fix}: ${text.command}`);
     }
-    for (const ca of new Set(this.#evidence.map((each) => each.ca))) {
+    for (const ca of new Set([...this.#evidence.map((each) => each.ca), ...this.#caveats.keys()])) {
       if (coverage.some((issuer) => issuer.ca === ca)) continue;
       const importedAt = timestampBound(Date.now());
       const { gap } = this.#evidenceOf(ca).coverageOf({ ...ANY_LEAF, importedAt });
-      if (gap) this.#summary.warn(`revocations of CA "${ca}" may be missing: ${GAP_TEXTS[gap]}`);
+      if (gap === undefined) continue;
+      const cause = this.#caveats.get(ca) ?? GAP_TEXTS[gap];
+      this.#summary.warn(`revocations of CA "${ca}" may be missing: ${cause}`);
     }
   }
 

@@ -28,11 +28,11 @@ import {
 import { findExtension } from '../../../../io/pki/x509/extension-reader.ts';
 import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 
-/** Why a CRL cannot show that a certificate is good, if it cannot. Throws Refusal or DerError. */
-export function whyNoEvidence(crl: AnyCrl, nowMs: number): string | undefined {
+/** Why a CRL cannot show that a certificate is good, if it cannot. */
+export function whyNoEvidence(crl: AnyCrl, facts: CrlFacts, nowMs: number): string | undefined {
   if (isFromAkamu(crl)) return 'Akamu signed it';
   if (crl.thisUpdateMs > nowMs + CLOCK_GRACE_MS) return 'its date is in the future';
-  if (!fitsRecord(crlFacts(crl))) return `it has over ${MAX_HOLDS} holds, or an oversized field`;
+  if (!fitsRecord(facts)) return `it has over ${MAX_HOLDS} holds, or an oversized field`;
   return undefined;
 }
 

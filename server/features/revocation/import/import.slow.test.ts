@@ -258,6 +258,7 @@ test('revoking a file imports it, and never revokes another with its serial numb
 });
 
 test('a restore keeps the CRL, and an archive brings back the certificates', async () => {
+  await akamu('revoke FE:ED:FA:CE --without-certificate --ca default');
   const entries = await crlEntries();
   await akamu('cert export archive.gz --name example.com');
   await node.stop();

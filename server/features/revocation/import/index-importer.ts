@@ -72,6 +72,11 @@ export class IndexImporter {
       outcome,
       exampleOf(file, row.line, serial, detail),
     );
+    if (!isRevoked && outcome === 'unmatched' && !this.#dryRun) {
+      summary.warn(
+        `${file} lists valid certificates whose files were not imported; to review them, run: akamu cert vouch --index-lines --dry-run`,
+      );
+    }
     if (isRevoked && outcome === 'mismatch') {
       summary.warn(
         `${file} revokes serial numbers that belong to other certificates here; to compare them, run: akamu cert show SERIAL`,

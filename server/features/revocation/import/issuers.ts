@@ -36,3 +36,12 @@ export function ownCertificates(authorities: Authorities): readonly Certificate[
     return history?.certificates ?? [issuer.certificate];
   });
 }
+
+/** The configured CA for each ID under which certificates and revocations may be stored. */
+export function casByIssuer(authorities: Authorities): ReadonlyMap<string, string> {
+  const issuers = knownIssuers(authorities);
+  const aliases = issuers.flatMap(({ id, ids }) => ids.map((each) => [each, id] as const));
+  // CAs with one key are aliases of each other, so their own IDs must come last.
+  const pairs = [...aliases, ...issuers.map(({ id }) => [id, id] as const)];
+  return new Map(pairs.map(([each, id]) => [each, id.split('.', 1)[0]!]));
+}

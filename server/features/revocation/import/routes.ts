@@ -4,6 +4,7 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { IMPORT_PAGE, type ImportItem } from '../../../../core/features/revocation/import.ts';
+import { VOUCH_PAGE } from '../../../../core/features/revocation/index-lines.ts';
 import { done, refusal } from '../../../../core/runtime/result.ts';
 import { quote } from '../../../../io/printable.ts';
 import { route } from '../../../api/route.ts';
@@ -20,10 +21,13 @@ import {
   IMPORTED_CERTIFICATES,
   IMPORTED_CRL,
   IMPORTED_INDEX,
+  INDEX_LINE_ITEM,
   REVOKED_SERIAL_ITEM,
   VOUCHED,
+  VOUCHED_LINES,
 } from './schemas.ts';
 import { importCrlEntries, importPage } from './store.ts';
+import { findUnappliedLines } from './unapplied-lines.ts';
 import { type Unchanged, verifyCertificate, verifyCrl } from './verify.ts';
 
 declare module '../../../api/route.ts' {
@@ -124,9 +128,35 @@ export const IMPORT_ROUTES = [
         const fix = `use one of: ${issuers.map(({ id }) => id).join(', ')}`;
         return refusal('invalid_request', `there is no CA ${quote(ca)}`, fix);
       }
-      const page = await matchIndex(node, authorities, lines, issuer);
-      return importPage(node, page, { dryRun, source });
+      const { page, unapplied } = await matchIndex(node, authorities, lines, issuer);
+      const imported = await importPage(node, page, { dryRun, source });
+      if (!imported?.ok || dryRun || unapplied.length === 0) return imported;
+      const noted = await node.command({ kind: 'note-index-lines', lines: unapplied, source });
+      return noted?.ok ? imported : noted;
     },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/import/lines',
+    minRole: 'auditor',
+    description: 'List the unexpired lines of index.txt that could not be applied.',
+    returns: s.page(INDEX_LINE_ITEM),
+    query: PAGING,
+    run: async ({ server: { reader, authorities }, query }) => {
+      return found(findUnappliedLines(reader, authorities, parsePaging(query), Date.now()));
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/import/lines/vouch',
+    minRole: 'administrator',
+    tokenless: 'never',
+    description: 'Accept that the certificates in these lines of index.txt stay valid.',
+    returns: VOUCHED_LINES,
+    body: {
+      ids: { type: 'texts', max: VOUCH_PAGE, example: ['0a1b.47DEQpj8'], doc: 'IDs of the lines.' },
+    },
+    run: async ({ node, body: { ids } }) => node.command({ kind: 'vouch-for-lines', ids }),
   }),
   route({
     method: 'GET',

@@ -1,6 +1,7 @@
 // The JSON that the import routes return.
 
 import { GAPS } from '../../../../core/features/revocation/coverage.ts';
+import { LINE_STATUSES } from '../../../../core/features/revocation/index-lines.ts';
 import * as s from '../../../api/schema.ts';
 import { type Outcome, SKIP_REASONS } from './contract.ts';
 
@@ -61,6 +62,23 @@ export const VOUCHED = s.object('Vouched', 'The outcome of vouching for certific
   changed: s.flag('False if they were already vouched for.'),
 });
 
+export const INDEX_LINE_ITEM = s.object('IndexLine', 'A line of index.txt that was not applied.', {
+  id: s.text('ID of the line.'),
+  serial: SERIAL,
+  ca: s.nullable(s.text('ID of the CA. Null if the import could not tell.')),
+  subject: s.text('The subject, as in the file.'),
+  notAfterMs: s.time('When the certificate expires'),
+  status: s.choice(LINE_STATUSES, 'The status in the file.'),
+  certificate: s.choice(
+    ['missing', 'other', 'valid'] as const,
+    "What is stored with this serial number: nothing, another certificate, or the line's own.",
+  ),
+});
+
+export const VOUCHED_LINES = s.object('VouchedLines', 'The outcome of vouching for lines.', {
+  changed: s.integer('Number of lines that had not been vouched for.'),
+});
+
 export const REVOKED_SERIAL_ITEM = s.object(
   'RevokedSerial',
   'A revocation without its certificate.',
@@ -79,3 +97,4 @@ export type ImportResult = s.Infer<typeof RESULT>;
 export type ParentCrlResult = s.Infer<typeof PARENT_CRL>;
 export type CoverageItem = s.Infer<typeof COVERAGE_ITEM>;
 export type RevokedSerial = s.Infer<typeof REVOKED_SERIAL_ITEM>;
+export type IndexLineItem = s.Infer<typeof INDEX_LINE_ITEM>;

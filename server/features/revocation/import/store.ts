@@ -81,5 +81,5 @@ async function isEvidence(crl: VerifiedCrl): Promise<boolean> {
     if (items.some((item) => 'outcome' in item && item.outcome === 'invalid')) return false;
     await nextTurn();
   }
-  return whyNoEvidence(crl, Date.now()) === undefined;
+  return whyNoEvidence(crl, crl.facts, Date.now()) === undefined;
 }

@@ -105,7 +105,7 @@ function sourceLines({ crlFiles, parentCrls, indexFiles }: Summary): readonly st
       return `read ${file}: ${pluralize(lines, 'line')}, ${pluralize(imported, 'new revocation')}`;
     }),
     ...crlFiles.map(({ file, signedMs, caveat }) => {
-      const note = caveat === undefined ? '' : `; only its revocations count, because ${caveat}`;
+      const note = caveat === undefined ? '' : `; it covers no certificate, because ${caveat}`;
       return `read ${file}: signed ${formatSecond(signedMs)}${note}`;
     }),
     ...parentCrls.map(({ file, issuer }) => `read ${file}: the CRL of the parent ${issuer}`),

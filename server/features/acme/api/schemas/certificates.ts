@@ -74,5 +74,10 @@ export const REVOKED_CERTIFICATE = s.object('RevokedCertificate', 'The certifica
   status: s.choice(['revoked'], 'Certificate state.'),
   reason: REASON_CODE,
   revokedMs: CERTIFICATE.revokedMs,
+  withoutCertificate: s.optional(
+    s.flag(
+      'True if the certificate is not stored. `names` then has its subject in index.txt, if any.',
+    ),
+  ),
   changed: s.flag('False if the certificate was already revoked and nothing changed.'),
 });

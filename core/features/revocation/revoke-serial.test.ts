@@ -1,0 +1,98 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../lib/time.ts';
+import { Cluster } from '../../testing/cluster.ts';
+import { Rig } from '../../testing/rig.ts';
+import type { RevokeSerialCommand } from './revoke-serial.ts';
+import { CA, crl, leaf, NOW_MS, outcomes, status } from './testing/imports.ts';
+
+const LONG = 'abcdef0123456789'.repeat(2);
+const NEXT = { ...CA, id: `${CA.id}.next`, successorOf: CA.id };
+const TWO_CAS = { policy: { cas: [CA, { ...CA, id: 'other' }] } } as const;
+
+function revoke(rig: Rig, serial: string, more: Partial<RevokeSerialCommand> = {}) {
+  const { body } = rig.administer({ kind: 'revoke-serial', ca: CA.id, serial, ...more })!;
+  return JSON.parse(String(body));
+}
+
+function noteLine(rig: Rig, serial: string, ca = CA.id): void {
+  const notAfterMs = NOW_MS + DAY_MS;
+  const line = { ca, serial, subject: '/CN=lost', notAfterMs, isHeld: false, isMismatch: false };
+  rig.administer({ kind: 'note-index-lines', lines: [line], source: 'index.txt' });
+}
+
+test('not even force revokes an invalid number, under an unknown CA, or the CA itself', () => {
+  const rig = new Rig();
+  const force = true;
+  assert.match(revoke(rig, 'ab'.repeat(21), { force }).error, 'invalid serial number');
+  assert.match(revoke(rig, '01', { force, reason: 8 }).error, 'invalid revocation reason');
+  assert.is(revoke(rig, '01', { force, ca: 'other' }).fix, `use one of: ${CA.id}`);
+  const caCertificates = [{ serial: '01', issuer: CA.id }];
+  for (const serial of ['01', '0001'])
+    assert.match(revoke(rig, serial, { force, caCertificates }).error, 'a CA certificate');
+  assert.equal(crl(rig), []);
+});
+
+test('a number that looks like a mistake needs force, but only once', () => {
+  const rig = new Rig(TWO_CAS);
+  outcomes(rig, leaf(LONG), leaf('05'), { ...leaf('06'), ca: 'other' });
+  for (const serial of ['05', '1000', `ff${LONG}`]) noteLine(rig, serial);
+  noteLine(rig, '08', 'other');
+  const caCertificates = [{ serial: '07' }];
+  for (const [serial, doubt] of [
+    [LONG.slice(0, 8), `the start of ${LONG}`],
+    [`0${LONG.slice(0, 31)}`, `the start of ${LONG}`],
+    ['ffabcdef', `the start of ff${LONG}`],
+    ['ee'.repeat(6), 'shortened'],
+    ['18446744073709551615', 'decimal form of ffffffffffffffff'],
+    ['4096', 'decimal form of 1000'],
+    ['05', 'does not match index.txt'],
+    ['06', 'a certificate of CA "other"'],
+    ['07', 'a CA certificate'],
+    ['08', 'index.txt of CA "other"'],
+  ] as const) {
+    assert.match(revoke(rig, serial, { caCertificates }).error, doubt);
+    assert.is(revoke(rig, serial, { caCertificates, force: true }).changed, true, serial);
+    assert.is(revoke(rig, serial, { caCertificates }).changed, false, serial);
+  }
+  assert.equal(crl(rig, 'other'), []);
+});
+
+test('sequential numbers, and any that index.txt lists, need no force', () => {
+  const rig = new Rig(TWO_CAS);
+  outcomes(rig, leaf('1001'), leaf('0a'), { ...leaf('06'), ca: 'other' });
+  const listed = ['06', '07', 'ee'.repeat(6), '12'.repeat(10)];
+  for (const serial of listed) noteLine(rig, serial);
+  for (const serial of ['00', '10', '1000', 'ff'.repeat(20), ...listed])
+    assert.is(revoke(rig, serial, { caCertificates: [{ serial: '07' }] }).changed, true, serial);
+});
+
+test('every key of the CA publishes it, and it holds when the certificate arrives', () => {
+  const rig = new Rig({ policy: { cas: [NEXT, CA] } });
+  revoke(rig, LONG, { reason: 4 });
+  assert.is(revoke(rig, LONG, { reason: 5 }).reason, 4);
+  assert.is(revoke(rig, LONG, { reason: 1 }).changed, true);
+  for (const { id } of [CA, NEXT]) {
+    assert.equal(crl(rig, id), [`${LONG} 1`]);
+    assert.is(status(rig, LONG, id)['status'], 'revoked');
+  }
+  outcomes(rig, { ...leaf(LONG), ca: NEXT.id });
+  const { changed, reason, names } = revoke(rig, LONG);
+  assert.equal([changed, reason, names], [false, 1, ['a.example.com']]);
+});
+
+test('a key that this node does not have gets the entry too, and is reported', () => {
+  const rig = new Rig({ policy: { issuers: [{ id: NEXT.id, keyId: 'next', untrusted: [] }] } });
+  assert.match(revoke(rig, '01').missingCrl.cause, NEXT.id);
+  assert.equal(crl(rig, NEXT.id), ['01 0']);
+});
+
+test('it is refused while a node would leave it off its CRL', () => {
+  const cluster = new Cluster(['a', 'b']);
+  cluster.protocols.set('b', 2);
+  cluster.restart('b', {});
+  cluster.run(30);
+  assert.match(revoke(cluster.rig('a'), '01').error, 'some nodes may not support');
+});
+
+test.run();
