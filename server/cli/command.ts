@@ -173,7 +173,7 @@ export function listOption(values: OptionValues, name: string): readonly string[
   return repeatedOption(values, name).flatMap(splitList);
 }
 
-export function splitList(text: string): readonly string[] {
+function splitList(text: string): readonly string[] {
   return text.split(',').flatMap((value) => value.trim() || []);
 }
 

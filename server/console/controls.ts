@@ -106,6 +106,8 @@ export function renderDialog(dialog: {
   readonly call: string;
   /** A call with the same fields that changes nothing, for a second button. */
   readonly preview?: string;
+  /** The action is offered only while a preview of the current fields is shown. */
+  readonly needsPreview?: true;
   readonly fields?: Html | undefined;
   /** `primary` is the main action of its page. */
   readonly kind: 'destructive' | 'primary' | 'plain';
@@ -114,7 +116,7 @@ export function renderDialog(dialog: {
   const variant = kind === 'destructive' ? 'grave' : 'strong';
   return html`<button type="button" class="${kind === 'plain' ? '' : variant}" data-open="${id}">${button}</button>
 <dialog id="${id}" aria-labelledby="${id}-title">
-<form data-call="${call}">
+<form data-call="${call}"${dialog.needsPreview && html` data-needs-preview="${preview}"`}>
 <h2 id="${id}-title">${title}</h2>
 <p>${text}</p>
 ${fields}

@@ -112,6 +112,8 @@ dialog input[type=file] { height: auto; padding: 0; border: 0; border-radius: 0;
 dialog .row { display: flex; flex-wrap: wrap; gap: 0 .8rem; }
 dialog .row label { flex: 1 1 7rem; margin: 0; }
 output dl { display: grid; grid-template-columns: auto 1fr; gap: .2rem 1rem; }
+[data-needs-preview] output:empty + .acts > .strong { display: none; }
+output .caution { padding: .5rem .9rem; border-radius: .4rem; background: var(--warn-soft); color: var(--warn); overflow-wrap: anywhere; }
 output dt { color: var(--soft); }
 output dd { margin: 0; }
 output pre { line-break: anywhere; white-space: pre-wrap; }

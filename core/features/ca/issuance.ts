@@ -24,6 +24,8 @@ export interface IssueRequest {
   readonly isManual?: true;
   /** For a manual request without a `cn` identifier: one of its SANs, spelled as requested. */
   readonly commonName?: string | undefined;
+  /** For a manual renewal: the stored certificate whose subject is copied, as base64 DER. */
+  readonly subjectFrom?: string;
 }
 
 /** An inclusion proof for a log entry, with the log's signature. Bytes are in base64. */

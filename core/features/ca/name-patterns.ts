@@ -4,15 +4,23 @@
 import type { Identifier, IdentifierType } from '../../lib/names/identifier.ts';
 import { IDENTITY_TYPES } from '../../lib/names/name-types.ts';
 
+interface Pattern {
+  readonly type: string;
+  readonly expression: RegExp;
+}
+
+/** Each profile's patterns are compiled once. */
+const COMPILED = new WeakMap<readonly string[], readonly Pattern[]>();
+
 /** Whether any of the patterns matches the name. */
 export function matchesPattern(patterns: readonly string[], { type, value }: Identifier): boolean {
-  return expressionsFor(patterns, type).some((expression) => {
-    return new RegExp(`^(?:${expression})$`, 'u').test(value);
-  });
+  const compiled = COMPILED.get(patterns) ?? patterns.map(compile);
+  COMPILED.set(patterns, compiled);
+  return compiled.some((pattern) => pattern.type === type && pattern.expression.test(value));
 }
 
 export function hasPatternFor(patterns: readonly string[], type: IdentifierType): boolean {
-  return expressionsFor(patterns, type).length > 0;
+  return patterns.some((text) => text.startsWith(`${type}:`));
 }
 
 /** Whether operators may issue identities by these patterns: common names, URIs or UPNs. */
@@ -20,9 +28,10 @@ export function allowsIdentities(patterns: readonly string[]): boolean {
   return IDENTITY_TYPES.some((type) => hasPatternFor(patterns, type));
 }
 
-function expressionsFor(patterns: readonly string[], type: IdentifierType): readonly string[] {
-  const prefix = `${type}:`;
-  return patterns
-    .filter((text) => text.startsWith(prefix))
-    .map((text) => text.slice(prefix.length));
+function compile(text: string): Pattern {
+  const colon = text.indexOf(':');
+  return {
+    type: text.slice(0, colon),
+    expression: new RegExp(`^(?:${text.slice(colon + 1)})$`, 'u'),
+  };
 }

@@ -13,6 +13,8 @@ export interface Profile {
   /** The EAB key IDs and account ids that may use it. If both are empty, any account may. */
   readonly allowedBindings: readonly string[];
   readonly allowedAccounts: readonly string[];
+  /** Whether a manual renewal keeps the old certificate's subject. No order depends on this. */
+  readonly keepsSubject?: boolean;
 }
 
 /** The CA or the profile that a directory is for. The main directory has neither. */

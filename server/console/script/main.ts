@@ -57,10 +57,12 @@ document.addEventListener('click', (event) => {
 
 document.addEventListener('submit', (event) => {
   const form = event.target as HTMLFormElement;
-  const { call } = form.dataset;
+  const { call, needsPreview } = form.dataset;
   if (call === undefined) return;
   event.preventDefault();
-  void perform(form, event.submitter?.dataset['preview'] ?? call, fieldsOf(form));
+  // The Enter key submits a form even while its button is hidden.
+  const duePreview = form.querySelector('output:empty') && needsPreview;
+  void perform(form, event.submitter?.dataset['preview'] ?? duePreview ?? call, fieldsOf(form));
 });
 
 document.addEventListener('input', ({ target }) => {
@@ -91,12 +93,22 @@ async function perform(source: HTMLElement, call: string, body: Json): Promise<v
     const answer = (await response.json().catch(() => ({}))) as Json;
     if (!response.ok) showAlert(source, ...refusalIn(response.status, answer));
     else if (call === source.dataset['call']) succeed(source, answer);
-    else source.querySelector('output')?.replaceChildren(renderDetails(answer));
+    else showPreview(source, body, answer);
   } catch {
     showAlert(source, 'The server is unreachable. Try again.');
   } finally {
     for (const button of buttons) button.disabled = false;
   }
+}
+
+function showPreview(source: HTMLElement, sent: Json, answer: Json): void {
+  // A field may have changed while the request was under way.
+  if (
+    source instanceof HTMLFormElement &&
+    JSON.stringify(fieldsOf(source)) !== JSON.stringify(sent)
+  )
+    return;
+  source.querySelector('output')?.replaceChildren(...renderDetails(answer));
 }
 
 function succeed(source: HTMLElement, answer: Json): void {
@@ -120,7 +132,7 @@ function succeed(source: HTMLElement, answer: Json): void {
   files.className = 'acts';
   files.append(...links);
   output?.replaceChildren(
-    ...(links.length > 0 ? [renderDetails(answer), element('p', 'Download:'), files] : []),
+    ...(links.length > 0 ? [...renderDetails(answer), element('p', 'Download:'), files] : []),
     ...names.flatMap((name) => {
       const value = element('pre', String(answer[name]));
       value.tabIndex = 0;
@@ -131,7 +143,7 @@ function succeed(source: HTMLElement, answer: Json): void {
   (links[0] ?? done).focus();
 }
 
-function renderDetails(answer: Json): HTMLElement {
+function renderDetails(answer: Json): readonly HTMLElement[] {
   const list = element('dl', '');
   for (const [name, title] of DETAILS) {
     const value = answer[name] ?? [];
@@ -141,7 +153,13 @@ function renderDetails(answer: Json): HTMLElement {
         : [value].flat().join(', ');
     if (text !== '') list.append(element('dt', title), element('dd', text));
   }
-  return list;
+  return [list, ...((answer['warnings'] ?? []) as readonly Json[]).map(renderWarning)];
+}
+
+function renderWarning({ message, fix }: Json): HTMLElement {
+  const warning = element('p', `Warning: ${message}${fix ? `; ${fix}` : ''}.`);
+  warning.className = 'caution';
+  return warning;
 }
 
 /** The files are in the links, because the server cannot send a private key a second time. */
@@ -246,8 +264,9 @@ function fieldsOf(form: HTMLFormElement): Json {
     const [name = '', type] = field.split(':');
     if (text === '') return [];
     if (type === 'integer') return [[name, Number(text)]];
-    // Commas separate the items, but a URI may contain them.
-    if (type === 'texts') return [[name, String(text).match(/URI:\S*[^\s,]|[^\s,]+/gi) ?? []]];
+    // Only the server can tell where the items of a `list` end.
+    if (type === 'list') return [[name, [text]]];
+    if (type === 'texts') return [[name, String(text).match(/[^\s,]+/g) ?? []]];
     return [[name, type === 'flag' ? true : text]];
   });
   return Object.fromEntries(found);

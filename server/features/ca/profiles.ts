@@ -66,7 +66,8 @@ function readings(config: Config, issuing: Issuing): readonly Reading[] {
     const validityMs = validitySecsOf(profile, ca.validityDays) * 1000;
     const terms = { ca: authority.id, validityMs, ...content };
     const allowed = { allowedIdentifiers, allowedBindings, allowedAccounts };
-    return { name, result: { description, terms, ...allowed } };
+    const keepsSubject = profile.subject.keepOnRenewal;
+    return { name, result: { description, terms, ...allowed, keepsSubject } };
   });
 }
 
@@ -81,6 +82,8 @@ function contentOf(profile: ProfileConfig): Omit<CertificateTerms, 'ca' | 'valid
   };
 }
 
-function subjectOf({ commonName: _, ...parts }: SubjectConfig): CertificateTerms['subject'] {
-  return Object.fromEntries(Object.entries(parts).filter(([, value]) => value !== undefined));
+function subjectOf(subject: SubjectConfig): CertificateTerms['subject'] {
+  return Object.fromEntries(
+    Object.entries(subject).filter(([, value]) => typeof value === 'string'),
+  );
 }

@@ -54,6 +54,7 @@ export function profilesOf(hours: number, hasKeyed = false): ReadonlyMap<string,
   const people: Profile = {
     ...workloads,
     terms: { ...workloads.terms, purposes: [CLIENT_AUTH] },
+    keepsSubject: true,
     allowedIdentifiers: [
       'cn:.*',
       'email:.*@corp\\.example',

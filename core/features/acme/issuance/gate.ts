@@ -34,6 +34,7 @@ import {
   isForIdentities,
   patternError,
 } from './identities.ts';
+import { keptSubjectError } from './kept-subject.ts';
 
 export interface Denial {
   readonly problem: IssueProblem;
@@ -70,6 +71,8 @@ export interface OrderApplication {
   /** As the profile was when the order was created. */
   readonly terms: CertificateTerms | undefined;
   readonly key: SubjectKey | undefined;
+  /** If a renewal keeps its subject: the further names in that subject. */
+  readonly subjectNames?: readonly Identifier[] | undefined;
   /** Which of these a held journal entry withdraws, such as "this account". */
   readonly held?: string | undefined;
 }
@@ -155,7 +158,19 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
   if (detail !== undefined) return { problem: 'invalidProfile', detail };
   const badKey = keyError(application);
   if (badKey !== undefined) return { problem: 'badCSR', detail: badKey };
-  return caDenial(ca, nowMs) ?? heldDenial(application.held);
+  return (
+    subjectDenial(applicant, application) ?? caDenial(ca, nowMs) ?? heldDenial(application.held)
+  );
+}
+
+function subjectDenial(
+  applicant: Applicant,
+  { subjectNames }: OrderApplication,
+): Denial | undefined {
+  const error = subjectNames && keptSubjectError(applicant, subjectNames);
+  if (error === undefined) return undefined;
+  const fix = 'choose a profile without subject.keep_on_renewal';
+  return { ...rejected(`the subject cannot be kept: ${error}`), fix };
 }
 
 function nameDenial(

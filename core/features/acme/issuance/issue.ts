@@ -23,6 +23,7 @@ import {
 import { type Problem, problem } from '../web/problem.ts';
 import { caaQuestions, unprovenCaaQuestions } from './caa.ts';
 import { type Denial, gate, type SubjectKey } from './gate.ts';
+import { keptSubjectNames } from './kept-subject.ts';
 
 /**
  * Has the certificate signed for an order that has a CSR, or returns why the gate denies it. Writes
@@ -89,7 +90,11 @@ export function requestManualCertificate(
   const denial = manualDenial(tx, manual);
   if (denial !== undefined) return denial;
   const { request } = manual;
-  tx.emit({ kind: 'issue', request, caa: unprovenCaaQuestions(tx.policy, request, MANUAL) });
+  // An email address in a subject is a contact, which CAA does not cover.
+  const commonNames = keptSubjectNames(request).filter(({ type }) => type === 'cn');
+  const identifiers = [...request.identifiers, ...commonNames];
+  const caa = unprovenCaaQuestions(tx.policy, { ...request, identifiers }, MANUAL);
+  tx.emit({ kind: 'issue', request, caa });
   return undefined;
 }
 
@@ -101,8 +106,9 @@ export function manualDenial(tx: Transaction, manual: ManualRequest): Denial | u
   const account = { record: MANUAL_ACCOUNT, status: 'valid' } as const;
   const key = { ...manual.key, isCompromised: !!compromiseRefusal(tx, manual.key.spkiHash) };
   const held = heldSubject(tx, MANUAL_ACCOUNT, undefined, key.spkiHash);
+  const subjectNames = request.subjectFrom === undefined ? undefined : keptSubjectNames(request);
   return gate(
-    { for: 'manual', policy, ca, identifiers, account, profile, terms, key, held },
+    { for: 'manual', policy, ca, identifiers, account, profile, terms, key, subjectNames, held },
     now.wallMs,
   );
 }

@@ -99,7 +99,13 @@ export function resolveManually(
     const { choice, renewed } = manualIssuer(tx, request);
     return done({
       patterns: choice?.profile.allowedIdentifiers ?? [],
-      renewed: renewed ? { der: renewed.der, isImported: renewed.account === IMPORTED } : null,
+      renewed: renewed
+        ? {
+            der: renewed.der,
+            isImported: renewed.account === IMPORTED,
+            identifiers: renewed.identifiers,
+          }
+        : null,
     });
   } catch (error) {
     const refused = refusalFor(error);
@@ -172,7 +178,7 @@ function planned(tx: Transaction, command: ManualCommand): ManualRequest {
   // A peer may have revoked the old certificate a moment ago.
   if (command.renews !== undefined) tx.trySync('a renewal');
   const identifiers = sortIdentifiers(command.identifiers);
-  const { choice, ca } = manualIssuer(tx, command);
+  const { choice, ca, renewed } = manualIssuer(tx, command);
   if (!isForIdentities(identifiers, choice?.profile)) requireOneKind(identifiers);
   requireSupported(tx, identifiers);
   if (identifiers.some(isDevice)) {
@@ -195,6 +201,7 @@ function planned(tx: Transaction, command: ManualCommand): ManualRequest {
     ...periodOf(cappedByChain(tx, ca), days, tx.now.wallMs),
     ...(terms && { terms }),
     isManual: true,
+    ...(renewed && choice?.profile.keepsSubject && { subjectFrom: renewed.der }),
     ...(commonName !== undefined && allowsCommonName(ca, identifiers) && { commonName }),
   };
   return { request, profile: choice?.name, key };
@@ -230,7 +237,7 @@ function periodOf(ca: CaPolicy, days: number | undefined, nowMs: number) {
 }
 
 function summaryOf({ request, profile, key }: ManualRequest) {
-  const { identifiers, ca, notBeforeMs, notAfterMs, commonName, terms } = request;
+  const { identifiers, ca, notBeforeMs, notAfterMs, commonName, subjectFrom, terms } = request;
   const names = [...new Set(identifiers.map(({ value }) => value))];
   const { keyType } = key;
   return {
@@ -241,6 +248,7 @@ function summaryOf({ request, profile, key }: ManualRequest) {
     notBeforeMs,
     notAfterMs: notAfterMs!,
     ...(commonName !== undefined && { commonName }),
+    ...(subjectFrom !== undefined && { subjectFrom }),
     ...(terms && { terms }),
   };
 }

@@ -132,7 +132,7 @@ function textsOf(values: readonly Value[]): readonly string[] {
 }
 
 /** Old CAs put UTF-8 or Latin-1 into any 8-bit string type, whatever its alphabet. */
-function textOf({ tag, content }: Value): string {
+export function textOf({ tag, content }: Value): string {
   if (tag === TAG.bmpString) return fixedWidthText(content, 2);
   if (tag === TAG.universalString) return fixedWidthText(content, 4);
   return fromUtf8(content) ?? fixedWidthText(content, 1);

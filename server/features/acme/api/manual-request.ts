@@ -2,11 +2,13 @@
 // Invariant: invalid input is a BadRequest, and never reaches the core.
 
 import type { ManualCommand } from '../../../../core/features/acme/issuance/manual.ts';
+import { hasPatternFor } from '../../../../core/features/ca/name-patterns.ts';
 import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Reading } from '../../../../core/lib/json.ts';
 import { readCommonName } from '../../../../core/lib/names/person.ts';
 import type { ValueOf } from '../../../../core/modules.ts';
 import { done } from '../../../../core/runtime/result.ts';
+import { type Certificate, parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { isNameLabel } from '../../../../io/pki/x509/csr-labels.ts';
 import {
   findCsr,
@@ -20,7 +22,7 @@ import type { RouteRequest } from '../../../api/route.ts';
 import { BadRequest } from '../../../api/shape.ts';
 import { chooseNames, isMeantAsCommonName } from '../../ca/authority/leaves/manual-names.ts';
 import { renewedNames } from '../../ca/authority/leaves/renewed-names.ts';
-import { mayBeOneName } from '../queries/names.ts';
+import { splitNames } from './name-list.ts';
 
 export interface ManualBody
   extends Pick<ManualCommand, 'commonName' | 'profile' | 'ca' | 'days' | 'renews'> {
@@ -31,10 +33,9 @@ export interface ManualBody
 
 export interface Signing {
   readonly command: ManualCommand;
-  /** For a renewal, `requested` includes the contents of the old certificate. */
   readonly csr: ManualCsr;
-  /** The EKUs of the renewed certificate. Empty if it had no limit, or this is no renewal. */
-  readonly oldPurposes: readonly string[];
+  /** The certificate that is renewed. */
+  readonly old: Certificate | undefined;
 }
 
 type Resolved = ValueOf<'resolve-manually'>;
@@ -55,14 +56,14 @@ export async function signingFor(
   const resolved = await node.command({ kind: 'resolve-manually', ...issuer, isPreview });
   if (!resolved?.ok) return resolved;
   const { renewed, patterns } = resolved.value;
-  const { contents, purposes, ...names } =
+  const { old, ...names } =
     renewed === null ? requestedNames(csr, body, patterns) : keptNames(csr, renewed, patterns);
   const { spkiHash, thumbprint, keyType } = csr;
   const key = { spkiHash, thumbprint, keyType };
   return done<Signing>({
     command: { csr: toBase64Url(der), key, ...names, ...issuer, days },
-    csr: { ...csr, requested: [...new Set([...csr.requested, ...contents])] },
-    oldPurposes: purposes,
+    csr,
+    old,
   });
 }
 
@@ -73,7 +74,7 @@ function requestedNames(csr: ManualCsr, body: ManualBody, patterns: Resolved['pa
     attempt('the CSR', () => chooseNames(csr, added, replaceNames, patterns)),
     'create a new CSR, or give the names yourself (CLI: --replace-names)',
   );
-  if (chosen.identifiers.length > 0) return { ...chosen, contents: [], purposes: [] };
+  if (chosen.identifiers.length > 0) return { ...chosen, old: undefined };
   const ignored = replaceNames ? [] : csr.requested.filter(isNameLabel);
   const unusable = ignored.length === 0 ? '' : ` (cannot use ${ignored.join(', ')})`;
   const fix =
@@ -83,16 +84,14 @@ function requestedNames(csr: ManualCsr, body: ManualBody, patterns: Resolved['pa
 }
 
 function givenNames(body: ManualBody, patterns: Resolved['patterns']): readonly WrittenName[] {
-  const { names = [] } = body;
+  const allowsCommonName = body.commonName === undefined && hasPatternFor(patterns, 'cn');
+  const names = splitNames(body.names ?? [], allowsCommonName);
   const [first = '', ...others] = names;
-  const isImplied =
-    body.commonName === undefined && first !== '' && isMeantAsCommonName(first, patterns);
+  const isImplied = allowsCommonName && first !== '' && isMeantAsCommonName(first, patterns);
   const commonName = isImplied ? first : body.commonName;
-  const altNames = (isImplied ? others : names)
-    .flatMap((text) => (mayBeOneName(text) ? text.split(/ ?, ?/) : text))
-    .map((text) => {
-      return { text, name: valid(readName(text), nameFix(text)) };
-    });
+  const altNames = (isImplied ? others : names).map((text) => {
+    return { text, name: valid(readName(text), nameFix(text)) };
+  });
   if (commonName === undefined) return altNames;
   const name = valid(readCommonName(commonName), 'correct the name');
   return [{ text: commonName, name }, ...altNames];
@@ -103,23 +102,20 @@ function nameFix(text: string): string {
   if (/\/|^[^:]+:\d+$/.test(text)) {
     return 'give only the host, without a scheme, port or path; for a URI, put URI: in front';
   }
-  return 'correct the name; a common name must come first, and needs a profile with a "cn:" pattern';
+  return 'correct the name; a common name must come first (CLI: or use --common-name), and needs a profile with a "cn:" pattern';
 }
 
 function keptNames(
   csr: ManualCsr,
-  { der, isImported }: NonNullable<Resolved['renewed']>,
+  renewed: NonNullable<Resolved['renewed']>,
   patterns: Resolved['patterns'],
 ) {
   const fix = 'issue a new one with akamu cert create or akamu cert sign';
-  const { names, ...old } = valid(
-    attempt('the certificate', () =>
-      renewedNames(Buffer.from(der, 'base64'), isImported, patterns),
-    ),
-    fix,
-  );
+  const read = <T>(parse: () => T) => valid(attempt('the certificate', parse), fix);
+  const old = read(() => parseCertificate(Buffer.from(renewed.der, 'base64')));
+  const names = read(() => renewedNames(old, renewed, patterns));
   if (names.length === 0) throw new BadRequest('the certificate has no names to renew', fix);
-  return { ...chooseNames(csr, names, true), ...old };
+  return { ...chooseNames(csr, names, true), old };
 }
 
 function valid<T>(reading: Reading<T>, fix: string): T {

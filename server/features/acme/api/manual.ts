@@ -5,6 +5,7 @@
 import { notReady } from '../../../../core/admin/errors.ts';
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import { toBase64 } from '../../../../core/lib/bytes.ts';
+import { sortIdentifiers } from '../../../../core/lib/names/identifier.ts';
 import type { ValueOf } from '../../../../core/modules.ts';
 import { done } from '../../../../core/runtime/result.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
@@ -14,9 +15,12 @@ import { type RouteRequest, route } from '../../../api/route.ts';
 import { BadRequest, optionalFlag, optionalText } from '../../../api/shape.ts';
 import { newKey, passwordError, toPkcs12 } from '../../ca/authority/leaves/key-bundle.ts';
 import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../../ca/authority/leaves/key-formats.ts';
+import { policyFor } from '../../ca/authority/leaves/leaf-policy.ts';
 import { describeLeaf, type LeafContents } from '../../ca/authority/leaves/manual-leaf.ts';
+import { planLeaf } from '../../ca/authority/profile.ts';
 import { type Authorities, findAuthority } from '../../ca/issuers.ts';
 import { type ManualBody, type Signing, signingFor } from './manual-request.ts';
+import { renewalChanges } from './renewal-changes.ts';
 import type { Signed } from './schemas/manual.ts';
 import {
   CREATED_CERTIFICATE,
@@ -24,8 +28,9 @@ import {
   SIGNED_CERTIFICATE,
 } from './schemas/manual.ts';
 
-type Described<T> = Omit<T, 'commonName' | 'terms'> &
-  LeafContents & { readonly added?: readonly string[] };
+type Described<T> = Omit<T, 'commonName' | 'subjectFrom' | 'terms'> &
+  LeafContents &
+  Pick<Signed, 'added' | 'warnings'>;
 
 /** Behind a local proxy everyone seems to be on this host, so these always need credentials. */
 const ACCESS = { method: 'POST', minRole: 'ca_ra', isByCa: true, tokenless: 'never' } as const;
@@ -75,6 +80,23 @@ const SIGNING = {
   ...TERMS,
 } as const;
 
+const NEW_KEY = {
+  keyType: {
+    type: 'text',
+    optional: true,
+    choices: KEY_TYPES,
+    example: 'ec:P-256',
+    doc: `Type of the new key (default: ${DEFAULT_KEY_TYPE}).`,
+  },
+  format: {
+    type: 'text',
+    optional: true,
+    choices: KEY_FORMATS,
+    example: 'pkcs12',
+    doc: 'How the key is returned (default: pem). pkcs12-legacy uses 3DES, for old devices.',
+  },
+} as const;
+
 declare module '../../../api/route.ts' {
   interface RouteLists {
     manual: typeof MANUAL_ROUTES;
@@ -93,12 +115,21 @@ export const MANUAL_ROUTES = [
   route({
     ...ACCESS,
     path: '/admin/certs/preview',
-    description: 'Show what signing a CSR would issue. Checks everything except CAA.',
+    description: 'Show what would be issued for a CSR or a new key. Checks everything except CAA.',
     returns: PREVIEWED_CERTIFICATE,
-    body: SIGNING,
+    body: {
+      ...SIGNING,
+      csr: { ...SIGNING.csr, optional: true },
+      keyType: { ...NEW_KEY.keyType, doc: 'Type of the new key, instead of `csr`.' },
+      format: { ...NEW_KEY.format, doc: 'Has no effect on a preview.' },
+    },
     run: async (request) => {
       const { node, server, body } = request;
-      const signing = await signingFor(request, body, true);
+      if ((body.csr === undefined) === (body.keyType === undefined)) {
+        throw new BadRequest('a preview needs either "csr" or "keyType"', 'send one of them');
+      }
+      const csr = body.csr ?? (await newKey(body.keyType)).csrPem;
+      const signing = await signingFor(request, { ...body, csr }, true);
       if (!signing?.ok) return signing;
       const answer = await node.command({ kind: 'preview-manually', ...signing.value.command });
       return answer?.ok ? done(describe(answer.value, signing.value, server.authorities)) : answer;
@@ -113,20 +144,7 @@ export const MANUAL_ROUTES = [
     body: {
       names: { ...NAMES, doc: `SANs: ${NAME_FORMS}.` },
       ...TERMS,
-      keyType: {
-        type: 'text',
-        optional: true,
-        choices: KEY_TYPES,
-        example: 'ec:P-256',
-        doc: `Type of the new key (default: ${DEFAULT_KEY_TYPE}).`,
-      },
-      format: {
-        type: 'text',
-        optional: true,
-        choices: KEY_FORMATS,
-        example: 'pkcs12',
-        doc: 'How the key is returned (default: pem). pkcs12-legacy uses 3DES, for old devices.',
-      },
+      ...NEW_KEY,
       password: optionalText(
         'correct horse',
         'Password of the PKCS#12 file (default: a random one, which is returned).',
@@ -172,12 +190,16 @@ async function sign(request: Pick<RouteRequest, 'caller' | 'node' | 'server'>, b
 /** Adds the certificate's contents to the core's answer, and what was left out. */
 function describe<T extends ValueOf<'preview-manually'>>(
   answer: T,
-  { csr, oldPurposes, command: { identifiers } }: Signing,
+  { csr, old, command: { identifiers } }: Signing,
   authorities: Authorities,
 ): Described<T> {
-  const { commonName, terms, ...rest } = answer;
-  const policy = { ...findAuthority(authorities, answer.ca)!.leafPolicy, ...(terms && { terms }) };
-  const contents = describeLeaf(csr, { identifiers, commonName }, policy);
-  const added = contents.extendedKeyUsages.filter((name) => !oldPurposes.includes(name));
-  return { ...rest, ...contents, ...(oldPurposes.length > 0 && { added }) };
+  const { commonName, subjectFrom, terms, ...rest } = answer;
+  const { leafPolicy, issuer } = findAuthority(authorities, answer.ca)!;
+  const policy = policyFor(leafPolicy, terms, subjectFrom);
+  const names = { identifiers: sortIdentifiers(identifiers), commonName };
+  const contents = describeLeaf(csr, names, policy);
+  if (old === undefined) return { ...rest, ...contents };
+  const { notBeforeMs, notAfterMs } = answer;
+  const plan = planLeaf(names, csr, issuer, policy, { notBeforeMs, notAfterMs }, new Uint8Array());
+  return { ...rest, ...contents, ...renewalChanges(old, plan, contents, policy) };
 }

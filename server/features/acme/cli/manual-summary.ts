@@ -1,10 +1,30 @@
 // The summary that `akamu cert sign`, `create` and `renew` print.
 
+import { printableData } from '../../../../io/printable.ts';
+import type { Context } from '../../../cli/command.ts';
 import { formatDetails, formatTimestamp } from '../../../cli/search-results.ts';
+import { warn } from '../../../cli/server-command.ts';
 import type { Previewed } from '../api/schemas/manual.ts';
 import { shownNames } from '../queries/names.ts';
 
 export type Files = readonly (readonly [what: string, path: string | undefined])[];
+
+/** Warns of what a renewal drops or widens. Other requests have no warnings. */
+export function warnOfChanges(
+  context: Context,
+  { renews }: { readonly renews?: string | undefined },
+  { warnings }: Previewed,
+): void {
+  if (renews !== undefined && warnings === undefined) {
+    warn(
+      context,
+      'this server is too old to report all that a renewal drops; compare the certificates yourself',
+    );
+  }
+  for (const { message, fix } of printableData(warnings ?? [])) {
+    warn(context, fix === null ? message : `${message}; ${fix}`);
+  }
+}
 
 export function summaryOf(
   certificate: Previewed & { readonly serial?: string },

@@ -9,9 +9,10 @@ import { readX509Certificates } from '../../../../io/pki/credentials.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { quote, shellWord } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
-import { type Context, operatorPath, UsageError } from '../../../cli/command.ts';
+import { type Context, type OptionValues, operatorPath, UsageError } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
 import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
+import { refuseExpired } from './expired-advice.ts';
 
 /** A file, which is `-` for standard input, or a full serial number. The server may know neither. */
 export type Target = { readonly file: string } | { readonly serial: string };
@@ -39,15 +40,21 @@ export async function resolveTarget(
 }
 
 /** The stored certificate that the text means, and its file if the text named one. */
-export async function certificateNamedBy(server: AdminServer, text: string, context: Context) {
+export async function certificateNamedBy(
+  server: AdminServer,
+  text: string,
+  values: OptionValues,
+  context: Context,
+) {
   const target = await resolveTarget(server, text, context);
   if ('serial' in target) {
     const stored = await fetchCertificate(server, target.serial);
     return { stored: stored ?? (await refuseUnknown(server, text)), file: undefined };
   }
   const { file } = target;
-  const { stored } = await lookUpFile(server, file);
+  const { stored, pem } = await lookUpFile(server, file);
   if (stored !== undefined) return { stored, file: file === '-' ? undefined : file };
+  await refuseExpired(server, file, pem, values);
   const fix =
     'if it is a CA certificate, see akamu ca show; if another program issued it with this CA, first run: akamu cert import';
   throw new FileError(file, 'is not a certificate that this server knows', fix);

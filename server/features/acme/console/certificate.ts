@@ -1,4 +1,4 @@
-// The page of one certificate: what it contains, who ordered it, and the dialog that revokes it.
+// The page of one certificate: what it contains, who ordered it, and the dialogs that renew and revoke it.
 // Invariant: names in a certificate stay text, whatever they hold.
 
 import { MANUAL } from '../../../../core/features/acme/records/records.ts';
@@ -18,9 +18,11 @@ import { heading, may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
 import { type Detail, renderDetails } from '../../../console/tables.ts';
+import type { CaList } from '../../ca/api/authorities.ts';
 import type { CertificateDetails } from '../queries/certificates.ts';
 import { shownNames } from '../queries/names.ts';
 import { statusBadge } from './certificates.ts';
+import { renewalDialogs } from './manual.ts';
 import { clientRows, eabKeyRow, renderRequester } from './requester.ts';
 
 const REASONS: readonly Choice[] = (
@@ -34,11 +36,16 @@ const REASONS: readonly Choice[] = (
   ] as const
 ).map(([name, text]) => [String(REVOCATION_REASONS[name]), text]);
 
-export function certificatePage(certificate: CertificateDetails, viewer: Viewer): Html {
+export function certificatePage(
+  certificate: CertificateDetails,
+  viewer: Viewer,
+  caList?: CaList,
+): Html {
   const { serial, state, pem, revokedMs, reason } = certificate;
   const canRevoke =
     (state === 'valid' || state === 'untrusted') && may(viewer, 'POST /admin/revoke');
   const actions = html`${certificateButtons(pem, serial)}
+${renewalDialogs(certificate, caList?.items ?? [], viewer)}
 ${canRevoke ? revocation(certificate) : undefined}`;
   return html`${heading(namesText(shownNames(certificate), 1) || serial, { parent: ['/certificates', 'Certificates'], actions })}
 ${revokedMs === null ? undefined : html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}. Reason: ${reason ?? 'unspecified'}.</p>`}

@@ -1,13 +1,15 @@
-// The dialogs for manual issuance: sign a CSR, or generate a key with its certificate.
+// The dialogs for manual issuance: sign a CSR, generate a key with its certificate, or renew.
 // Invariant: no page contains a private key; only the response to its creation does.
 
 import { MTC_PROFILE } from '../../../../core/features/issuance-log/contract.ts';
-import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
+import { KEY_TYPES, type KeyType } from '../../../../io/pki/x509/key-type.ts';
 import { type Choice, renderDialog, renderSelect } from '../../../console/controls.ts';
 import { may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
+import { keyTypeIn } from '../../ca/authority/leaves/key-bundle.ts';
 import { DEFAULT_KEY_TYPE, type KeyFormat } from '../../ca/authority/leaves/key-formats.ts';
 import type { CaDetails } from '../../ca/queries.ts';
+import type { CertificateDetails } from '../queries/certificates.ts';
 
 const FORMATS: readonly (readonly [KeyFormat, string])[] = [
   ['pem', 'PEM: separate files'],
@@ -15,12 +17,50 @@ const FORMATS: readonly (readonly [KeyFormat, string])[] = [
   ['pkcs12-legacy', 'PKCS#12 for old devices (3DES)'],
 ];
 
+const CSR = html`<label>CSR <textarea name="csr" rows="5" wrap="off" required spellcheck="false" placeholder="-----BEGIN CERTIFICATE REQUEST-----"></textarea></label>
+<label>Or load it from a file <input type="file" data-into="csr"></label>`;
 const COMMON_NAME = html`<label>Common name, if the profile allows one <input name="commonName" placeholder="Jane Doe" autocomplete="off"></label>`;
 
 export function manualDialogs(cas: readonly CaDetails[], viewer: Viewer): Html | undefined {
   if (!may(viewer, 'POST /admin/certs/sign')) return undefined;
-  const terms = termsOf(cas.filter(({ profiles }) => !profiles.includes(MTC_PROFILE)));
+  const terms = termsOf(cas, 'Default');
   return html`${creation(terms)} ${signing(terms)}`;
+}
+
+export function renewalDialogs(
+  { serial, pem, profile, revokedMs, isCa }: CertificateDetails,
+  cas: readonly CaDetails[],
+  viewer: Viewer,
+): Html | undefined {
+  const isRenewable = revokedMs === null && !isCa && profile !== MTC_PROFILE;
+  if (!isRenewable || !may(viewer, 'POST /admin/certs/sign')) return undefined;
+  const terms = html`<input type="hidden" name="renews" value="${serial}">${termsOf(cas, 'As before')}`;
+  const text = 'The new certificate has the same names, and this one is not revoked.';
+  const shared = {
+    kind: 'plain',
+    confirm: 'Renew',
+    preview: 'POST /admin/certs/preview',
+    needsPreview: true,
+  } as const;
+  const withKey = renderDialog({
+    ...shared,
+    id: 'renew',
+    button: 'Renew',
+    title: 'Renew with a new key',
+    text: `${text} You can download the key only once.`,
+    call: 'POST /admin/certs/create',
+    fields: html`${terms}${keyFields(keyTypeIn(pem))}`,
+  });
+  const withCsr = renderDialog({
+    ...shared,
+    id: 'renew-csr',
+    button: 'Renew with CSR',
+    title: 'Renew with a CSR',
+    text: `${text} Only the key is taken from the CSR.`,
+    call: 'POST /admin/certs/sign',
+    fields: html`${CSR}${terms}`,
+  });
+  return html`${withKey} ${withCsr}`;
 }
 
 function signing(terms: Html): Html {
@@ -33,9 +73,8 @@ function signing(terms: Html): Html {
     text: 'For people and devices that cannot use ACME. There is no challenge, so preview the names before you sign.',
     call: 'POST /admin/certs/sign',
     preview: 'POST /admin/certs/preview',
-    fields: html`<label>CSR <textarea name="csr" rows="5" wrap="off" required spellcheck="false" placeholder="-----BEGIN CERTIFICATE REQUEST-----"></textarea></label>
-<label>Or load it from a file <input type="file" data-into="csr"></label>
-<label>Names to add <input name="names:texts" placeholder="printer.example.com, 192.0.2.7" autocomplete="off"></label>
+    fields: html`${CSR}
+<label>Names to add <input name="names:list" placeholder="printer.example.com, 192.0.2.7" autocomplete="off"></label>
 ${COMMON_NAME}
 <label><input type="checkbox" name="replaceNames:flag" value="true"> Leave out the names in the CSR</label>
 ${terms}`,
@@ -43,7 +82,6 @@ ${terms}`,
 }
 
 function creation(terms: Html): Html {
-  const keyTypes = KEY_TYPES.map((type): Choice => [type, type]);
   return renderDialog({
     id: 'create',
     kind: 'plain',
@@ -52,18 +90,27 @@ function creation(terms: Html): Html {
     title: 'Create a key and a certificate',
     text: 'For people and devices without a CSR. Akamu does not store the key, so you can download it only once.',
     call: 'POST /admin/certs/create',
-    fields: html`<label>Names <input name="names:texts" placeholder="nas.example.com, 192.0.2.8, spiffe://…, UPN:…" autocomplete="off"></label>
+    fields: html`<label>Names <input name="names:list" placeholder="nas.example.com, 192.0.2.8, spiffe://…, UPN:…" autocomplete="off"></label>
 ${COMMON_NAME}
 ${terms}
-<label>Key type ${renderSelect('keyType', keyTypes, DEFAULT_KEY_TYPE)}</label>
-<label>Format ${renderSelect('format', FORMATS, 'pem')}</label>`,
+${keyFields()}`,
   });
 }
 
-/** The fields that both dialogs have. One that offers no choice is left out. */
-function termsOf(cas: readonly CaDetails[]): Html {
+function keyFields(keyType: KeyType = DEFAULT_KEY_TYPE): Html {
+  const keyTypes = KEY_TYPES.map((type): Choice => [type, type]);
+  return html`<label>Key type ${renderSelect('keyType', keyTypes, keyType)}</label>
+<label>Format ${renderSelect('format', FORMATS, 'pem')}</label>`;
+}
+
+/** The fields that all dialogs have. One that offers no choice is left out. */
+function termsOf(all: readonly CaDetails[], defaultLabel: string): Html {
+  const cas = all.filter(({ profiles }) => !profiles.includes(MTC_PROFILE));
   const choice = (title: string, name: string, values: readonly string[]): Html => {
-    const choices: Choice[] = [['', 'Default'], ...values.map((value): Choice => [value, value])];
+    const choices: Choice[] = [
+      ['', defaultLabel],
+      ...values.map((value): Choice => [value, value]),
+    ];
     return html`<label>${title} ${renderSelect(name, choices, '')}</label>`;
   };
   const profiles = cas.flatMap((ca) => ca.profiles);

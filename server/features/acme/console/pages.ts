@@ -25,7 +25,7 @@ export const ACME_PAGES: readonly ConsolePage[] = [
   {
     path: '/certificates/*',
     title: 'Certificate',
-    routes: ['/admin/certs/*'],
+    routes: ['/admin/certs/*', '/admin/ca'],
     render: certificatePage,
   },
   {

@@ -8,11 +8,6 @@ export interface Named {
   readonly isCa?: boolean | undefined;
 }
 
-/** Whether a list of names that an operator typed could also be one person's, such as "Doe, Jane". */
-export function mayBeOneName(text: string): boolean {
-  return text.includes(', ') && !/[.:@]/.test(text);
-}
-
 /** Drops the type from a name that was copied from a command or a list, such as `UPN:…` or `CN="…"`. */
 export function withoutType(text: string): string {
   return (

@@ -27,6 +27,7 @@ import type { PublicKey } from '../../../../io/pki/x509/public-key.ts';
 import { nameConstraints } from './chain/name-constraints.ts';
 import {
   type Addresses,
+  type LeafNames,
   type LeafPolicy,
   leafCommonName,
   leafKeyUsages,
@@ -68,7 +69,7 @@ const NO_CA = basicConstraintsLeaf();
  * purpose: a certificate that needs a stapling server fails later, where the cause is hard to find.
  */
 export function planLeaf(
-  request: IssueRequest,
+  request: LeafNames,
   csr: LeafCsr,
   issuer: Issuer,
   policy: LeafPolicy,

@@ -77,6 +77,14 @@ const SUBJECT = {
     example: 'Munich',
     doc: 'Locality (L).',
   },
+  keep_on_renewal: {
+    type: 'flag',
+    scope: 'cluster',
+    default: false,
+    doc: 'When an operator renews a certificate, copy its whole subject instead of using these fields.',
+    breaks:
+      'Without it, software that authorizes by subject may reject the renewal of an imported certificate.',
+  },
 } satisfies SettingTable;
 
 const PROFILE = {

@@ -112,7 +112,9 @@ export const ACME_MODELS: CommandModels = {
     if (isMissing(command, answered)) return auditedRefusal('not_found', answered);
     if (isRevoked || (name !== undefined && !isUsable))
       return auditedRefusal('issuance_denied', answered);
-    const renewed = old ? { der: old.der, isImported: old.account === 'imported' } : null;
+    const renewed = old
+      ? { der: old.der, isImported: old.account === 'imported', identifiers: old.identifiers }
+      : null;
     const result = { patterns: profile?.allowedIdentifiers ?? [], renewed };
     return { result };
   },
@@ -139,7 +141,17 @@ export const ACME_MODELS: CommandModels = {
     const audited = valuesOf(command.identifiers).join();
     const { chainPem, rootPem } = policy.cas.find(({ id }) => id === ca)!;
     const issuer = { ca, chainPem: leafPem(record) + chainPem, rootPem };
-    const about = { names, keyType, profile: profile ?? null, terms: profile && ANYTHING };
+    const isKept = renews !== undefined && policy.profiles?.get(profile ?? '')?.keepsSubject;
+    const subjectFrom = isKept
+      ? certificateSpec(answered.before('certificate', renews)!).der
+      : undefined;
+    const about = {
+      names,
+      keyType,
+      profile: profile ?? null,
+      terms: profile && ANYTHING,
+      subjectFrom,
+    };
     const made = {
       ...certificateSpec(record),
       account: MANUAL,

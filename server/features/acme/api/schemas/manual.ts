@@ -1,9 +1,17 @@
 // Response schemas for manual issuance.
 
+import { DIFFERENCE_KINDS } from '../../../../../io/pki/x509/compare.ts';
 import * as s from '../../../../api/schema.ts';
 
 export type Previewed = s.Infer<typeof PREVIEWED_CERTIFICATE>;
 export type Signed = s.Infer<typeof SIGNED_CERTIFICATE>;
+
+const WARNING = s.object('RenewalWarning', 'A difference from the renewed certificate.', {
+  kind: s.choice(DIFFERENCE_KINDS, 'How the field differs.'),
+  field: s.text('`subject`, `issuer`, `key`, or the name or OID of an extension.'),
+  message: s.text('The difference, worded for people.'),
+  fix: s.nullable(s.text('How to avoid it.')),
+});
 
 const PREVIEWED = {
   names: s.texts('SANs, after the common name if that is not one of them.'),
@@ -16,6 +24,7 @@ const PREVIEWED = {
   added: s.optional(
     s.texts('For a renewal: the extended key usages that the old certificate lacks.'),
   ),
+  warnings: s.optional(s.list(WARNING, 'For a renewal: what it drops, widens or changes.')),
   ca: s.text('ID of the issuing CA. After a key change, a dot and a key tag follow the ID.'),
   profile: s.nullable(s.text('Certificate profile.')),
   keyType: s.text('Type of the public key, such as `rsa:2048`.'),

@@ -18,7 +18,13 @@ import type { Issuer } from '../../../../../io/pki/x509/issuer.ts';
 import { readManualCsr } from '../../../../../io/pki/x509/manual-csr.ts';
 import { SignatureRefused, SignerUnavailable } from '../../../../../io/pki/x509/signer.ts';
 import { type LeafCsr, leafSerial, leafValidity, planLeaf } from '../profile.ts';
-import { type LeafPolicy, leafKeyUsages, termsForMail, validityMsOf } from './leaf-policy.ts';
+import {
+  type LeafPolicy,
+  leafKeyUsages,
+  policyFor,
+  termsForMail,
+  validityMsOf,
+} from './leaf-policy.ts';
 import { lintLeaf } from './lint.ts';
 import { isTimeStampingOnly, isUsable } from './purposes.ts';
 
@@ -101,7 +107,7 @@ export function planCertificate(
   const csr: LeafCsr = reading.value;
   const isForMail = request.identifiers.some(({ type }) => type === 'email');
   const own = terms && isForMail ? termsForMail(terms, csr.keyUsages ?? []) : terms;
-  const policy = own === undefined ? authority.policy : { ...authority.policy, terms: own };
+  const policy = policyFor(authority.policy, own, request.subjectFrom);
   const error = csrError(authority, request, csr) ?? uselessKey(policy, csr);
   if (error !== undefined) return refused('badCSR', error);
   const validity = leafValidity(request, issuer, validityMsOf(policy));

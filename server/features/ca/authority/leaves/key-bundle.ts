@@ -5,11 +5,13 @@
 import { generateKeyPair, randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';
 import { fromPem, toPem } from '../../../../../io/pki/pem.ts';
-import type { KeyType } from '../../../../../io/pki/x509/key-type.ts';
+import { parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
+import { KEY_TYPES, type KeyType } from '../../../../../io/pki/x509/key-type.ts';
 import { type CaKey, generateCaKey, readCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
 import { encodePkcs12 } from '../../../../../io/pki/x509/pkcs12.ts';
-import { unwrapOrRefuse } from '../../../../../io/pki/x509/refusal.ts';
+import { keyTypeOf, readPublicKey } from '../../../../../io/pki/x509/public-key.ts';
+import { unlessMalformed, unwrapOrRefuse } from '../../../../../io/pki/x509/refusal.ts';
 import { DEFAULT_KEY_TYPE, type KeyFormat } from './key-formats.ts';
 
 export interface NewKey {
@@ -31,6 +33,13 @@ export async function newKey(type: KeyType = DEFAULT_KEY_TYPE): Promise<NewKey> 
     ? await newRsaKey(Number(type.slice('rsa:'.length)))
     : generateCaKey(type, (length) => new Uint8Array(randomBytes(length)));
   return { keyPem: key.toPem(), csrPem: toPem('CERTIFICATE REQUEST', makeCsr({ key, names: [] })) };
+}
+
+/** The key type of a certificate; undefined for one that Akamu does not generate, such as RSA 1024. */
+export function keyTypeIn(pem: string): KeyType | undefined {
+  const der = fromPem(pem)[0]?.der;
+  const key = der && unlessMalformed(() => readPublicKey(parseCertificate(der).spki));
+  return KEY_TYPES.find((type) => key?.ok && type === keyTypeOf(key.value));
 }
 
 /** A PKCS#12 file with the key and the whole chain, including the root. */

@@ -13,6 +13,7 @@ import { canonicalIp } from '../../../../../core/lib/names/ip-address.ts';
 import { isAltName } from '../../../../../core/lib/names/name-types.ts';
 import { DAY_MS } from '../../../../../core/lib/time.ts';
 import type { DottedOid } from '../../../../../core/lib/x509.ts';
+import { parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import {
   authorityInfoAccess,
   certificatePolicies,
@@ -42,6 +43,8 @@ export interface LeafPolicy extends Addresses {
   readonly policies?: readonly DottedOid[] | undefined;
   /** The terms of the order's profile. */
   readonly terms?: CertificateTerms;
+  /** The DER subject that a renewal keeps. */
+  readonly keptSubject?: Uint8Array;
 }
 
 export type LeafNames = Pick<IssueRequest, 'identifiers' | 'commonName'>;
@@ -55,6 +58,16 @@ const ABLE: { readonly [family in 'rsa' | 'ec' | 'others']: readonly LeafKeyUsag
   ec: ['digitalSignature', 'contentCommitment', 'keyAgreement'],
   others: ['digitalSignature', 'contentCommitment'],
 };
+
+/** The CA's policy with what one request overrides. */
+export function policyFor(
+  policy: LeafPolicy,
+  terms: CertificateTerms | undefined,
+  subjectFrom: IssueRequest['subjectFrom'],
+): LeafPolicy {
+  const old = subjectFrom && parseCertificate(Buffer.from(subjectFrom, 'base64'));
+  return { ...policy, ...(terms && { terms }), ...(old && { keptSubject: old.subject }) };
+}
 
 export function validityMsOf({ terms, validityDays }: LeafPolicy): number {
   return terms?.validityMs ?? validityDays * DAY_MS;
@@ -94,10 +107,11 @@ export function leafPurposes({ terms, purposes }: LeafPolicy): readonly (OidName
 
 /** The DER subject, with this common name if the leaf gets one. */
 export function leafSubject(
-  { terms, needsEmptySubject }: LeafPolicy,
+  { terms, needsEmptySubject, keptSubject }: LeafPolicy,
   commonName: string | undefined,
 ): Uint8Array {
   if (needsEmptySubject) return encodeName({});
+  if (keptSubject !== undefined) return keptSubject;
   return encodeName({ ...terms?.subject, ...(commonName !== undefined && { commonName }) });
 }
 

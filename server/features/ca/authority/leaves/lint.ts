@@ -172,6 +172,7 @@ function hasProfileSubject(
   { subject }: Certificate,
   { identifiers, policy, commonName: manual }: Expectation,
 ): boolean {
+  if (policy.keptSubject !== undefined) return equalBytes(subject, policy.keptSubject);
   const own = identifiers.find((name) => !isAltName(name));
   if (own !== undefined) {
     return !isEmptyName(subject) && equalBytes(subject, leafSubject(policy, own.value));

@@ -2,12 +2,9 @@
 // Invariant: every SAN is kept, or the renewal is refused. So is the CN of a client certificate.
 
 import { hasPatternFor, matchesPattern } from '../../../../../core/features/ca/name-patterns.ts';
+import type { Identifier } from '../../../../../core/lib/names/identifier.ts';
 import { hostInCommonName, wordInCommonName } from '../../../../../core/lib/names/person.ts';
-import { TAG } from '../../../../../io/pki/der.ts';
-import { readDer } from '../../../../../io/pki/der-reader.ts';
-import { parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
-import { oidName, purposeLabel, subjectLabel } from '../../../../../io/pki/x509/csr-labels.ts';
-import { subjectFields } from '../../../../../io/pki/x509/csr-parts.ts';
+import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
 import { findExtension, readAltNames } from '../../../../../io/pki/x509/extension-reader.ts';
 import { readName, type WrittenName } from '../../../../../io/pki/x509/manual-csr.ts';
 import { commonNamesOf } from '../../../../../io/pki/x509/name.ts';
@@ -16,38 +13,32 @@ import { readPurposes } from '../chain/limits.ts';
 import { isSpellingOf } from './leaf-policy.ts';
 import { toWritten } from './manual-names.ts';
 
-export interface RenewedNames {
-  readonly names: readonly WrittenName[];
-  /** Labels for its subject fields and EKUs, which the new certificate has only if its profile does. */
-  readonly contents: readonly string[];
-  /** Its EKUs, by name. */
-  readonly purposes: readonly string[];
+/** What the record of a certificate says about it. */
+interface Origin {
+  readonly isImported: boolean;
+  readonly identifiers?: readonly Identifier[];
 }
 
 /** `patterns`: the `allowed_identifiers` of the new certificate's profile. Throws Refusal or DerError. */
 export function renewedNames(
-  der: Uint8Array,
-  isImported: boolean,
+  { subject, extensions }: Certificate,
+  { isImported, identifiers = [] }: Origin,
   patterns: readonly string[],
-): RenewedNames {
-  const { subject, extensions } = parseCertificate(der);
+): readonly WrittenName[] {
   const sans = findExtension(extensions, 'subjectAltName');
   const altNames = (sans ? readAltNames(sans.value, 'the certificate') : []).map((name) => {
     return { text: name.value, name };
   });
   const eku = findExtension(extensions, 'extKeyUsage');
   const purposes = eku ? [...readPurposes(eku.value)] : [];
-  const purposeNames = purposes.map(oidName);
-  const contents = [
-    ...subjectFields(readDer(subject, TAG.sequence, 'the subject')).map(subjectLabel),
-    ...purposeNames.map(purposeLabel),
-  ];
   // Active Directory has a common name for each container. The holder's comes last.
   const text = commonNamesOf(subject, 'the subject').at(-1);
-  const old = { contents, purposes: purposeNames };
-  if (text === undefined) return { names: altNames, ...old };
+  if (text === undefined) return altNames;
+  // A kept subject can have a CN that was never one of the certificate's names.
+  const isName = identifiers.some((name) => name.type === 'cn' || isSpellingOf(text, name));
+  if (!isImported && !isName && altNames.length > 0) return altNames;
   const ofServer = isImported ? serverNames(text, altNames, purposes, patterns) : undefined;
-  return { names: ofServer ?? [toWritten({ type: 'cn', text }), ...altNames], ...old };
+  return ofServer ?? [toWritten({ type: 'cn', text }), ...altNames];
 }
 
 /**

@@ -1,0 +1,51 @@
+// The gate's rules for a renewal that keeps the old certificate's subject.
+// Invariant: a hostname or an email address in that subject passes the name policy and the CA's name
+// constraints, as it would among the SANs.
+
+import { type Identifier, identifierKey } from '../../../lib/names/identifier.ts';
+import { chainConstraintError } from '../../../lib/names/name-constraints.ts';
+import { NAME_TYPES } from '../../../lib/names/name-types.ts';
+import type { IssueRequest } from '../../ca/issuance.ts';
+import { certificateFields, children, typeOf } from '../records/certificate-fields.ts';
+import { textOf } from '../records/certificate-holder.ts';
+import { type Applicant, identityError } from './identities.ts';
+
+/** The attributes that verifiers treat as names, by OID: commonName and emailAddress. */
+const NAME_ATTRIBUTES: ReadonlyMap<string, 'cn' | 'email'> = new Map([
+  ['550403', 'cn'],
+  ['2a864886f70d010901', 'email'],
+] as const);
+
+/** The names that only the kept subject has, as it spells them. */
+export function keptSubjectNames({
+  subjectFrom,
+  identifiers,
+}: IssueRequest): readonly Identifier[] {
+  if (subjectFrom === undefined) return [];
+  const certified = new Set(identifiers.map(identifierKey));
+  return children(certificateFields(subjectFrom).subject)
+    .flatMap(children)
+    .flatMap((attribute) => {
+      const type = NAME_ATTRIBUTES.get(typeOf(attribute));
+      const [, value] = children(attribute);
+      return type && value?.content.length ? { type, value: textOf(value) } : [];
+    })
+    .filter((name) => !certified.has(identifierKey(name)));
+}
+
+/** Why a subject with these names cannot be kept; undefined if it can. */
+export function keptSubjectError(
+  applicant: Applicant,
+  names: readonly Identifier[],
+): string | undefined {
+  // Constraints on subjects rule out every common name.
+  if (chainConstraintError(applicant.ca.nameConstraints, { type: 'cn', value: '' })) {
+    return "the CA's chain has name constraints on subjects";
+  }
+  for (const { type, value } of names) {
+    const reading = NAME_TYPES[type].read(value);
+    const error = reading.ok ? identityError(applicant, reading.value) : reading.reason;
+    if (error !== undefined) return error;
+  }
+  return undefined;
+}

@@ -1,0 +1,40 @@
+// Describes how a renewal differs from the certificate that it renews.
+// Invariant: a preview reports the same as the renewal itself, because both compare the signer's plan.
+
+import type { Certificate, CertificatePlan } from '../../../../io/pki/x509/certificate.ts';
+import { compareCertificates, plannedContents } from '../../../../io/pki/x509/compare.ts';
+import { purposeLabel } from '../../../../io/pki/x509/csr-labels.ts';
+import { findExtension } from '../../../../io/pki/x509/extension-reader.ts';
+import { extensionItems } from '../../../../io/pki/x509/field-items.ts';
+import type { LeafPolicy } from '../../ca/authority/leaves/leaf-policy.ts';
+import type { LeafContents } from '../../ca/authority/leaves/manual-leaf.ts';
+import type { Previewed } from './schemas/manual.ts';
+
+const KEEP_SUBJECT =
+  'to keep the subject, renew with a profile that has subject.keep_on_renewal = true';
+
+export function renewalChanges(
+  old: Certificate,
+  plan: CertificatePlan,
+  contents: LeafContents,
+  { needsEmptySubject }: LeafPolicy,
+): Pick<Previewed, 'ignored' | 'added' | 'warnings'> {
+  const differences = compareCertificates(old, plannedContents(plan));
+  const dropped = differences.flatMap(({ kind, items }) => (kind === 'dropped' ? items : []));
+  const eku = findExtension(old.extensions, 'extKeyUsage');
+  const purposes = eku && extensionItems(eku.oid, eku.value);
+  const added =
+    purposes && contents.extendedKeyUsages.filter((name) => !purposes.has(purposeLabel(name)));
+  return {
+    ignored: [...new Set([...contents.ignored, ...dropped])],
+    ...(added && { added }),
+    warnings: differences.map(({ kind, field, message }) => {
+      return {
+        kind,
+        field,
+        message,
+        fix: field === 'subject' && !needsEmptySubject ? KEEP_SUBJECT : null,
+      };
+    }),
+  };
+}
