@@ -131,6 +131,24 @@ suiteInChromium('pages for operators', (test, start) => {
       await click('#create button.strong');
       const key = createPrivateKey(await download('nas.example.com.key'));
       assert.ok(new X509Certificate(await download('nas.example.com.crt')).checkPrivateKey(key));
+
+      // A renewal is previewed first, even if the form is submitted with the Enter key.
+      await browser.goTo(`${b.url}${UI}/certificates/${serial}`);
+      await click('[data-open=renew]');
+      assert.is(await browser.run(`${find('#renew [name=keyType]')}.value`), 'ec:P-256');
+      await browser.run(`${find('#renew [name=keyType]')}.value = 'rsa:2048'`);
+      await browser.run(`${find('#renew form')}.requestSubmit()`);
+      await shows('#renew output', 'Warning: the renewal has a weaker key');
+      assert.is(await browser.run(`${find('#renew [download]')} === null`), true);
+      await click('#renew button.strong');
+      await shows('#renew output', 'Private key');
+      await browser.goTo(`${b.url}${UI}/certificates/${serial}`);
+      await click('[data-open=renew-csr]');
+      await paste('#renew-csr textarea', csrPem);
+      await click('#renew-csr [data-preview]');
+      await shows('#renew-csr output', 'printer.example.com');
+      await click('#renew-csr button.strong');
+      await shows('#renew-csr output', 'Certificate with chain');
     }));
 
   test('from the first login link to a revocation visible everywhere, with a read-only auditor', () =>

@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { toBase64, toUtf8 } from '../../../lib/bytes.ts';
 import type { Identifier, IdentifierType } from '../../../lib/names/identifier.ts';
 import { Client, type Reply, read } from '../../../testing/client.ts';
 import { Cluster } from '../../../testing/cluster.ts';
@@ -30,13 +31,14 @@ function profile(
   } satisfies Profile;
 }
 
-const PROFILES = new Map([
+const PROFILES = new Map<string, Profile>([
   ['open', profile([])],
   ['mail', profile(['email:.*'])],
   ['people', profile(['cn:.*', 'email:.*@a\\.test', 'upn:.*@a\\.test'], {}, ['manual'])],
   ['mesh', profile(['uri:spiffe://a\\.test/.*', 'uri:urn:.*', 'dns:.*\\.a\\.test'])],
   ['servers', profile(['cn:.*'], { purposes: [SERVER_AUTH] })],
   ['hosts', profile(['cn:.*', 'dns:.*\\.a\\.test'])],
+  ['keeping', { ...profile(['cn:.*']), keepsSubject: true }],
   ['nameless', profile(['cn:.*'], { hasCommonName: false })],
 ]);
 
@@ -193,6 +195,39 @@ test('a certificate that is revoked while the signer is busy is not renewed', ()
   rig.submit({ kind: 'issued', order, csr, result: plainIssue(request!) });
   assert.match(read(rig.response(1000)!).body['error'], /is revoked, so it cannot be renewed/);
   assert.is(rig.select({ kind: 'certificate', limit: 9 }).length, 1);
+});
+
+/** Renews Jane's certificate, whose subject also has this attribute. */
+function renewWithSubject(rig: Rig, oid: readonly number[], text: string): string {
+  const der = (tag: number, ...content: number[]) => [tag, content.length, ...content];
+  const attribute = der(0x30, ...der(6, ...oid), ...der(12, ...toUtf8(text)));
+  const fields = [der(2), der(0x30), der(0x30), der(0x30), der(0x30, ...der(0x31, ...attribute))];
+  const bytes = Uint8Array.from(der(0x30, ...der(0x30, ...fields.flat())));
+  const certificate = {
+    serial: '0a',
+    der: toBase64(bytes),
+    notBeforeMs: 0,
+    notAfterMs: Date.UTC(2100, 0),
+    spkiHash: 'old',
+  };
+  const identifiers = [nameOf('dns:a.test')];
+  rig.administer({ kind: 'own-certificate', ca: CA.id, order: 'old', identifiers, certificate });
+  const { status, body } = issue(rig, 'keeping', ['cn:Jane Doe'], { renews: '0a' });
+  return status === 200 ? 'issued' : String(body['error']);
+}
+
+test("the names in a kept subject pass the name policy and the CA's name constraints", () => {
+  const cn = [0x55, 4, 3];
+  const email = [0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 9, 1];
+  const denying = () => rigWith({ excluded: { dns: ['ca.a.test'] } });
+  assert.match(renewWithSubject(denying(), cn, 'CA.a.test'), /cannot be kept.*excluded/);
+  assert.match(renewWithSubject(denying(), cn, 'ca.a.test\0'), /has U\+0000/);
+  assert.is(renewWithSubject(denying(), cn, 'Users'), 'issued');
+  const nameConstraints = [{ permitted: { dns: ['a.test'], email: ['a.test'] }, excluded: {} }];
+  const constrained = () => rigWith(undefined, { cas: [{ ...CA, nameConstraints }] });
+  assert.match(renewWithSubject(constrained(), cn, 'b.test'), /name constraints/);
+  assert.match(renewWithSubject(constrained(), email, 'j@b.test'), /name constraints/);
+  assert.is(renewWithSubject(constrained(), email, 'j@a.test'), 'issued');
 });
 
 test.run();

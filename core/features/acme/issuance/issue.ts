@@ -91,7 +91,7 @@ export function requestManualCertificate(
   if (denial !== undefined) return denial;
   const { request } = manual;
   // An email address in a subject is a contact, which CAA does not cover.
-  const commonNames = keptSubjectNames(request).filter(({ type }) => type === 'cn');
+  const commonNames = keptSubjectNames(request)?.filter(({ type }) => type === 'cn') ?? [];
   const identifiers = [...request.identifiers, ...commonNames];
   const caa = unprovenCaaQuestions(tx.policy, { ...request, identifiers }, MANUAL);
   tx.emit({ kind: 'issue', request, caa });
@@ -106,7 +106,7 @@ export function manualDenial(tx: Transaction, manual: ManualRequest): Denial | u
   const account = { record: MANUAL_ACCOUNT, status: 'valid' } as const;
   const key = { ...manual.key, isCompromised: !!compromiseRefusal(tx, manual.key.spkiHash) };
   const held = heldSubject(tx, MANUAL_ACCOUNT, undefined, key.spkiHash);
-  const subjectNames = request.subjectFrom === undefined ? undefined : keptSubjectNames(request);
+  const subjectNames = keptSubjectNames(request);
   return gate(
     { for: 'manual', policy, ca, identifiers, account, profile, terms, key, subjectNames, held },
     now.wallMs,

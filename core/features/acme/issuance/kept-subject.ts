@@ -16,15 +16,15 @@ const NAME_ATTRIBUTES: ReadonlyMap<string, 'cn' | 'email'> = new Map([
   ['2a864886f70d010901', 'email'],
 ] as const);
 
-/** The names that only the kept subject has, as it spells them. */
+/** The names that only the kept subject has, as it spells them. Undefined if nothing is kept. */
 export function keptSubjectNames({
   subjectFrom,
   identifiers,
-}: IssueRequest): readonly Identifier[] {
-  if (subjectFrom === undefined) return [];
+}: IssueRequest): readonly Identifier[] | undefined {
+  const attributes = children(certificateFields(subjectFrom ?? '').subject).flatMap(children);
+  if (attributes.length === 0) return undefined;
   const certified = new Set(identifiers.map(identifierKey));
-  return children(certificateFields(subjectFrom).subject)
-    .flatMap(children)
+  return attributes
     .flatMap((attribute) => {
       const type = NAME_ATTRIBUTES.get(typeOf(attribute));
       const [, value] = children(attribute);

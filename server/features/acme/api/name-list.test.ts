@@ -33,6 +33,7 @@ test('a name with commas stays whole', () => {
   for (const name of [
     ...PEOPLE,
     '山田, 太郎',
+    'URI:x:a,,b,',
     'URI:https://a.test/x,b.test',
     'URI:tag:a.test,2022:x',
   ]) {

@@ -51,7 +51,7 @@ function splitAltNames(parts: readonly string[]): readonly string[] {
 /** Text that begins with `URI:` is one URI up to a space. Any other URI ends where a new name begins. */
 function continuesUri(names: readonly string[], part: string): boolean {
   const last = names.at(-1) ?? '';
-  if (!/(?:^|\s)(?:URI|urn):\S*$/i.test(last) || !/^\S/.test(part)) return false;
+  if (!/(?:^|\s)(?:URI|urn):\S*$/i.test(last) || /^\s/.test(part)) return false;
   if (names.length === 1 && /^URI:/i.test(last)) return true;
   return !/^(?:(?:DNS|IP|email|URI|UPN|urn|spiffe):|[^.@:/=]*[.@][^:/=]*$)/i.test(part);
 }

@@ -1,5 +1,6 @@
 // `cert create`, `cert sign` and `cert renew` for people and workloads, against real nodes.
 
+import { execFileSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
@@ -8,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
+import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { ApiClient, Coverage } from '../../../api/testing/api-client.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
@@ -23,6 +25,15 @@ type = "builtin"
 description = "People"
 eku = ["client_auth"]
 allowed_identifiers = ['cn:.*', 'email:.*@a\.test', 'upn:.*@a\.test', 'uri:tag:.*']
+[profiles.providers.local.profiles.database]
+description = "Imported users"
+eku = ["client_auth"]
+allowed_identifiers = ['cn:.*']
+subject.keep_on_renewal = true
+[profiles.providers.local.profiles.appliance]
+description = "Imported hosts"
+eku = ["server_auth", "client_auth"]
+subject.keep_on_renewal = true
 [profiles.providers.local.profiles.mesh]
 description = "Workloads"
 eku = ["server_auth", "client_auth"]
@@ -102,7 +113,12 @@ test('a person, a device and a workload get exactly their names', () =>
       'CN=Jöe Doe',
       'email:j@a.test, othername:UPN:j@a.test, URI:"tag:a.test\\u002c2022:sid"',
     ]);
-    for (const [index, name] of ['jdoe', '00:11:22:AA:BB:CC', 'Roe, Ann'].entries()) {
+    for (const [index, name] of [
+      'jdoe',
+      '00:11:22:AA:BB:CC',
+      'Roe, Ann',
+      'Roe, Ann B.',
+    ].entries()) {
       const { names } = await issued(`${index}.crt`, 'create', name, ...vpn);
       assert.equal(names, [`CN=${name.replace(',', '\\,')}`, undefined]);
     }
@@ -276,6 +292,82 @@ test('an imported server is renewed without a profile', () =>
     assert.match(await refusal('renew', laptop), /"Jane Doe" requires a profile/);
     const odd = await imported('c.pem', '/CN=c.test', 'subjectAltName=DNS:c.test,RID:1.2.3');
     assert.match(await refusal('renew', odd), /has a name of type registeredID/);
+  }));
+
+test('a renewal warns of what it drops in every output, and of nothing if it is unchanged', () =>
+  withNode(async ({ path, cert, issued, imported }) => {
+    const file = await imported(
+      'a.pem',
+      '/O=Corp/CN=Jane',
+      '1.2.3=DER:0500',
+      'certificatePolicies=1.2.4',
+    );
+    const renew = ['renew', file, '--profile', 'vpn'];
+    const preview = await cert(...renew, '--dry-run', '--json', '--out', path('a.crt'));
+    const { warnings, ignored } = JSON.parse(preview.out);
+    assert.equal(ignored, ['O "Corp"', 'extension 1.2.3', 'certificate policy 1.2.4']);
+    assert.match(warnings[0].fix, 'subject.keep_on_renewal');
+    assert.match(preview.err, 'warning: the renewal drops extension 1.2.3');
+    assert.match((await issued('a.crt', ...renew)).err, preview.err);
+    assert.not.match((await issued('b.crt', 'renew', path('a.crt'))).err, 'warning');
+  }));
+
+test('a profile keeps the subject through every renewal, and never takes it from a CSR', () =>
+  withNode(async ({ path, issued, imported, csr }) => {
+    const subjectOf = (file: string) =>
+      parseCertificate(new X509Certificate(readFileSync(file)).raw).subject;
+    const other = csr('other.csr', '/O=Admins/CN=root');
+    for (const [profile, subject, extension] of [
+      [
+        'database',
+        '/DC=test/CN=Users/CN=Jöe+UID=7/emailAddress=j@b.test',
+        'extendedKeyUsage=clientAuth',
+      ],
+      ['appliance', '/CN=Web Server/O=Corp', 'subjectAltName=DNS:b.test'],
+    ] as const) {
+      const file = await imported(`${profile}.pem`, subject, extension);
+      await issued(`${profile}1.crt`, 'renew', file, '--profile', profile);
+      const { err } = await issued(
+        `${profile}2.crt`,
+        'renew',
+        path(`${profile}1.crt`),
+        '--csr',
+        other,
+      );
+      assert.not.match(err, 'warning');
+      assert.equal(subjectOf(path(`${profile}2.crt`)), subjectOf(file));
+    }
+    assert.is((await issued('c.crt', 'sign', other, '--profile', 'database')).names[0], 'CN=root');
+  }));
+
+test('the command that is advised for an expired file works when pasted', () =>
+  withNode(async ({ path, cert, csr }) => {
+    const file = path("it's old.crt");
+    const signer = ['-CA', path('ca/cert.pem'), '-CAkey', path('ca/key.pem'), '-days', '0'];
+    const sans = `subjectAltName=email:j@a.test,${UPN}j@a.test`;
+    for (const [subject, ...extensions] of [
+      [`/CN=--O'Neil, $HOME; "J."`, 'extendedKeyUsage=clientAuth', sans],
+      ['/CN=j.doe', 'extendedKeyUsage=clientAuth'],
+      ['/CN=a.test', 'subjectAltName=DNS:*.a.test,DNS:a.test,IP:2001:db8::1'],
+    ] as const) {
+      const request = csr('old.csr', subject, ...extensions);
+      succeeds('x509', '-req', '-in', request, '-copy_extensions', 'copy', ...signer, '-out', file);
+      const old = new X509Certificate(readFileSync(file));
+      for (const args of [['show'], ['renew'], ['renew', '--csr', request]]) {
+        const { err } = await cert(...args, file);
+        const command = /expired.*\n +akamu cert (.*)/.exec(err)?.[1];
+        assert.ok(command, err);
+        const words = String(execFileSync('sh', ['-c', `printf '%s\\n' ${command}`]))
+          .trimEnd()
+          .split('\n');
+        const pasted = await cert(...words);
+        assert.is(pasted.code, 0, pasted.err);
+        const next = new X509Certificate(readFileSync(words[words.indexOf('--out') + 1]!));
+        assert.equal([next.subject, next.subjectAltName], [old.subject, old.subjectAltName]);
+      }
+    }
+    const { err } = await cert('renew', file, '--profile', 'mesh');
+    assert.match(err, /expired.*\n.*"mesh" does not allow/);
   }));
 
 test.run();

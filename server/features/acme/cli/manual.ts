@@ -18,7 +18,6 @@ import {
   type OptionValues,
   operatorPath,
   repeatedOption,
-  splitList,
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
@@ -26,11 +25,11 @@ import { PKCS12_NAME, requirePrinted, requireWritable } from '../../../cli/outpu
 import { readPassphraseFile } from '../../../cli/passphrase-file.ts';
 import { findServer, show, warn } from '../../../cli/server-command.ts';
 import { newKey, passwordError } from '../../ca/authority/leaves/key-bundle.ts';
-import { mayBeOneName } from '../queries/names.ts';
+import { splitNames } from '../api/name-list.ts';
 import { renewalOutput, renewedChainFile } from './files/in-place.ts';
 import { fileNameFor, keyOptionsOf } from './files/options.ts';
 import { chainFile, pemOutput, pkcs12Output, save, targetsOf } from './files/output.ts';
-import { type Files, summaryOf } from './manual-summary.ts';
+import { type Files, summaryOf, warnOfChanges } from './manual-summary.ts';
 import { certificateNamedBy } from './serial.ts';
 
 /** A request without its CSR. */
@@ -69,7 +68,7 @@ export async function renewCertificate(values: OptionValues, context: Context): 
     throw new FileError(given, 'is encrypted', fix);
   }
   const server = await findServer(values, context);
-  const { stored: old, file } = await certificateNamedBy(server, given, context);
+  const { stored: old, file } = await certificateNamedBy(server, given, values, context);
   const request = { ...terms, renews: old.serial };
   const renewal = { server, old: parseCertificate(fromPem(old.pem)[0]!.der) };
   if (csr !== undefined) return issueForCsr(values, context, request, csr, renewal);
@@ -97,6 +96,7 @@ async function issueForCsr(
   if (values.has('dry-run')) return preview(values, context, server, body);
   const signed = await callRoute(server, 'POST /admin/certs/sign', body, 'chainPem');
   if (certificate) save({ certificate }, signed);
+  warnOfChanges(context, body, signed);
   show(
     values,
     context,
@@ -133,6 +133,7 @@ async function issueForNewKey(
   if (values.has('dry-run')) return preview(values, context, server, body);
   const signed = await callRoute(server, 'POST /admin/certs/sign', body, 'chainPem');
   save(output, { ...signed, keyPem: key.keyPem });
+  warnOfChanges(context, body, signed);
   const keyFile = output.key?.path ?? out;
   const isNew = format !== 'pem' && passwordFile === undefined;
   if (values.has('json')) {
@@ -157,6 +158,7 @@ async function preview(
   body: Request & { readonly csr: string },
 ): Promise<void> {
   const answer = await callRoute(server, 'POST /admin/certs/preview', body, 'names');
+  warnOfChanges(context, body, answer);
   show(values, context, answer, summaryOf);
 }
 
@@ -166,11 +168,9 @@ function keyTypeIn({ spki }: Certificate): KeyType | undefined {
   return KEY_TYPES.find((type) => key.ok && type === keyTypeOf(key.value));
 }
 
-/** Commas separate names, but a URI may contain them, and the server decides about "Doe, Jane". */
+/** Only the server knows whether the profile allows a common name, so it may split further. */
 function namesOf(values: OptionValues, option: string): readonly string[] {
-  return repeatedOption(values, option).flatMap((text) => {
-    return /^URI:/i.test(text) || mayBeOneName(text) ? text : splitList(text);
-  });
+  return splitNames(repeatedOption(values, option), true);
 }
 
 /** The options that the commands share. */

@@ -4,6 +4,7 @@
 import { MTC_PROFILE } from '../../../../core/features/issuance-log/contract.ts';
 import { KEY_TYPES, type KeyType } from '../../../../io/pki/x509/key-type.ts';
 import { type Choice, renderDialog, renderSelect } from '../../../console/controls.ts';
+import { pemText } from '../../../console/format.ts';
 import { may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { keyTypeIn } from '../../ca/authority/leaves/key-bundle.ts';
@@ -49,7 +50,7 @@ export function renewalDialogs(
     title: 'Renew with a new key',
     text: `${text} You can download the key only once.`,
     call: 'POST /admin/certs/create',
-    fields: html`${terms}${keyFields(keyTypeIn(pem))}`,
+    fields: html`${terms}${keyFields(keyTypeIn(pemText(pem)))}`,
   });
   const withCsr = renderDialog({
     ...shared,
