@@ -13,6 +13,11 @@ export function printable(text: string, sign: string = '\uFFFD'): string {
   return text.replace(UNPRINTABLE, sign);
 }
 
+/** Whether the text shows nothing. U+2800 is the empty Braille pattern. */
+export function isBlank(text: string): boolean {
+  return !/[^\s\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}\u2800]/u.test(text);
+}
+
 /** Makes all strings and keys in JSON data printable. Output for programs uses `plainJson`. */
 export function printableData<T>(data: T): T {
   const change = (value: unknown): unknown => {

@@ -6,17 +6,18 @@ const MAX_LENGTH = 64;
 
 /** The closest candidate within an edit distance of a third of the word's length, if any. */
 export function nearest(word: string, candidates: Iterable<string>): string | undefined {
+  return closest(word, candidates)[0];
+}
+
+/** All candidates within that distance, the closest first. */
+export function closest(word: string, candidates: Iterable<string>): readonly string[] {
   const typed = normalize(word);
-  let best: string | undefined;
-  let bestDistance = Math.max(1, Math.floor(typed.length / 3)) + 1;
-  for (const candidate of candidates) {
-    const distance = editDistance(typed, normalize(candidate));
-    if (distance < bestDistance) {
-      best = candidate;
-      bestDistance = distance;
-    }
-  }
-  return best;
+  const maxDistance = Math.max(1, Math.floor(typed.length / 3));
+  return [...candidates]
+    .map((candidate) => ({ candidate, distance: editDistance(typed, normalize(candidate)) }))
+    .filter(({ distance }) => distance <= maxDistance)
+    .sort((a, b) => a.distance - b.distance)
+    .map(({ candidate }) => candidate);
 }
 
 function normalize(word: string): string {

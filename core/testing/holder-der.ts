@@ -5,6 +5,8 @@ import { fromHex, toBase64, toUtf8 } from '../lib/bytes.ts';
 export interface HolderSample {
   /** Each is a UTF8String, or a tag with its content. */
   readonly commonNames?: readonly (string | readonly [tag: number, ...content: number[]])[];
+  /** The subject's emailAddress. */
+  readonly email?: string;
   readonly dnsName?: string;
   readonly mailbox?: string;
   readonly uri?: string;
@@ -16,11 +18,13 @@ export interface HolderSample {
 }
 
 const PURPOSES = { serverAuth: '2b06010505070301', clientAuth: '2b06010505070302' };
+const EMAIL = '2a864886f70d010901';
 const UPN = '2b060104018237140203';
 
 /** In base64, as a record has it. */
 export function holderDer({
   commonNames = [],
+  email,
   dnsName,
   mailbox,
   uri,
@@ -34,6 +38,7 @@ export function holderDer({
     return der(0x31, der(0x30, oid('550403'), der(tag!, content)));
   });
   if (unit) subject.unshift(der(0x31, der(0x30, oid('55040b'), der(0x0c, [...toUtf8(unit)]))));
+  if (email) subject.push(der(0x31, der(0x30, oid(EMAIL), der(0x16, [...toUtf8(email)]))));
   const altNames = [
     ...(mailbox === undefined ? [] : [der(0x81, [...toUtf8(mailbox)])]),
     ...(uri === undefined ? [] : [der(0x86, [...toUtf8(uri)])]),

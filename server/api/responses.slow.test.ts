@@ -91,6 +91,8 @@ test('responses about certificates, accounts, orders and the logs match their sc
     await poll(api, '/admin/log/entries/0', ({ entries }) => entries.some(({ der }: Loose) => der));
     await api.ok('GET', '/admin/log?find=www');
     await api.ok('GET', '/admin/certs?total=true');
+    await api.ok('GET', '/admin/certs?exactName=www&suggest=true');
+    await api.ok('GET', '/admin/certs?exactName=www.example.com');
     await api.ok('GET', '/admin/certs?format=csv');
     await poll(api, `/admin/audit/chains/${node.node}`, ({ pages }) => pages.at(-1).told);
 

@@ -122,7 +122,10 @@ export function object<T = never, M = Members<T>>(
 }
 
 /** One page of search results. */
-export function page<T>(item: Schema<T>, more: AnyMembers = {}) {
+export function page<T, More extends AnyMembers = Record<never, never>>(
+  item: Schema<T>,
+  more = {} as More,
+) {
   return object(`${item.title}Page`, 'One page of results.', {
     items: list(item, 'Results. A page can be short or empty even if more pages follow.'),
     next: nullable(text('Send as `after` to get the next page. Null on the last page.')),

@@ -8,6 +8,8 @@ interface Common {
   /** One sentence, for the documentation. */
   readonly doc: string;
   readonly optional?: true;
+  /** An empty query parameter is passed on, instead of counting as absent. */
+  readonly keepsEmpty?: true;
   /** Shown in error messages and in the documentation. */
   readonly example: string | number | boolean | readonly string[];
   /** Its command-line option. `name` and `doc` default to the member's. */
@@ -78,7 +80,7 @@ export function readQuery(shape: Shape, query: URLSearchParams): Values<Shape> {
     // `getAll` scans the whole query, so it must not run for every name that a client invents.
     const values = member === undefined ? [''] : query.getAll(name);
     // HTML forms also submit fields that were left empty.
-    if (member?.optional && values.every((value) => value === '')) continue;
+    if (member?.optional && !member.keepsEmpty && values.every((value) => value === '')) continue;
     if (member?.type === 'texts') found.set(name, values);
     else if (values.length > 1)
       throw new BadRequest(`duplicate query parameter "${name}"`, 'send it only once');

@@ -1,6 +1,7 @@
 // Derives command-line options from the parameters of an admin route, and reads their values.
 // Invariant: only members that declare an `option` appear on the command line.
 
+import { isBlank } from '../../io/printable.ts';
 import type { Inputs, Member, Shape } from '../api/shape.ts';
 import { listOption, type Option, type OptionValues, UsageError } from './command.ts';
 
@@ -19,6 +20,9 @@ export function readRouteOptions<S extends Shape>(shape: S, values: OptionValues
     if (option === undefined || !values.has(option.name)) return [];
     const { name, choices, isList } = option;
     const value = isList ? listOption(values, name) : values.get(name);
+    if (typeof value === 'string' && isBlank(value)) {
+      throw new UsageError(`--${name} is blank; give it a value`);
+    }
     if (choices === undefined || choices.includes(String(value))) return [[key, value]];
     throw new UsageError(`--${name} must be one of ${choices.join(', ')}`);
   });

@@ -49,7 +49,7 @@ test('invalid search input is a usage error that suggests a fix', async () => {
       ['account', 'list', '--state', 'expired'],
       /--state must be one of valid, deactivated, revoked/,
     ],
-    [['cert', 'revoke'], /select certificates with a filter, such as --name/],
+    [['cert', 'revoke'], /select certificates with a filter, such as --exact-name/],
     [['cert', 'revoke', '--name', 'a', '--reason', 'none'], /not an RFC 5280 revocation reason/],
   ];
   for (const [args, expected] of wrong) {

@@ -246,7 +246,10 @@ suiteInChromium('pages for operators', (test, start) => {
       await reports('Selected');
       assert.is(await browser.run('String(getSelection())'), 'akamu reload');
 
-      await browser.goTo(at('/certificates?name=db'));
+      await browser.goTo(at('/certificates?name=&exactName=db'));
+      assert.match(await text(), 'Similar names: db.example.com');
+      await browser.goTo(at('/certificates?name=db&exactName='));
+      assert.match(await text(), 'partial match');
       const csv = `fetch(document.querySelector('[href*=csv]').href).then((reply) => reply.text())`;
       assert.match(await browser.run(csv), /^"serial",.*\r\n.*"db\.example\.com".*\r\n$/);
 

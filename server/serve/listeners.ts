@@ -21,6 +21,7 @@ import { answerReader } from '../features/acme/mail.ts';
 import { observeRequests } from '../features/acme/metrics.ts';
 import { AdminTls } from '../features/acme/own-certificates/admin-tls.ts';
 import { identitySource } from '../features/acme/own-certificates/server-identity.ts';
+import { certificateNames } from '../features/acme/queries/certificates.ts';
 import { certificateSource } from '../features/acme/queries/issued.ts';
 import { withStartPage } from '../features/acme/welcome/start-page.ts';
 import { ownNames } from '../features/cluster/options.ts';
@@ -225,6 +226,7 @@ function serverSide(node: ServerNode): ServerSide {
     config,
     audit,
     reader,
+    certificateNames: (serials) => certificateNames(reader, serials),
     statistics,
     secret: () => node.secret.current,
     authorities,

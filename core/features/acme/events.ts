@@ -85,10 +85,9 @@ export const acmeEvent = defineEvents({
     'error',
     'ca: issuance failed',
   ),
-  'certificate-revoked': event<{ serial: string; reason: number; why: string } & Actor>(
-    'info',
-    'ca: certificate revoked',
-  ),
+  'certificate-revoked': event<
+    { serial: string; reason: number; why: string; names?: string } & Actor
+  >('info', 'ca: certificate revoked'),
 });
 
 export const audit = auditor(acmeEvent);

@@ -8,7 +8,7 @@ import { DEFAULT_KEY_TYPE, KEY_FORMATS } from '../ca/authority/leaves/key-format
 import { ACCOUNT_QUERY, CERTIFICATE_QUERY, EAB_KEY_BODY, ORDER_QUERY } from './api/parameters.ts';
 
 export const CERTIFICATE_FILTERS: readonly Option[] = [
-  ...routeOptions(CERTIFICATE_QUERY, ['name', 'serial', 'account', 'source', 'key']),
+  ...routeOptions(CERTIFICATE_QUERY, ['name', 'exactName', 'serial', 'account', 'source', 'key']),
   { name: 'within', value: 'DAYS', doc: 'Only certificates expiring within DAYS, soonest first.' },
   ...routeOptions(CERTIFICATE_QUERY, [
     'notRenewed',

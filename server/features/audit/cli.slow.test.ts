@@ -53,7 +53,10 @@ test('actions on one node can be read on another, filtered by actor and event', 
     (await find('--text', `REVOKED ${serial}`)).length > 0;
   await until(isKnown, () => 'the other node never heard of it');
   const [revoked, issued] = await find('--text', serial);
-  assert.match(revoked!, ` jane revoked certificate ${serial}  reason=unspecified  from=127.0.0.1`);
+  assert.match(
+    revoked!,
+    ` jane revoked certificate ${serial} for a.example.com  reason=unspecified  from=127.0.0.1`,
+  );
   assert.match(issued!, ` obtained certificate ${serial} for a.example.com`);
   assert.equal(
     await find('--text', `obtained ${serial}`),

@@ -24,6 +24,7 @@ import {
   type Position,
   recordsWhere,
 } from '../../api/find.ts';
+import { type CertificateNames, revokedNames } from './revoked-names.ts';
 import { actorOf, eventType, sentenceText } from './sentences.ts';
 
 export interface AuditSearch {
@@ -79,10 +80,15 @@ interface Trail {
   unread: number;
 }
 
-export async function findAudit(reader: Reader, search: AuditSearch): Promise<Page<AuditLine>> {
+export async function findAudit(
+  reader: Reader,
+  search: AuditSearch,
+  certificateNames: CertificateNames = async () => new Map(),
+): Promise<Page<AuditLine>> {
   const { after: position } = search;
   const { words, sinceMs = 0, limit } = search;
-  const wanted = words.flatMap((text) => text.toLowerCase().split(/\s+/));
+  const wanted = words.flatMap((text) => fold(text).split(/\s+/));
+  const namesOf = revokedNames(certificateNames);
   const trails: Trail[] = [];
   for (const head of await loadHeads(reader)) {
     if (!isSelected(head.node, search)) continue;
@@ -118,7 +124,10 @@ export async function findAudit(reader: Reader, search: AuditSearch): Promise<Pa
     const event: AuditLine['event'] = JSON.parse(text);
     if (search.type !== undefined && eventType(event) !== search.type) continue;
     if (search.actor !== undefined && !isActor(event, search.actor)) continue;
-    if (wanted.length > 0 && !hasWords(text, event, wanted)) continue;
+    if (wanted.length > 0) {
+      const names = await namesOf(event, [trail.page, ...trail.ahead]);
+      if (!hasWords(`${text} ${names}`, event, wanted)) continue;
+    }
     items.push({ node: trail.node, line: trail.page.first + trail.left, event });
   }
 }
@@ -136,8 +145,12 @@ export function isSelected(
 
 /** Searches the stored line, and what is shown for it: its sentence and the name of its reason code. */
 function hasWords(line: string, event: AuditLine['event'], words: readonly string[]): boolean {
-  const text = `${line} ${sentenceText(event)} ${reasonName(event['reason']) ?? ''}`.toLowerCase();
+  const text = fold(`${line} ${sentenceText(event)} ${reasonName(event['reason']) ?? ''}`);
   return words.every((word) => text.includes(word));
+}
+
+function fold(text: string): string {
+  return text.normalize('NFC').toLowerCase();
 }
 
 function isActor(event: AuditLine['event'], actor: string): boolean {

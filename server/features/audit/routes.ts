@@ -38,7 +38,7 @@ export const AUDIT_ROUTES = [
     run: async ({ query: { text = [], since, ...rest }, server }) => {
       const sinceMs = parseTimeParameter('since', since);
       const search = { ...rest, words: text, sinceMs, ...parsePaging(rest) };
-      return found(findAudit(server.reader, search));
+      return found(findAudit(server.reader, search, server.certificateNames));
     },
   }),
   route({

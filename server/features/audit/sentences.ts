@@ -22,7 +22,8 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: Sent
   certificate: {
     'ca: certificate issued': 'obtained certificate {serial} for {names}',
     'ca: certificate issued manually': 'manually issued certificate {serial} for {names}',
-    'ca: certificate revoked': 'revoked certificate {serial}',
+    'ca: certificate revoked': ({ names }) =>
+      names ? 'revoked certificate {serial} for {names}' : 'revoked certificate {serial}',
     'ca: certificates imported':
       'imported certificates ({certificates}) and revocations ({revocations})',
     'ca: CRL imported': 'imported the CRL that CA {ca} signed at {signed}',

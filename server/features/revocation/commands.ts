@@ -26,6 +26,8 @@ export const REVOCATION_COMMANDS: readonly Command[] = [
     details: [
       'With a filter, lists the matches and asks for confirmation; in scripts, pass --yes.',
       'Certificates that are already revoked are skipped, so you can rerun it after a failure.',
+      '',
+      'Use --exact-name NAME for a person or a host. It fails if no certificate has that name.',
     ],
     argument: { ...SERIAL, isOptional: true },
     options: [...CERTIFICATE_FILTERS, REASON, YES, ...SERVER_OPTIONS, JSON_OPTION],

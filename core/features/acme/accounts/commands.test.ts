@@ -101,7 +101,13 @@ test('a certificate is revoked with the given reason, and the log records who di
   const stands = { serial, names: ['a.example.com'], status: 'revoked', reason: 4, revokedMs };
   assert.equal(reply.body, { ...stands, changed: true });
   assert.is(rig.columns('certificate', serial).state, 'revoked');
-  const details = { serial, reason: 4, by: 'local operator', why: 'superseded' };
+  const details = {
+    serial,
+    reason: 4,
+    by: 'local operator',
+    why: 'superseded',
+    names: 'a.example.com',
+  };
   assert.equal(lines(rig, 'certificate revoked'), [details]);
   rig.advance(5000);
   const again = administer(rig, { kind: 'revoke', serial, reason: 5 });
@@ -127,7 +133,14 @@ test("the log distinguishes client requests from operator actions, whatever the 
   const { url, pem } = client.certificate(['a.example.com']);
   accepted(client.revoke(pem));
   const [by, via] = [`account ${idOf(client)}`, 'acme'];
-  const details = { serial: serialIn(url), reason: 0, by, via, why: 'unspecified' };
+  const details = {
+    serial: serialIn(url),
+    reason: 0,
+    by,
+    via,
+    why: 'unspecified',
+    names: 'a.example.com',
+  };
   assert.equal(lines(rig, 'certificate revoked'), [details]);
   accepted(client.post(`/acme/account/${idOf(client)}`, { status: 'deactivated' }));
   const account = idOf(client);

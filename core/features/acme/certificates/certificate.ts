@@ -20,7 +20,12 @@ import type { Policy } from '../policy.ts';
 import { holderOf } from '../records/certificate-holder.ts';
 import { certificatePath } from '../records/creator.ts';
 import { CERTIFICATE } from '../records/kinds.ts';
-import { type CertificateSpec, certificateSpec, issuedCertificate } from '../records/records.ts';
+import {
+  type CertificateSpec,
+  certificateSpec,
+  issuedCertificate,
+  wholeNamesOf,
+} from '../records/records.ts';
 import type { Revocation } from '../records/serial-entry.ts';
 import { SERVER } from '../records/server-account.ts';
 import type { AccountCall, SignedCall } from '../request.ts';
@@ -94,7 +99,8 @@ export function revokeCertificate(call: SignedCall): Outcome {
 export function revoke(tx: Transaction, certificate: Draft, reason: number, actor: Actor): boolean {
   if (!storeRevocation(tx, certificate, { atMs: tx.now.wallMs, reason })) return false;
   const why = reasonName(reason)!;
-  audit(tx, { kind: 'certificate-revoked', serial: certificate.id, reason, ...actor, why });
+  const names = wholeNamesOf(certificate).own.join(',');
+  audit(tx, { kind: 'certificate-revoked', serial: certificate.id, reason, ...actor, why, names });
   return true;
 }
 

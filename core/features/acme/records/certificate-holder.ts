@@ -4,7 +4,13 @@
 
 import { fromUtf8, toHex } from '../../../lib/bytes.ts';
 import { MAX_IMPORTED_NAME } from '../../../lib/names/imported-names.ts';
-import { certificateFields, children, typeOf, type Value } from './certificate-fields.ts';
+import {
+  certificateFields,
+  children,
+  membersOf,
+  typeOf,
+  type Value,
+} from './certificate-fields.ts';
 
 export interface Holder {
   readonly commonNames: readonly string[];
@@ -31,9 +37,10 @@ export const MAX_COMMON_NAMES = 8;
 /** Longer than a search term. RFC 5280 allows 64 characters, but not every CA enforces that. */
 const MAX_NAME_LENGTH = 256;
 
-const OID = {
+export const OID = {
   commonName: '550403',
   emailAddress: '2a864886f70d010901',
+  domainComponent: '0992268993f22c640119',
   subjectAltName: '551d11',
   basicConstraints: '551d13',
   extKeyUsage: '551d25',
@@ -53,14 +60,10 @@ const ALT_NAME_TAGS = [0x81, 0x82, 0x87];
 
 export function holderOf(base64: string): Holder {
   const { subject, extensions } = certificateFields(base64);
-  const membersOf = (oid: string): readonly Value[] => {
-    const octets = children(extensions.find((each) => typeOf(each) === oid)).at(-1);
-    return children(children(octets)[0]);
-  };
-  const [flag] = membersOf(OID.basicConstraints);
+  const [flag] = membersOf(extensions, OID.basicConstraints);
   const isCa = flag?.tag === TAG.boolean && flag.content.some((byte) => byte !== 0);
-  const purposes = membersOf(OID.extKeyUsage).map(({ content }) => toHex(content));
-  const altNames = membersOf(OID.subjectAltName);
+  const purposes = membersOf(extensions, OID.extKeyUsage).map(({ content }) => toHex(content));
+  const altNames = membersOf(extensions, OID.subjectAltName);
   return {
     commonNames: commonNamesIn(subject),
     principalNames: principalNamesIn(altNames),

@@ -13,11 +13,12 @@ import { LIMITS } from '../../../lib/limits.ts';
 import { identifierKey } from '../../../lib/names/identifier.ts';
 import type { Primitives } from '../../../lib/primitives.ts';
 import { readSender, type Sender } from '../../../lib/sender.ts';
-import { isImported } from '../../ca/imported.ts';
+import { IMPORTED, isImported } from '../../ca/imported.ts';
 import { type IssuerStanding, type Standing, standingOf } from '../../ca/standing.ts';
 import type { Transaction } from '../app.ts';
 import { CHALLENGE_TYPES, type ChallengeType, type OfferedType } from '../contract/validation.ts';
 import { ACCOUNT, AUTHORIZATION, CERTIFICATE, ORDER } from './kinds.ts';
+import { type WholeNames, wholeNames } from './whole-names.ts';
 
 export type AccountKey = Value<typeof ACCOUNT, 'key'>;
 export type OrderSpec = Value<typeof ORDER, 'made'>;
@@ -222,4 +223,12 @@ export function externalKeyId(primitives: RecordSource['primitives'], kid: strin
 /** Who requested an account, an order or a certificate. Released nodes accept any JSON here. */
 export function storedSender({ fields }: Pick<Draft, 'fields'>): Sender | undefined {
   return readSender(registerObject(fields['made'])['sender']);
+}
+
+export function wholeNamesOf(certificate: Draft): WholeNames {
+  const { identifiers, der, account, operator } = certificateSpec(certificate);
+  const listed = identifiers.map(({ value }) => value);
+  // The subject of any other certificate only repeats a SAN.
+  const hasSubject = account === IMPORTED || operator !== undefined;
+  return hasSubject ? wholeNames(listed, der) : { own: listed, shared: [] };
 }

@@ -23,6 +23,7 @@ import {
   serialKey,
   withoutSource,
 } from './same-holder.ts';
+import { nameKey, wholeNames } from './whole-names.ts';
 
 /** The fields of terms. Those without a colon take no value. */
 export const TERMS = {
@@ -30,6 +31,8 @@ export const TERMS = {
   name: 'name:',
   /** Common names and UPNs, in any script. Separate from `name`, which decides what counts as renewed. */
   commonName: 'cn:',
+  /** Whole names that neither of the above has. Only a search by exact name reads them. */
+  alias: 'alias:',
   /** Imported and manual certificates that are for TLS clients only, by CA key. */
   client: 'client:',
   /** Imported and manual certificates, by a hash of each key that they offer (same-holder.ts). */
@@ -55,6 +58,9 @@ export const TERMS = {
   /** Failed authorizations and orders, with the problem type. */
   failed: 'failed:',
 } as const;
+
+/** Each whole name of a certificate has a term in one of these fields. */
+export const NAME_FIELDS = [TERMS.name, TERMS.commonName, TERMS.alias] as const;
 
 /** Enough for any order's names. Extra values from a peer are ignored. */
 export const MAX_VALUES = 100;
@@ -107,11 +113,18 @@ export function holderTerms(fields: Fields): readonly SearchTerm[] {
   const others = texts
     .map((name) => foldTerm(TERMS.commonName, name))
     .filter((name) => !/^[ -~]*$/.test(name) || !names.includes(name.replace(/\.$/, '')));
+  const { own, shared } = wholeNames(namesIn(identifiers), der);
+  const aliases = [...own, ...shared]
+    .map(nameKey)
+    .filter((key) => !names.includes(foldTerm(TERMS.name, key)))
+    .map((key) => foldTerm(TERMS.alias, key))
+    .filter((alias) => !others.includes(alias));
   return [
     ...[...new Set(others)].flatMap((name) => at(notAfterMs, TERMS.commonName, name)),
     ...(isClientOnly ? at(notAfterMs, TERMS.client, ca) : NONE),
     ...successorTerms(fields),
     ...at(notAfterMs, TERMS.holder),
+    ...[...new Set(aliases)].flatMap((alias) => at(notAfterMs, TERMS.alias, alias)),
   ];
 }
 
@@ -190,7 +203,7 @@ function isTime(atMs: Json | undefined): atMs is number {
 
 /** Names and contacts are case-insensitive; hashes and ids are exact. */
 export function foldTerm(field: string, value: string): string {
-  if (field === TERMS.commonName) return foldText(value);
+  if (field === TERMS.commonName || field === TERMS.alias) return foldText(value);
   return field === TERMS.name || field === TERMS.contact ? value.toLowerCase() : value;
 }
 

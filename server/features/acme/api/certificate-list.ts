@@ -14,10 +14,12 @@ import {
   findCertificates,
 } from '../queries/certificates.ts';
 import { withRequesters } from '../queries/requesters.ts';
+import { similarNames } from '../queries/similar-names.ts';
 
 export interface CertificateList extends Page<CertificateItem> {
   /** Only if the query asked for it. */
   readonly total?: Total;
+  readonly similarNames?: readonly string[];
 }
 
 /** Members of the query of `GET /admin/certs`. */
@@ -31,25 +33,35 @@ export const LIST_OPTIONS = {
   },
   pem: optionalFlag(true, 'Add `pem`, `key`, `order` and `profile` to each certificate.'),
   total: optionalFlag(true, 'Also count the matches on all pages, up to a cap.'),
+  suggest: optionalFlag(true, 'If `exactName` matches nothing, add `similarNames`.'),
 } as const;
 
-type Request = CertificateSearch & { readonly format?: 'json' | 'csv'; readonly total?: boolean };
+type Request = CertificateSearch & {
+  readonly format?: 'json' | 'csv';
+  readonly total?: boolean;
+  readonly suggest?: boolean;
+};
 
 export function listCertificates(reader: Reader, request: Request): Promise<Answer> {
-  const { format, total = false, ...search } = request;
+  const { format, ...search } = request;
   if (format === 'csv') return download(exportCertificates(reader, search, Date.now()));
-  return found(list(reader, search, total, Date.now()));
+  return found(list(reader, search, Date.now()));
 }
 
 async function list(
   reader: Reader,
-  search: CertificateSearch,
-  wantsTotal: boolean,
+  { total, suggest, ...search }: Request,
   nowMs: number,
 ): Promise<CertificateList> {
   const { items, next } = await findCertificates(reader, search, nowMs);
-  const page = { items: await withRequesters(reader, items, search.cas), next };
-  if (!wantsTotal) return page;
+  const { exactName, cas } = search;
+  const needsSuggestions = suggest && exactName !== undefined && items.length === 0;
+  const page = {
+    items: await withRequesters(reader, items, cas),
+    next,
+    ...(needsSuggestions && { similarNames: await similarNames(reader, exactName, cas, nowMs) }),
+  };
+  if (!total) return page;
   // A search with few matches may have read the whole index, and should not do so twice.
   const isComplete = search.after === undefined && next === null;
   if (isComplete) return { ...page, total: { count: items.length, isCapped: false } };

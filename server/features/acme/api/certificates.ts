@@ -16,6 +16,7 @@ import { holderIndex } from '../queries/holder-index.ts';
 import { namedAs } from '../queries/renewals.ts';
 import { withRequester } from '../queries/requesters.ts';
 import { LIST_OPTIONS, listCertificates } from './certificate-list.ts';
+import { refuseBlankNames } from './name-filters.ts';
 import { CERTIFICATE_QUERY } from './parameters.ts';
 import {
   CERTIFICATE_DETAILS,
@@ -75,6 +76,13 @@ export const CERTIFICATE_ROUTES = [
       if (query.progress !== undefined && query.recall === undefined) {
         throw new BadRequest('"progress" needs "recall"', 'add the name of a recall');
       }
+      refuseBlankNames(query);
+      if (query.nearMisses && (query.exactName === undefined || query.name !== undefined)) {
+        throw new BadRequest(
+          '"nearMisses" applies only to "exactName"',
+          'send "exactName" without "name"',
+        );
+      }
       const span = {
         endsAfterMs: parseTimeParameter('endsAfter', endsAfter),
         endsBeforeMs: parseTimeParameter('endsBefore', endsBefore),
@@ -93,7 +101,7 @@ export const CERTIFICATE_ROUTES = [
         ...addressFilter(query),
         ...parsePaging(query),
       };
-      if (query.name !== undefined) {
+      if ((query.name ?? query.exactName) !== undefined) {
         const indexing = found(holderIndex(server.reader, node).then(() => ({})));
         const indexed = await within(INDEX_WAIT_MS, indexing);
         if (!indexed?.ok) return indexed ?? STILL_INDEXING;

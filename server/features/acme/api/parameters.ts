@@ -17,6 +17,13 @@ const NAME = {
   value: 'NAME',
   doc: "Filter by name: a substring, or a pattern such as '*.example.com'.",
 };
+const EXACT_NAME = {
+  ...optionalText('www.example.com', 'Filter by a whole name. No character is a wildcard.', {
+    value: 'NAME',
+  }),
+  // A script's unset variable must not select everything.
+  keepsEmpty: true,
+} as const;
 const CLIENT = {
   address: optionalText('10.0.0.7', "Filter by the client's IP address.", { value: 'IP' }),
   userAgent: optionalText('certbot', "Filter by a substring of the client's user agent.", {
@@ -32,6 +39,11 @@ export const CERTIFICATE_QUERY = {
       ...NAME,
       doc: "Filter by SAN or common name: a substring, or a pattern such as '*.example.com'.",
     },
+  ),
+  exactName: EXACT_NAME,
+  nearMisses: optionalFlag(
+    false,
+    'With `exactName`, list the certificates that it narrowly misses instead: those with a look-alike name, or with that name as a container or contact address.',
   ),
   serial: optionalText('0a1b', 'Filter by serial number prefix, in lowercase hex.', {
     value: 'SERIAL',
@@ -134,6 +146,7 @@ export const ORDER_QUERY = {
     'Filter by identifier. Matches a substring, or the whole value if it contains the wildcard `*`.',
     NAME,
   ),
+  exactName: EXACT_NAME,
   account: optionalText('ID', 'Filter by account ID.', { value: 'ID' }),
   ...CLIENT,
   state: stateFilter(ORDER_STATES, 'invalid', 'Filter by state. Failed orders are `invalid`.'),

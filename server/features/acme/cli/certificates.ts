@@ -5,13 +5,7 @@ import { SERVER } from '../../../../core/features/acme/records/server-account.ts
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { serialDigits, shortSerial } from '../../../../core/lib/serial.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
-import {
-  formatDate,
-  printable,
-  printableData,
-  quote,
-  shellWord,
-} from '../../../../io/printable.ts';
+import { formatDate, printable, quote, shellWord } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
@@ -29,21 +23,20 @@ import {
   formatTimestamp,
   limitOption,
   showFound,
-  table,
   timeOption,
 } from '../../../cli/search-results.ts';
 import { findServer, note, show } from '../../../cli/server-command.ts';
 import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
+import { isBlankName } from '../api/name-filters.ts';
 import { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CertificateDetails, CertificateItem } from '../queries/certificates.ts';
 import { shownNames, withoutType } from '../queries/names.ts';
 import { warnAboutFilters } from './filters.ts';
 import { certificateNamedBy, mayMeanFile, serialFrom } from './serial.ts';
 
-const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
+export const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
 /** Marks the certificates of the nodes' own listeners, which `akamu status` does not count. */
 const OWN = "Akamu's own";
-export const PREVIEW = 20;
 
 export async function listCertificates(values: OptionValues, context: Context): Promise<void> {
   const search = queryOf(values);
@@ -122,14 +115,6 @@ export async function fetchLive(
   }
 }
 
-/** Shows the first few of the affected certificates. Subordinate CAs come first, as they matter most. */
-export function preview(context: Context, items: readonly CertificateItem[]): void {
-  const sorted = items.toSorted((a, b) => Number(b.isCa ?? false) - Number(a.isCa ?? false));
-  const shown = table([TITLES, ...printableData(sorted.slice(0, PREVIEW)).map(rowOf)], true);
-  const rest = items.length > PREVIEW ? [`and ${items.length - PREVIEW} more`] : [];
-  context.stderr(`${[...shown, ...rest].join('\n')}\n`);
-}
-
 /** The query for these options. */
 export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] {
   const within = textOption(values, 'within');
@@ -150,6 +135,11 @@ export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] 
   if (values.has('progress') && !values.has('recall')) {
     throw new UsageError('--progress needs --recall; find its name with: akamu recall list');
   }
+  const names = ['name', 'exact-name'].filter((option) => values.has(option));
+  if (names.length > 1) throw new UsageError('give either --name or --exact-name, not both');
+  if (names.some((option) => isBlankName(textOption(values, option)))) {
+    throw new UsageError(`--${names[0]} is blank; give it a value`);
+  }
   const nowMs = Date.now();
   const at = (ms: number): string => new Date(ms).toISOString();
   return {
@@ -163,7 +153,7 @@ export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] 
   };
 }
 
-function rowOf(item: CertificateItem): readonly string[] {
+export function rowOf(item: CertificateItem): readonly string[] {
   const { serial, notAfterMs, state, renewed } = item;
   const standing = state === 'valid' && renewed ? 'renewed' : state;
   const names = shownNames(item).join(', ') + (item.account === SERVER ? ` (${OWN})` : '');

@@ -2,7 +2,7 @@
 // Invariant: a CA that was removed from the config can still be searched.
 
 import { isWithin } from '../../../../core/lib/role.ts';
-import { quote } from '../../../../io/printable.ts';
+import { printable, quote, shellWord } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, UsageError } from '../../../cli/command.ts';
@@ -26,11 +26,17 @@ const TEXT_FILTERS = [
   'recall',
 ] as const;
 const REVERSED = '--issued-after is later than --issued-before';
+const NO_EXACT_NAME =
+  'the server does not support --exact-name; upgrade it, or select certificates by serial number';
 const LIST_CAS = 'list the CAs with: akamu ca show';
 
 /** Rejects a filter that matches no certificate of any period, unless it names a configured CA. */
 export async function checkFilters(server: AdminServer, query: Query): Promise<void> {
   if (isReversed(query)) throw new UsageError(REVERSED);
+  if (query.exactName !== undefined) {
+    const error = await unknownNameError(server, query.exactName);
+    if (error !== undefined) throw new AdminFailure(error);
+  }
   for (const key of TEXT_FILTERS) {
     const value = query[key];
     if (value === undefined || (key === 'ca' && (await isConfigured(server, value)))) continue;
@@ -48,7 +54,9 @@ export async function warnAboutFilters(
   context: Context,
 ): Promise<void> {
   if (isReversed(query)) warn(context, REVERSED);
-  const { recall } = query;
+  const { recall, exactName } = query;
+  const error = exactName && (await unknownNameError(server, exactName));
+  if (error) warn(context, error);
   if (recall !== undefined && !(await fetchFirst(server, { recall }))) {
     warn(context, `unknown recall ${quote(recall)}; list the recalls with: akamu recall list`);
   }
@@ -72,6 +80,37 @@ export async function fetchFirst(
 /** Whether an issuer passes the filter --ca, which names a CA or one of its keys. */
 export function isIssuedBy(ca: string | undefined, issuer: string): boolean {
   return ca === undefined || ca === issuer || isWithin([ca], issuer);
+}
+
+/** The option with its value, to paste into a shell. */
+export function exactNameOption(name: string): string {
+  return `--exact-name${name.startsWith('-') ? '=' : ' '}${shellWord(printable(name))}`;
+}
+
+/** Undefined if a stored certificate has this name, even a revoked or an expired one. */
+async function unknownNameError(
+  server: AdminServer,
+  exactName: string,
+): Promise<string | undefined> {
+  try {
+    const first = await fetchFirst(server, { exactName });
+    // The match proves that the server has applied the filter.
+    if (first !== undefined) return first.matchedName ? undefined : NO_EXACT_NAME;
+  } catch (error) {
+    if (error instanceof AdminFailure && error.status === 400) return NO_EXACT_NAME;
+    throw error;
+  }
+  const query = { exactName, suggest: true };
+  const { similarNames = [] } = await callRoute(server, 'GET /admin/certs', query, 'items');
+  const problem = `no certificate has the name ${quote(exactName)}`;
+  if (similarNames.length > 0) {
+    const options = similarNames.map((name) => `\n    ${exactNameOption(name)}`);
+    return `${problem}; did you mean:${options.join('')}`;
+  }
+  const nearMiss = await fetchFirst(server, { exactName, nearMisses: true });
+  if (nearMiss === undefined) return `${problem}; search with: akamu cert list --name TEXT`;
+  const example = `see an example with: akamu cert show ${printable(nearMiss.serial)}`;
+  return `${problem}, except as a container or contact address; ${example}`;
 }
 
 async function isConfigured(server: AdminServer, ca: string): Promise<boolean> {

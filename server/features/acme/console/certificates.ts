@@ -23,9 +23,10 @@ import {
 import { heading, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
-import { type Column, renderResults } from '../../../console/tables.ts';
+import { type Column, hrefWith, renderResults } from '../../../console/tables.ts';
 import type { CaList } from '../../ca/api/authorities.ts';
 import type { CertificateList } from '../api/certificate-list.ts';
+import { withoutBlankNames } from '../api/name-filters.ts';
 import { MAX_EXPORTED } from '../queries/certificate-export.ts';
 import type { CertificateItem } from '../queries/certificates.ts';
 import { shownNames } from '../queries/names.ts';
@@ -62,13 +63,14 @@ const ORDERS: readonly Choice[] = [
 
 /** The API query. It excludes Akamu's own certificates unless the search could be for one. */
 export function certificateQuery(query: URLSearchParams): URLSearchParams {
-  const params = new URLSearchParams(query);
+  const params = withoutBlankNames(query);
   const isExact = ['serial', 'key', 'account', 'recall'].some((name) => query.get(name));
   if (!query.get('source')) params.set('source', isExact ? 'all' : 'users');
   // The form still sends it after its recall field was cleared.
   if (!query.get('recall')) params.delete('progress');
   params.delete('format');
   params.set('total', 'true');
+  if (params.has('exactName')) params.set('suggest', 'true');
   return params;
 }
 
@@ -78,9 +80,10 @@ export function certificatesPage(found: CertificateList, viewer: Viewer, caList?
   const results = renderResults(found, viewer, 'certificates', COLUMNS, (item) => {
     const { serial, issuedMs, notAfterMs } = item;
     const names = shownNames(item);
+    const isPartial = item.matchedName === null && !query.get('name')?.includes('*');
     return [
       html`<a href="${UI}/certificates/${encodeURIComponent(serial)}" title="${names.join(', ')}">${namesText(names) || serial}</a>`,
-      statusBadge(item),
+      html`${statusBadge(item)}${isPartial ? html` <span class="note">partial match</span>` : undefined}`,
       mono(shortSerial(serial)),
       day(issuedMs),
       html`${day(notAfterMs)} ${relative(notAfterMs, viewer.nowMs)}`,
@@ -90,7 +93,7 @@ export function certificatesPage(found: CertificateList, viewer: Viewer, caList?
   const actions = html`${exportLink(query)} ${manualDialogs(cas, viewer)}`;
   return html`${heading('Certificates', { actions })}
 ${filters(query)}
-${totalOf(found)}${found.items.length === 0 ? macAddressHint(query) : undefined}
+${totalOf(found)}${suggestions(found, viewer)}${found.items.length === 0 ? macAddressHint(query) : undefined}
 ${results}`;
 }
 
@@ -106,6 +109,14 @@ function totalOf({ items, total }: CertificateList): Html | undefined {
   return html`<p class="total"><b>${all}</b>${shown}${total.isCapped ? cap : undefined}</p>`;
 }
 
+function suggestions({ similarNames = [] }: CertificateList, viewer: Viewer): Html | undefined {
+  if (similarNames.length === 0) return undefined;
+  const links = similarNames.map((exactName, index) => {
+    return html`${index > 0 ? ' · ' : ''}<a href="${hrefWith(viewer, { exactName })}">${exactName}</a>`;
+  });
+  return html`<p class="note">Similar names: ${links}</p>`;
+}
+
 /** The search field takes a MAC address for the start of a serial number. */
 function macAddressHint(query: URLSearchParams): Html | undefined {
   // Without its leading zeros, an address is too short for that, and is searched as typed.
@@ -117,7 +128,7 @@ function macAddressHint(query: URLSearchParams): Html | undefined {
 }
 
 function exportLink(query: URLSearchParams): Html {
-  const paging = ['after', 'limit', 'total'];
+  const paging = ['after', 'limit', 'total', 'suggest'];
   const kept = [...query].filter(([name, value]) => value !== '' && !paging.includes(name));
   const search = new URLSearchParams([...kept, ['format', 'csv']]);
   return html`<a class="button" href="/admin/certs?${search.toString()}">Export CSV</a>`;
@@ -132,6 +143,7 @@ function filters(query: URLSearchParams): Html {
   const progress = html`<label>Progress ${renderSelect('progress', PROGRESS, query.get('progress'))}</label>`;
   return filterForm(
     searchField(query, 'name', 'Name', '*.example.com'),
+    searchField(query, 'exactName', 'Exact name'),
     searchField(query, 'address', 'Client address', '10.0.0.7'),
     ...activeFields(query, [
       ['serial', 'Serial'],

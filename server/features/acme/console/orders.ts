@@ -63,6 +63,7 @@ ${tabs(viewer, state)}
 ${filterForm(
   html`<input type="hidden" name="state" value="${state}">`,
   searchField(query, 'name', 'Name', 'www.example.com'),
+  searchField(query, 'exactName', 'Exact name'),
   searchField(query, 'address', 'Client address', '10.0.0.7'),
   searchField(query, 'userAgent', 'User agent', 'certbot'),
   ...activeFields(query, [['account', 'Account ID']]),

@@ -2,6 +2,7 @@
 
 import { serialPrefix } from '../../../../core/lib/serial.ts';
 import type { ConsolePage } from '../../../console/page.ts';
+import { withoutBlankNames } from '../api/name-filters.ts';
 import { accountPage, accountsPage } from './accounts.ts';
 import { certificatePage } from './certificate.ts';
 import { certificateQuery, certificatesPage } from './certificates.ts';
@@ -33,6 +34,7 @@ export const ACME_PAGES: readonly ConsolePage[] = [
     title: 'Orders',
     section: 'Issuance',
     routes: ['/admin/orders'],
+    query: withoutBlankNames,
     render: ordersPage,
   },
   { path: '/orders/*', title: 'Order', routes: ['/admin/orders/*'], render: orderPage },

@@ -31,7 +31,9 @@ export async function countCertificates(
   caps: Caps = CAPS,
 ): Promise<Total> {
   const { cas, notRenewed, renewal, ca, userAgent, recall, issuedAfterMs, issuedBeforeMs } = search;
-  const needsRecords = (ca ?? userAgent ?? recall ?? issuedAfterMs ?? issuedBeforeMs) !== undefined;
+  const needsRecords =
+    (search.exactName ?? ca ?? userAgent ?? recall ?? issuedAfterMs ?? issuedBeforeMs) !==
+    undefined;
   if (!needsRecords && cas === undefined && notRenewed !== true && renewal === undefined) {
     const { sql, values } = all(await filtersOf(reader, search, nowMs));
     const counting = `SELECT count(*) FROM

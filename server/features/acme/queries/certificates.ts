@@ -11,6 +11,7 @@ import {
   certificateStanding,
   issuedMsOf,
   MANUAL,
+  wholeNamesOf,
 } from '../../../../core/features/acme/records/records.ts';
 import { MAX_VALUES, TERMS } from '../../../../core/features/acme/records/search-terms.ts';
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
@@ -41,6 +42,7 @@ import type { Inputs } from '../../../api/shape.ts';
 import type { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CERTIFICATE_DETAILS, CERTIFICATE_ITEM } from '../api/schemas/certificates.ts';
 import { clientDetails, matchesClient } from './clients.ts';
+import { candidatesFor, matchedName } from './exact-name.ts';
 import { type Hit, queryHits } from './hits.ts';
 import { withoutType } from './names.ts';
 import { resolveTerms } from './patterns.ts';
@@ -51,7 +53,7 @@ import { hasUntrustedChain } from './untrusted.ts';
 type DateFilter = 'issuedAfter' | 'issuedBefore' | 'endsAfter' | 'endsBefore';
 type ParsedDates = { readonly [name in `${DateFilter}Ms`]?: number | undefined };
 
-/** `ca`, `userAgent` and the issue times filter a page after it was read, so they can make it shorter. */
+/** `exactName`, `ca`, `userAgent` and the issue times filter a page after it was read, and can shorten it. */
 export type CertificateSearch = Omit<Inputs<typeof CERTIFICATE_QUERY>, DateFilter> &
   ParsedDates &
   Paging & {
@@ -102,8 +104,10 @@ export async function itemsAt(
   const records = await loadRecords(reader, 'certificate', ids);
   const matching = [...records.values()].filter((record) => matchesFilters(record, search));
   const renewed = await renewedAmong(reader, notRenewed ? [] : matching, nowMs, cas);
+  const name = search.exactName ?? search.name;
   const items = matching.map((each) => ({
     ...itemOf(each, nowMs, renewed.has(each.id), search.issuers),
+    ...(name !== undefined && { matchedName: matchedName(each, name) ?? null }),
     ...(search.pem && contents(each)),
   }));
   return new Map(items.map((item) => [item.serial, item]));
@@ -150,10 +154,9 @@ export async function findPositions(
 }
 
 /** Applies the filters that the search index cannot answer. */
-export function matchesFilters(
-  record: StoredRecord,
-  { ca, formerIds = [], userAgent, recall, issuedAfterMs, issuedBeforeMs }: CertificateSearch,
-): boolean {
+export function matchesFilters(record: StoredRecord, search: CertificateSearch): boolean {
+  const { ca, formerIds = [], userAgent, recall, issuedAfterMs, issuedBeforeMs } = search;
+  if (!matchesExactName(record, search)) return false;
   if (!matchesClient(clientDetails(record), { userAgent })) return false;
   // The index may still have a certificate under the recall that it was moved from.
   if (recall !== undefined && CERTIFICATE.read(record, 'recall')?.id !== recall) return false;
@@ -163,6 +166,15 @@ export function matchesFilters(
   const ids = ca === undefined ? undefined : [ca, ...formerIds];
   if (!ids?.includes(own) && !isWithin(ids, own)) return false;
   return issuedMs >= (issuedAfterMs ?? 0) && issuedMs < (issuedBeforeMs ?? Infinity);
+}
+
+function matchesExactName(
+  record: StoredRecord,
+  { exactName, nearMisses }: CertificateSearch,
+): boolean {
+  if (exactName === undefined) return true;
+  const isMatch = matchedName(record, exactName) !== undefined;
+  return nearMisses ? !isMatch : isMatch;
 }
 
 /**
@@ -181,6 +193,16 @@ export async function showCertificate(
   const renewed = await renewedAmong(reader, [record], nowMs, cas);
   const x509 = summarize(Buffer.from(certificateSpec(record).der, 'base64'));
   return { ...itemOf(record, nowMs, renewed.has(serial), issuers), ...contents(record), x509 };
+}
+
+/** The names of these certificates, as the audit log records them. */
+export async function certificateNames(
+  reader: Reader,
+  serials: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
+  const records = [...(await loadRecords(reader, 'certificate', serials)).values()];
+  const issued = records.filter((record) => CERTIFICATE.read(record, 'made') !== undefined);
+  return new Map(issued.map((record) => [record.id, wholeNamesOf(record).own.join(',')]));
 }
 
 function contents(
@@ -206,7 +228,7 @@ export async function filtersOf(
 
 /** The conditions on index terms, starting from the most selective one. */
 async function sourceOf(reader: Reader, search: CertificateSearch): Promise<readonly Sql[]> {
-  const { name, account, key, address, group, recall, state, source } = search;
+  const { name, exactName, account, key, address, group, recall, state, source } = search;
   const groups = state === 'revoked' ? TERMS.revokedGroup : TERMS.group;
   const exact = [
     ...(source === 'server' ? [TERMS.account + SERVER] : []),
@@ -221,7 +243,9 @@ async function sourceOf(reader: Reader, search: CertificateSearch): Promise<read
   const first =
     name !== undefined
       ? await resolveTerms(reader, [TERMS.name, TERMS.commonName], withoutType(name))
-      : { sql: 't.term = ?', values: [exact.shift() ?? TERMS.ends] };
+      : exactName !== undefined
+        ? candidatesFor(exactName)
+        : { sql: 't.term = ?', values: [exact.shift() ?? TERMS.ends] };
   const rest = exact.map((term) => ({ sql: hasTerm('?'), values: [term] }));
   return [first, ...rest];
 }

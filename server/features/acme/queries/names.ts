@@ -5,6 +5,7 @@
 export interface Named {
   readonly names: readonly string[];
   readonly commonNames?: readonly string[] | undefined;
+  readonly matchedName?: string | null | undefined;
   readonly isCa?: boolean | undefined;
 }
 
@@ -16,10 +17,19 @@ export function withoutType(text: string): string {
 }
 
 /** The common names that are not among the names come first, the holder's before its containers'. */
-export function shownNames({ names, commonNames = [], isCa }: Named): readonly string[] {
+export function shownNames({
+  names,
+  commonNames = [],
+  matchedName,
+  isCa,
+}: Named): readonly string[] {
   const known = names.map((name) => name.toLowerCase());
   const others = commonNames.filter((name) => !known.includes(name.toLowerCase())).reverse();
   const labeled = others.map((name) => (name.includes(',') ? `CN="${name}"` : `CN=${name}`));
   const all = [...labeled, ...names.map((name) => (name.includes(', ') ? `"${name}"` : name))];
+  const isShown = [...names, ...commonNames].some(
+    (name) => name.toLowerCase() === matchedName?.toLowerCase(),
+  );
+  if (matchedName && !isShown) all.push(matchedName);
   return isCa ? [`${all[0] ?? ''} (CA)`.trimStart(), ...all.slice(1)] : all;
 }

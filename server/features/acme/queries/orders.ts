@@ -28,6 +28,7 @@ import type { Inputs } from '../../../api/shape.ts';
 import type { ORDER_QUERY } from '../api/parameters.ts';
 import type { AUTHORIZATION_ITEM, ORDER_DETAILS, ORDER_PAGE } from '../api/schemas/orders.ts';
 import { clientDetails, matchesClient } from './clients.ts';
+import { findName, keysOf } from './exact-name.ts';
 import { patternOf } from './patterns.ts';
 import { parseFailure } from './problems.ts';
 import { recordSource } from './record-reader.ts';
@@ -50,9 +51,11 @@ export async function findOrders(
   search: OrderSearch,
   nowMs: number,
 ): Promise<Page<OrderItem>> {
-  const { limit, state, address, userAgent } = search;
+  const { limit, state, address, userAgent, exactName } = search;
   const examined =
-    (state ?? address ?? userAgent) === undefined ? limit : Math.max(limit, MAX_EXAMINED);
+    (state ?? address ?? userAgent ?? exactName) === undefined
+      ? limit
+      : Math.max(limit, MAX_EXAMINED);
   const conditions = all([...conditionsOf(search, nowMs), afterCursor(search.after, 'DESC')]);
   const sql = `SELECT t.at_ms, t.id FROM (SELECT created_ms AS at_ms, id, account AS owner, names AS name,
       status, expires_ms FROM orders WHERE created_ms IS NOT NULL) t
@@ -70,6 +73,7 @@ export async function findOrders(
       const order = details.get(id);
       if (order === undefined || (state !== undefined && order.state !== state)) continue;
       if (!matchesClient(order, search)) continue;
+      if (exactName !== undefined && findName(order.names, exactName) === undefined) continue;
       const { authorizations: _, ...item } = order;
       items.set(id, item);
     }
@@ -85,10 +89,19 @@ export async function showOrder(
   return (await detailsOf(reader, [id], nowMs)).get(id);
 }
 
-function conditionsOf({ name, account, state }: OrderSearch, nowMs: number): readonly Sql[] {
+function conditionsOf(
+  { name, exactName, account, state }: OrderSearch,
+  nowMs: number,
+): readonly Sql[] {
   const found: Sql[] = [];
   if (account !== undefined) found.push({ sql: 't.owner = ?', values: [account] });
-  if (name !== undefined) found.push(withName(patternOf(TERMS.name, name)));
+  if (name !== undefined) found.push(withName([patternOf(TERMS.name, name)]));
+  if (exactName !== undefined) {
+    // This only finds candidates. Databases differ in how they fold other characters.
+    found.push(
+      withName(keysOf(exactName).map((key) => key.toLowerCase().replace(/[^\w.*@:-]+/g, '%'))),
+    );
+  }
   if (state !== undefined) found.push(mayBe(state, nowMs));
   return found;
 }
@@ -103,9 +116,12 @@ function mayBe(state: OrderState, nowMs: number): Sql {
 }
 
 /** An order's names are stored in one column, separated by commas. */
-function withName(pattern: string): Sql {
-  const patterns = [pattern, `${pattern},%`, `%,${pattern}`, `%,${pattern},%`];
-  return { sql: patterns.map(() => `t.name LIKE ? ESCAPE '!'`).join(' OR '), values: patterns };
+function withName(alternatives: readonly string[]): Sql {
+  const patterns = alternatives.flatMap((each) => [each, `${each},%`, `%,${each}`, `%,${each},%`]);
+  return {
+    sql: patterns.map(() => `lower(t.name) LIKE ? ESCAPE '!'`).join(' OR '),
+    values: patterns,
+  };
 }
 
 async function detailsOf(

@@ -20,11 +20,12 @@ import {
 } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
 import { confirm, findServer, printError, show } from '../../../cli/server-command.ts';
-import { fetchLive, PREVIEW, preview, queryOf } from '../../acme/cli/certificates.ts';
-import { warnAboutFilters } from '../../acme/cli/filters.ts';
+import { fetchLive, queryOf } from '../../acme/cli/certificates.ts';
+import { checkFilters, warnAboutFilters } from '../../acme/cli/filters.ts';
 import type { CertificateItem } from '../../acme/queries/certificates.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { revokeCertificate } from './revoke.ts';
+import { PREVIEW, previewSelection } from './selection.ts';
 
 type Failure = { readonly serial: string; readonly reason: string };
 
@@ -48,11 +49,12 @@ export async function revokeCertificates(
   if (typeof reason === 'string') throw new UsageError(reason);
   if (!hasFilter) {
     throw new UsageError(
-      'give a serial number, or select certificates with a filter, such as --name, --account or --key',
+      'give a serial number, or select certificates with a filter, such as --exact-name, --account or --key',
     );
   }
   const server = await findServer(values, context);
   await requireAllowed(server, 'POST', '/admin/revoke');
+  if (query.exactName !== undefined) await checkFilters(server, query);
   // Revoking an expired certificate dismisses the warning about it.
   const state = query.renewal === 'missed' ? 'expired' : 'valid';
   const { items, next } =
@@ -61,6 +63,7 @@ export async function revokeCertificates(
       : await fetchFound(server, 'GET /admin/certs', { ...query, state }, MAX_REVOKED);
   if (next !== null)
     throw new AdminFailure(`more than ${MAX_REVOKED} certificates match; use a narrower filter`);
+  await previewSelection(server, context, query, items);
   if (items.length === 0) {
     await warnAboutFilters(server, query, context);
     context.stderr(`no ${state} certificates match; nothing to revoke\n`);
@@ -77,7 +80,6 @@ async function revokeFound(
   items: readonly CertificateItem[],
   reason: number,
 ): Promise<boolean> {
-  preview(context, items);
   const question = `Permanently revoke ${pluralize(items.length, 'certificate')}? Type yes to confirm: `;
   if (!(await confirm(values, context, question, 'nothing was revoked'))) return false;
   const revoked: string[] = [];

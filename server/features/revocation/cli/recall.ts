@@ -21,9 +21,11 @@ import {
 } from '../../../cli/command.ts';
 import { formatTimestamp, showFound } from '../../../cli/search-results.ts';
 import { confirm, findServer, show } from '../../../cli/server-command.ts';
-import { fetchLive, preview, queryOf } from '../../acme/cli/certificates.ts';
+import { fetchLive, queryOf } from '../../acme/cli/certificates.ts';
+import { checkFilters } from '../../acme/cli/filters.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import type { RecallItem } from '../queries.ts';
+import { previewSelection } from './selection.ts';
 
 type Unlisted = Api['POST /admin/recalls/{recall}']['response']['unlisted'];
 
@@ -58,14 +60,15 @@ export async function startRecall(values: OptionValues, context: Context): Promi
   };
   const server = await findServer(values, context);
   await requireAllowed(server, 'POST', `/admin/recalls/${encodeURIComponent(name)}`);
+  if (query.exactName !== undefined) await checkFilters(server, query);
   const { items, next } = await fetchLive(server, query, MAX_CERTIFICATES);
   if (next !== null) {
     throw new AdminFailure(
       `more than ${MAX_CERTIFICATES} certificates match; recall them in batches with the same --as name`,
     );
   }
+  await previewSelection(server, context, query, items);
   if (items.length === 0) throw new AdminFailure('no valid certificates match');
-  preview(context, items);
   const fate = fateOf(days, values.has('revoke-replaced'));
   const question = `Ask clients to renew ${pluralize(items.length, 'certificate')} now, and ${fate}? Type yes to confirm: `;
   if (!(await confirm(values, context, question, 'nothing was recalled'))) return EXIT.failure;

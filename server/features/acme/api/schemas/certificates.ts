@@ -41,6 +41,12 @@ export const TOTAL = s.object('Total', 'Number of matches on all pages. Only wit
 
 export const CERTIFICATE_ITEM = s.object('Certificate', 'A certificate.', {
   ...CERTIFICATE,
+  matchedName: s.optional(
+    s.nullable(
+      s.text('In a search by name, the whole name that it equals.'),
+      'Null if only a part or a pattern matches.',
+    ),
+  ),
   order: s.optional(CONTENTS.order),
   profile: CONTENTS.profile,
   key: s.optional(CONTENTS.key),
@@ -48,7 +54,12 @@ export const CERTIFICATE_ITEM = s.object('Certificate', 'A certificate.', {
 });
 
 export const CERTIFICATE_LIST = [
-  s.page(CERTIFICATE_ITEM, { total: s.optional(TOTAL) }),
+  s.page(CERTIFICATE_ITEM, {
+    total: s.optional(TOTAL),
+    similarNames: s.optional(
+      s.texts('Stored names that resemble `exactName`. Only with `suggest=true`.'),
+    ),
+  }),
   s.download(
     'text/csv',
     'With `format=csv`: one row per certificate. The `Akamu-Truncated` header is `true` if there were more.',

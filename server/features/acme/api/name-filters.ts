@@ -1,0 +1,26 @@
+// Validates the name filters of a search.
+// Invariant: a blank is an error, because it would match every name that has a space.
+
+import { isBlank } from '../../../../io/printable.ts';
+import { BadRequest } from '../../../api/shape.ts';
+import { withoutType } from '../queries/names.ts';
+
+const FILTERS = ['name', 'exactName'] as const;
+
+type NameFilters = { readonly [filter in (typeof FILTERS)[number]]?: string | undefined };
+
+export function isBlankName(text: string | undefined): boolean {
+  return text !== undefined && isBlank(withoutType(text));
+}
+
+export function refuseBlankNames(query: NameFilters): void {
+  const blank = FILTERS.find((filter) => isBlankName(query[filter]));
+  if (blank) throw new BadRequest(`"${blank}" is blank`, 'send a name, or leave the parameter out');
+}
+
+/** The console's forms also send the fields that were left blank. */
+export function withoutBlankNames(query: URLSearchParams): URLSearchParams {
+  const params = new URLSearchParams(query);
+  for (const filter of FILTERS) if (isBlank(query.get(filter) ?? '')) params.delete(filter);
+  return params;
+}

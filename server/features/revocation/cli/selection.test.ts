@@ -1,0 +1,110 @@
+// Revoking and recalling by name, against a running server.
+
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { AcmeClient } from '../../../testing/acme-client.ts';
+import { Member } from '../../../testing/member.ts';
+import { PREVIEW } from './selection.ts';
+
+const COMMANDS = ['cert revoke --yes', 'recall start --yes'];
+
+const directory = tempDir();
+let member: Member;
+
+test.before(async () => {
+  member = await Member.start({ directory, name: 'a' });
+  const client = new AcmeClient();
+  await client.register(member);
+  for (const name of ['ann.test', 'joann.test']) await client.certificate([member], name);
+});
+test.after(() => member.close());
+
+function akamu(line: string, value: string, port = member.port): Promise<CommandRun> {
+  const file = join(directory, `${port}.toml`);
+  writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${port}"\n`);
+  return runCommand([...line.split(' '), value, '--config', file]);
+}
+
+test('a blank filter or a second name is refused', async () => {
+  for (const command of COMMANDS) {
+    for (const option of ['--name', '--exact-name']) {
+      for (const blank of ['', ' \t', '\u200b', '\u3164', 'CN=" "']) {
+        assert.is((await akamu(`${command} ${option}`, blank)).code, 2);
+      }
+      assert.is((await akamu(`${command} --exact-name ann.test ${option}`, 'jo')).code, 2);
+    }
+    assert.match((await akamu(`${command} --account`, ' ')).err, '--account is blank');
+  }
+  for (const path of ['certs?exactName=', 'certs?name=%20', 'orders?exactName=']) {
+    assert.match(await (await fetch(`${member.url}/admin/${path}`)).text(), 'is blank');
+  }
+});
+
+test('an unknown exact name fails with suggestions, but an unknown substring does not', async () => {
+  for (const command of COMMANDS) {
+    const { code, err } = await akamu(`${command} --exact-name`, 'an.test');
+    assert.is(code, 1);
+    assert.match(err, /no certificate has the name "an.test".*\s+--exact-name ann.test\n/);
+  }
+  assert.is((await akamu('cert revoke --yes --name', 'an.test')).code, 0);
+});
+
+test('the preview marks partial matches, and warns of what is narrowly missed', async () => {
+  for (const command of ['cert revoke', 'recall start']) {
+    const { err } = await akamu(`${command} --name`, 'ann.test');
+    assert.match(err, / joann.test \(partial match\)\n.* ann.test\n.* 1 of 2 certificates/);
+  }
+  for (const [options, name] of [
+    ['--name', 'ann.test.'],
+    ['--source manual --exact-name', 'ann.test'],
+  ] as const) {
+    assert.match((await akamu(`cert revoke ${options}`, name)).err, /not selected: 1 .*\n.* ann/);
+  }
+});
+
+test('a server without exact names revokes nothing by one, and --name still works', async () => {
+  const items = [...Array(PREVIEW).fill('ann'), 'joanna'].map((name, index) => {
+    return { serial: `${index}`, names: [name], state: 'valid', notAfterMs: 0 };
+  });
+  let status = 0;
+  const server = createServer(({ url = '' }, response) => {
+    response.statusCode = url.includes('exactName') ? status : 200;
+    response.end(JSON.stringify({ items: url.includes('untrusted') ? [] : items, next: null }));
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  try {
+    for (status of [200, 400]) {
+      for (const command of COMMANDS) {
+        const { code, err } = await akamu(`${command} --exact-name`, 'ann', port);
+        assert.is(code, 1);
+        assert.match(err, 'does not support --exact-name');
+      }
+    }
+    const { err } = await akamu('cert revoke --yes --name', 'ann', port);
+    assert.match(err, /joanna \(partial match\).*21 certificates revoked/s);
+  } finally {
+    server.close();
+  }
+});
+
+test('an exact name revokes only its holder, can be repeated, and is in the audit log', async () => {
+  for (const count of [1, 0]) {
+    const { code, out, err } = await akamu('cert revoke --yes --json --exact-name', 'ANN.test');
+    assert.equal([code, JSON.parse(out).revoked.length], [0, count]);
+    assert.not.match(err, 'warning');
+  }
+  assert.match((await akamu('cert list --state', 'valid')).out, 'joann.test');
+  assert.match((await akamu('order list --exact-name', 'ANN.test.')).out, /^ID.*\n.* ann.test\n$/);
+  const { out } = await akamu('audit list --text', 'ann.test');
+  assert.match(out, /revoked certificate \w+ for ann.test/);
+});
+
+test.run();

@@ -1,0 +1,90 @@
+// Checks and shows the certificates that a filter selects for a revocation or a recall.
+// Invariant: before anything changes, the operator learns of every certificate that a name matches only
+// in part, and of those that it narrowly misses.
+
+import { pluralize } from '../../../../core/lib/time.ts';
+import { printableData, quote, truncateList } from '../../../../io/printable.ts';
+import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
+import type { Context } from '../../../cli/command.ts';
+import { table } from '../../../cli/search-results.ts';
+import { warn } from '../../../cli/server-command.ts';
+import { fetchLive, rowOf, TITLES } from '../../acme/cli/certificates.ts';
+import { exactNameOption, type Query } from '../../acme/cli/filters.ts';
+import type { CertificateItem } from '../../acme/queries/certificates.ts';
+import { findName } from '../../acme/queries/exact-name.ts';
+
+export const PREVIEW = 20;
+/** The most certificates that a warning counts. */
+const MAX_MISSED = 1_000;
+
+export async function previewSelection(
+  server: AdminServer,
+  context: Context,
+  query: Query,
+  items: readonly CertificateItem[],
+): Promise<void> {
+  if (items.length > 0) printSelected(context, query, items);
+  const selected = new Set(items.map(({ serial }) => serial));
+  const warnOfMissed = async (search: Query, description: string, fix: string): Promise<void> => {
+    const found = await fetchIfSupported(server, search);
+    const missed = printableData(found.items.filter(({ serial }) => !selected.has(serial)));
+    if (missed.length === 0) return;
+    const count = `${found.next === null ? '' : 'at least '}${pluralize(missed.length, 'valid certificate')}`;
+    const rows = truncateList(table(missed.map(rowOf), true), PREVIEW).map((row) => `\n  ${row}`);
+    warn(context, `not selected: ${count} ${description}; ${fix}${rows.join('')}`);
+  };
+  const { name, exactName } = query;
+  if (name !== undefined) {
+    const search = { ...query, name: undefined, exactName: name };
+    const description = 'with this name in another spelling, or as the email address';
+    await warnOfMissed(search, description, `use ${exactNameOption(name)}`);
+  }
+  if (exactName === undefined) return;
+  await warnOfMissed(
+    { ...query, nearMisses: true },
+    'with nearly this name, or with it as a container or contact address',
+    'if you meant one, give its serial number',
+  );
+  if (items.length === 0) {
+    await warnOfMissed({ exactName }, 'with this name', 'check the other filters');
+  }
+}
+
+/** Subordinate CAs come first, as they matter most, and then partial matches. */
+function printSelected(context: Context, { name }: Query, items: readonly CertificateItem[]): void {
+  const partial = new Set(items.filter((item) => name !== undefined && !hasName(item, name)));
+  const rank = (item: CertificateItem): number => (item.isCa ? 0 : partial.has(item) ? 1 : 2);
+  const kind = name?.includes('*') ? 'pattern match' : 'partial match';
+  const rows = items
+    .toSorted((a, b) => rank(a) - rank(b))
+    .slice(0, PREVIEW)
+    .map((item) => {
+      const row = rowOf(printableData(item));
+      return partial.has(item) ? row.with(-1, `${row.at(-1)} (${kind})`) : row;
+    });
+  const rest = items.length > PREVIEW ? [`and ${items.length - PREVIEW} more`] : [];
+  context.stderr(`${[...table([TITLES, ...rows], true), ...rest].join('\n')}\n`);
+  if (name === undefined || partial.size === 0) return;
+  const hasWhole = partial.size < items.length;
+  // A pattern is meant to match many names, unless it is also the name of a wildcard certificate.
+  if (kind === 'pattern match' && !hasWhole) return;
+  const share = `${partial.size} of ${pluralize(items.length, 'certificate')}`;
+  const option = exactNameOption(hasWhole ? name : 'NAME');
+  warn(context, `${quote(name)} is only a ${kind} for ${share}; for a whole name, use ${option}`);
+}
+
+/** A server of an earlier release does not send `matchedName`. */
+function hasName({ matchedName, names, commonNames = [] }: CertificateItem, text: string): boolean {
+  if (matchedName !== undefined) return matchedName !== null;
+  return findName([...names, ...commonNames.slice(-1)], text) !== undefined;
+}
+
+/** --name must keep working with a server that rejects `exactName`. */
+async function fetchIfSupported(server: AdminServer, query: Query) {
+  try {
+    return await fetchLive(server, query, MAX_MISSED);
+  } catch (error) {
+    if (error instanceof AdminFailure && error.status === 400) return { items: [], next: null };
+    throw error;
+  }
+}
