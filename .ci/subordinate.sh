@@ -2,10 +2,10 @@
 
 new_ec_key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes)
 
-# create_subordinate_ca CA CONSTRAINTS: writes CA.key, and CA.crt with its chain.
+# create_subordinate_ca CA CONSTRAINTS [OPTION…]: writes CA.key, and CA.crt with its chain.
 create_subordinate_ca() {
   here openssl req -new "${new_ec_key[@]}" -subj "/CN=Example $1 CA" -keyout "$1.key" -out "$1.csr"
-  here sh -c "akamu ca sign $1.csr --name-constraints $2 --yes >$1.crt"
+  here sh -c "akamu ca sign $1.csr --name-constraints ${*:2} --yes >$1.crt"
 }
 
 # issue_with_openssl CA NAME SUBJECT EXTENSION: writes NAME.key, and NAME.crt with the CA's certificate.

@@ -124,6 +124,10 @@ test('responses about certificates, accounts, orders and the logs match their sc
     const subordinate = subordinateOf(plainConfig(config, config.ca[0]!), node.authority);
     await api.ok('POST', '/admin/ca/default/subordinates/preview', { csr: subordinate.csr });
     await api.ok('POST', '/admin/ca/default/subordinates', { pem: subordinate.pem });
+    const [recorded] = (await api.ok('GET', '/admin/ca/default')).subordinates;
+    await api.ok('PUT', `/admin/ca/default/subordinates/${recorded.serial}`, {
+      replacedBy: 'none',
+    });
     await api.ok('POST', '/admin/mail-replies', { mail: btoa('Subject: hello\r\n\r\n') });
     await api.ok('POST', '/admin/recalls/incident', {
       serials: [serial],

@@ -21,6 +21,9 @@ export const caEvent = defineEvents({
     'info',
     'ca: subordinate CA signed',
   ),
+  'ca-subordinate-successor-set': event<
+    { id: string; serial: string; successor: string } & MaybeBy
+  >('info', 'ca: successor of a subordinate CA set'),
   'ca-withdrawn': event<{ type: string; record: string } & MaybeBy>('warn', 'ca: change withdrawn'),
   'ca-revoked': event<{ id: string; serial: string; reason: number } & MaybeBy>(
     'warn',

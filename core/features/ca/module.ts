@@ -5,7 +5,12 @@ import type { Module } from '../../runtime/module.ts';
 import { addCaRecords, holdCaKey } from './changes.ts';
 import { addCaFile, CA_FILE, listCaFiles } from './files.ts';
 import { CA_CHAIN, CA_ISSUER, CA_REVOCATION } from './records.ts';
-import { addSubordinate, CA_SUBORDINATE, checkSubordinate } from './subordinates.ts';
+import {
+  addSubordinate,
+  CA_SUBORDINATE,
+  checkSubordinate,
+  replaceSubordinate,
+} from './subordinates.ts';
 import { withdrawFromCa } from './withdraw.ts';
 
 export const ca = {
@@ -18,5 +23,6 @@ export const ca = {
     'hold-ca-key': { run: holdCaKey },
     'check-subordinate-ca': { run: checkSubordinate },
     'add-subordinate-ca': { run: addSubordinate, isAcknowledged: true },
+    'replace-subordinate-ca': { run: replaceSubordinate, isAcknowledged: true },
   },
 } satisfies Module;

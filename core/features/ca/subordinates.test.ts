@@ -2,7 +2,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { REVOCATION_REASONS } from '../../lib/x509.ts';
 import { Cluster } from '../../testing/cluster.ts';
-import { readSubordinates, type Subordinate, Subordinates } from './subordinates.ts';
+import { Rig } from '../../testing/rig.ts';
+import { NO_SUCCESSOR, readSubordinates, type Subordinate, Subordinates } from './subordinates.ts';
 
 const { cACompromise, superseded } = REVOCATION_REASONS;
 const SIGNED = {
@@ -13,8 +14,9 @@ const SIGNED = {
   notAfterMs: 100,
   pem: '',
 };
-const OLD: Subordinate = { ...SIGNED, atMs: 1 };
-const NEW: Subordinate = { ...SIGNED, serial: '02', notAfterMs: 50, atMs: 2 };
+const OLD: Subordinate = { ...SIGNED, atMs: 1, keepsNamesakes: true };
+const NEW: Subordinate = { ...OLD, serial: '02', notAfterMs: 50, atMs: 2 };
+const REKEYED: Subordinate = { ...NEW, key: 'other' };
 
 function revoked(serial: string, reason: number, parent = 'root') {
   return { parent, serial, reason, atMs: 3 };
@@ -42,7 +44,7 @@ test('nothing is recorded until every node supports subordinate CAs', () => {
   assert.equal(statuses(), [200, 1]);
 });
 
-test('the latest certificate for a subject replaces the others, even if it expires first', () => {
+test('the latest certificate for a subject and key replaces the others, even if it expires first', () => {
   const subordinates = new Subordinates([NEW, OLD], []);
   assert.equal(statesOf(subordinates), ['replaced', 'valid']);
   assert.equal(statesOf(subordinates, 50), ['replaced', 'expired']);
@@ -50,6 +52,55 @@ test('the latest certificate for a subject replaces the others, even if it expir
     'valid',
     'valid',
   ]);
+});
+
+test('a certificate with another key replaces only the one that the operator names', () => {
+  assert.equal(statesOf(new Subordinates([OLD, REKEYED], [])), ['valid', 'valid']);
+  const named = { ...OLD, subject: 'CN=Former', successor: 'root/02' };
+  assert.equal(statesOf(new Subordinates([named, REKEYED], [])), ['replaced', 'valid']);
+  assert.equal(statesOf(new Subordinates([named], [])), ['valid']);
+});
+
+test('a record of 0.6 replaces all with its subject, unless the operator says otherwise', () => {
+  const released = { ...SIGNED, serial: '02', key: 'other', atMs: 2 };
+  assert.equal(statesOf(new Subordinates([OLD, released], [])), ['replaced', 'valid']);
+  const inUse = { ...OLD, successor: NO_SUCCESSOR };
+  assert.equal(statesOf(new Subordinates([inUse, released], [])), ['valid', 'valid']);
+  assert.equal(statesOf(new Subordinates([released, { ...OLD, atMs: 3 }], [])), ['valid', 'valid']);
+});
+
+test('a revoked successor counts only if it has been replaced in turn', () => {
+  const records = [{ ...OLD, successor: 'root/02' }, REKEYED];
+  const entries = [revoked('02', superseded)];
+  assert.equal(statesOf(new Subordinates(records, entries)), ['valid', 'revoked']);
+  records.push({ ...REKEYED, serial: '03', atMs: 3 });
+  assert.equal(statesOf(new Subordinates(records, entries)), ['replaced', 'revoked', 'valid']);
+});
+
+test('a successor must be recorded and later, and naming one can be undone', () => {
+  const rig = new Rig();
+  const states = () => statesOf(new Subordinates(readSubordinates([...rig.database.values()]), []));
+  const add = (serial: string, named = {}) => {
+    const subordinate = { ...SIGNED, serial, key: serial };
+    return rig.administer({ kind: 'add-subordinate-ca', ca: 'default', subordinate, ...named })
+      ?.status;
+  };
+  const mark = (id: string, successor: string) =>
+    rig.administer({ kind: 'replace-subordinate-ca', ca: 'default', id, successor })?.status;
+  assert.is(add('01', { replaces: 'root/02' }), 404);
+  assert.equal(states(), []);
+  // The clock stands still, and the successor has the lower serial number.
+  add('02');
+  add('01', { replaces: 'root/02' });
+  assert.equal(
+    ['root/01', 'root/02', 'root/03'].map((each) => mark('root/01', each)),
+    [400, 400, 404],
+  );
+  assert.equal(states(), ['replaced', 'valid']);
+  mark('root/02', NO_SUCCESSOR);
+  assert.equal(states(), ['valid', 'valid']);
+  add('01', { replaces: 'root/02' });
+  assert.equal(states(), ['replaced', 'valid']);
 });
 
 test('a revoked certificate replaces nothing', () => {

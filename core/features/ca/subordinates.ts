@@ -1,13 +1,14 @@
 // Subordinate CAs: those that a root key has signed for others to run (`akamu ca sign`). A root
 // revokes them as it does its intermediates, so their revocations are those of records.ts.
-// Invariant: a record is never changed or deleted, because its certificate has been handed out.
+// Invariant: a record is never deleted, because its certificate has been handed out. Only a later
+// record can replace it, so replacements form no cycle.
 // Never here: parsing or verifying a certificate, which the server does.
 
-import { journaledAs } from '../../crdt/journal-rule.ts';
+import { journaledAs, pickFields } from '../../crdt/journal-rule.ts';
 import { field, kind, type Value } from '../../crdt/kind.ts';
-import { first } from '../../crdt/lattice.ts';
+import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
-import { hash, object, text, time } from '../../crdt/shape.ts';
+import { flag, hash, object, optional, text, time } from '../../crdt/shape.ts';
 import { featureGate } from '../../gossip/versions/gates.ts';
 import { formatTime } from '../../lib/time.ts';
 import { done, refusal } from '../../runtime/result.ts';
@@ -33,18 +34,41 @@ export const CA_SUBORDINATE = kind('ca-subordinate', {
         notAfterMs: time,
         pem: text,
         atMs: time,
+        /** Absent before 0.7, when a record replaced every earlier one with its subject. */
+        keepsNamesakes: optional(flag),
       }),
     ),
+    /** The ID of the record that an operator says has replaced it, or NO_SUCCESSOR. */
+    successor: field.opaque(text),
   },
   required: ['made'],
-  journal: { ...journaledAs('subordinate CA'), permanent: ({ fields }) => fields },
+  journal: {
+    ...journaledAs('subordinate CA'),
+    permanent: ({ fields }) => pickFields(fields, 'made'),
+  },
   isUrgent: true,
 });
 
-export type Subordinate = Value<typeof CA_SUBORDINATE, 'made'>;
-export type NewSubordinate = Omit<Subordinate, 'atMs'>;
+export const NO_SUCCESSOR = 'none';
 
-/** `replaced`: a later one has the same subject, and is not revoked. */
+export type Subordinate = Value<typeof CA_SUBORDINATE, 'made'> & { readonly successor?: string };
+
+interface Addition {
+  /** The CA through which the root was used. */
+  readonly ca: string;
+  readonly subordinate: Omit<Subordinate, 'atMs' | 'keepsNamesakes' | 'successor'>;
+  /** The ID of an earlier record. */
+  readonly replaces?: string;
+}
+
+interface Replacement {
+  readonly ca: string;
+  readonly id: string;
+  readonly successor: string;
+}
+
+const NOT_FOUND = refusal('not_found', 'subordinate CA not found', 'list them with: akamu ca show');
+
 export const SUBORDINATE_STATES = ['valid', 'replaced', 'expired', 'revoked'] as const;
 export type SubordinateState = (typeof SUBORDINATE_STATES)[number];
 
@@ -53,18 +77,20 @@ export class Subordinates {
   /** Oldest first. */
   readonly all: readonly Subordinate[];
   readonly #hierarchy: Hierarchy;
+  readonly #replaced: ReadonlySet<Subordinate>;
 
   constructor(all: readonly Subordinate[], revocations: readonly CaRevocation[]) {
-    this.all = all.toSorted((a, b) => a.atMs - b.atMs || (a.serial < b.serial ? -1 : 1));
+    this.all = all.toSorted((a, b) => (isEarlier(a, b) ? -1 : 1));
     const serials = new Set(all.map(({ serial }) => serial));
     const own = revocations.filter(({ serial }) => serials.has(serial));
     this.#hierarchy = new Hierarchy({ ...NO_CA_RECORDS, revocations: own });
+    this.#replaced = this.#findReplaced();
   }
 
   /** `subordinate` must be one of `all`. */
   state(subordinate: Subordinate, nowMs: number): SubordinateState {
     if (this.revocation(subordinate) !== undefined) return 'revoked';
-    if (this.replacement(subordinate) !== undefined) return 'replaced';
+    if (this.isReplaced(subordinate)) return 'replaced';
     return subordinate.notAfterMs <= nowMs ? 'expired' : 'valid';
   }
 
@@ -72,9 +98,8 @@ export class Subordinates {
     return this.#hierarchy.revokedBy(parent).find((entry) => entry.serial === serial);
   }
 
-  replacement(subordinate: Subordinate): Subordinate | undefined {
-    const later = this.all.slice(this.all.indexOf(subordinate) + 1);
-    return later.find((each) => each.subject === subordinate.subject && !this.revocation(each));
+  isReplaced(subordinate: Subordinate): boolean {
+    return this.#replaced.has(subordinate);
   }
 
   /** As for an intermediate, any reason but `superseded` also rules out a new certificate. */
@@ -84,13 +109,37 @@ export class Subordinates {
       return entry !== undefined && !isSuperseded(entry);
     });
   }
+
+  /** A revoked successor counts only if it has been replaced in turn. */
+  #findReplaced(): ReadonlySet<Subordinate> {
+    const replaced = new Set<Subordinate>();
+    const later = { ids: new Set(), identities: new Set(), subjects: new Set() };
+    for (const each of this.all.toReversed()) {
+      const { successor, subject } = each;
+      const hasSuccessor =
+        successor === undefined ? later.subjects.has(subject) : later.ids.has(successor);
+      if (hasSuccessor || later.identities.has(identityOf(each))) replaced.add(each);
+      else if (this.revocation(each) !== undefined) continue;
+      later.ids.add(subordinateId(each));
+      later.identities.add(identityOf(each));
+      if (!each.keepsNamesakes) later.subjects.add(subject);
+    }
+    return replaced;
+  }
+}
+
+export function subordinateId({ parent, serial }: Pick<Subordinate, 'parent' | 'serial'>): string {
+  return `${parent}/${serial}`;
+}
+
+/** Equal for the certificates of one CA. Unrelated CAs, such as two meshes, may share a subject. */
+export function identityOf({ key, subject }: Pick<Subordinate, 'key' | 'subject'>): string {
+  return `${key} ${subject}`;
 }
 
 /** Ignores records of other kinds. */
 export function readSubordinates(records: readonly Draft[]): readonly Subordinate[] {
-  return records
-    .filter((record) => record.kind === CA_SUBORDINATE.name)
-    .map((record) => CA_SUBORDINATE.read(record, 'made'));
+  return records.filter((record) => record.kind === CA_SUBORDINATE.name).map(readSubordinate);
 }
 
 /** Whether a subordinate CA with this key could be recorded. It runs before the root key signs. */
@@ -102,24 +151,67 @@ export function checkSubordinate(tx: Transaction, { key }: Pick<Subordinate, 'ke
   return refusal('invalid_request', 'this key was reported as compromised', 'generate a new key');
 }
 
-/** `ca`: the CA through which the root was used. */
 export function addSubordinate(
   tx: Transaction,
-  { ca, subordinate }: { readonly ca: string; readonly subordinate: NewSubordinate },
+  { ca, subordinate, replaces }: Addition,
   by: string | undefined,
 ) {
-  const { parent, serial, subject, notAfterMs, pem } = subordinate;
+  const { serial, subject, notAfterMs, pem } = subordinate;
   if (pem.length > MAX_CA_FILE_LENGTH) {
     const error = 'the certificate is too large to replicate';
     return refusal('too_large', error, 'use fewer name constraints');
   }
   const checked = checkSubordinate(tx, subordinate);
   if (!checked.ok) return checked;
-  const id = `${parent}/${serial}`;
-  if (tx.get(CA_SUBORDINATE.name, id) !== undefined) return done({ changed: false });
-  const spec = { ...subordinate, atMs: tx.now.wallMs };
-  tx.create(CA_SUBORDINATE, id, { made: first(tx.timestamp(), spec) });
-  const expires = formatTime(notAfterMs);
-  audit(tx, { kind: 'ca-subordinate-signed', id: ca, serial, subject, expires, by });
+  const predecessor = replaces === undefined ? undefined : getSubordinate(tx, replaces);
+  if (replaces !== undefined && predecessor === undefined) return NOT_FOUND;
+  const id = subordinateId(subordinate);
+  const isNew = getSubordinate(tx, id) === undefined;
+  if (isNew) {
+    // The predecessor may come from a node whose clock is ahead.
+    const atMs = Math.max(tx.now.wallMs, (predecessor?.atMs ?? 0) + 1);
+    const spec = { ...subordinate, atMs, keepsNamesakes: true };
+    tx.create(CA_SUBORDINATE, id, { made: first(tx.timestamp(), spec) });
+    const expires = formatTime(notAfterMs);
+    audit(tx, { kind: 'ca-subordinate-signed', id: ca, serial, subject, expires, by });
+  }
+  if (replaces === undefined) return done({ changed: isNew });
+  return replaceSubordinate(tx, { ca, id: replaces, successor: id }, by);
+}
+
+/** Records what an operator says. Nodes of 0.6 replicate that, but go by the subject. */
+export function replaceSubordinate(
+  tx: Transaction,
+  { ca, id, successor }: Replacement,
+  by: string | undefined,
+) {
+  const gate = featureGate(tx.node, 'subordinate-cas');
+  if (!gate.enabled) return closedGateRefusal(gate);
+  const old = getSubordinate(tx, id);
+  const next = successor === NO_SUCCESSOR ? null : getSubordinate(tx, successor);
+  if (old === undefined || next === undefined) return NOT_FOUND;
+  if (next !== null && !isEarlier(old, next)) {
+    const error = `${next.serial} was not signed after ${old.serial}, so it cannot replace it`;
+    return refusal('invalid_request', error, 'check the order of the serial numbers');
+  }
+  if (old.successor === successor) return done({ changed: false });
+  const previous = CA_SUBORDINATE.stored(tx.get(CA_SUBORDINATE.name, id), 'successor');
+  tx.put(CA_SUBORDINATE, id, { successor: last(previous, tx.timestamp(), successor) });
+  const serials = { serial: old.serial, successor: next?.serial ?? NO_SUCCESSOR };
+  audit(tx, { kind: 'ca-subordinate-successor-set', id: ca, ...serials, by });
   return done({ changed: true });
+}
+
+function getSubordinate(tx: Transaction, id: string): Subordinate | undefined {
+  const record = tx.get(CA_SUBORDINATE.name, id);
+  return record && readSubordinate(record);
+}
+
+function readSubordinate(record: Draft): Subordinate {
+  const successor = CA_SUBORDINATE.read(record, 'successor');
+  return { ...CA_SUBORDINATE.read(record, 'made'), ...(successor && { successor }) };
+}
+
+function isEarlier(a: Subordinate, b: Subordinate): boolean {
+  return a.atMs === b.atMs ? a.serial < b.serial : a.atMs < b.atMs;
 }

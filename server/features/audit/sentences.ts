@@ -84,6 +84,8 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: Sent
     'ca: chain changed': 'changed the chain of CA {id}',
     'ca: new intermediate key added': 'added a new key to CA {id}',
     'ca: intermediate revoked': 'revoked the intermediate or subordinate {serial} of CA {id}',
+    'ca: successor of a subordinate CA set':
+      'set the successor of the subordinate CA {serial} to {successor}',
     'ca: subordinate CA signed': 'signed the subordinate CA {subject} with serial {serial}',
     'ca: change withdrawn': 'undid the addition of the {type} {record} to a CA',
     'ca: key exported': 'exported the CA key to the {to} {file}',

@@ -202,6 +202,15 @@ export const CA_COMMANDS: readonly Command[] = [
         doc: 'The only domains and networks that it can certify, or "none". Default: the name_constraints setting.',
       },
       {
+        name: 'any-uri',
+        doc: 'Do not constrain URIs, so that rustls accepts its SPIFFE certificates. It can then certify the SPIFFE IDs of any trust domain.',
+      },
+      {
+        name: 'replaces',
+        value: 'SERIAL',
+        doc: 'The subordinate CA that it renews, if the key or subject is new. Akamu then stops warning that the old one expires.',
+      },
+      {
         name: 'days',
         value: 'DAYS',
         doc: 'Its lifetime. Default: 1825, or until the root expires.',
@@ -224,6 +233,26 @@ export const CA_COMMANDS: readonly Command[] = [
       YES,
     ],
     run: lazy(async () => (await import('./cli/sign.ts')).signSubordinate),
+  },
+  {
+    words: ['ca', 'mark-replaced'],
+    summary: 'Record that one subordinate CA has replaced another.',
+    details: [
+      'Use this if you left out --replaces in `akamu ca sign`, or named the wrong CA. Akamu does not',
+      'warn when a replaced CA expires. Nothing is revoked, and the root key is not needed.',
+    ],
+    argument: { name: 'SERIAL', doc: 'Serial number of the old subordinate CA.' },
+    options: [
+      {
+        name: 'by',
+        value: 'SERIAL',
+        doc: 'Serial number of the new one, or "none" if the old one is still in use.',
+      },
+      CA_OPTION,
+      ...SERVER_OPTIONS,
+      JSON_OPTION,
+    ],
+    run: lazy(async () => (await import('./cli/mark-replaced.ts')).markReplaced),
   },
   {
     words: ['ca', 'root-list'],

@@ -18,7 +18,7 @@ import { knownKeyIds, refuseByClock } from './authorities.ts';
 import type { OpenedCa } from './authority/ca.ts';
 import { isSignedBy } from './authority/chain/chain.ts';
 import { constraintsIn } from './authority/chain/limits.ts';
-import { nameConstraints } from './authority/chain/name-constraints.ts';
+import { nameConstraints, withoutPlaceholders } from './authority/chain/name-constraints.ts';
 import { caPaths } from './authority/config.ts';
 import type { CaFiles } from './authority/files/create.ts';
 import { requireSame, requireUnused } from './authority/files/database-match.ts';
@@ -77,7 +77,7 @@ export function previewCa(
 /** The name constraints that a new CA would get. */
 export function plannedConstraints(ca: CaConfig): readonly NameConstraints[] {
   const extensions = readExtensions(sequence(...nameConstraints(ca.nameConstraints)), 'the CA');
-  return constraintsIn({ extensions }).map(({ names }) => names);
+  return constraintsIn({ extensions }).map(({ names }) => withoutPlaceholders(names));
 }
 
 function checkNewPassword(ca: CaConfig): void {

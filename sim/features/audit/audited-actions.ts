@@ -98,7 +98,13 @@ function changesIn({ kind, id, fields }: StoredRecord): readonly Change[] {
     case 'ca-issuer':
       return [['ca: new intermediate key added', has('added')]];
     case 'ca-subordinate':
-      return [['ca: subordinate CA signed', has('made')]];
+      return [
+        ['ca: subordinate CA signed', has('made')],
+        [
+          'ca: successor of a subordinate CA set',
+          (fields['successor'] as Last | undefined)?.at ?? false,
+        ],
+      ];
     default:
       return [];
   }

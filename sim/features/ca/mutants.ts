@@ -125,15 +125,15 @@ export const MUTANTS: readonly Mutant[] = [
     patch(Hierarchy, 'preferredCrl', () => (crls) => crls[0]),
   ),
   patched(
-    'lets a revoked subordinate CA replace an earlier one',
+    'lets a revoked or unrelated subordinate CA replace an earlier one',
     'any later certificate with the same subject ends the warning about an expiry',
     'subordinates',
     patch(
       Subordinates,
-      'replacement',
+      'isReplaced',
       () =>
         function (this: Subordinates, one) {
-          return this.all.find(({ subject, atMs }) => subject === one.subject && atMs > one.atMs);
+          return this.all.some(({ subject, atMs }) => subject === one.subject && atMs > one.atMs);
         },
     ),
   ),

@@ -5,6 +5,7 @@
 import { unlistedSerials } from '../../../core/features/ca/hierarchy.ts';
 import { type CaRevocation, newRecords } from '../../../core/features/ca/records.ts';
 import { PROPAGATION_MS } from '../../../core/features/ca/rollover.ts';
+import { NO_SUCCESSOR, subordinateId } from '../../../core/features/ca/subordinates.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { SECOND } from '../../lib/clock.ts';
 import { type Stream, stream } from '../../lib/prng.ts';
@@ -203,7 +204,8 @@ class Session {
   signSubordinate(pick: number): void {
     const [reported] = this.#node.disk.select({ kind: 'compromised-key', limit: 1 });
     const key = reported && pick % 3 === 0 ? reported.id : `subordinate-${pick % 5}`;
-    if (subordinatesOn(this.#node)?.subordinates.isKeyRevoked(key)) return;
+    const known = subordinatesOn(this.#node)?.subordinates;
+    if (known?.isKeyRevoked(key)) return;
     const subordinate = {
       parent: this.#newest.path[0].parent,
       serial: `s${this.#id}`,
@@ -213,10 +215,17 @@ class Session {
       pem: 'subordinate',
     };
     const { index } = this.#node;
-    const add = { kind: 'add-subordinate-ca', ca: CA, subordinate } as const;
+    const id = known && subordinateId(known.all[pick % known.all.length]!);
+    // The operator names the predecessor at once, afterwards or never, or says that it is in use.
+    const timing = (['at once', 'afterwards', 'never', 'undo'] as const)[(pick >> 1) % 4];
+    const named = id !== undefined && timing === 'at once' && { replaces: id };
+    const add = { kind: 'add-subordinate-ca', ca: CA, subordinate, ...named } as const;
     this.#operator.command(index, { kind: 'check-subordinate-ca', key });
     this.#operator.command(index, add, (reply) => {
       if (statusIn(reply) === 200) this.#operator.world.mark('a subordinate CA was signed', index);
+      if (id === undefined || timing === 'at once' || timing === 'never') return;
+      const successor = timing === 'undo' ? NO_SUCCESSOR : subordinateId(subordinate);
+      this.#operator.command(index, { kind: 'replace-subordinate-ca', ca: CA, id, successor });
     });
   }
 

@@ -2,12 +2,14 @@
 
 import { registerMember } from '../../../core/crdt/fields.ts';
 import type { CaRecords } from '../../../core/features/ca/records.ts';
+import { readSubordinates, type Subordinate } from '../../../core/features/ca/subordinates.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { formatTime } from '../../../core/lib/time.ts';
 import { ANYTHING } from '../../check/difference.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { type Answered, contentOf } from '../outcome.ts';
 import { type CommandModels, mayBeGated, refused } from '../results.ts';
+import { isLater } from './subordinates.ts';
 
 const NO_RECORDS: CaRecords = { issuers: [], chains: [], revocations: [] };
 const KINDS = { key: 'ca-issuer', chain: 'ca-chain', file: 'ca-file' };
@@ -56,18 +58,36 @@ export const CA_MODELS: CommandModels = {
     return answered.before('compromised-key', key) ? refused('invalid_request') : { result: {} };
   },
 
-  'add-subordinate-ca': ({ ca, subordinate }, answered) => {
+  'add-subordinate-ca': ({ ca, subordinate, replaces }, answered) => {
     if (mayBeGated(answered, 'subordinate-cas')) return undefined;
     const { parent, serial, key, subject, notAfterMs } = subordinate;
     if (answered.before('compromised-key', key)) return refused('invalid_request');
     const id = `${parent}/${serial}`;
-    if (answered.before('ca-subordinate', id)) return { result: { changed: false } };
+    const old = replaces === undefined ? undefined : subordinateIn(answered, replaces);
+    if (replaces !== undefined && old === undefined) return refused('not_found');
+    const recorded = subordinateIn(answered, id);
+    if (recorded) return old ? replacement(ca, old, recorded) : { result: { changed: false } };
+    const atMs = old && old.atMs >= answered.nowMs ? old.atMs + 1 : answered.nowMs;
+    const made = { ...subordinate, atMs, keepsNamesakes: true };
+    const named = old && successorChange(ca, old, made);
     const expires = formatTime(notAfterMs);
     return {
       result: { changed: true },
-      writes: { [`ca-subordinate/${id}`]: { made: { ...subordinate, atMs: answered.nowMs } } },
-      events: [{ event: 'ca-subordinate-signed', id: ca, serial, subject, expires }],
+      writes: { [`ca-subordinate/${id}`]: { made }, ...named?.writes },
+      events: [
+        { event: 'ca-subordinate-signed', id: ca, serial, subject, expires },
+        ...(named?.events ?? []),
+      ],
     };
+  },
+
+  'replace-subordinate-ca': ({ ca, id, successor }, answered) => {
+    if (mayBeGated(answered, 'subordinate-cas')) return undefined;
+    const old = subordinateIn(answered, id);
+    const next = subordinateIn(answered, successor);
+    return old && (next || successor === 'none')
+      ? replacement(ca, old, next)
+      : refused('not_found');
   },
 
   'withdraw-from-ca': ({ type, id }, answered) => {
@@ -113,4 +133,25 @@ function eventsOf(id: string, { issuers, chains, revocations }: CaRecords): read
 
 function action({ nowMs, node, world }: Answered): object {
   return { atMs: nowMs, node: world.nodes.length === 1 ? ANYTHING : node.id };
+}
+
+function subordinateIn({ before }: Answered, id: string): Subordinate | undefined {
+  const record = before('ca-subordinate', id);
+  return record && readSubordinates([record])[0];
+}
+
+function replacement(ca: string, old: Subordinate, next: Subordinate | undefined) {
+  if (next && !isLater(next, old)) return refused('invalid_request');
+  const change = successorChange(ca, old, next);
+  return { result: { changed: change !== undefined }, ...change };
+}
+
+function successorChange(ca: string, old: Subordinate, next: Subordinate | undefined) {
+  const successor = next ? `${next.parent}/${next.serial}` : 'none';
+  if (old.successor === successor) return undefined;
+  const serials = { serial: old.serial, successor: next?.serial ?? 'none' };
+  return {
+    writes: { [`ca-subordinate/${old.parent}/${old.serial}`]: { successor } },
+    events: [{ event: 'ca-subordinate-successor-set', id: ca, ...serials } as const],
+  };
 }

@@ -46,12 +46,23 @@ function expectedState(
   nowMs: number,
 ): SubordinateState {
   if (entriesFor(one, revocations).length > 0) return 'revoked';
-  const isReplaced = all.some((other) => {
-    const isLater = other.atMs === one.atMs ? other.serial > one.serial : other.atMs > one.atMs;
-    return isLater && other.subject === one.subject && entriesFor(other, revocations).length === 0;
-  });
-  if (isReplaced) return 'replaced';
+  const line = [one];
+  for (const each of line) {
+    line.push(...all.filter((other) => !line.includes(other) && succeeds(other, each)));
+  }
+  if (line.slice(1).some((each) => entriesFor(each, revocations).length === 0)) return 'replaced';
   return nowMs < one.notAfterMs ? 'valid' : 'expired';
+}
+
+export function isLater(next: Subordinate, old: Subordinate): boolean {
+  return next.atMs === old.atMs ? next.serial > old.serial : next.atMs > old.atMs;
+}
+
+function succeeds(next: Subordinate, old: Subordinate): boolean {
+  if (!isLater(next, old)) return false;
+  if (old.successor === `${next.parent}/${next.serial}`) return true;
+  const goesBySubject = !next.keepsNamesakes && old.successor === undefined;
+  return next.subject === old.subject && (next.key === old.key || goesBySubject);
 }
 
 function entriesFor({ parent, serial }: Subordinate, revocations: readonly CaRevocation[]) {

@@ -40,10 +40,11 @@ export const SUBORDINATE = s.object('SubordinateCa', 'A CA that the root has sig
   ...X509_MEMBERS,
   state: s.choice(
     SUBORDINATE_STATES,
-    '`replaced` means that a later one has the same subject, and is not revoked.',
+    '`replaced` means that a later one has the same subject and key, or was named as its successor.',
   ),
   pathLength: s.nullable(s.integer('How many CAs may follow it in a chain. Null for any number.')),
   nameConstraints: s.texts('The domains and networks that it may certify. Empty for any.'),
+  allowsAnyUri: s.addedLater(s.flag('True if it has no name constraints on URIs.')),
   pem: s.text('The certificate in PEM format.'),
 });
 
@@ -140,6 +141,8 @@ const SUBORDINATE_RECORD = s.object<Subordinate>('SubordinateCaRecord', 'A subor
   notAfterMs: X509_MEMBERS.notAfterMs,
   pem: s.text('The certificate in PEM format.'),
   atMs: s.time('When it was recorded'),
+  keepsNamesakes: s.optional(s.flag('Absent if it replaces all earlier ones with its subject.')),
+  successor: s.optional(s.text('The one that an operator named, as `PARENT/SERIAL`, or `none`.')),
 });
 
 export const CA_STATE = s.object('CaState', 'What the `akamu ca` commands build on.', {

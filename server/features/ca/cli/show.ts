@@ -19,16 +19,20 @@ export async function showCa(values: OptionValues, context: Context): Promise<vo
   const server = await findServer(values, context);
   const { items } = await callRoute(server, 'GET /admin/ca', {}, 'items');
   const wanted = textOption(values, 'ca');
-  const ca = items.find(({ id }) => wanted === undefined || id === wanted);
-  if (ca === undefined) {
-    const ids = items.map(({ id }) => id).join(', ');
-    const fix = ids === '' ? 'ask an administrator for access to one' : `choose one of: ${ids}`;
-    throw new AdminFailure(`no such CA; ${fix}`);
-  }
+  const ca = chooseCa(items, wanted);
   const others = wanted === undefined ? items.slice(1).map(({ id }) => id) : [];
   const hint =
     others.length > 0 ? `\nOther CAs: ${others.join(', ')}. Show one with --ca ID.\n` : '';
   show(values, context, ca, (shown) => caText(shown, Date.now()) + hint);
+}
+
+/** The CA with this ID, or else the first, which is the default. */
+export function chooseCa(items: readonly CaDetails[], wanted: string | undefined): CaDetails {
+  const ca = items.find(({ id }) => wanted === undefined || id === wanted);
+  if (ca !== undefined) return ca;
+  const ids = items.map(({ id }) => id).join(', ');
+  const fix = ids === '' ? 'ask an administrator for access to one' : `choose one of: ${ids}`;
+  throw new AdminFailure(`no such CA; ${fix}`);
 }
 
 function stateText(ca: CaDetails): string | null {

@@ -201,7 +201,7 @@ test('--name-constraints accepts the same lists as akamu init', async () => {
 
 test("it stays within the root's constraints, and a CA that is its own root first needs an intermediate", async () => {
   const limits =
-    'permitted;DNS:example.com,permitted;email:example.com,permitted;IP:10.0.0.0/255.255.0.0';
+    'permitted;DNS:example.com,permitted;email:example.com,permitted;IP:10.0.0.0/255.255.0.0,permitted;URI:example.com';
   const extensions = [
     'basicConstraints=critical,CA:TRUE,pathlen:1',
     `nameConstraints=critical,${limits}`,
@@ -220,6 +220,10 @@ test("it stays within the root's constraints, and a CA that is its own root firs
   ] as const) {
     assert.match(await refusal(`${line} --root-key @root.key`), reason);
   }
+  const { text } = await run(
+    'ca sign @sub.csr --root-key @root.key --name-constraints 10.0.1.0/24 --any-uri --dry-run',
+  );
+  assert.match(text, /rustls will still reject.* GnuTLS will accept any IPv6 address/);
   await sign('sub', '--root-key @root.key --name-constraints *.example.com,10.0.1.0/24');
   assert.is(pki.rejection(leafOf('sub', 'DNS:a.example.com'), root), undefined);
   assert.is(new X509Certificate(read('sub.pem')).validTo, new X509Certificate(root).validTo);
@@ -281,6 +285,62 @@ test('clients enforce its constraints on every type of name, whatever the CSR as
     /names mesh.test path length 0 .* names 10.0.0.0\/8 path length 1/,
   );
   assert.match((await run('audit list')).text, 'subordinate CA');
+});
+
+test('a CA with the same subject and another key replaces only the one that is named', async () => {
+  await node.start();
+  await run('backup @before');
+  for (const name of ['east', 'west', 'next']) request(name, '/CN=Mesh');
+  const signed = (line: string) => json(`ca sign ${line} --name-constraints mesh.test`);
+  const east = await signed('@east.csr');
+  const west = await signed('@west.csr');
+  assert.match(west.warnings.join(), `--replaces ${east.serial}`);
+  for (const serial of ['', 'none', east.serial.slice(0, 4), serialIn('cert.pem')]) {
+    assert.match(
+      await refusal(`@next.csr --replaces ${serial}`, serial ? 1 : 2),
+      /no subordinate CA|--replaces/,
+    );
+  }
+  assert.equal(await states(), ['valid', 'valid']);
+
+  const next = await signed(`@next.csr --replaces ${west.serial.slice(0, 12).toUpperCase()}`);
+  assert.equal(next.warnings, []);
+  assert.equal(await states(), ['valid', 'replaced', 'valid']);
+  await run(`ca mark-replaced ${west.serial} --by none`);
+  await run(`ca mark-replaced ${east.serial} --by ${next.serial}`);
+  assert.equal(await states(), ['replaced', 'valid', 'valid']);
+
+  assert.equal((await signed('@west.csr')).warnings, []);
+  assert.match(
+    (await run(`ca mark-replaced ${west.serial} --by none`, 1)).text,
+    'same subject and key',
+  );
+  await node.stop();
+  await run('restore @before --force');
+  await node.start();
+  assert.equal(await states(), ['replaced', 'replaced', 'valid', 'valid']);
+});
+
+test('a renewal warns of what it drops or widens, before it asks', async () => {
+  await node.start();
+  request('sub');
+  request('renamed');
+  await sign('sub', '--name-constraints a.test,10.0.0.0/8');
+  const line = 'ca sign @sub.csr --name-constraints a.test,b.test --path-length 1';
+  const expected =
+    /path length from 0 to 1.*no longer permits IP "10.0.0.0\/8".*also permits DNS "b.test"/;
+  assert.match((await json(`${line} --dry-run`)).warnings.join(), expected);
+  assert.match((await run(line, 1, { prompt: async () => 'no' })).text, expected);
+
+  const { warnings, chainPem } = await json(
+    `ca sign @renamed.csr --replaces ${serialIn('sub.pem')} --name-constraints a.test --any-uri`,
+  );
+  assert.match(warnings.join(), /from the subject.*all URI names.*other trust domains/);
+  assert.match((await run('ca show')).text, 'names a.test, any URI');
+  writeFileSync(pki.path('renamed.pem'), chainPem);
+  const rejection = (name: string) => pki.rejection(leafOf('renamed', name), read('root.pem'));
+  assert.is(rejection('URI:spiffe://b.test/a'), undefined);
+  assert.match(rejection('DNS:b.test')!, 'subtree violation');
 });
 
 test('its revocation survives a renewal, later CRLs and a restore, and sticks to its key', async () => {

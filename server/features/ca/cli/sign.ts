@@ -6,7 +6,6 @@ import { errorMessage } from '../../../../core/lib/errors.ts';
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
 import { replaceFiles } from '../../../../io/files/replace.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
-import { type CertificatePlan, formatSubject } from '../../../../io/pki/x509/certificate.ts';
 import { summarize } from '../../../../io/pki/x509/summary.ts';
 import { formatDate, quote } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
@@ -15,23 +14,19 @@ import { requireFittingName, requirePrinted, requireWritable } from '../../../cl
 import { formatDetails } from '../../../cli/search-results.ts';
 import { show } from '../../../cli/server-command.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
-import { leadsToOldRoot } from '../authority/chain/chain.ts';
-import { chainLimits } from '../authority/chain/limits.ts';
 import { CSR_LABEL } from '../authority/changes/external-parent.ts';
-import { beginCeremony, type Ceremony, signed } from '../authority/changes/renewal.ts';
-import {
-  hasCrlUrl,
-  planSubordinate,
-  type SubordinateTerms,
-  signerChain,
-} from '../authority/changes/subordinate.ts';
+import { beginCeremony, signed } from '../authority/changes/renewal.ts';
+import { planSubordinate, signerChain } from '../authority/changes/subordinate.ts';
 import { CaError } from '../authority/config.ts';
+import { keyHash } from '../authority/history/derive.ts';
 import { MAX_CONSTRAINTS } from '../settings/cas.ts';
 import { limitsOf, permittedText, type SubordinateDetails } from '../subordinates/queries.ts';
-import { readRequest } from '../subordinates/request.ts';
-import { approve, type Plan } from './plan.ts';
+import { readRequest, type SubordinateRequest } from '../subordinates/request.ts';
+import { findSubordinate, namesakesOf, successionOf } from '../subordinates/succession.ts';
+import { approve } from './plan.ts';
 import { withRootKey } from './renewal.ts';
 import { type CaSession, openSession, selectCa } from './session.ts';
+import { signingPlan } from './sign-plan.ts';
 
 const MAX_DAYS = 36_500;
 const MAX_PATH_LENGTH = 10;
@@ -39,6 +34,7 @@ const MAX_PATH_LENGTH = 10;
 interface SignedSubordinate extends Omit<SubordinateDetails, 'state'> {
   readonly ca: string;
   readonly chainPem: string;
+  readonly warnings: readonly string[];
 }
 
 export async function signSubordinate(values: OptionValues, context: Context): Promise<void> {
@@ -56,39 +52,61 @@ export async function signSubordinate(values: OptionValues, context: Context): P
   }
 
   const session = await openSession(await selectCa(values, context));
-  const { config, ca, history, caContext } = session;
+  const { ca, history, caContext } = session;
   if (session.later === undefined) {
     throw new CaError('recording a subordinate CA needs a running server; start it first');
   }
-  const preview = { ca: ca.id, csr: toPem(CSR_LABEL, request.value.der) };
-  const { subject } = await callRoute(config, 'POST /admin/ca/{ca}/subordinates/preview', preview);
+  const succession = await checkOnServer(session, request.value);
   const ceremony = await withRootKey(session, (access, at) => beginCeremony(access, history, at));
   const permittedNames = names ?? ca.nameConstraints ?? [];
-  const terms = { ...request.value, days, pathLength, permittedNames };
+  const allowsAnyUri = values.has('any-uri');
+  const terms = { ...request.value, days, pathLength, permittedNames, allowsAnyUri };
   const plan = planSubordinate(ceremony, ca, caContext, terms);
-  if (!(await approve(session, planOf(session, ceremony, subject, terms, plan)))) return;
+  const { steps, risks } = signingPlan(ceremony, terms, plan, succession);
+  if (!(await approve(session, { steps, risks }))) return;
 
   const certificate = signed(plan, ceremony.root);
   const pem = toPem('CERTIFICATE', certificate.der);
   const parents = signerChain(ceremony).map(({ der }) => toPem('CERTIFICATE', der));
   const chainPem = pem + parents.join('');
   const details = { ...summarize(certificate.der)!, ...limitsOf(certificate) };
-  const subordinate = { ca: ca.id, ...details, pem, chainPem };
+  const subordinate = { ca: ca.id, ...details, pem, chainPem, warnings: risks };
   await recordOnServer(session, subordinate);
   await deliver(session, subordinate, out);
 }
 
+async function checkOnServer(
+  { config, ca, history: { subordinates }, values, caContext: { nowMs } }: CaSession,
+  request: SubordinateRequest & { readonly der: Uint8Array },
+) {
+  const replaces = textOption(values, 'replaces');
+  const input = { ca: ca.id, csr: toPem(CSR_LABEL, request.der), replaces };
+  const checked = await callRoute(config, 'POST /admin/ca/{ca}/subordinates/preview', input);
+  const identity = { subject: checked.subject, key: keyHash(request) };
+  const [namesake] = namesakesOf(subordinates, identity, nowMs);
+  if (checked.namesakes === undefined && namesake !== undefined) {
+    throw new CaError(
+      `the server runs an earlier release, which would count ${namesake.record.serial} as ` +
+        'replaced because it has the same subject; upgrade the server first',
+    );
+  }
+  const named = replaces === undefined ? undefined : findSubordinate(subordinates, replaces, ca.id);
+  if (named?.ok === false) throw new CaError(`${named.error}; ${named.fix}`);
+  return { ...identity, ...successionOf(subordinates, identity, named?.value, nowMs) };
+}
+
 /** The server may have stored the record even though the request failed. */
 async function recordOnServer(
-  { config }: CaSession,
+  { config, values }: CaSession,
   { ca, serial, pem }: SignedSubordinate,
 ): Promise<void> {
+  const input = { ca, pem, replaces: textOption(values, 'replaces') };
   try {
-    await callRoute(config, 'POST /admin/ca/{ca}/subordinates', { ca, pem }, 'changed');
+    await callRoute(config, 'POST /admin/ca/{ca}/subordinates', input, 'changed');
   } catch (error) {
     throw new CaError(
       `${errorMessage(error)}. The certificate ${serial} was discarded; if akamu ca show lists it ` +
-        'anyway, signing again replaces it',
+        'anyway, signing this CSR again replaces it',
       { cause: error },
     );
   }
@@ -112,38 +130,6 @@ async function deliver(
   if (out !== undefined) return;
   if (!values.has('json')) context.print(chainPem);
   await requirePrinted(context, fix);
-}
-
-function planOf(
-  { history, caContext: { nowMs } }: CaSession,
-  ceremony: Ceremony,
-  subject: string,
-  { pathLength, permittedNames }: SubordinateTerms,
-  plan: CertificatePlan,
-): Plan {
-  const root = formatSubject(ceremony.root.certificate);
-  const replaced = history.subordinates.filter(({ record, state }) => {
-    return record.subject === subject && state(nowMs) === 'valid';
-  });
-  const steps = [
-    `sign the subordinate CA "${subject}" with ${root}, valid until ${formatDate(plan.notAfterMs)}`,
-    pathLength === 0 ? 'let it sign no further CAs' : `give it the path length ${pathLength}`,
-    ...(permittedNames.length > 0 ? [`limit it to ${permittedNames.join(', ')}`] : []),
-    ...replaced.map(
-      ({ record }) => `replace ${record.serial}, which keeps working until it expires`,
-    ),
-    'record it on every node',
-  ];
-  const risks = [
-    permittedNames.length === 0 &&
-      "without name constraints, it can certify any name that the root can, even this server's; limit it with --name-constraints",
-    !hasCrlUrl(plan) &&
-      'it names no CRL, so clients will not find its revocation by themselves; see crl_url in docs/revocation.md',
-    leadsToOldRoot(ceremony.files) && `clients that do not trust ${root} yet will reject it`,
-    !chainLimits(signerChain(ceremony)).hasFreeSubject &&
-      'the root constrains subjects, which Akamu does not check; verify the chain before you use it',
-  ];
-  return { steps, risks: risks.filter((risk) => risk !== false) };
 }
 
 function summaryText(details: SignedSubordinate, out: string | undefined): string {

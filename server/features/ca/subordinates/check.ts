@@ -4,12 +4,11 @@
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { formatDate, shellWord } from '../../../../io/printable.ts';
 import { check, type Finding } from '../../../health/check.ts';
+import type { SubordinateCa } from '../authority/history/subordinates.ts';
 import { MAX_WARNING_DAYS, reminderDays } from '../checks.ts';
 import { type CaConfig, defaultFirst } from '../settings/cas.ts';
-import { describeSubordinates, type SubordinateDetails } from './queries.ts';
-
-/** Akamu cannot know whether an expired one is still in use. */
-const EXPIRED_WARNING_DAYS = 30;
+import { limitsOf } from './queries.ts';
+import { isWatched, namesakesOf } from './succession.ts';
 
 export const SUBORDINATE_CHECK = check({
   finds: {
@@ -21,42 +20,50 @@ export const SUBORDINATE_CHECK = check({
   },
   run: ({ config, authorities, nowMs }) => {
     const findings = defaultFirst(config.ca).flatMap((settings) => {
-      const ca = authorities.get(settings.id);
-      return (ca ? describeSubordinates(ca, nowMs) : [])
-        .filter((each) => isDue(each, nowMs))
-        .map((each) => findingFor(each, settings, nowMs));
+      const all = authorities.get(settings.id)?.history?.subordinates ?? [];
+      return all.flatMap((each, index) => {
+        return isDue(each, nowMs) ? [findingFor(each, all.slice(index + 1), settings, nowMs)] : [];
+      });
     });
     // Several CAs may share a root.
     return findings.filter((each) => each === findings.find((one) => one.subject === each.subject));
   },
 });
 
-function isDue({ state, notBeforeMs, notAfterMs }: SubordinateDetails, nowMs: number): boolean {
-  if (state === 'expired') return nowMs < notAfterMs + EXPIRED_WARNING_DAYS * DAY_MS;
+function isDue(subordinate: SubordinateCa, nowMs: number): boolean {
+  const { notBeforeMs, notAfterMs } = subordinate.certificate;
   const warningMs = Math.min((notAfterMs - notBeforeMs) / 3, MAX_WARNING_DAYS * DAY_MS);
-  return state === 'valid' && notAfterMs - nowMs < warningMs;
+  return isWatched(subordinate, nowMs) && notAfterMs - nowMs < warningMs;
 }
 
 function findingFor(
-  { serial, subject, state, notAfterMs, pathLength, nameConstraints }: SubordinateDetails,
+  { record, certificate, state }: SubordinateCa,
+  later: readonly SubordinateCa[],
   { id, isDefault }: CaConfig,
   nowMs: number,
 ): Finding<'subordinate-ca-expiring'> {
+  const { serial, subject, notAfterMs } = record;
+  const { pathLength, nameConstraints, allowsAnyUri } = limitsOf(certificate);
   const option = isDefault ? '' : ` --ca ${id}`;
   const depth = pathLength ? ` --path-length ${pathLength}` : '';
   const names = shellWord(nameConstraints.join(',') || 'none');
+  const uris = allowsAnyUri && nameConstraints.length > 0 ? ' --any-uri' : '';
+  const [namesake, other] = namesakesOf(later, record, nowMs);
+  const successor = other === undefined ? namesake?.record.serial : 'SERIAL';
+  const mark = `If a later CA with this subject has replaced it: akamu ca mark-replaced ${serial}${option} --by ${successor}`;
   return {
     code: 'subordinate-ca-expiring',
     subject: serial,
     ca: id,
     page: `/cas/${id}`,
     alertId: `subordinate-ca/${serial}/${reminderDays(notAfterMs, nowMs)}`,
-    message: `The subordinate CA ${serial} ${state === 'expired' ? 'expired' : 'expires'} on ${formatDate(notAfterMs)}`,
+    message: `The subordinate CA ${serial} ${state(nowMs) === 'expired' ? 'expired' : 'expires'} on ${formatDate(notAfterMs)}`,
     details: [
       subject,
+      ...(successor === undefined ? [] : [mark]),
       `If it is no longer used: akamu ca root-list${option} --revoke ${serial} --reason superseded`,
     ],
-    fix: 'sign a new CSR with the same subject',
-    command: `akamu ca sign CSR${option}${depth} --name-constraints ${names}`,
+    fix: 'sign a new CSR from that CA',
+    command: `akamu ca sign CSR${option} --replaces ${serial}${depth} --name-constraints ${names}${uris}`,
   };
 }

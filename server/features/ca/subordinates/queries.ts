@@ -5,8 +5,8 @@ import { summarize } from '../../../../io/pki/x509/summary.ts';
 import type { Infer } from '../../../api/schema.ts';
 import type { SUBORDINATE } from '../api/schemas.ts';
 import type { OpenedCa } from '../authority/ca.ts';
-import { constraintsIn } from '../authority/chain/limits.ts';
-import { NO_DOMAIN, NO_HOSTS } from '../authority/chain/name-constraints.ts';
+import { constrainsUris, constraintsIn } from '../authority/chain/limits.ts';
+import { NO_DOMAIN, withoutPlaceholders } from '../authority/chain/name-constraints.ts';
 import { pathLengthLimit } from '../authority/chain/warnings.ts';
 
 export type SubordinateDetails = Infer<typeof SUBORDINATE>;
@@ -26,19 +26,24 @@ export function describeSubordinates(
 /** A certificate's constraints, in the form in which `akamu ca sign` takes them. */
 export function limitsOf(
   certificate: Certificate,
-): Pick<SubordinateDetails, 'pathLength' | 'nameConstraints'> {
+): Pick<SubordinateDetails, 'pathLength' | 'nameConstraints' | 'allowsAnyUri'> {
   const limit = pathLengthLimit(certificate);
-  const { dns = [], ip = [] } = constraintsIn(certificate)[0]?.names.permitted ?? {};
-  const networks = ip.filter((network) => !NO_HOSTS.includes(network));
+  const [own] = constraintsIn(certificate).map(({ names }) => withoutPlaceholders(names));
+  const { dns = [], ip: networks = [] } = own?.permitted ?? {};
   const domains = dns
     .filter((base) => base !== NO_DOMAIN || networks.length === 0)
     .map((base) => base.replace(/^\./, '*.'));
   return {
     pathLength: Number.isFinite(limit) ? limit : null,
     nameConstraints: [...domains, ...networks],
+    allowsAnyUri: !constrainsUris(certificate),
   };
 }
 
-export function permittedText({ nameConstraints }: Pick<SubordinateDetails, 'nameConstraints'>) {
-  return nameConstraints.join(', ') || 'any';
+export function permittedText({
+  nameConstraints,
+  allowsAnyUri,
+}: Pick<SubordinateDetails, 'nameConstraints' | 'allowsAnyUri'>) {
+  if (nameConstraints.length === 0) return 'any';
+  return [...nameConstraints, ...(allowsAnyUri ? ['any URI'] : [])].join(', ');
 }

@@ -61,11 +61,23 @@ test('every node lists a subordinate CA, and warns until it is replaced or revok
     assert.equal(await findingsAfter(59), []);
     const [first] = await findingsAfter(61);
     assert.is(first!.code, 'subordinate-ca-expiring');
-    assert.is(first!.command, 'akamu ca sign CSR --name-constraints none');
+    assert.is(
+      first!.command,
+      `akamu ca sign CSR --replaces ${first!.subject} --name-constraints none`,
+    );
     assert.match((await findingsAfter(91))[0]!.message, 'expired on');
     assert.equal(await findingsAfter(121), []);
 
-    await api.ok('POST', PATH, { pem: subordinateOf(settings, a.authority, '<b>Mesh</b>').pem });
+    const next = subordinateOf(settings, a.authority, '<b>Mesh</b>');
+    const { namesakes } = await api.ok('POST', `${PATH}/preview`, { csr: next.csr });
+    assert.equal(namesakes, [first!.subject]);
+    await api.fails('not_found', 'POST', PATH, { pem: next.pem, replaces: 'ab' });
+    await api.ok('POST', PATH, { pem: next.pem });
+    await reachesB('valid', 'valid');
+    const [old, namesake] = await findingsAfter(61);
+    assert.match(old!.details!.join(), `mark-replaced ${old!.subject} --by ${namesake!.subject}`);
+    const mark = ['PUT', `${PATH}/${old!.subject}`, { replacedBy: namesake!.subject }] as const;
+    await api.ok(...mark);
     await reachesB('replaced', 'valid');
     const serials = (await findingsAfter(61)).map(({ subject }) => subject!);
     assert.ok(serials.length === 1 && serials[0] !== first!.subject);
@@ -79,6 +91,7 @@ test('every node lists a subordinate CA, and warns until it is replaced or revok
     const crl = rootListFile(settings, { nowMs, random: randomBytes }, entries);
     await api.ok('POST', '/admin/ca/default/files', { pem: crl.pem });
     await reachesB('revoked', 'revoked');
+    await api.fails('invalid_request', ...mark);
     assert.equal(await findingsAfter(61), []);
   }));
 

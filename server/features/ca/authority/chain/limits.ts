@@ -17,12 +17,13 @@ import {
   readChildren,
   readDer,
   readObjectIdentifier,
-  readSequence,
 } from '../../../../../io/pki/der-reader.ts';
 import { OTHER_NAME } from '../../../../../io/pki/device-name.ts';
 import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
+import { readSubtrees } from '../../../../../io/pki/x509/compare-constraints.ts';
 import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
 import { dottedOid, OID, type OidName } from '../../../../../io/pki/x509/oids.ts';
+import { withoutPlaceholders } from './name-constraints.ts';
 import { requiredPolicies } from './policies.ts';
 
 export interface ChainLimits {
@@ -48,7 +49,7 @@ export function chainLimits(chain: readonly Certificate[]): ChainLimits {
     return found === undefined ? [] : [readPurposes(found.value)];
   });
   return {
-    names: constraints.map(({ names }) => names),
+    names: constraints.map(({ names }) => withoutPlaceholders(names)),
     hasFreeSubject: constraints.every(({ hasSubjects }) => !hasSubjects),
     allowsPurpose: (purpose) =>
       purposes.every((some) => some.has(dottedOid(purpose)) || some.has(OID.anyExtendedKeyUsage)),
@@ -70,12 +71,12 @@ export function constraintsIn({
   return found === undefined ? [] : [readNameConstraints(found.value)];
 }
 
+export function constrainsUris(certificate: Certificate): boolean {
+  return constraintsIn(certificate).some(({ names }) => names.permitted.uri ?? names.excluded.uri);
+}
+
 function readNameConstraints(value: Uint8Array): Constraints {
-  const what = 'nameConstraints';
-  const fields = readSequence(value, what);
-  const permitted = basesOf(fields.optional(contextTag(0, 'constructed'), 'permittedSubtrees'));
-  const excluded = basesOf(fields.optional(contextTag(1, 'constructed'), 'excludedSubtrees'));
-  fields.end();
+  const { permitted, excluded } = readSubtrees(value);
   const tags = [...permitted, ...excluded].map(({ tag }) => tag);
   const ruledOut = IDENTIFIER_TYPES.filter((type) => {
     const { form } = NAME_TYPES[type].encoding;
@@ -103,15 +104,6 @@ const UNREAD: { readonly [form in NameEncoding['form']]: number | undefined } = 
   device: undefined,
   subject: DIRECTORY_NAME,
 };
-
-/** The base names of the subtrees. RFC 5280 requires a minimum of 0 and no maximum. */
-function basesOf(subtrees: DerValue | undefined): readonly DerValue[] {
-  if (subtrees === undefined) return [];
-  return readChildren(subtrees, 'the subtrees').map((subtree) => {
-    const what = 'a subtree';
-    return readSequence(subtree.bytes, what).any('its base');
-  });
-}
 
 function subtreesOf(
   bases: readonly DerValue[],

@@ -4,6 +4,10 @@
 // Never here: reading constraints (limits.ts).
 
 import { type IpNetwork, parseNetwork } from '../../../../../core/lib/names/ip-network.ts';
+import {
+  constraintViolation,
+  type NameConstraints,
+} from '../../../../../core/lib/names/name-constraints.ts';
 import { characterString, contextTag, encode, sequence } from '../../../../../io/pki/der.ts';
 import { extension, GENERAL_NAME } from '../../../../../io/pki/x509/extensions.ts';
 
@@ -13,25 +17,16 @@ export const NO_DOMAIN = 'invalid';
  * The same for each IP version, which GnuTLS treats as a type of its own. Excluding `::/0` instead
  * would make Java reject every IPv4 address.
  */
-export const NO_HOSTS: readonly string[] = ['255.255.255.255/32', '::/128'];
+const NO_HOSTS = [
+  { version: 'IPv4', address: '255.255.255.255', bits: 32 },
+  { version: 'IPv6', address: '::', bits: 128 },
+].map((host) => ({ ...host, network: `${host.address}/${host.bits}` }));
 const ALL_ADDRESSES = ['0.0.0.0/0', '::/0'].map((text) => parseNetwork(text)!);
 
 /** The extension for these domains and networks; none if the list is empty. */
-export function nameConstraints(permitted: readonly string[] = []): readonly Uint8Array[] {
-  return encodeConstraints(permitted, ['email']);
-}
-
-/** The same for a subordinate CA. Akamu's policy does not bind it, so URIs are constrained too. */
-export function subordinateConstraints(permitted: readonly string[]): readonly Uint8Array[] {
-  const lengths = networksIn(permitted).map(({ prefix }) => prefix.length);
-  const isMissing = (text: string) => !lengths.includes(parseNetwork(text)!.prefix.length);
-  const fillers = lengths.length === 0 ? [] : NO_HOSTS.filter(isMissing);
-  return encodeConstraints([...permitted, ...fillers], ['email', 'uri']);
-}
-
-function encodeConstraints(
-  permitted: readonly string[],
-  hostTypes: readonly ('email' | 'uri')[],
+export function nameConstraints(
+  permitted: readonly string[] = [],
+  { includesUris = false } = {},
 ): readonly Uint8Array[] {
   if (permitted.length === 0) return [];
   const networks = networksIn(permitted);
@@ -39,13 +34,50 @@ function encodeConstraints(
   const domains = named.length === 0 ? [NO_DOMAIN] : named.map((text) => text.replace(/^\*/, ''));
   // For mailboxes and URIs, a domain does not include its subdomains.
   const hosts = domains.flatMap((base) => (base.startsWith('.') ? [base] : [base, `.${base}`]));
+  const hostTypes = includesUris ? (['email', 'uri'] as const) : (['email'] as const);
+  // A CA with both IP versions needs both placeholders, for the CAs below it that have only one.
+  const placeholders = NO_HOSTS.filter(({ bits }) =>
+    networks.some((each) => bitsOf(each) !== bits),
+  );
   const bases = [
     ...domains.map((base) => characterString(GENERAL_NAME.dns, base)),
     ...hostTypes.flatMap((type) => hosts.map((base) => characterString(GENERAL_NAME[type], base))),
     ...networks.map(networkBase),
+    ...networksIn(placeholders.map(({ network }) => network)).map(networkBase),
   ];
   const excluded = networks.length === 0 ? [subtrees(1, ALL_ADDRESSES.map(networkBase))] : [];
   return [extension('nameConstraints', 'critical', sequence(subtrees(0, bases), ...excluded))];
+}
+
+/** Akamu neither certifies nor shows the addresses that only close an IP version. */
+export function withoutPlaceholders(names: NameConstraints): NameConstraints {
+  const ip = names.permitted.ip?.filter((each) =>
+    NO_HOSTS.every(({ network }) => network !== each),
+  );
+  return ip === undefined ? names : { ...names, permitted: { ...names.permitted, ip } };
+}
+
+/**
+ * GnuTLS intersects the permitted networks of a chain. If that removes a placeholder, and its IP
+ * version has no other network, GnuTLS takes the version to be unconstrained.
+ */
+export function versionOpenInGnutls(
+  permitted: readonly string[],
+  parents: readonly NameConstraints[],
+): string | undefined {
+  const listed = networksIn(permitted).map(bitsOf);
+  const missing = NO_HOSTS.find(({ bits }) => !listed.includes(bits));
+  if (listed.length === 0 || missing === undefined) return undefined;
+  const isRemoved = constraintViolation(parents, { type: 'ip', value: missing.address });
+  const isExcluded = networksIn(parents.flatMap(({ excluded }) => excluded.ip ?? [])).some(
+    (each) => each.bits === 0 && bitsOf(each) === missing.bits,
+  );
+  return isRemoved && !isExcluded ? missing.version : undefined;
+}
+
+/** The length of its addresses. */
+function bitsOf({ prefix }: IpNetwork): number {
+  return 8 * prefix.length;
 }
 
 function networksIn(permitted: readonly string[]): readonly IpNetwork[] {

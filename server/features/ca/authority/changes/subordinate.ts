@@ -29,7 +29,7 @@ import type { PublicKey } from '../../../../../io/pki/x509/public-key.ts';
 import { formatDate, quote } from '../../../../../io/printable.ts';
 import { findParentChains } from '../chain/chain.ts';
 import { type ChainLimits, chainLimits } from '../chain/limits.ts';
-import { subordinateConstraints } from '../chain/name-constraints.ts';
+import { nameConstraints } from '../chain/name-constraints.ts';
 import { chainErrors, pathLengthLimit } from '../chain/warnings.ts';
 import { type AuthorityConfig, CaError, caPaths } from '../config.ts';
 import type { CaContext } from '../files/create.ts';
@@ -47,6 +47,8 @@ export interface SubordinateTerms {
   readonly pathLength: number;
   /** In the form of `name_constraints`. If empty, there is no limit. */
   readonly permittedNames: readonly string[];
+  /** Exempts URIs from `permittedNames`. */
+  readonly allowsAnyUri: boolean;
 }
 
 const DEFAULT_DAYS = 1825;
@@ -81,7 +83,8 @@ export function planSubordinate(
       authorityKeyIdentifier(root.keyId),
       certificatePolicies(...(limits.policies ?? ['anyPolicy' as const])),
       ...rootUrls(ceremony, config, hasResponder && config.ocspUrl),
-      ...subordinateConstraints(permittedNames),
+      // Akamu's policy does not bind it, so by default its URIs are constrained too.
+      ...nameConstraints(permittedNames, { includesUris: !terms.allowsAnyUri }),
     ],
   };
 }

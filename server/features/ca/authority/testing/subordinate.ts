@@ -20,7 +20,14 @@ export function subordinateOf(
   const key = generateCaKey('ec:P-256', randomBytes);
   const subject = encodeName({ commonName });
   const ceremony = beginCeremony(config, history!, caPaths(config).rootKey);
-  const terms = { subject, publicKey: key.publicKey, days: 90, pathLength: 0, permittedNames: [] };
+  const terms = {
+    subject,
+    publicKey: key.publicKey,
+    days: 90,
+    pathLength: 0,
+    permittedNames: [],
+    allowsAnyUri: false,
+  };
   const plan = planSubordinate(ceremony, config, { nowMs: Date.now(), random: randomBytes }, terms);
   return {
     csr: toPem(CSR_LABEL, signCsr(key, subject, [])),

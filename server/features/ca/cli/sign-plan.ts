@@ -1,0 +1,76 @@
+// What `akamu ca sign` tells the operator before the root key signs.
+// Invariant: a renewal that changes nothing gets no more warnings than the first certificate did.
+
+import { type CertificatePlan, formatSubject } from '../../../../io/pki/x509/certificate.ts';
+import { compareCertificates, plannedContents } from '../../../../io/pki/x509/compare.ts';
+import { formatDate, truncateList } from '../../../../io/printable.ts';
+import { leadsToOldRoot } from '../authority/chain/chain.ts';
+import { chainLimits, constrainsUris, constraintsIn } from '../authority/chain/limits.ts';
+import { versionOpenInGnutls } from '../authority/chain/name-constraints.ts';
+import type { Ceremony } from '../authority/changes/renewal.ts';
+import { hasCrlUrl, type SubordinateTerms, signerChain } from '../authority/changes/subordinate.ts';
+import type { SubordinateCa } from '../authority/history/subordinates.ts';
+import { permittedText } from '../subordinates/queries.ts';
+import type { Succession } from '../subordinates/succession.ts';
+import type { Plan } from './plan.ts';
+
+const MAX_NAMESAKES_SHOWN = 5;
+
+export function signingPlan(
+  ceremony: Ceremony,
+  terms: SubordinateTerms,
+  plan: CertificatePlan,
+  { subject, predecessors, namesakes }: Succession & { readonly subject: string },
+): Required<Omit<Plan, 'impact'>> {
+  const { pathLength, permittedNames, allowsAnyUri } = terms;
+  const root = formatSubject(ceremony.root.certificate);
+  const names = permittedText({ nameConstraints: permittedNames, allowsAnyUri });
+  const steps = [
+    `sign the subordinate CA "${subject}" with ${root}, valid until ${formatDate(plan.notAfterMs)}`,
+    pathLength === 0 ? 'let it sign no further CAs' : `give it the path length ${pathLength}`,
+    ...(permittedNames.length > 0 ? [`limit it to ${names}`] : []),
+    ...predecessors.map(({ record }) => `replace ${record.serial}, without revoking it`),
+    'record it on every node',
+  ];
+  const differences = predecessors.flatMap(({ certificate }) =>
+    compareCertificates(certificate, plannedContents(plan)).map(({ message }) => message),
+  );
+  const risks = [
+    namesakes.length > 0 && namesakeRisk(namesakes),
+    ...new Set(differences),
+    ...constraintRisks(ceremony, terms),
+    !hasCrlUrl(plan) &&
+      'it names no CRL, so clients will not find its revocation by themselves; see crl_url in docs/revocation.md',
+    leadsToOldRoot(ceremony.files) && `clients that do not trust ${root} yet will reject it`,
+  ];
+  return { steps, risks: risks.filter((risk) => risk !== false) };
+}
+
+function namesakeRisk(namesakes: readonly SubordinateCa[]): string {
+  const serials = namesakes.map(({ record }) => record.serial);
+  const list = truncateList(serials, MAX_NAMESAKES_SHOWN).join(', ');
+  return (
+    `it has the same subject as ${list}, but another key, so it counts as a separate CA; if it ` +
+    `is a renewal, pass --replaces ${serials.length === 1 ? list : 'SERIAL'}, or use ` +
+    'akamu ca mark-replaced afterwards'
+  );
+}
+
+function constraintRisks(ceremony: Ceremony, { permittedNames, allowsAnyUri }: SubordinateTerms) {
+  const parents = signerChain(ceremony);
+  const uriLimiter = parents.find(constrainsUris);
+  const inherited = parents.flatMap(constraintsIn).map(({ names }) => names);
+  const openVersion = versionOpenInGnutls(permittedNames, inherited);
+  return [
+    permittedNames.length === 0 &&
+      "without name constraints, it can certify any name that the root can, even this server's; limit it with --name-constraints",
+    allowsAnyUri &&
+      (uriLimiter === undefined
+        ? 'it can certify any URI, including the SPIFFE IDs of other trust domains'
+        : `${formatSubject(uriLimiter)} constrains URIs itself, so rustls will still reject certificates with a URI; use a root without such constraints`),
+    openVersion !== undefined &&
+      `under this root's constraints, GnuTLS will accept any ${openVersion} address from it; to prevent that, list no networks, or move to a new root`,
+    !chainLimits(parents).hasFreeSubject &&
+      'the root constrains subjects, which Akamu does not check; verify the chain before you use it',
+  ];
+}
