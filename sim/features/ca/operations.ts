@@ -215,7 +215,9 @@ class Session {
       pem: 'subordinate',
     };
     const { index } = this.#node;
-    const id = known && subordinateId(known.all[pick % known.all.length]!);
+    // No earlier release lets the operator name a predecessor.
+    const old = this.#node.release ? undefined : known?.all[pick % known.all.length];
+    const id = old && subordinateId(old);
     // The operator names the predecessor at once, afterwards or never, or says that it is in use.
     const timing = (['at once', 'afterwards', 'never', 'undo'] as const)[(pick >> 1) % 4];
     const named = id !== undefined && timing === 'at once' && { replaces: id };
