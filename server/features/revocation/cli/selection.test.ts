@@ -8,10 +8,13 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
+import type { AdminServer } from '../../../cli/admin-client.ts';
+import type { Context } from '../../../cli/command.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
-import { PREVIEW } from './selection.ts';
+import type { CertificateItem } from '../../acme/queries/certificates.ts';
+import { PREVIEW, previewSelection } from './selection.ts';
 
 const COMMANDS = ['cert revoke --yes', 'recall start --yes'];
 
@@ -31,6 +34,24 @@ function akamu(line: string, value: string, port = member.port): Promise<Command
   writeFileSync(file, `[admin]\nlisten_addr = "127.0.0.1:${port}"\n`);
   return runCommand([...line.split(' '), value, '--config', file]);
 }
+
+async function previewOf(...parts: readonly Partial<CertificateItem>[]): Promise<string> {
+  let output = '';
+  const stderr = (text: string): void => void (output += text);
+  const items = parts.map((part) => ({ serial: '01', notAfterMs: 0, state: 'valid', ...part }));
+  await previewSelection({} as AdminServer, { stderr } as Context, {}, items as CertificateItem[]);
+  return output;
+}
+
+test('names from a node cannot inject terminal escapes into the confirmation prompt', async () => {
+  assert.match(await previewOf({ names: ['a\x1b[2Jb\n'] }), 'a\uFFFD[2Jb\uFFFD');
+});
+
+test("the preview marks Akamu's own certificates", async () => {
+  const names = ['ca.example'];
+  const output = await previewOf({ names, account: 'server' }, { names, account: 'a1' });
+  assert.match(output, /ca\.example \(Akamu's own\)\n.* ca\.example\n$/);
+});
 
 test('a blank filter or a second name is refused', async () => {
   for (const command of COMMANDS) {

@@ -120,12 +120,22 @@ function holderTerms(record: StoredRecord): readonly string[] {
   const texts = identifiers.filter(({ type, value }) => {
     return (type === 'cn' || type === 'upn') && /[^ -~]|\.$/.test(value);
   });
+  // An exact name has no trailing dot.
+  const aliases = texts
+    .filter(({ value }) => value.endsWith('.'))
+    .map(({ value }) => termOf('alias', value.slice(0, -1)));
   // Only real certificates have an EKU.
   const isClientOnly = fromBase64(der)?.join().includes(CLIENT_ONLY_EKU);
   const client = isClientOnly ? [`client:${ca}`] : [];
   // These are hashes. The database tests check that they find the right certificates.
   const hashes = successorTerms(record.fields).map(({ term }) => term);
-  return [...texts.map(({ value }) => termOf('cn', value)), ...client, ...hashes, 'holder-2'];
+  return [
+    ...texts.map(({ value }) => termOf('cn', value)),
+    ...client,
+    ...hashes,
+    'holder-2',
+    ...aliases,
+  ];
 }
 
 /** Statistics count failures by their problem type, even after their records are deleted. */

@@ -22,7 +22,8 @@ export function revocation(
   const isRevoked = fields['status'] === 'revoked';
   const isCompromise = reason === REVOCATION_REASONS.keyCompromise;
   if (isRevoked && (!isCompromise || 'compromise' in fields)) return undefined;
-  const { spkiHash } = certificateSpec(certificate);
+  const { spkiHash, identifiers } = certificateSpec(certificate);
+  const names = [...new Set(identifiers.map(({ value }) => value))].join();
   const report = { atMs: nowMs, serial };
   const isNewKey = isCompromise && before('compromised-key', spkiHash) === undefined;
   const [why] = Object.entries(REVOCATION_REASONS).find(([, code]) => code === reason)!;
@@ -34,7 +35,7 @@ export function revocation(
       },
       ...(isNewKey && { [`compromised-key/${spkiHash}`]: { made: report } }),
     },
-    events: [{ event: 'certificate-revoked', serial, reason, why, ...actor }],
+    events: [{ event: 'certificate-revoked', serial, reason, why, names, ...actor }],
   };
 }
 
