@@ -203,16 +203,13 @@ function renewWithSubject(rig: Rig, oid: readonly number[], text: string): strin
   const attribute = der(0x30, ...der(6, ...oid), ...der(12, ...toUtf8(text)));
   const fields = [der(2), der(0x30), der(0x30), der(0x30), der(0x30, ...der(0x31, ...attribute))];
   const bytes = Uint8Array.from(der(0x30, ...der(0x30, ...fields.flat())));
-  const certificate = {
-    serial: '0a',
-    der: toBase64(bytes),
-    notBeforeMs: 0,
-    notAfterMs: Date.UTC(2100, 0),
-    spkiHash: 'old',
-  };
-  const identifiers = [nameOf('dns:a.test')];
-  rig.administer({ kind: 'own-certificate', ca: CA.id, order: 'old', identifiers, certificate });
-  const { status, body } = issue(rig, 'keeping', ['cn:Jane Doe'], { renews: '0a' });
+  const about = { ca: CA.id, order: 'server/1', identifiers: [nameOf('dns:a.test')] };
+  const csr = encodeCsr({ names: [], spkiHash: 'old' });
+  const old = plainIssue({ ...about, csr, notBeforeMs: rig.now.wallMs });
+  assert.ok(old.ok);
+  const certificate = { ...old.certificate, der: toBase64(bytes) };
+  rig.administer({ kind: 'own-certificate', ...about, certificate });
+  const { status, body } = issue(rig, 'keeping', ['cn:Jane Doe'], { renews: certificate.serial });
   return status === 200 ? 'issued' : String(body['error']);
 }
 

@@ -1,6 +1,7 @@
 // Describes how a renewal differs from the certificate that it renews.
 // Invariant: a preview reports the same as the renewal itself, because both compare the signer's plan.
 
+import { shortSerial } from '../../../../core/lib/serial.ts';
 import type { Certificate, CertificatePlan } from '../../../../io/pki/x509/certificate.ts';
 import { compareCertificates, plannedContents } from '../../../../io/pki/x509/compare.ts';
 import { purposeLabel } from '../../../../io/pki/x509/csr-labels.ts';
@@ -9,9 +10,6 @@ import { extensionItems } from '../../../../io/pki/x509/field-items.ts';
 import type { LeafPolicy } from '../../ca/authority/leaves/leaf-policy.ts';
 import type { LeafContents } from '../../ca/authority/leaves/manual-leaf.ts';
 import type { Previewed } from './schemas/manual.ts';
-
-const KEEP_SUBJECT =
-  'to keep the subject, renew with a profile that has subject.keep_on_renewal = true';
 
 export function renewalChanges(
   old: Certificate,
@@ -25,6 +23,8 @@ export function renewalChanges(
   const purposes = eku && extensionItems(eku.oid, eku.value);
   const added =
     purposes && contents.extendedKeyUsages.filter((name) => !purposes.has(purposeLabel(name)));
+  // The old file may have been replaced by now.
+  const keepSubject = `to keep the subject, renew ${shortSerial(old.serial)} with a profile that has subject.keep_on_renewal = true`;
   return {
     ignored: [...new Set([...contents.ignored, ...dropped])],
     ...(added && { added }),
@@ -33,7 +33,7 @@ export function renewalChanges(
         kind,
         field,
         message,
-        fix: field === 'subject' && !needsEmptySubject ? KEEP_SUBJECT : null,
+        fix: field === 'subject' && !needsEmptySubject ? keepSubject : null,
       };
     }),
   };

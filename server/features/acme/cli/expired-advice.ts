@@ -51,7 +51,7 @@ export async function refuseExpired(
     return isCaCertificate(certificate) ? undefined : certificate;
   });
   if (old === undefined || old.notAfterMs > Date.now()) return;
-  const problem = `expired at ${formatTime(old.notAfterMs)}, and the server has no record of it, even if it was revoked`;
+  const problem = `expired at ${formatTime(old.notAfterMs)}, and the server has no record of it or of whether it was revoked`;
   const issuers = await issuersFor(server, old, values);
   const requests = issuers.flatMap((issuer) =>
     namesOf(old).map((names) => ({ ...issuer, ...names })),
