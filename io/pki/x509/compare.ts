@@ -170,7 +170,8 @@ function compareLocations(old: Value, renewal: Value, oid: string): readonly Cha
 
 function compareKeys(old: string, renewal: string): readonly Change[] {
   const isPostQuantum = (type: string) => type.startsWith('ML-DSA');
-  const strength = (type: string) => RSA_EQUIVALENTS.get(type) ?? Number(/^RSA (\d+)$/.exec(type)?.[1] ?? 0);
+  const strength = (type: string) =>
+    RSA_EQUIVALENTS.get(type) ?? Number(/^RSA (\d+)$/.exec(type)?.[1] ?? 0);
   const isWeaker =
     isPostQuantum(old) === isPostQuantum(renewal)
       ? strength(renewal) < strength(old)

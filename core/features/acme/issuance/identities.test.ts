@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { toBase64, toUtf8 } from '../../../lib/bytes.ts';
+import { equalBytes, toBase64, toUtf8 } from '../../../lib/bytes.ts';
 import type { Identifier, IdentifierType } from '../../../lib/names/identifier.ts';
 import { Client, type Reply, read } from '../../../testing/client.ts';
 import { Cluster } from '../../../testing/cluster.ts';
 import { refused } from '../../../testing/expect.ts';
-import { encodeCsr, POLICY, plainIssue, Rig } from '../../../testing/rig.ts';
+import { encodeCsr, POLICY, PRIMITIVES, plainIssue, Rig } from '../../../testing/rig.ts';
 import type { IssueRequest } from '../../ca/issuance.ts';
 import type { Profile } from '../../ca/profile.ts';
 import type { Rules } from '../contract/rules.ts';
@@ -198,16 +198,21 @@ test('a certificate that is revoked while the signer is busy is not renewed', ()
 });
 
 /** Renews Jane's certificate, whose subject also has this attribute. */
-function renewWithSubject(rig: Rig, oid: readonly number[], text: string): string {
+function renewWithSubject(policy: Partial<Policy>, oid: readonly number[], text: string): string {
   const der = (tag: number, ...content: number[]) => [tag, content.length, ...content];
   const attribute = der(0x30, ...der(6, ...oid), ...der(12, ...toUtf8(text)));
   const fields = [der(2), der(0x30), der(0x30), der(0x30), der(0x30, ...der(0x31, ...attribute))];
   const bytes = Uint8Array.from(der(0x30, ...der(0x30, ...fields.flat())));
   const about = { ca: CA.id, order: 'server/1', identifiers: [nameOf('dns:a.test')] };
-  const csr = encodeCsr({ names: [], spkiHash: 'old' });
-  const old = plainIssue({ ...about, csr, notBeforeMs: rig.now.wallMs });
-  assert.ok(old.ok);
-  const certificate = { ...old.certificate, der: toBase64(bytes) };
+  const info = { serial: '0a', notBeforeMs: 0, notAfterMs: 2e12, spkiHash: 'old' };
+  const rig = new Rig({
+    policy: { profiles: PROFILES, ...policy },
+    primitives: {
+      readCertificate: (given) =>
+        equalBytes(given, bytes) ? { ok: true, value: info } : PRIMITIVES.readCertificate(given),
+    },
+  });
+  const certificate = { ...info, der: toBase64(bytes) };
   rig.administer({ kind: 'own-certificate', ...about, certificate });
   const { status, body } = issue(rig, 'keeping', ['cn:Jane Doe'], { renews: certificate.serial });
   return status === 200 ? 'issued' : String(body['error']);
@@ -216,15 +221,17 @@ function renewWithSubject(rig: Rig, oid: readonly number[], text: string): strin
 test("the names in a kept subject pass the name policy and the CA's name constraints", () => {
   const cn = [0x55, 4, 3];
   const email = [0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 9, 1];
-  const denying = () => rigWith({ excluded: { dns: ['ca.a.test'] } });
-  assert.match(renewWithSubject(denying(), cn, 'CA.a.test'), /cannot be kept.*excluded/);
-  assert.match(renewWithSubject(denying(), cn, 'ca.a.test\0'), /has U\+0000/);
-  assert.is(renewWithSubject(denying(), cn, 'Users'), 'issued');
+  const denying = {
+    rules: { excluded: { dns: ['ca.a.test'] }, bindings: new Map(), accounts: new Map() },
+  };
+  assert.match(renewWithSubject(denying, cn, 'CA.a.test'), /cannot be kept.*excluded/);
+  assert.match(renewWithSubject(denying, cn, 'ca.a.test\0'), /has U\+0000/);
+  assert.is(renewWithSubject(denying, cn, 'Users'), 'issued');
   const nameConstraints = [{ permitted: { dns: ['a.test'], email: ['a.test'] }, excluded: {} }];
-  const constrained = () => rigWith(undefined, { cas: [{ ...CA, nameConstraints }] });
-  assert.match(renewWithSubject(constrained(), cn, 'b.test'), /name constraints/);
-  assert.match(renewWithSubject(constrained(), email, 'j@b.test'), /name constraints/);
-  assert.is(renewWithSubject(constrained(), email, 'j@a.test'), 'issued');
+  const constrained = { cas: [{ ...CA, nameConstraints }] } as const;
+  assert.match(renewWithSubject(constrained, cn, 'b.test'), /name constraints/);
+  assert.match(renewWithSubject(constrained, email, 'j@b.test'), /name constraints/);
+  assert.is(renewWithSubject(constrained, email, 'j@a.test'), 'issued');
 });
 
 test.run();
