@@ -51,6 +51,7 @@ test('a restricted operator works with certificates of its CAs, and nothing else
     const open = new Set([
       '/admin/certs',
       '/admin/certs/{serial}',
+      '/admin/certs/{serial}/same-holder',
       '/admin/certs/sign',
       '/admin/certs/preview',
       '/admin/certs/create',

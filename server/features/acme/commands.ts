@@ -99,7 +99,7 @@ export const ACME_COMMANDS: readonly Command[] = [
     summary: 'List and search certificates.',
     details: [
       'Results are sorted by expiry, latest first. A certificate is shown as `renewed` if the',
-      'same account has newer certificates for all of its names. The certificates that the nodes',
+      'same holder has newer certificates for all of its names. The certificates that the nodes',
       "issue to themselves are marked (Akamu's own), and `akamu status` does not count them.",
     ],
     options: [...LIST_FILTERS, ...SEARCH_OPTIONS],

@@ -139,7 +139,7 @@ export const REVOCATION_COMMANDS: readonly Command[] = [
     words: ['recall', 'list'],
     summary: 'Show the progress of recalls (forced renewals).',
     details: [
-      'A certificate counts as replaced once the same account has a new one for exactly the same',
+      'A certificate counts as replaced once the same holder has a new one for exactly the same',
       'names.',
     ],
     options: [...SERVER_OPTIONS, JSON_OPTION],

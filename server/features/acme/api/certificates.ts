@@ -5,6 +5,7 @@ import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
 import { done, type Refusal, refusal } from '../../../../core/runtime/result.ts';
 import { within } from '../../../../io/timeout.ts';
+import { loadRecords } from '../../../api/find.ts';
 import { OutOfScope, route } from '../../../api/route.ts';
 import { found, notFound, PAGING, parsePaging, parseTimeParameter } from '../../../api/search.ts';
 import { BadRequest } from '../../../api/shape.ts';
@@ -15,6 +16,7 @@ import { addressFilter } from '../queries/clients.ts';
 import { holderIndex } from '../queries/holder-index.ts';
 import { namedAs } from '../queries/renewals.ts';
 import { withRequester } from '../queries/requesters.ts';
+import { findSameHolder } from '../queries/same-holder.ts';
 import { LIST_OPTIONS, listCertificates } from './certificate-list.ts';
 import { refuseBlankNames } from './name-filters.ts';
 import { CERTIFICATE_QUERY } from './parameters.ts';
@@ -22,6 +24,7 @@ import {
   CERTIFICATE_DETAILS,
   CERTIFICATE_LIST,
   REVOKED_CERTIFICATE,
+  SAME_HOLDER,
 } from './schemas/certificates.ts';
 
 const UNKNOWN = 'certificate not found';
@@ -126,6 +129,23 @@ export const CERTIFICATE_ROUTES = [
         ),
         UNKNOWN,
       );
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/admin/certs/{serial}/same-holder',
+    minRole: 'auditor',
+    isByCa: true,
+    description: "List the other valid certificates of a certificate's holder.",
+    returns: SAME_HOLDER,
+    run: async ({ caller: { cas }, params: { serial }, server: { reader } }) => {
+      const lookup = loadRecords(reader, CERTIFICATE.name, [serial]).then((records) => {
+        const record = records.get(serial);
+        const spec =
+          record && requireScope(cas, CERTIFICATE.read(record, 'made'), notFound(UNKNOWN));
+        return spec && findSameHolder(reader, record, Date.now(), cas);
+      });
+      return found(lookup, UNKNOWN);
     },
   }),
   route({

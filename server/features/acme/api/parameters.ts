@@ -97,7 +97,7 @@ export const CERTIFICATE_QUERY = {
   ),
   notRenewed: optionalFlag(
     true,
-    'Only unrevoked certificates with a SAN that no later certificate of the same account covers.',
+    'Only unrevoked certificates with a SAN that no later certificate of the same holder covers.',
     { doc: 'Only certificates that their account has not renewed.' },
   ),
   renewal: {

@@ -24,7 +24,9 @@ const CERTIFICATE = {
   ca: s.text('ID of the issuing CA. After a key change, a dot and a key tag follow the ID.'),
   revokedMs: s.nullable(s.time('Revocation time')),
   reason: s.nullable(s.text('Name of the revocation reason, such as `keyCompromise`.')),
-  renewed: s.flag('True if later certificates of the same account cover all of its SANs.'),
+  renewed: s.flag(
+    'True if later certificates of the same holder cover all of its names, or one was issued to renew it.',
+  ),
 };
 
 const CONTENTS = {
@@ -73,6 +75,18 @@ export const CERTIFICATE_DETAILS = s.object('CertificateDetails', 'A certificate
     s.object('X509', 'The contents of a certificate.', X509_MEMBERS),
     'Null if the certificate cannot be parsed.',
   ),
+});
+
+export const SAME_HOLDER = s.object('SameHolder', "The holder's other valid certificates.", {
+  items: s.list(
+    s.object('OtherCertificate', 'A certificate that is neither expired nor revoked.', {
+      serial: CERTIFICATE.serial,
+      notAfterMs: CERTIFICATE.notAfterMs,
+      isNewer: s.flag('True if it was issued after the certificate in the request.'),
+    }),
+    'Oldest first.',
+  ),
+  isCapped: s.flag('True if there are more than those listed.'),
 });
 
 export const REASON_CODE = s.integer('Revocation reason code (RFC 5280 §5.3.1).');

@@ -8,7 +8,7 @@ const WEEK = s.object('ExpiryWeek', 'Certificates that expire in one week.', {
   untilMs: s.time('End of the week'),
   ending: s.integer('Valid certificates that expire in this week.'),
   notRenewed: s.integer(
-    'How many of `ending` have a SAN that no later certificate of the same account covers.',
+    'How many of `ending` have a SAN that no later certificate of the same holder covers.',
   ),
   due: s.integer('How many of `notRenewed` are due for renewal now.'),
   overdue: s.addedLater(s.integer('How many of `notRenewed` are overdue for renewal.')),

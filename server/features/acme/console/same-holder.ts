@@ -1,0 +1,24 @@
+// The part of a certificate's page that lists its holder's other valid certificates.
+
+import { pluralize } from '../../../../core/lib/time.ts';
+import { dateTime } from '../../../console/format.ts';
+import { type Html, html } from '../../../console/html.ts';
+import { UI } from '../../../console/paths.ts';
+import type { SameHolder } from '../queries/same-holder.ts';
+
+/** A sentence to append to another. Empty if there are no other certificates. */
+export function sameHolderSentence(others: SameHolder | undefined): string {
+  if (!others?.items.length) return '';
+  const count = pluralize(others.items.length, 'other valid certificate');
+  return ` Its holder has ${others.isCapped ? 'over ' : ''}${count}, listed on this page.`;
+}
+
+export function renderSameHolder(others: SameHolder | undefined): Html | undefined {
+  if (!others?.items.length) return undefined;
+  const rows = others.items.map(({ serial, isNewer, notAfterMs }) => {
+    return html`<li><a class="mono" href="${UI}/certificates/${serial}">${serial.slice(0, 12)}</a>
+<span class="note">${isNewer ? 'newer' : 'older'}, expires ${dateTime(notAfterMs)}</span></li>`;
+  });
+  return html`<h2>Other valid certificates of this holder</h2>
+<ul class="plain">${rows}${others.isCapped ? html`<li>and more</li>` : undefined}</ul>`;
+}

@@ -1,0 +1,44 @@
+import * as assert from 'uvu/assert';
+import { findSameHolder } from './same-holder.ts';
+import { heldBy, NOW, onEachDatabase } from './testing/databases.ts';
+
+const CAROL = { cn: 'carol', dnsName: 'localhost' };
+const WEB = { cn: 'web.test', dnsName: 'web.test' };
+
+onEachDatabase("a holder's other certificates", {
+  'they are the valid ones with the same holder or a recorded renewal': async ({
+    reader,
+    write,
+  }) => {
+    const records = [
+      heldBy(0, 'imported', CAROL),
+      heldBy(1, 'manual', { ...CAROL, ca: 'lab' }),
+      heldBy(2, 'manual', { cn: 'C D', renews: ['000000'], isRevoked: true }),
+      heldBy(3, 'manual', { cn: 'C D', renews: ['000000', '000002'] }),
+      heldBy(4, 'imported', { ...CAROL, to: -1 }),
+      heldBy(5, 'manual', { ...CAROL, cn: 'dave', isLegacy: true }),
+      heldBy(6, 'imported', { cn: 'web.test' }),
+      ...['ann', 'ann', 'bob', 'server', 'server'].map((account, at) =>
+        heldBy(7 + at, account, WEB),
+      ),
+    ];
+    await write(...records);
+    const others = async (at: number, cas?: readonly string[]) => {
+      const { items } = await findSameHolder(reader, records[at]!, NOW, cas);
+      return items.map(({ serial }) => Number(serial));
+    };
+    assert.equal(await others(0), [1, 3]);
+    assert.equal(await others(0, ['default']), [3]);
+    assert.equal(await others(2), [0, 3]);
+    assert.equal(await others(5), []);
+    assert.equal(await others(7), [6, 8]);
+    assert.equal(await others(10), []);
+  },
+
+  'a long list is capped': async ({ reader, write }) => {
+    const records = Array.from({ length: 52 }, (_, at) => heldBy(at, 'ann', WEB));
+    await write(...records);
+    const { items, isCapped } = await findSameHolder(reader, records[0]!, NOW);
+    assert.equal([items.length, isCapped], [50, true]);
+  },
+}).run();

@@ -1,0 +1,39 @@
+// What `akamu revoke` says about the holder's other certificates.
+// Invariant: a failure here never fails the command, because the revocation is already stored.
+
+import { pluralize } from '../../../../core/lib/time.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import type { Context } from '../../../cli/command.ts';
+import { formatTimestamp } from '../../../cli/search-results.ts';
+import { warn } from '../../../cli/server-command.ts';
+import type { SameHolder } from '../../acme/queries/same-holder.ts';
+
+export async function fetchSameHolder(
+  server: AdminServer,
+  serial: string,
+  context: Context,
+): Promise<SameHolder | undefined> {
+  try {
+    return await callRoute(server, 'GET /admin/certs/{serial}/same-holder', { serial });
+  } catch (error) {
+    if (!(error instanceof AdminFailure)) throw error;
+    // An older server does not have the route, and a revocation may have no certificate.
+    if (error.status !== 404)
+      warn(context, `cannot list the holder's other certificates: ${error.message}`);
+    return undefined;
+  }
+}
+
+/** The commands have no reason, because these certificates may have other keys. */
+export function sameHolderText({ items, isCapped }: SameHolder): string {
+  if (items.length === 0) return '';
+  const count = `${isCapped ? 'over ' : ''}${pluralize(items.length, 'other valid certificate')}`;
+  return [
+    `Its holder still has ${count}:`,
+    ...items.map(({ serial, isNewer, notAfterMs }) => {
+      return `  ${serial}  ${isNewer ? 'newer' : 'older'}, expires ${formatTimestamp(notAfterMs)} UTC`;
+    }),
+    `If the holder should lose access, revoke ${items.length === 1 ? 'it' : 'them'} too:`,
+    ...items.map(({ serial }) => `  akamu revoke ${serial}`),
+  ].join('\n');
+}
