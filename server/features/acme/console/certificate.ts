@@ -21,9 +21,11 @@ import { type Detail, renderDetails } from '../../../console/tables.ts';
 import type { CaList } from '../../ca/api/authorities.ts';
 import type { CertificateDetails } from '../queries/certificates.ts';
 import { shownNames } from '../queries/names.ts';
+import type { SameHolder } from '../queries/same-holder.ts';
 import { statusBadge } from './certificates.ts';
 import { renewalDialogs } from './manual.ts';
 import { clientRows, eabKeyRow, renderRequester } from './requester.ts';
+import { renderSameHolder, sameHolderSentence } from './same-holder.ts';
 
 const REASONS: readonly Choice[] = (
   [
@@ -40,17 +42,19 @@ export function certificatePage(
   certificate: CertificateDetails,
   viewer: Viewer,
   caList?: CaList,
+  others?: SameHolder,
 ): Html {
   const { serial, state, pem, revokedMs, reason } = certificate;
   const canRevoke =
     (state === 'valid' || state === 'untrusted') && may(viewer, 'POST /admin/revoke');
   const actions = html`${certificateButtons(pem, serial)}
 ${renewalDialogs(certificate, caList?.items ?? [], viewer)}
-${canRevoke ? revocation(certificate) : undefined}`;
+${canRevoke ? revocation(certificate, others) : undefined}`;
   return html`${heading(namesText(shownNames(certificate), 1) || serial, { parent: ['/certificates', 'Certificates'], actions })}
-${revokedMs === null ? undefined : html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}. Reason: ${reason ?? 'unspecified'}.</p>`}
+${revokedMs === null ? undefined : html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}. Reason: ${reason ?? 'unspecified'}.${sameHolderSentence(others)}</p>`}
 ${state === 'untrusted' ? html`<p class="notice"><b>Untrusted:</b> part of the chain that it was issued with is revoked, withdrawn or expired.</p>` : undefined}
 ${renderDetails(contentsOf(certificate, viewer))}
+${renderSameHolder(others)}
 <h2>Issuance</h2>
 ${renderDetails(issuanceOf(certificate, viewer))}
 <h2>PEM</h2>
@@ -98,11 +102,11 @@ function issuanceOf(certificate: CertificateDetails, viewer: Viewer): Detail[] {
     ['Order', [SERVER, MANUAL, IMPORTED].includes(account) ? null : orderLink],
     ['CA', html`<a href="${UI}/cas/${encodeURIComponent(caId)}">${ca}</a>`],
     ['Profile', profile],
-    ['Renewed', renewed ? 'Yes, all of its names have newer certificates' : 'No'],
+    ['Renewed', renewed ? 'Yes, its holder has a newer certificate' : 'No'],
   ];
 }
 
-function revocation(certificate: CertificateDetails): Html {
+function revocation(certificate: CertificateDetails, others: SameHolder | undefined): Html {
   const { serial, renewed, isCa } = certificate;
   const issued = isCa ? ', and every certificate that this CA has issued' : '';
   const warning = renewed ? '' : ' It has not been renewed, so it may still be in use.';
@@ -111,7 +115,7 @@ function revocation(certificate: CertificateDetails): Html {
     kind: 'destructive',
     button: 'Revoke',
     title: `Revoke the certificate for ${namesText(shownNames(certificate))}?`,
-    text: `Clients that check the CRL or OCSP will reject it${issued}.${warning} You cannot undo this.`,
+    text: `Clients that check the CRL or OCSP will reject it${issued}.${warning}${sameHolderSentence(others)} You cannot undo this.`,
     call: 'POST /admin/revoke',
     fields: html`<input type="hidden" name="serial" value="${serial}">
 <label>Reason ${renderSelect('reason:integer', REASONS, '0')}</label>`,

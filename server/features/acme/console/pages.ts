@@ -26,7 +26,7 @@ export const ACME_PAGES: readonly ConsolePage[] = [
   {
     path: '/certificates/*',
     title: 'Certificate',
-    routes: ['/admin/certs/*', '/admin/ca'],
+    routes: ['/admin/certs/*', '/admin/ca', '/admin/certs/*/same-holder'],
     render: certificatePage,
   },
   {

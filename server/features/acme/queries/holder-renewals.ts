@@ -8,6 +8,7 @@ import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import {
   acceptedKeys,
+  type HolderIdentity,
   identifyHolder,
   offeredKeys,
   predecessorsOf,
@@ -70,8 +71,14 @@ export class HolderRenewals {
     const left: Hit[] = [];
     for (const serials of paddedChunks([...bySerial.keys()])) {
       const records = await loadRecords(this.#reader, CERTIFICATE.name, serials);
+      // The lookups would find these too, and load them again.
+      const unread = await this.#takeUnread(
+        serials.flatMap((serial) => bySerial.get(serial) ?? []),
+      );
       const needs = [...records.values()].flatMap((record) => {
-        return needsOf(record, bySerial.get(record.id)!);
+        const holder = identifyHolder(certificateSpec(record));
+        if (unread.has(record.id)) this.#add(record, holder);
+        return needsOf(record, holder, bySerial.get(record.id)!);
       });
       for (const { hit } of await this.#unmet(needs)) left.push(hit);
     }
@@ -95,21 +102,31 @@ export class HolderRenewals {
   }
 
   async #load(hits: readonly Hit[]): Promise<void> {
+    for (const serials of paddedChunks([...(await this.#takeUnread(hits))])) {
+      const records = await loadRecords(this.#reader, CERTIFICATE.name, serials);
+      for (const record of records.values())
+        this.#add(record, identifyHolder(certificateSpec(record)));
+    }
+  }
+
+  /** The serial numbers of the eligible successors that no earlier call has returned. */
+  async #takeUnread(hits: readonly Hit[]): Promise<ReadonlySet<string>> {
     const unseen = hits.filter(({ id }) => !this.#seen.has(id));
     for (const { id } of unseen) this.#seen.add(id);
-    const eligible = new Set((await this.#eligible(unseen)).map(({ id }) => id));
-    for (const serials of paddedChunks([...eligible])) {
-      for (const record of (await loadRecords(this.#reader, CERTIFICATE.name, serials)).values()) {
-        const holder = identifyHolder(certificateSpec(record));
-        const offered = holder.names.flatMap((name) => offeredKeys(holder, [name]));
-        this.#successors.add(issuedOf(record), offered);
-      }
-    }
+    return new Set((await this.#eligible(unseen)).map(({ id }) => id));
+  }
+
+  #add(record: StoredRecord, holder: HolderIdentity): void {
+    const offered = holder.names.flatMap((name) => offeredKeys(holder, [name]));
+    this.#successors.add(issuedOf(record), offered);
   }
 }
 
-function needsOf(record: StoredRecord, hits: readonly Hit[]): readonly Need[] {
-  const holder = identifyHolder(certificateSpec(record));
+function needsOf(
+  record: StoredRecord,
+  holder: HolderIdentity,
+  hits: readonly Hit[],
+): readonly Need[] {
   const issued = issuedOf(record);
   // Names that differ only in their type or case share a term.
   const byTerm = groupBy(holder.names, ({ value }) => termOf(TERMS.name, value));

@@ -107,6 +107,25 @@ test("a serial number is accepted in any tool's format, and a reason by name or 
   assert.match(output.err, /keyCompromise \(no change\)\n$/);
 });
 
+test("a revocation lists the holder's other valid certificates, with commands that revoke them", async () => {
+  const issue = async (out: string, ...args: string[]): Promise<string> => {
+    const options = ['--key-type', 'ec:P-256', '--out', join(directory, out), '--json'];
+    return JSON.parse((await akamu('cert', ...args, ...options)).out).serial;
+  };
+  const first = await issue('first.crt', 'create', 'nas.example.com');
+  const second = await issue('second.crt', 'renew', first);
+  const third = await issue('third.crt', 'renew', second);
+  const { err } = await akamu('revoke', second);
+  assert.match(
+    err,
+    new RegExp(`2 other valid certificates:\n  ${first}  older.*\n  ${third}  newer`),
+  );
+  assert.ok(err.endsWith(`  akamu revoke ${first}\n  akamu revoke ${third}\n`), err);
+  const { sameHolder } = JSON.parse((await akamu('revoke', first, '--json')).out);
+  assert.equal([sameHolder.items.length, sameHolder.items[0].serial], [1, third]);
+  assert.not.match((await akamu('revoke', third)).err, 'other');
+});
+
 test('a serial prefix as long as lists show is accepted, but a shorter one is not', async () => {
   const client = new AcmeClient();
   await client.register(member);

@@ -19,6 +19,7 @@ import { shownNames } from '../../acme/queries/names.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { ensureStored } from '../import/certificate-file.ts';
 import { lostFileAdvice, revokeWithoutCertificate } from './revoke-serial.ts';
+import { fetchSameHolder, sameHolderText } from './same-holder.ts';
 
 type Revoked = Api['POST /admin/revoke']['response'];
 
@@ -48,7 +49,10 @@ export async function revokeCertificate(values: OptionValues, context: Context):
       return refuseUnknown(server, text, await lostFileAdvice(server, serial, reason));
     },
   );
-  report(values, context, answer, revokedText);
+  const sameHolder = await fetchSameHolder(server, answer.serial, context);
+  report(values, context, { ...answer, ...(sameHolder && { sameHolder }) }, (revoked) => {
+    return revokedText(revoked) + (revoked.sameHolder ? sameHolderText(revoked.sameHolder) : '');
+  });
 }
 
 function revokedText(revoked: Revoked): string {

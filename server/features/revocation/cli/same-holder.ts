@@ -14,7 +14,7 @@ export async function fetchSameHolder(
   context: Context,
 ): Promise<SameHolder | undefined> {
   try {
-    return await callRoute(server, 'GET /admin/certs/{serial}/same-holder', { serial });
+    return await callRoute(server, 'GET /admin/certs/{serial}/same-holder', { serial }, 'items');
   } catch (error) {
     if (!(error instanceof AdminFailure)) throw error;
     // An older server does not have the route, and a revocation may have no certificate.
