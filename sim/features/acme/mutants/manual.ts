@@ -146,7 +146,7 @@ export const MANUAL_MUTANTS: readonly Mutant[] = [
     name: "drops a renewal's earlier predecessors",
     what: 'revoking a superseded certificate makes the one before it count as not renewed',
     catchers: ['results'],
-    seeds: 2,
+    seeds: 6,
     options,
     build: UNCHANGED,
     patches: [inManualIssuance(HIDES_PREDECESSORS)],
