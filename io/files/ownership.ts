@@ -15,7 +15,8 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { dropPending, type NewFile, pendingPath, settle, writePending } from './durable-files.ts';
-import { followLinks } from './links.ts';
+import { followLinks, realPathOf } from './links.ts';
+import { FileError } from './operator-file.ts';
 
 export interface Permissions {
   readonly mode: number;
@@ -44,9 +45,23 @@ export function createNodeDirectory(path: string, former?: FormerPermissions): v
   setPermissions(path, former?.(path));
 }
 
+export function isPublic({ mode }: Permissions): boolean {
+  return (mode & 0o007) !== 0;
+}
+
+/** In a directory such as /tmp, any user could have created the file, and would then own its secret. */
+export function requireNotPlanted(path: string): void {
+  if (!existsSync(path)) return;
+  const isOurs = (uid: number): boolean => uid === 0 || uid === process.geteuid?.();
+  const isShared = (directory: string): boolean => (statSync(directory).mode & 0o1002) === 0o1002;
+  if (isOurs(statSync(path).uid) || ![path, realPathOf(path)].map(dirname).some(isShared)) return;
+  throw new FileError(path, "is another user's file in a shared directory", 'choose another path');
+}
+
 /** For a file with secrets. Its group keeps access only if that was deliberate: others had none. */
-export function withoutPublicAccess({ mode, uid, gid }: Permissions): Permissions {
-  return { mode: (mode & 0o007) === 0 ? mode : 0o600, uid, gid };
+export function withoutPublicAccess(permissions: Permissions): Permissions {
+  const { mode, uid, gid } = permissions;
+  return { mode: isPublic(permissions) ? 0o600 : mode, uid, gid };
 }
 
 /** With a link, the server's user could otherwise have root create its files in any directory. */

@@ -10,6 +10,7 @@ import {
   readlinkSync,
   statSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { test } from 'uvu';
@@ -17,7 +18,8 @@ import * as assert from 'uvu/assert';
 import { skipIf } from '../../core/testing/skip.ts';
 import { withFailingRename } from '../testing/failing-rename.ts';
 import { tempDir } from '../testing/temp-dir.ts';
-import { replaceFiles, requireReplaceable } from './replace.ts';
+import { requireNotPlanted } from './ownership.ts';
+import { inheritPermissions, replaceFiles, requireReplaceable } from './replace.ts';
 
 const rootTest = skipIf(test, process.geteuid?.() === 0 ? undefined : 'needs root');
 const home = process.cwd();
@@ -105,6 +107,28 @@ rootTest("another user's link is followed only to that user's files", () => {
   chownSync('a', 1883, 1883);
   replaceFiles(update('chained'));
   assert.is(read('a'), 'new');
+});
+
+rootTest('a large file inherits the permissions, but not the time or public access', () => {
+  chownSync('a', 1883, 1884);
+  utimesSync('a', 0, 0);
+  for (const [before, after] of [
+    [0o640, 0o640],
+    [0o644, 0o600],
+  ] as const) {
+    chmodSync('a', before);
+    writeFileSync('b', 'new');
+    inheritPermissions('b', 'a');
+    const { uid, gid, mtimeMs } = statSync('b');
+    assert.equal([read('b'), uid, gid, modeOf('b'), mtimeMs > 0], ['new', 1883, 1884, after, true]);
+  }
+});
+
+rootTest("a secret does not go into another user's file in a shared directory", () => {
+  chownSync('a', 1883, 1883);
+  requireNotPlanted('a');
+  chmodSync('.', 0o1777);
+  assert.throws(() => requireNotPlanted('a'), /shared directory/);
 });
 
 test.run();

@@ -24,6 +24,7 @@ import { errorCode } from '../../core/lib/errors.ts';
 import { readIfPresent, syncDirectory } from './durable-files.ts';
 import { followLinks } from './links.ts';
 import { encodeLike, FileError } from './operator-file.ts';
+import { isPublic } from './ownership.ts';
 
 export interface Replacement {
   readonly path: string;
@@ -33,7 +34,7 @@ export interface Replacement {
   readonly becomesPrivate?: boolean;
   /** The bytes that `content` is based on. The file must still have them. */
   readonly expected?: Uint8Array;
-  /** Only the caller uses the file, so it may become the owner if it cannot keep the old one. */
+  /** If the caller cannot keep the owner, it takes the file over instead of failing. */
   readonly mayTakeOver?: boolean;
 }
 
@@ -74,6 +75,23 @@ export function requireReplaceable(path: string): void {
   });
 }
 
+/** For a secret that is too large for memory, which the caller writes and then renames to `path`. */
+export function inheritPermissions(temporary: string, path: string): void {
+  const old = openExisting(path, path);
+  if (old === undefined) return;
+  let handle: number | undefined;
+  try {
+    handle = openSync(temporary, constants.O_RDWR | constants.O_NOFOLLOW);
+    copyPermissions(old, handle, {
+      path,
+      becomesPrivate: isPublic(fstatSync(old)),
+      mayTakeOver: true,
+    });
+  } finally {
+    for (const each of [old, handle]) if (each !== undefined) closeSync(each);
+  }
+}
+
 function stage(file: Replacement): Staged {
   const { path, content, becomesPrivate } = file;
   const target = followLinks(path);
@@ -105,7 +123,7 @@ function openExisting(path: string, target: string): number | undefined {
   return openSync(target, constants.O_NOFOLLOW | constants.O_NONBLOCK);
 }
 
-function copyPermissions(from: number, to: number, file: Replacement): void {
+function copyPermissions(from: number, to: number, file: Omit<Replacement, 'content'>): void {
   const { mode, uid, gid } = fstatSync(from);
   try {
     fchownSync(to, uid, gid);
@@ -125,7 +143,8 @@ function copyPermissions(from: number, to: number, file: Replacement): void {
 
 /** Node.js cannot read an ACL or a SELinux label. GNU cp can, and any other rejects these options. */
 function copyExtendedAttributes(from: number, to: number): void {
-  spawnSync('/bin/cp', ['--attributes-only', '--preserve=all', '/dev/fd/3', '/dev/fd/4'], {
+  const options = ['--attributes-only', '--preserve=all', '--no-preserve=timestamps'];
+  spawnSync('/bin/cp', [...options, '/dev/fd/3', '/dev/fd/4'], {
     stdio: ['ignore', 'ignore', 'ignore', from, to],
     timeout: COPY_TIMEOUT_MS,
   });

@@ -5,6 +5,7 @@
 import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorCode } from '../../core/lib/errors.ts';
+import { isPublic } from '../../io/files/ownership.ts';
 import { replaceFiles, requireReplaceable } from '../../io/files/replace.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { DEFAULT_CONFIG_FILE } from '../config/load.ts';
@@ -52,5 +53,5 @@ export class ConfigFile {
 
 /** A service may read the file as its owner or through its group. A public file becomes private. */
 function overwrite(path: string, text: string): void {
-  replaceFiles({ path, content: text, becomesPrivate: (statSync(path).mode & 0o007) !== 0 });
+  replaceFiles({ path, content: text, becomesPrivate: isPublic(statSync(path)) });
 }

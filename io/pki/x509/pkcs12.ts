@@ -49,10 +49,7 @@ const BLOCK = 64;
 export function encodePkcs12(content: Pkcs12Content): Uint8Array {
   const { key, certificates, alias, password, isLegacy } = content;
   // The same ID on both bags pairs the key with its certificate.
-  const attributes = setOf(
-    sequence(ID.friendlyName, setOf(encode(TAG.bmpString, utf16(alias)))),
-    sequence(ID.localKeyId, setOf(octetString(hash('sha1', certificates[0]!, 'buffer')))),
-  );
+  const attributes = setOf(...labelsFor(certificates[0]!, alias));
   const certificateBags = certificates.map((der, at) => {
     const bag = explicit(0, sequence(ID.x509Certificate, explicit(0, octetString(der))));
     return sequence(ID.certBag, bag, ...(at === 0 ? [attributes] : []));
@@ -120,4 +117,18 @@ function repeated(bytes: Uint8Array): Buffer {
 
 function utf16(text: string): Buffer {
   return Buffer.from(text, 'utf16le').swap16();
+}
+
+/** Whether a file has this alias, or this certificate's ID. A key's labels are not encrypted. */
+export function isLabeledFor(file: Uint8Array, certificate: Uint8Array, alias: string): boolean {
+  return labelsFor(certificate, alias).some((label) =>
+    Buffer.from(file).includes(Buffer.from(label)),
+  );
+}
+
+function labelsFor(certificate: Uint8Array, alias: string): readonly Uint8Array[] {
+  return [
+    sequence(ID.friendlyName, setOf(encode(TAG.bmpString, utf16(alias)))),
+    sequence(ID.localKeyId, setOf(octetString(hash('sha1', certificate, 'buffer')))),
+  ];
 }

@@ -17,6 +17,7 @@ import {
 import { dirname, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { errorMessage } from '../../../core/lib/errors.ts';
+import { inheritPermissions } from '../../files/replace.ts';
 import { OperatorError } from '../../operator-error.ts';
 import type { Progress } from '../../progress.ts';
 import { type Source, UNFINISHED } from '../copy.ts';
@@ -67,6 +68,7 @@ export async function writeBackup(
       await appendChecksum(unfinished);
       await peekBackup(unfinished, check);
       sync(unfinished);
+      inheritPermissions(unfinished, file);
       renameSync(unfinished, file);
       sync(dirname(file));
     } finally {

@@ -1,9 +1,11 @@
 // Decides whether a backup may be written to a path.
 // Invariant: a backup replaces only an empty file or an earlier backup of the same CA.
 
-import { existsSync, lstatSync, realpathSync, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { existsSync, lstatSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { errorMessage } from '../../../core/lib/errors.ts';
+import { followLinks, realPathOf } from '../../../io/files/links.ts';
+import { requireNotPlanted } from '../../../io/files/ownership.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { type Backup, fileType, peekBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import type { Config } from '../../config/config.ts';
@@ -18,7 +20,7 @@ export function resolveDestination(config: Config, file: string, isForced: boole
   if (!existsSync(dirname(file))) {
     throw new OperatorError(`the directory for ${file} does not exist; create it first`);
   }
-  const path = realPath(file);
+  const path = followLinks(file);
   if (nodePaths(config).includes(path)) {
     throw new OperatorError(`${file} is one of this node's own files; choose another name`);
   }
@@ -35,6 +37,7 @@ export function resolveDestination(config: Config, file: string, isForced: boole
   if (existing.size > 0 && fileType(path) !== 'backup') {
     throw new OperatorError(`${file} already exists and is not a backup; choose another name`);
   }
+  requireNotPlanted(file);
   if (isForced) return path;
   throw new OperatorError(
     `${file} already exists; choose another name, or overwrite it with --force`,
@@ -74,16 +77,11 @@ export async function checkReplacement(
 
 /** Some of them may be empty, or absent for now. */
 function nodePaths(config: Config): readonly string[] {
-  const database = realPath(databaseLocation(config.database));
+  const database = realPathOf(databaseLocation(config.database));
   return [
     ...['', '-wal', '-shm', '-journal', '.lock'].map((suffix) => database + suffix),
     ...fileSettings(config).flatMap(({ path, file }) =>
-      isJournalSetting(path) ? [] : realPath(file),
+      isJournalSetting(path) ? [] : realPathOf(file),
     ),
   ];
-}
-
-function realPath(file: string): string {
-  if (existsSync(file)) return realpathSync(file);
-  return existsSync(dirname(file)) ? join(realpathSync(dirname(file)), basename(file)) : file;
 }

@@ -5,8 +5,8 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorMessage } from '../../../core/lib/errors.ts';
-import { settle, writePending } from '../../../io/files/durable-files.ts';
 import { requireLength } from '../../../io/files/passphrase.ts';
+import { replaceFiles } from '../../../io/files/replace.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import { problemText } from '../../../io/problem-text.ts';
@@ -132,12 +132,8 @@ export function providePassword(file: string, context: Context): void {
   try {
     // The service must be able to enter it, whatever the umask.
     makeDirectory(dirname(resolve(file)));
-    writePending({
-      path: file,
-      content: `${randomBytes(24).toString('base64url')}\n`,
-      mode: 0o600,
-    });
-    settle(file);
+    const content = `${randomBytes(24).toString('base64url')}\n`;
+    replaceFiles({ path: file, content, becomesPrivate: true });
   } catch (error) {
     throw new OperatorError(`cannot create ${file} (${errorMessage(error)}); choose another path`);
   }

@@ -2,7 +2,9 @@
 // Invariant: a new key never leaves this machine, and the output files are checked before anything is
 // issued.
 
+import { statSync } from 'node:fs';
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
+import { isPublic } from '../../../../io/files/ownership.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
@@ -10,7 +12,7 @@ import { type Certificate, parseCertificate } from '../../../../io/pki/x509/cert
 import { KEY_TYPES, type KeyType } from '../../../../io/pki/x509/key-type.ts';
 import { findCsr } from '../../../../io/pki/x509/manual-csr.ts';
 import { keyTypeOf, readPublicKey } from '../../../../io/pki/x509/public-key.ts';
-import { plainJson, printable, printableData } from '../../../../io/printable.ts';
+import { plainJson, printable, printableData, shellWord } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
@@ -21,14 +23,14 @@ import {
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
-import { PKCS12_NAME, requirePrinted, requireWritable } from '../../../cli/output-file.ts';
+import { PKCS12_NAME, requirePrinted } from '../../../cli/output-file.ts';
 import { readPassphraseFile } from '../../../cli/passphrase-file.ts';
 import { findServer, show, warn } from '../../../cli/server-command.ts';
 import { newKey, passwordError } from '../../ca/authority/leaves/key-bundle.ts';
 import { splitNames } from '../api/name-list.ts';
-import { renewalOutput, renewedChainFile } from './files/in-place.ts';
+import { csrRenewalOutput, renewalOutput, requireOwnPkcs12 } from './files/in-place.ts';
 import { fileNameFor, keyOptionsOf } from './files/options.ts';
-import { chainFile, pemOutput, pkcs12Output, save, targetsOf } from './files/output.ts';
+import { chainFile, checkOutput, pemOutput, pkcs12Output, save } from './files/output.ts';
 import { type Files, summaryOf, warnOfChanges } from './manual-summary.ts';
 import { certificateNamedBy } from './serial.ts';
 
@@ -38,6 +40,8 @@ type Request = Omit<Api['POST /admin/certs/sign']['input'], 'csr'>;
 interface Renewal {
   readonly server: AdminServer;
   readonly old: Certificate;
+  /** Its name in a PKCS#12 file. */
+  readonly alias: string;
 }
 
 const KEY_OPTIONS = ['format', 'key-type', 'key-out', 'password-file'];
@@ -70,7 +74,11 @@ export async function renewCertificate(values: OptionValues, context: Context): 
   const server = await findServer(values, context);
   const { stored: old, file } = await certificateNamedBy(server, given, values, context);
   const request = { ...terms, renews: old.serial };
-  const renewal = { server, old: parseCertificate(fromPem(old.pem)[0]!.der) };
+  const renewal = {
+    server,
+    old: parseCertificate(fromPem(old.pem)[0]!.der),
+    alias: old.names[0] ?? '',
+  };
   if (csr !== undefined) return issueForCsr(values, context, request, csr, renewal);
   const name = old.commonNames?.at(-1) ?? old.names[0] ?? old.serial;
   const defaultOut = file ?? operatorPath(context, fileNameFor(name));
@@ -88,14 +96,14 @@ async function issueForCsr(
   if (!der.ok) throw new FileError(file, der.reason, 'use the CSR exactly as the device wrote it');
   const body = { ...request, csr: toPem('CERTIFICATE REQUEST', der.value) };
   const out = textOption(values, 'out');
-  const targetAt = (path: string) =>
-    renewal ? renewedChainFile(path, renewal.old) : chainFile(path);
-  const certificate = out === undefined ? undefined : targetAt(out);
-  if (certificate) requireWritable(certificate.path, values);
+  const outputAt = (path: string) =>
+    renewal ? csrRenewalOutput(path, renewal.old, der.value) : { certificate: chainFile(path) };
+  const output = out === undefined ? undefined : outputAt(out);
+  if (output) checkOutput(output, values, context);
   const server = renewal?.server ?? (await findServer(values, context));
   if (values.has('dry-run')) return preview(values, context, server, body);
   const signed = await callRoute(server, 'POST /admin/certs/sign', body, 'chainPem');
-  if (certificate) save({ certificate }, signed);
+  if (output) save(output, signed);
   warnOfChanges(context, body, signed);
   show(
     values,
@@ -122,11 +130,11 @@ async function issueForNewKey(
     passwordFile === undefined ? newPassphrase() : readPassphraseFile(passwordFile, context);
   const error = passwordError(password);
   if (error !== undefined) throw new OperatorError(`${error}; change it in ${passwordFile}`);
+  if (renewal && format !== 'pem') requireOwnPkcs12(options, renewal.old, renewal.alias);
   const asPem = () =>
     renewal ? renewalOutput(options, renewal.old, Date.now()) : pemOutput(options);
   const output = format === 'pem' ? asPem() : pkcs12Output(out, format, password);
-  for (const { path } of targetsOf(output)) requireWritable(path, values);
-  if (output.warning !== undefined) warn(context, output.warning);
+  checkOutput(output, values, context);
   const server = renewal?.server ?? (await findServer(values, context));
   const key = await newKey(keyType);
   const body = { ...request, csr: key.csrPem };
@@ -135,6 +143,8 @@ async function issueForNewKey(
   save(output, { ...signed, keyPem: key.keyPem });
   warnOfChanges(context, body, signed);
   const keyFile = output.key?.path ?? out;
+  if (isPublic(statSync(keyFile)))
+    warn(context, `other users can read the key; run: chmod o= ${shellWord(keyFile)}`);
   const isNew = format !== 'pem' && passwordFile === undefined;
   if (values.has('json')) {
     const files = { file: out, keyFile };

@@ -79,7 +79,10 @@ export function planRelocation(
     const stays = isWithin(state, from) || (isAbsolute(file) && !isHidden(system, from));
     const below = isWithin(directory, from) ? relative(directory, from) : join('imported', from);
     const isPassword = path.at(-1) === 'key_password_file';
-    const to = stays ? from : join(isPassword ? dirname(config) : state, below);
+    const moved = isPassword
+      ? join(dirname(config), below.replaceAll('/', '-'))
+      : join(state, below);
+    const to = stays ? from : moved;
     if (isPassword && isWithin(state, to)) exposedPasswords.add(to);
     if (to === from && !isWithin(state, to)) outside.push({ ...setting, file: to });
     // The root's files follow the other two unless they are set.
@@ -113,8 +116,8 @@ export function planRelocation(
 
 /** Durably copies the files to their new places. The originals stay until the service is whole. */
 export function copyFiles(moves: readonly Move[]): void {
-  for (const { from, to, certificates, isPassword } of moves) {
-    makeDirectory(dirname(to), isPassword ? 0o755 : 0o700);
+  for (const { from, to, certificates } of moves) {
+    makeDirectory(dirname(to), 0o700);
     dropPending(to);
     if (certificates === undefined) copyFileSync(from, pendingPath(to));
     else writeFileSync(pendingPath(to), certificates);

@@ -72,7 +72,8 @@ export function shortlist(
   // The key of a CA in use may have any name, or be in a PKCS#12 file, which is skipped.
   if (rivals.some((ca) => isInUse(folder, ca)) && (encrypted.length > 0 || hasSkipped))
     return { keys: [...new Set([...best, ...unknown, ...encrypted])], isSure: false };
-  const mayHaveRival = unknown.length > 0 && (rivals.length > 0 || hasSkipped);
+  const mayMissCa = hasSkipped || folder.leaves.hasIssuerBesides(folder.cas);
+  const mayHaveRival = unknown.length > 0 && (rivals.length > 0 || mayMissCa);
   const mayHaveSubordinate = best.some(({ ca }) => {
     const upper = ca!.certificate;
     // A skipped file may hold the certificate of its intermediate.

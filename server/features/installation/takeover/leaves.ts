@@ -49,6 +49,10 @@ export class Leaves {
     return this.#issuedBy(ca).length > 0;
   }
 
+  hasIssuerBesides(cas: readonly Certificate[]): boolean {
+    return new Set(cas.flatMap((ca) => this.#issuedBy(ca))).size < this.#byIssuer.size;
+  }
+
   /** The URLs in this CA's unexpired leaves, those that are needed longest first. */
   urlsOf(ca: Certificate, nowMs: number): readonly OldUrl[] {
     return this.#issuedBy(ca)

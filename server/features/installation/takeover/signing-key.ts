@@ -31,6 +31,8 @@ interface Search {
 }
 
 const MAX_LISTED = 20;
+const ENCRYPTED = 'encrypted, so its CA is unknown';
+const NO_CERTIFICATE = 'no CA certificate was found for it';
 const PASSWORD_OPTION = 'from-password-file';
 
 /** Throws an OperatorError. */
@@ -78,7 +80,9 @@ async function pick(search: Search, found: readonly Candidate[]): Promise<Candid
       return chosen.pem === undefined ? open(search, chosen.file) : chosen;
     }
     const others = candidates.filter(({ file }) => !opened.some((each) => each.file === file));
-    candidates = [...others, ...opened.filter(({ ca }) => ca !== undefined)];
+    // A key without a CA may belong to an issuer whose certificate is missing.
+    const missesIssuer = folder.leaves.hasIssuerBesides(folder.cas);
+    candidates = [...others, ...opened.filter(({ ca }) => ca !== undefined || missesIssuer)];
   }
 }
 
@@ -119,9 +123,9 @@ async function choose(search: Search, keys: readonly Candidate[]): Promise<Candi
       : "several keys could be the CA's signing key";
   const list = keys
     .slice(0, MAX_LISTED)
-    .flatMap(({ file, ca }, index) => [
+    .flatMap(({ file, pem, ca }, index) => [
       `  ${index + 1}. ${file}`,
-      `     ${ca ? formatSubject(ca.certificate) : 'encrypted, so its CA is unknown'}`,
+      `     ${ca ? formatSubject(ca.certificate) : pem ? NO_CERTIFICATE : ENCRYPTED}`,
     ]);
   if (keys.length > MAX_LISTED) list.push(`  and ${keys.length - MAX_LISTED} more`);
   const lines = [`${doubt}:`, ...list, ...(keys.length === 1 ? skippedLines(folder) : [])];

@@ -202,7 +202,9 @@ test('an encrypted key that may belong to another CA is not passed over', async 
   pki.certify('real', { by: 'company' });
   pki.certify('web', { by: 'real', extensions: LEAF });
   encrypt('real');
-  place({ 'certs/certnew.cer': 'real.pem company.pem', 'secrets/signer.key': 'real.enc' });
+  place({ 'certs/certnew.cer': 'web.pem', 'secrets/signer.key': 'real.enc' });
+  assertRefused(await init(...passwordOption('real')), /signer\.key\s+no CA certificate/);
+  place({ 'certs/certnew.cer': 'real.pem company.pem' });
   assertRefused(await init(...passwordOption('issuing')), /signer\.key.*--from-key/s);
   // Now it is named like a leaf's key, but that leaf shows that its CA is in use.
   place({ 'certs/signer.crt': 'web.pem' });

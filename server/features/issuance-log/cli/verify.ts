@@ -2,10 +2,10 @@
 // saved only after a successful audit; a failure prints what to do and exits with 1. Never here:
 // the verification itself (server/features/issuance-log/auditor/audit.ts).
 
-import { writeFileSync } from 'node:fs';
 import { entryHash } from '../../../../core/features/issuance-log/tree-hash.ts';
 import { logIdOf, trustAnchorName } from '../../../../core/features/issuance-log/trust-anchor.ts';
 import { equalBytes, fromBase64 } from '../../../../core/lib/bytes.ts';
+import { replaceFiles } from '../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import { isCaCertificate } from '../../../../io/pki/x509/certificate.ts';
@@ -220,6 +220,6 @@ async function requireAll(
 /** Saves the evidence when two signed checkpoints contradict each other. */
 function withEvidence(error: unknown, file: string): unknown {
   if (!(error instanceof LogError) || error.evidence === undefined) return error;
-  writeFileSync(file, error.evidence);
+  replaceFiles({ path: file, content: error.evidence, mayTakeOver: true });
   return new OperatorError(`${error.message}; the conflicting checkpoint was saved to ${file}`);
 }

@@ -11,6 +11,7 @@ import {
 import { splitDerValues } from '../../../../../io/pki/der-kind.ts';
 import { toPem } from '../../../../../io/pki/pem.ts';
 import { type Certificate, parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
+import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
 import { spkiOfPrivateKey } from '../../../../../io/pki/x509/keys.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 
@@ -50,4 +51,11 @@ export function hasAnyKey({ parts }: CredentialFile): boolean {
   return parts.some(
     ({ kind }) => kind === 'private key' || kind === 'encrypted key' || kind === 'PKCS#12',
   );
+}
+
+/** The subject counts only without SANs, because a renewal may have changed it. */
+export function hasSameNames(a: Certificate, b: Certificate): boolean {
+  const namesOf = ({ subject, extensions }: Certificate) =>
+    findExtension(extensions, 'subjectAltName')?.value ?? subject;
+  return equalBytes(namesOf(a), namesOf(b));
 }

@@ -10,9 +10,9 @@ import { type CaKey, generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../../io/pki/x509/name.ts';
 import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import { enter, filesIn } from '../../../../cli/testing/node-directory.ts';
-import { renewalOutput, renewedChainFile } from './in-place.ts';
+import { csrRenewalOutput, renewalOutput, requireOwnPkcs12 } from './in-place.ts';
 import { keyOptionsOf } from './options.ts';
-import { save } from './output.ts';
+import { pkcs12Output, save } from './output.ts';
 
 type Files = Record<string, string>;
 
@@ -119,8 +119,13 @@ const REFUSALS: Record<string, [Files, RegExp]> = {
   "another certificate's key": [{ 'db.key': other.key }, /holds its key.*--key-out/],
   'an encrypted key': [{ 'db.key': ENCRYPTED, 'x.key': OLD.key }, /no password.*--csr/],
   'two copies of the key': [{ 'a.key': OLD.key, 'b.key': OLD.key }, /same key.*--key-out/],
+  'a leftover key': [{ 'db.key': OLD.key, '../private/db.key': OLD.key }, /same key/],
+  'a copy of a certificate in use': [
+    { '../certs/db.crt': OLD.pem, '../private/db.key': OLD.key },
+    /certs/,
+  ],
   'a shared key': [
-    { 'db.key': OLD.key, 'web.crt': certify('web', ca, OLD.signer).pem },
+    { 'db.key': OLD.key, 'db-2025.key': OLD.key, 'web.crt': certify('web', ca, OLD.signer).pem },
     /web\.crt.*--csr/,
   ],
   'a chain file that needs the key': [
@@ -164,7 +169,7 @@ test('--key-out moves the key, and a file that first gains one becomes private',
     [{ a: OLD.pem }, 'a', { a: chain(NEW) + NEW.key }, 0o600],
     [{ a: OLD.pem + ENCRYPTED }, 'a', { a: chain(NEW) + NEW.key }, 0o640],
     [{ a: OLD.pem + OLD.key, b: '' }, 'b', { a: chain(NEW), b: NEW.key }, 0o600],
-    [{ a: OLD.pem, b: ENCRYPTED }, 'b', { a: chain(NEW), b: NEW.key }, 0o640],
+    [{ a: OLD.pem, b: ENCRYPTED + DH }, 'b', { a: chain(NEW), b: NEW.key + DH }, 0o640],
   ] as [Files, string, Files, number][]) {
     enterWith(before);
     chmodSync(keyOut, 0o640);
@@ -177,12 +182,41 @@ test('a renewal for the same key leaves that key in the file', () => {
   const chainPem = certify('db', ca, OLD.signer).pem + ca.pem;
   for (const key of [OLD.key, ENCRYPTED]) {
     enterWith({ a: chain(OLD) + key });
-    save(
-      { certificate: renewedChainFile('a', parseCertificate(OLD.der)) },
-      { ...ISSUED, chainPem },
-    );
+    save(csrRenewalOutput('a', parseCertificate(OLD.der), OLD.signer.publicKey.spki), {
+      ...ISSUED,
+      chainPem,
+    });
     assert.equal(filesIn('.'), { a: chainPem + key });
   }
+});
+
+test('a CSR for another key gets a warning if the file holds the old one', () => {
+  enterWith({ a: chain(OLD) + OLD.key });
+  const { warning } = csrRenewalOutput('a', parseCertificate(OLD.der), NEW.signer.publicKey.spki);
+  assert.match(warning!, 'loses the old one');
+});
+
+test('--out on a copy of the certificate leaves the key in use alone', () => {
+  const inUse = { 'certs/db.crt': OLD.pem, 'private/db.key': OLD.key };
+  enterWith({ ...inUse, 'new/db.crt': OLD.pem });
+  renew('certs/db.crt', { out: 'new/db.crt' });
+  assert.equal(filesIn('.'), { ...inUse, 'new/db.crt': chain(NEW), 'new/db.key': NEW.key });
+});
+
+test('a renewal by serial number can be repeated', () => {
+  const successor = certify('db', ca);
+  enterWith({ 'db.crt': successor.pem, 'db.key': successor.key });
+  renew('db.crt');
+  assert.equal(filesIn('.'), { 'db.crt': chain(NEW), 'db.key': NEW.key });
+});
+
+test("a default name never overwrites another's PKCS#12 file", () => {
+  enterWith({});
+  save(pkcs12Output('db.p12', 'pkcs12', 'secret'), { ...ISSUED, names: ['db'], keyPem: NEW.key });
+  const options = keyOptionsOf(new Map([['format', 'pkcs12']]), 'db.crt');
+  requireOwnPkcs12(options, parseCertificate(NEW.der), 'other');
+  requireOwnPkcs12(options, parseCertificate(OLD.der), 'db');
+  assert.throws(() => requireOwnPkcs12(options, parseCertificate(other.der), 'other'), /--out/);
 });
 
 test.run();

@@ -4,51 +4,89 @@
 // would lose more is refused before anything is issued.
 
 import { existsSync, statSync } from 'node:fs';
+import { equalBytes } from '../../../../../core/lib/bytes.ts';
 import { isSamePath } from '../../../../../io/files/links.ts';
-import { FileError } from '../../../../../io/files/operator-file.ts';
+import { FileError, readFileBytes } from '../../../../../io/files/operator-file.ts';
 import { type CredentialFile, readCredentialFile } from '../../../../../io/pki/credential-file.ts';
 import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
+import { isLabeledFor } from '../../../../../io/pki/x509/pkcs12.ts';
 import { truncateList } from '../../../../../io/printable.ts';
-import { copiesOf, keysOf, tryReading } from './contents.ts';
+import {
+  certificateIn,
+  copiesOf,
+  encryptedKeysIn,
+  hasSameNames,
+  keysOf,
+  tryReading,
+} from './contents.ts';
 import { renewedFile } from './edits.ts';
 import { findKey, KEEP_KEY } from './key-search.ts';
 import { defaultKeyPath, type KeyOptions } from './options.ts';
 import { chainFile, keyFile, type Output, pemOutput, type Target } from './output.ts';
 
 const MAX_LISTED = 5;
+const NAME_FILE = 'name the file to write with --out FILE';
 const NAME_KEY_FILE = `name the key's file with --key-out FILE, or ${KEEP_KEY}`;
 
 /** For a renewal that signs a CSR. */
-export function renewedChainFile(out: string, old: Certificate): Target {
+export function csrRenewalOutput(out: string, old: Certificate, csr: Uint8Array): Output {
   const file = tryReading(out);
-  return file && copiesOf(old, file).length > 0 ? edited(file, old, false) : chainFile(out);
+  if (file === undefined || copiesOf(old, file).length === 0)
+    return { certificate: chainFile(out) };
+  const losesKey =
+    keysOf(old, file).length > 0 && !Buffer.from(csr).includes(Buffer.from(old.spki));
+  const warning = `the CSR has another key, so ${out} loses the old one; add the new key to it`;
+  return { certificate: edited(file, old, false), ...(losesKey && { warning }) };
 }
 
-/** For a renewal that generates a key. Throws FileError. */
-export function renewalOutput(options: KeyOptions, old: Certificate, nowMs: number): Output {
-  const { out, keyOut, isOutGiven } = options;
-  const file = isOutGiven || !existsSync(out) ? tryReading(out) : readCredentialFile(out);
-  if (file === undefined || copiesOf(old, file).length === 0) {
+/** A PKCS#12 file is encrypted, so only its labels show whose it is. Throws FileError. */
+export function requireOwnPkcs12(
+  { out, isOutGiven }: KeyOptions,
+  old: Certificate,
+  alias: string,
+): void {
+  if (isOutGiven || !existsSync(out) || isLabeledFor(readFileBytes(out), old.der, alias)) return;
+  throw new FileError(out, 'may hold another certificate', NAME_FILE);
+}
+
+/** For a renewal that generates a PEM or DER key. Throws FileError. */
+export function renewalOutput(options: KeyOptions, renewed: Certificate, nowMs: number): Output {
+  const { out, keyOut, isOutGiven, defaultOut } = options;
+  if (!isSamePath(out, defaultOut)) return pemOutput(options);
+  const file = existsSync(out) ? readCredentialFile(out) : undefined;
+  const old = file && replacedIn(file, renewed);
+  if (file === undefined || old === undefined) {
     if (isOutGiven) return pemOutput(options);
-    if (file === undefined) return newOutput(options, old);
-    const problem = 'does not hold the certificate to renew';
-    throw new FileError(out, problem, 'name the file to write with --out FILE');
+    if (file === undefined) return newOutput(options, renewed);
+    throw new FileError(out, 'does not hold the certificate to renew', NAME_FILE);
   }
   if (keyOut !== undefined) return withKeyAt(keyOut, file, old);
   const found = findKey(file, old, nowMs);
   if (found === undefined) {
     const usual = defaultKeyPath(out);
     if (isOutGiven && !existsSync(usual)) return withKeyAt(usual, file, old);
-    throw new FileError(out, 'no readable file near it holds its key', NAME_KEY_FILE);
+    throw new FileError(
+      out,
+      'no readable file in its directory, private/ or keys/ holds its key',
+      NAME_KEY_FILE,
+    );
   }
-  for (const { path } of [file, found.file]) requireOneName(path);
+  for (const { path } of [file, found.file]) requireNoHardLinks(path);
   const output = withKeyAt(found.file.path, file, old);
   if (found.outdated.length === 0) return output;
   const list = truncateList(found.outdated, MAX_LISTED).join(', ');
   return {
     ...output,
-    warning: `the old key, or a certificate for it, is also in ${list}; update what is in use`,
+    warning: `the old key, or a certificate for it, is also in ${list}; if a service reads such a file, update it too`,
   };
+}
+
+/** A script that renews by a fixed serial number finds that certificate's successor in the file. */
+function replacedIn(file: CredentialFile, renewed: Certificate): Certificate | undefined {
+  if (copiesOf(renewed, file).length > 0) return renewed;
+  return file.parts
+    .flatMap((part) => certificateIn(part) ?? [])
+    .find((each) => equalBytes(each.subject, renewed.subject) && hasSameNames(each, renewed));
 }
 
 /** The names come from the certificate, so an existing key file may belong to another. */
@@ -68,7 +106,8 @@ function newOutput({ out, keyOut }: KeyOptions, old: Certificate): Output {
 function withKeyAt(path: string, file: CredentialFile, old: Certificate): Output {
   if (isSamePath(path, file.path)) return { certificate: edited(file, old, true) };
   const other = tryReading(path);
-  const key = other && keysOf(old, other).length > 0 ? edited(other, old, true) : keyFile(path);
+  const mayHaveKey = other && keysOf(old, other).length + encryptedKeysIn(other).length > 0;
+  const key = mayHaveKey ? edited(other, old, true) : keyFile(path);
   return { certificate: edited(file, old, false), key };
 }
 
@@ -80,7 +119,7 @@ function edited(file: CredentialFile, old: Certificate, isKeyFile: boolean): Tar
   return { path: file.path, fill: (issued) => renewedFile(file, old, issued, isKeyFile) };
 }
 
-function requireOneName(path: string): void {
+function requireNoHardLinks(path: string): void {
   if (statSync(path).nlink === 1) return;
   const problem = 'has hard links, which would keep the old contents';
   throw new FileError(path, problem, "to accept that, name the key's file with --key-out FILE");

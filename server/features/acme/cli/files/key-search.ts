@@ -4,14 +4,13 @@
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
-import { realPathOf } from '../../../../../io/files/links.ts';
+import { isSamePath, realPathOf } from '../../../../../io/files/links.ts';
 import { FileError } from '../../../../../io/files/operator-file.ts';
 import type { CredentialFile } from '../../../../../io/pki/credential-file.ts';
 import { stemOf } from '../../../../../io/pki/file-stem.ts';
 import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
-import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
 import { printable } from '../../../../../io/printable.ts';
-import { certificateIn, encryptedKeysIn, keysOf, tryReading } from './contents.ts';
+import { certificateIn, encryptedKeysIn, hasSameNames, keysOf, tryReading } from './contents.ts';
 import { defaultKeyPath } from './options.ts';
 
 export interface FoundKey {
@@ -20,9 +19,9 @@ export interface FoundKey {
   readonly outdated: readonly string[];
 }
 
-export const KEEP_KEY = 'keep the key with --csr FILE';
+export const KEEP_KEY = 'keep the key with --csr FILE --out FILE';
 
-const DIRECTORIES = ['.', 'private', 'keys', '../private', '../keys'];
+const DIRECTORIES = ['.', 'private', 'keys', '../private', '../keys', '../certs', '../issued'];
 /** One of these extensions, or none. */
 const CREDENTIAL_NAME = /\.(?:key|pem|der|pk?8|crt|cer|cert)$|^[^.]+$/i;
 const BACKUP_NAME = /(?:^|[-_. ])(?:bak|backup|copy|old|orig)(?:$|[-_. ])|~$/i;
@@ -46,13 +45,21 @@ export function findKey(
       .filter(({ spki, notAfterMs }) => equalBytes(spki, old.spki) && notAfterMs > nowMs);
   const users = others.filter((each) => usersIn(each).length > 0);
 
+  // Of two equal keys in different directories, either may be the one that the service reads.
+  const twin = copies.find((each) => namesakes.includes(each) && !isBeside(each, file));
+  if (twin !== undefined && file !== own && !users.some((each) => isNamesake(each, twin)))
+    throw ambiguity(file, twin);
+  const dependents = users.filter((each) => !copies.some((copy) => isNamesake(each, copy)));
   // Scripts rebuild bundles from the files that `cert create` wrote. In another layout, such as
   // cert.pem and fullchain.pem, the service may be reading the other file.
   const isOwnLayout = file === own || usual.includes(file);
+  const isBackup = (each: CredentialFile) =>
+    isBeside(each, own) && equalBytes(each.bytes, own.bytes);
   const stranded =
-    [own, file, ...users].find((each) => usersIn(each).some((one) => !hasSameNames(one, old))) ??
-    users.find(({ bytes }) => !isOwnLayout && !equalBytes(bytes, own.bytes));
-  if (stranded !== undefined && copies.length === 0) {
+    [own, file, ...dependents].find((each) =>
+      usersIn(each).some((one) => !hasSameNames(one, old)),
+    ) ?? dependents.find((each) => !isOwnLayout && !isBackup(each));
+  if (stranded !== undefined) {
     const problem = `is also the key of a certificate in ${printable(stranded.path)}`;
     throw refusal(file, problem, `${KEEP_KEY}, or name the new key's file with --key-out FILE`);
   }
@@ -66,10 +73,7 @@ function firstWithKey(
 ): CredentialFile | undefined {
   for (const group of groups) {
     const [first, second] = group.filter((each) => keysOf(old, each).length > 0);
-    if (first !== undefined && second !== undefined) {
-      const problem = `has the same key as ${printable(second.path)}`;
-      throw refusal(first, problem, 'name the one to replace with --key-out FILE');
-    }
+    if (first !== undefined && second !== undefined) throw ambiguity(first, second);
     if (first !== undefined) return first;
     const encrypted = group.find((each) => encryptedKeysIn(each).length > 0);
     if (encrypted !== undefined && group !== groups.at(-1)) {
@@ -115,11 +119,17 @@ function filesIn(directory: string): readonly string[] {
   }
 }
 
-/** A renewal may have changed the subject of a certificate that has SANs. */
-function hasSameNames(a: Certificate, b: Certificate): boolean {
-  const namesOf = ({ subject, extensions }: Certificate) =>
-    findExtension(extensions, 'subjectAltName')?.value ?? subject;
-  return equalBytes(namesOf(a), namesOf(b));
+function isNamesake(a: CredentialFile, b: CredentialFile): boolean {
+  return stemOf(a.path) === stemOf(b.path);
+}
+
+function isBeside(a: CredentialFile, b: CredentialFile): boolean {
+  return isSamePath(dirname(a.path), dirname(b.path));
+}
+
+function ambiguity(first: CredentialFile, second: CredentialFile): FileError {
+  const problem = `has the same key as ${printable(second.path)}`;
+  return refusal(first, problem, 'name the one to replace with --key-out FILE');
 }
 
 function refusal({ path }: CredentialFile, problem: string, fix: string): FileError {

@@ -10,6 +10,7 @@ export interface KeyOptions {
   readonly keyType: KeyType | undefined;
   readonly out: string;
   readonly isOutGiven: boolean;
+  readonly defaultOut: string;
   readonly keyOut: string | undefined;
   readonly passwordFile: string | undefined;
 }
@@ -32,7 +33,15 @@ export function keyOptionsOf(values: OptionValues, defaultOut: string): KeyOptio
   if (!isPem && keyOut !== undefined)
     throw new UsageError('--key-out does not apply to PKCS#12; use --out');
   const out = given ?? (isPem ? defaultOut : withExtension(defaultOut, 'p12'));
-  return { format, keyType, out, isOutGiven: given !== undefined, keyOut, passwordFile };
+  return {
+    format,
+    keyType,
+    out,
+    isOutGiven: given !== undefined,
+    defaultOut,
+    keyOut,
+    passwordFile,
+  };
 }
 
 export function fileNameFor(name: string): string {

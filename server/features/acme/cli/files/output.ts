@@ -1,14 +1,14 @@
 // The files that `akamu cert sign`, `create` and `renew` write.
 // Invariant: a key stays with its certificate, and a file that first gains a key becomes private.
 
-import { existsSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { errorMessage } from '../../../../../core/lib/errors.ts';
-import { isSamePath, realPathOf } from '../../../../../io/files/links.ts';
-import { FileError } from '../../../../../io/files/operator-file.ts';
+import { isSamePath } from '../../../../../io/files/links.ts';
+import { requireNotPlanted } from '../../../../../io/files/ownership.ts';
 import { type Replacement, replaceFiles } from '../../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../../io/operator-error.ts';
-import { requireFittingName } from '../../../../cli/output-file.ts';
+import type { Context, OptionValues } from '../../../../cli/command.ts';
+import { requireFittingName, requireWritable } from '../../../../cli/output-file.ts';
+import { warn } from '../../../../cli/server-command.ts';
 import { toPkcs12 } from '../../../ca/authority/leaves/key-bundle.ts';
 import type { KeyFormat } from '../../../ca/authority/leaves/key-formats.ts';
 import type { Signed } from '../../api/schemas/manual.ts';
@@ -61,7 +61,13 @@ export function keyFile(path: string): Target {
   return secretFile(path, ({ keyPem }) => keyPem!);
 }
 
-export function targetsOf({ certificate, key }: Output): readonly Target[] {
+/** Call before anything is issued. */
+export function checkOutput(output: Output, values: OptionValues, context: Context): void {
+  for (const { path } of targetsOf(output)) requireWritable(path, values);
+  if (output.warning !== undefined) warn(context, output.warning);
+}
+
+function targetsOf({ certificate, key }: Output): readonly Target[] {
   return key === undefined ? [certificate] : [certificate, key];
 }
 
@@ -82,13 +88,4 @@ function secretFile(path: string, contentOf: (issued: Issued) => Replacement['co
     return { path, content: contentOf(issued), becomesPrivate: !old || !hasAnyKey(old) };
   };
   return { path, fill };
-}
-
-/** In a directory such as /tmp, any user could have created the file, and would then own the key. */
-function requireNotPlanted(path: string): void {
-  if (!existsSync(path)) return;
-  const isOurs = (uid: number): boolean => uid === 0 || uid === process.geteuid?.();
-  const isShared = (directory: string): boolean => (statSync(directory).mode & 0o1002) === 0o1002;
-  if (isOurs(statSync(path).uid) || ![path, realPathOf(path)].map(dirname).some(isShared)) return;
-  throw new FileError(path, "is another user's file in a shared directory", 'choose another path');
 }
