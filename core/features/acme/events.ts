@@ -86,7 +86,7 @@ export const acmeEvent = defineEvents({
     'ca: issuance failed',
   ),
   'certificate-revoked': event<
-    { serial: string; reason: number; why: string; names?: string } & Actor
+    { serial: string; reason: number; why: string; names?: string; ca?: string } & Actor
   >('info', 'ca: certificate revoked'),
 });
 

@@ -83,8 +83,8 @@ function addEntries(
   for (const issuer of changed)
     addRevokedSerial(tx, issuer, serial, { atMs: tx.now.wallMs, reason });
   if (changed.length > 0) {
-    const about = { serial, ca, names: subject ?? '' };
-    audit(tx, { kind: 'certificate-revoked', ...about, reason, by, why: reasonName(reason)! });
+    const why = reasonName(reason)!;
+    audit(tx, { kind: 'certificate-revoked', serial, ca, reason, by, why, names: subject ?? '' });
   }
   const entry = storedEntry(tx, ca, serial)!;
   const absent = issuers.find((issuer) => caById(tx.policy, issuer) === undefined);
