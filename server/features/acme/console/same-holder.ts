@@ -4,6 +4,7 @@ import { pluralize } from '../../../../core/lib/time.ts';
 import { dateTime } from '../../../console/format.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
+import { renderTable } from '../../../console/tables.ts';
 import type { SameHolder } from '../queries/same-holder.ts';
 
 /** A sentence to append to another. Empty if there are no other certificates. */
@@ -15,10 +16,12 @@ export function sameHolderSentence(others: SameHolder | undefined): string {
 
 export function renderSameHolder(others: SameHolder | undefined): Html | undefined {
   if (!others?.items.length) return undefined;
-  const rows = others.items.map(({ serial, isNewer, notAfterMs }) => {
-    return html`<li><a class="mono" href="${UI}/certificates/${serial}">${serial.slice(0, 12)}</a>
-<span class="note">${isNewer ? 'newer' : 'older'}, expires ${dateTime(notAfterMs)}</span></li>`;
-  });
+  const rows = others.items.map(({ serial, isNewer, notAfterMs }) => [
+    html`<a class="mono" href="${UI}/certificates/${serial}">${serial.slice(0, 12)}</a>`,
+    isNewer ? 'Later' : 'Earlier',
+    dateTime(notAfterMs),
+  ]);
   return html`<h2>Other valid certificates of this holder</h2>
-<ul class="plain">${rows}${others.isCapped ? html`<li>and more</li>` : undefined}</ul>`;
+${renderTable(['Serial', 'Issued', ['Expires', 'wrap']], rows)}
+${others.isCapped ? html`<p class="note">There are more. Search by name to find them.</p>` : undefined}`;
 }

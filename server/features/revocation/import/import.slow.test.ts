@@ -209,7 +209,9 @@ test('imported certificates are found by name and serial number, and count as re
   assert.match(await akamu('cert list --name vpn'), /^0100 .* valid +vpn$/m);
   assert.match(await akamu('cert list --name spiffe'), /revoked +CN=.*, spiffe:/);
   assert.match(await akamu('cert show 01'), /renewed +no/);
-  await akamu('cert create web.example.com --out renewed.crt');
+  await akamu('cert create web.example.com --out other.crt');
+  assert.match(await akamu('cert show 01'), /renewed +no/, 'CN=web must be another holder');
+  await akamu('cert renew 01 --out renewed.crt');
   assert.match(await akamu('cert show 01'), /renewed +yes/);
 });
 
@@ -269,7 +271,7 @@ test('a restore keeps the CRL, and an archive brings back the certificates', asy
   assert.match(await akamu('cert export partial.gz'), 'warning: this result may be incomplete');
   assert.match(
     await akamu('cert import archive.gz'),
-    'imported 5 certificates and 0 revocations\nalready had 0 certificates and 2 revocations',
+    'imported 6 certificates and 0 revocations\nalready had 0 certificates and 2 revocations',
   );
   assert.match(await akamu(`cert show ${LONG}`), /revoked since 2024-01-02.*keyCompromise/);
   await akamu('node accept-loss --yes');

@@ -9,10 +9,9 @@ import { ACCOUNT, CERTIFICATE } from '../../../../core/features/acme/records/kin
 import {
   accountKey,
   authorizationSpec,
-  certificateSpec,
+  type CertificateSpec,
   orderSpec,
 } from '../../../../core/features/acme/records/records.ts';
-import { successorTerms } from '../../../../core/features/acme/records/search-terms.ts';
 import { fromBase64 } from '../../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { type Checker, perRow } from '../../../check/checker.ts';
@@ -58,7 +57,9 @@ export function searchIndex(): Checker {
     world.judged();
     const kind = world.schema.kind(after.kind)!;
     const terms = kind.terms!(after.fields);
-    const actual = { columns: kind.columns!(after.fields), terms };
+    // Successor terms are hashes. The database tests check that they find the right certificates.
+    const readable = terms.filter(({ term }) => !term.startsWith('renews:'));
+    const actual = { columns: kind.columns!(after.fields), terms: readable };
     const mayKeep = before !== undefined && !kind.mayDropTerms?.(after.fields);
     const stale = (mayKeep ? kind.terms!(before.fields) : []).find(({ term, retentionMs }) => {
       return retentionMs === undefined && !terms.some((each) => each.term === term);
@@ -104,7 +105,7 @@ function certificate(record: StoredRecord): Entries {
     'renewed' in record.fields && 'replaced',
     new RegExp(`^group:${group}$`),
     isRevoked && new RegExp(`^revoked-group:${group}$`),
-    ...(owner === 'imported' || spec.operator !== undefined ? holderTerms(record) : []),
+    ...(owner === 'imported' || spec.operator !== undefined ? holderTerms(spec) : []),
   ];
   return {
     columns: { owner, name: names.join(), expiresMs: notAfterMs },
@@ -115,8 +116,7 @@ function certificate(record: StoredRecord): Entries {
 }
 
 /** A common name or a UPN has a second term if a search by name would not find it. */
-function holderTerms(record: StoredRecord): readonly string[] {
-  const { identifiers, der, ca } = certificateSpec(record);
+function holderTerms({ identifiers, der, ca }: CertificateSpec): readonly string[] {
   const texts = identifiers.filter(({ type, value }) => {
     return (type === 'cn' || type === 'upn') && /[^ -~]|\.$/.test(value);
   });
@@ -127,15 +127,7 @@ function holderTerms(record: StoredRecord): readonly string[] {
   // Only real certificates have an EKU.
   const isClientOnly = fromBase64(der)?.join().includes(CLIENT_ONLY_EKU);
   const client = isClientOnly ? [`client:${ca}`] : [];
-  // These are hashes. The database tests check that they find the right certificates.
-  const hashes = successorTerms(record.fields).map(({ term }) => term);
-  return [
-    ...texts.map(({ value }) => termOf('cn', value)),
-    ...client,
-    ...hashes,
-    'holder-2',
-    ...aliases,
-  ];
+  return [...texts.map(({ value }) => termOf('cn', value)), ...client, 'holder-2', ...aliases];
 }
 
 /** Statistics count failures by their problem type, even after their records are deleted. */

@@ -1,6 +1,6 @@
 // The reference model for the results, writes and audit events of ACME's commands.
 
-import { registerObject } from '../../../../core/crdt/fields.ts';
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import { CERTIFICATE, EAB } from '../../../../core/features/acme/records/kinds.ts';
 import {
   accountKey,
@@ -175,9 +175,9 @@ function isMissing({ renews }: Pick<ManualCommand, 'renews'>, { before }: Answer
 
 /** A renewal lists the first certificate of its line, and up to 15 of the latest. */
 function lineageOf(serial: string | undefined, { before }: Answered): readonly unknown[] {
-  const old = registerObject(before('certificate', serial ?? '')?.fields['made']);
-  if (old['account'] !== MANUAL && old['account'] !== 'imported') return [];
-  const [first, ...rest] = [old['renews'] ?? [], serial].flat();
+  const old = before('certificate', serial ?? '');
+  if (old === undefined || ![MANUAL, 'imported'].includes(certificateSpec(old).account)) return [];
+  const [first, ...rest] = [registerMember(old, 'made', 'renews') ?? [], serial].flat();
   return [first, ...rest.slice(-15)];
 }
 
