@@ -45,6 +45,17 @@ test('holders who share a name neither replace nor wait for each other', () => {
   assert.equal(replaced(...old, fresh('manual', DAVE), fresh('manual', DAVE)), [1]);
 });
 
+test('a certificate with an additional UPN or common name is no successor', () => {
+  const vpn = { cn: 'Jo Doe' };
+  const card = { ...vpn, upn: 'jo@a.test' };
+  for (const account of ['manual', 'imported']) {
+    const old = [recalled(account, vpn), recalled(account, card)];
+    assert.equal(replaced(...old, fresh('manual', card)), [1]);
+  }
+  const host = recalled('manual', { cn: 'localhost', dnsName: 'localhost' });
+  assert.equal(replaced(host, fresh('manual', { ...DAVE, isLegacy: true })), []);
+});
+
 test('a successor counts for only one certificate, even after that one is revoked', () => {
   const old = recalled('imported', WEB);
   const next = fresh('ann', WEB);

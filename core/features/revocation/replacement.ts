@@ -11,7 +11,7 @@ import { certificateSpec, issuedMsOf } from '../acme/records/records.ts';
 import {
   acceptedKeys,
   identifyHolder,
-  offeredWholeKeys,
+  offeredKeys,
   predecessorsOf,
 } from '../acme/records/same-holder.ts';
 import { isImported } from '../ca/imported.ts';
@@ -42,7 +42,7 @@ export function candidateOf(record: StoredRecord, nowMs: number): Candidate {
   const recall = recallOf(record);
   return {
     id: record.id,
-    keys: recall ? acceptedKeys(holder, holder.names) : offeredWholeKeys(holder),
+    keys: recall ? acceptedKeys(holder, holder.names) : offeredKeys(holder, holder.names),
     isImported: isImported(record),
     predecessors: predecessorsOf(spec),
     issuedMs: issuedMsOf(record),

@@ -34,6 +34,7 @@ const PAIRS: readonly (readonly [what: string, isSame: boolean, HeldSample, Held
   ['another OU', false, { cn: 'client', unit: 'Sales' }, { cn: 'client', unit: 'Support' }],
   ['another OU and a dotted CN', false, { cn: 'j.doe', unit: 'A' }, { cn: 'j.doe', unit: 'B' }],
   ['another UPN', false, { cn: 'Jo', upn: 'jo1@a.test' }, { cn: 'Jo', upn: 'jo2@a.test' }],
+  ['an additional UPN', false, { cn: 'Jo' }, { cn: 'Jo', upn: 'jo@a.test' }],
   ["a host with a user's name", false, { cn: 'nas' }, { cn: 'nas', dnsName: 'nas' }],
   ["a person with a host's SAN", false, WEB, { ...WEB, cn: 'dave' }],
   ['a UPN in place of an email address', false, { mailbox: 'j@a.test' }, { upn: 'j@a.test' }],

@@ -73,7 +73,10 @@ export function identifyHolder(spec: HolderSpec): HolderIdentity {
 export function acceptedKeys(holder: HolderIdentity, names: readonly Identifier[]): string[] {
   const { account, subject, otherNames } = holder;
   if (!isOperatorManaged(account)) return [accountKey(account, names)];
-  if (account === MANUAL) return [holderKey(MANUAL, names, subject), accountKey(MANUAL, names)];
+  // An ACME client may be a proxy for the same host, and does not install anything on the device.
+  if (account === MANUAL) {
+    return [holderKey(MANUAL, names, subject, otherNames), accountKey(MANUAL, names)];
+  }
   const fromAnySource = (names: readonly Identifier[], subject: string) => [
     holderKey(IMPORTED, names, subject, otherNames),
     holderKey(MANUAL, names, subject, otherNames),
@@ -93,25 +96,19 @@ export function offeredKeys(holder: HolderIdentity, names: readonly Identifier[]
   const { account, subject, otherNames, isLegacy } = holder;
   if (account === SERVER) return [accountKey(account, names)];
   const source = isOperatorManaged(account) ? account : 'acme';
+  const asImported = primaryNames(names);
+  const lists = asImported.length < names.length ? [names, asImported] : [names];
   return [
-    holderKey(source, names, subject),
-    ...(otherNames === '' ? [] : [holderKey(source, names, subject, otherNames)]),
+    ...lists.map((list) => holderKey(source, list, subject, otherNames)),
     ...(isLegacy || source === 'acme' ? [accountKey(account, names)] : []),
-    ...(isLegacy ? [legacyKey(names)] : []),
+    ...(isLegacy ? [legacyKey(asImported)] : []),
   ];
-}
-
-/** The keys that a certificate offers as a successor for a whole certificate. */
-export function offeredWholeKeys(holder: HolderIdentity): string[] {
-  const lists = [holder.names, primaryNames(holder.names)];
-  return [...new Set(lists.flatMap((names) => offeredKeys(holder, names)))];
 }
 
 /** Whether either could replace the other. It ignores the legacy rule, which confuses holders. */
 export function isSameHolder(one: HolderIdentity, other: HolderIdentity): boolean {
   const canReplace = (old: HolderIdentity, next: HolderIdentity): boolean => {
-    if (next.otherNames !== '' && next.otherNames !== old.otherNames) return false;
-    const offered = offeredWholeKeys({ ...next, isLegacy: false });
+    const offered = offeredKeys({ ...next, isLegacy: false }, next.names);
     return acceptedKeys(old, old.names).some((key) => offered.includes(key));
   };
   return one.names.length > 0 && (canReplace(one, other) || canReplace(other, one));
@@ -162,7 +159,7 @@ function importedNames(stored: readonly Identifier[], holder: Holder): readonly 
   });
 }
 
-function holderKey(source: string, names: readonly Identifier[], subject: string, others = '') {
+function holderKey(source: string, names: readonly Identifier[], subject: string, others: string) {
   return `${source} ${JSON.stringify([names.map(comparable).sort(), subject, others])}`;
 }
 

@@ -37,8 +37,10 @@ export const TERMS = {
   client: 'client:',
   /** Imported and manual certificates, by a hash of each key that they offer (same-holder.ts). */
   successor: 'renews:',
-  /** Marks the imported and manual certificates that have all their `holderTerms`. 0.6 derived fewer. */
+  /** Marks the imported and manual certificates that have all their `holderTerms`. */
   holder: 'holder-2',
+  /** The marker of 0.6, which derived fewer. Pruning deletes only the terms that are still derived. */
+  formerHolder: 'holder',
   account: 'account:',
   key: 'key:',
   address: 'from:',
@@ -123,13 +125,14 @@ export function holderTerms(fields: Fields): readonly SearchTerm[] {
     ...[...new Set(others)].flatMap((name) => at(notAfterMs, TERMS.commonName, name)),
     ...(isClientOnly ? at(notAfterMs, TERMS.client, ca) : NONE),
     ...successorTerms(fields),
+    ...at(notAfterMs, TERMS.formerHolder),
     ...at(notAfterMs, TERMS.holder),
     ...[...new Set(aliases)].flatMap((alias) => at(notAfterMs, TERMS.alias, alias)),
   ];
 }
 
 /** The terms by which the certificates that this one can renew find it. */
-export function successorTerms(fields: Fields): readonly SearchTerm[] {
+function successorTerms(fields: Fields): readonly SearchTerm[] {
   const made = registerValue(fields['made']);
   if (!isHolderSpec(made)) return NONE;
   const holder = identifyHolder(made);

@@ -329,7 +329,7 @@ async function renewedAmong(
   const hits = records.flatMap(nameHits);
   const renewals = new Renewals(reader, nowMs, cas);
   const renewed = new Set((await renewals.visible(hits)).map(({ id }) => id));
-  for (const { id } of await renewals.notRenewed(hits)) renewed.delete(id);
+  for (const { id } of await renewals.notRenewed(hits, records)) renewed.delete(id);
   return renewed;
 }
 

@@ -105,6 +105,15 @@ onEachDatabase('common names', {
     ]);
   },
 
+  'pruning deletes the marker that 0.6 wrote': async ({ store, reader, write, exec }) => {
+    const record = imported(1, { commonNames: ['jdoe'] });
+    await write(record);
+    await exec("DELETE FROM search_terms WHERE term = 'holder'");
+    await exec("UPDATE search_terms SET term = 'holder' WHERE term = 'holder-2'");
+    await store.commit({ records: [], forget: [record], meta: new Map() });
+    assert.equal(await reader.rows('SELECT term FROM search_terms'), []);
+  },
+
   'what an earlier release stored is indexed, even if it has expired': async (database) => {
     const holder = { commonNames: ['jdoe'], purposes: ['clientAuth'] } as const;
     const manual = { names: ['a.test'], from: -1, to: 1, account: 'manual', operator: 'ann' };

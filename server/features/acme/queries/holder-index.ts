@@ -1,6 +1,6 @@
-// Adds common names and client certificates to the search index where they are missing, because an
+// Adds the terms that describe a holder to the search index where they are missing, because an
 // earlier release imported or issued those certificates.
-// Invariant: whatever reads these terms waits for `holderIndex`, so it never misses a certificate. It
+// Invariant: a search by name or for clients waits for `holderIndex`, so it misses no certificate. It
 // only adds terms that a record keeps for life, so it may run beside the node's writes.
 
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';

@@ -66,16 +66,19 @@ export class HolderRenewals {
   }
 
   /** Filters hits on name terms to those whose name has not been renewed. */
-  async notRenewed(hits: readonly Hit[]): Promise<readonly Hit[]> {
+  async notRenewed(hits: readonly Hit[], loaded: readonly StoredRecord[]): Promise<readonly Hit[]> {
     const bySerial = groupBy(hits, ({ id }) => id);
+    const known = new Map(loaded.map((record) => [record.id, record]));
     const left: Hit[] = [];
     for (const serials of paddedChunks([...bySerial.keys()])) {
-      const records = await loadRecords(this.#reader, CERTIFICATE.name, serials);
+      const missing = serials.filter((serial) => bySerial.has(serial) && !known.has(serial));
+      const fetched = await loadRecords(this.#reader, CERTIFICATE.name, missing);
+      const records = serials.flatMap((serial) => known.get(serial) ?? fetched.get(serial) ?? []);
       // The lookups would find these too, and load them again.
       const unread = await this.#takeUnread(
         serials.flatMap((serial) => bySerial.get(serial) ?? []),
       );
-      const needs = [...records.values()].flatMap((record) => {
+      const needs = records.flatMap((record) => {
         const holder = identifyHolder(certificateSpec(record));
         if (unread.has(record.id)) this.#add(record, holder);
         return needsOf(record, holder, bySerial.get(record.id)!);

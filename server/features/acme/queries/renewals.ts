@@ -62,7 +62,7 @@ export class Renewals {
   }
 
   /** The hits whose certificate exists and belongs to one of the CAs. */
-  async visible(hits: readonly Hit[]): Promise<readonly Hit[]> {
+  async visible<T extends Pick<Hit, 'id'>>(hits: readonly T[]): Promise<readonly T[]> {
     const unread = [...new Set(hits.map(({ id }) => id))].filter((id) => !this.#summaries.has(id));
     for (const id of unread) this.#summaries.set(id, undefined);
     const fields = DIALECTS[this.#reader.dialect];
@@ -82,8 +82,21 @@ export class Renewals {
     return hits.filter(({ id }) => this.#summaries.get(id) !== undefined);
   }
 
-  /** Filters hits on name terms to the visible ones whose name has not been renewed, in order. */
-  async notRenewed(hits: readonly Hit[]): Promise<readonly Hit[]> {
+  /** Filters certificates to the visible ones with a name that has not been renewed, in order. */
+  async notRenewedAmong(records: readonly StoredRecord[]): Promise<readonly StoredRecord[]> {
+    const hits = await this.notRenewed(records.flatMap(nameHits), records);
+    const serials = new Set(hits.map(({ id }) => id));
+    return records.filter(({ id }) => serials.has(id));
+  }
+
+  /**
+   * Filters hits on name terms to the visible ones whose name has not been renewed, in order. The
+   * records in `loaded` are not read again.
+   */
+  async notRenewed(
+    hits: readonly Hit[],
+    loaded: readonly StoredRecord[] = [],
+  ): Promise<readonly Hit[]> {
     const visible = await this.visible(hits);
     const isManaged = ({ id }: Hit): boolean => isOperatorManaged(this.#summaries.get(id)!.account);
     const ofAccounts = visible.filter((hit) => !isManaged(hit));
@@ -91,7 +104,7 @@ export class Renewals {
     const open = await this.#withoutSuccessor(ofAccounts, latestWithTerms);
     const left = new Set([
       ...(await this.#withoutSuccessor(open, allWithTerms)),
-      ...(await this.#holders.notRenewed(visible.filter(isManaged))),
+      ...(await this.#holders.notRenewed(visible.filter(isManaged), loaded)),
     ]);
     this.#summaries.clear();
     return visible.filter((hit) => left.has(hit));
@@ -216,8 +229,8 @@ export const DIALECTS = {
 };
 
 /**
- * The valid ACME certificates that are their account's newest for a name, each once, and whether they are due.
- * These are the ones that findCertificates lists as not renewed. The statement
+ * The valid ACME certificates that are their account's newest for a name, each once, and whether they
+ * are due. These are the ones that findCertificates lists as not renewed. The statement
  * ends with two more parameters, for the range of expiry times.
  */
 export function notRenewedAt({ dialect }: Reader, nowMs: number): Sql {

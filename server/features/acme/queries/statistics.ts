@@ -4,18 +4,19 @@
 // cannot keep the database busy.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
 import { MANUAL, SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { type IssuerStanding, standingOf } from '../../../../core/features/ca/standing.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import { paddedChunks, placeholders, type Sql } from '../../../api/find.ts';
+import { LONG_LIST, loadRecords, type Sql } from '../../../api/find.ts';
 import type { Infer } from '../../../api/schema.ts';
 import type { STATISTICS } from '../api/schemas/statistics.ts';
 import { findPositions } from './certificates.ts';
 import { describeProblem } from './problems.ts';
-import { notRenewedAt } from './renewals.ts';
+import { notRenewedAt, Renewals } from './renewals.ts';
 import { findUnrenewed, needingRenewal } from './unrenewed.ts';
 import { countUntrusted, hasUntrustedChain } from './untrusted.ts';
 
@@ -162,22 +163,19 @@ async function managedNotRenewed(
 ): Promise<Counts> {
   const counts = new Map<number, readonly number[]>();
   const endsBeforeMs = todayMs + WEEKS * WEEK_MS;
-  const search = {
-    state: 'valid',
-    notRenewed: true,
-    endsBeforeMs,
-    issuers,
-    limit: Infinity,
-  } as const;
+  const search = { state: 'valid', endsBeforeMs, issuers, limit: Infinity } as const;
+  const renewals = new Renewals(reader, nowMs, undefined);
   for (const account of [IMPORTED, MANUAL]) {
     const positions = await findPositions(reader, { ...search, account }, nowMs);
-    for (const serials of paddedChunks(positions.map(({ id }) => id))) {
-      const sql = `SELECT not_before_ms, not_after_ms FROM certificates
-        WHERE serial IN (${placeholders(serials)})`;
-      for (const [notBefore, notAfter] of await reader.rows(sql, serials)) {
-        const notAfterMs = Number(notAfter);
+    for (let at = 0; at < positions.length; at += LONG_LIST) {
+      // This leaves out damaged rows, which cannot be loaded.
+      const intact = await renewals.visible(positions.slice(at, at + LONG_LIST));
+      const serials = intact.map(({ id }) => id);
+      const records = await loadRecords(reader, 'certificate', serials);
+      for (const record of await renewals.notRenewedAmong([...records.values()])) {
+        const { notBeforeMs, notAfterMs } = certificateSpec(record);
         const week = Math.floor((notAfterMs - todayMs) / WEEK_MS);
-        const isDue = 3 * (notAfterMs - nowMs) <= notAfterMs - Number(notBefore);
+        const isDue = 3 * (notAfterMs - nowMs) <= notAfterMs - notBeforeMs;
         counts.set(week, [countOf(counts, week) + 1, countOf(counts, week, 1) + Number(isDue)]);
       }
     }

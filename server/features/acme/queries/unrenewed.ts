@@ -16,7 +16,7 @@ import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { LONG_LIST, loadRecords, type Position } from '../../../api/find.ts';
 import type { Named } from './names.ts';
-import { affectedByExpiries, DIALECTS, namedAs, nameHits, Renewals } from './renewals.ts';
+import { affectedByExpiries, DIALECTS, namedAs, Renewals } from './renewals.ts';
 import { MISSED_DAYS, type RenewalState } from './states.ts';
 
 export interface Unrenewed extends Named {
@@ -184,14 +184,15 @@ async function unrenewedAmong(
   for (let at = 0; at < candidates.length; at += LONG_LIST) {
     const serials = candidates.slice(at, at + LONG_LIST);
     const records = await loadRecords(reader, 'certificate', serials);
-    const hits = [...records.values()].flatMap(nameHits);
-    const valid = hits.filter(({ atMs }) => atMs > nowMs);
-    const expired = hits.filter(({ atMs }) => atMs <= nowMs);
-    const left = [...(await ofValid.notRenewed(valid)), ...(await ofExpired.notRenewed(expired))];
-    const unrenewed = new Set(left.map(({ id }) => id));
     // Keeping the candidates' order, which is by expiry, makes the result cheap to sort.
-    const ordered = serials.filter((id) => unrenewed.has(id)).map((id) => records.get(id)!);
-    found.push(...(await classify(reader, ordered, nowMs)));
+    const ordered = serials.flatMap((serial) => records.get(serial) ?? []);
+    const valid = ordered.filter((record) => certificateSpec(record).notAfterMs > nowMs);
+    const expired = ordered.filter((record) => certificateSpec(record).notAfterMs <= nowMs);
+    const left = [
+      ...(await ofValid.notRenewedAmong(valid)),
+      ...(await ofExpired.notRenewedAmong(expired)),
+    ];
+    found.push(...(await classify(reader, left, nowMs)));
   }
   return found;
 }

@@ -127,7 +127,13 @@ function holderTerms({ identifiers, der, ca }: CertificateSpec): readonly string
   // Only real certificates have an EKU.
   const isClientOnly = fromBase64(der)?.join().includes(CLIENT_ONLY_EKU);
   const client = isClientOnly ? [`client:${ca}`] : [];
-  return [...texts.map(({ value }) => termOf('cn', value)), ...client, 'holder-2', ...aliases];
+  return [
+    ...texts.map(({ value }) => termOf('cn', value)),
+    ...client,
+    'holder',
+    'holder-2',
+    ...aliases,
+  ];
 }
 
 /** Statistics count failures by their problem type, even after their records are deleted. */
