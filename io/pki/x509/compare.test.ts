@@ -117,7 +117,12 @@ test('a lost revocation location is reported, and a new one is not', () => {
   expect(
     ocsp('http://a/'),
     ocsp('http://b/'),
-    'dropped: replaces OCSP location "http://a/" with OCSP location "http://b/"',
+    'changed: replaces OCSP location "http://a/" with OCSP location "http://b/"',
+  );
+  expect(
+    ocsp('http://a/'),
+    having(x.authorityInfoAccess({ caIssuers: 'http://b/' })),
+    'dropped: replaces OCSP location "http://a/" with issuer location "http://b/"',
   );
 });
 
@@ -141,6 +146,12 @@ test('a weaker key and another issuer are reported', () => {
     { ...having(), issuer },
     'changed: has another issuer: "CN=b" instead of "CN=a"',
   );
+});
+
+test('an issuer with the same name and another key is reported', () => {
+  const signedBy = (keyId: number) => having(x.authorityKeyIdentifier(Uint8Array.of(keyId)));
+  expect(signedBy(1), signedBy(2), 'changed: has another issuer with the same name');
+  expect(having(), signedBy(2));
 });
 
 test('any extension equals itself, and its differences are printable', () => {

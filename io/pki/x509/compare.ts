@@ -1,6 +1,6 @@
 // Compares a certificate with its renewal, field by field. It suits leaves and CAs.
 // Invariant: an extension is compared even if it is unknown or malformed. Only what every renewal may
-// change is not: the serial number, validity, key identifiers, and a key that is no weaker.
+// change is not: the serial number, validity, and a key that is no weaker.
 
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { quote } from '../../printable.ts';
@@ -8,8 +8,20 @@ import { sequence } from '../der.ts';
 import { type Certificate, type CertificatePlan, isCaCertificate } from './certificate.ts';
 import { allowedOnlyBy } from './compare-constraints.ts';
 import { oidName, purposeLabel } from './csr-labels.ts';
-import { type Extension, readBasicConstraints, readExtensions } from './extension-reader.ts';
-import { extensionItems, missingFrom, subjectItems, subjectLayout } from './field-items.ts';
+import {
+  type Extension,
+  findExtension,
+  readAuthorityKeyIdentifier,
+  readBasicConstraints,
+  readExtensions,
+} from './extension-reader.ts';
+import {
+  accessMethods,
+  extensionItems,
+  missingFrom,
+  subjectItems,
+  subjectLayout,
+} from './field-items.ts';
 import { isSameName } from './name.ts';
 import { OID } from './oids.ts';
 import { unlessMalformed } from './refusal.ts';
@@ -68,7 +80,7 @@ export function compareCertificates(old: Contents, renewal: Contents): readonly 
       return inField(oidName(oid), () => compareExtensions(before.get(oid), after.get(oid), oid));
     }),
     ...inField('key', () => compareKeys(keyTypeText(old.spki), keyTypeText(renewal.spki))),
-    ...inField('issuer', () => compareIssuers(old.issuer, renewal.issuer)),
+    ...inField('issuer', () => compareIssuers(old, renewal)),
   ];
 }
 
@@ -163,7 +175,11 @@ function compareLocations(old: Value, renewal: Value, oid: string): readonly Cha
   const before = extensionItems(oid, old);
   const after = extensionItems(oid, renewal);
   const added = missingFrom(before, after).join(', ');
-  return listed('dropped', missingFrom(after, before), (list) => {
+  const keepsServices =
+    oid === OID.crlDistributionPoints ||
+    accessMethods(old).every((method) => accessMethods(renewal).includes(method));
+  const kind = added !== '' && keepsServices ? 'changed' : 'dropped';
+  return listed(kind, missingFrom(after, before), (list) => {
     return added === '' ? `drops ${list}` : `replaces ${list} with ${added}`;
   });
 }
@@ -179,10 +195,20 @@ function compareKeys(old: string, renewal: string): readonly Change[] {
   return isWeaker ? change('changed', `has a weaker key: ${renewal} instead of ${old}`) : [];
 }
 
-function compareIssuers(old: Uint8Array, renewal: Uint8Array): readonly Change[] {
-  if (isSameName(old, renewal)) return [];
-  const names = `${quote(nameText(renewal))} instead of ${quote(nameText(old))}`;
-  return change('changed', `has another issuer: ${names}`);
+function compareIssuers(old: Contents, renewal: Contents): readonly Change[] {
+  if (!isSameName(old.issuer, renewal.issuer)) {
+    const names = `${quote(nameText(renewal.issuer))} instead of ${quote(nameText(old.issuer))}`;
+    return change('changed', `has another issuer: ${names}`);
+  }
+  const before = issuerKeyId(old);
+  const after = issuerKeyId(renewal);
+  const isNamesake = before && after && !equalBytes(before, after);
+  return isNamesake ? change('changed', 'has another issuer with the same name') : [];
+}
+
+function issuerKeyId({ extensions }: Contents): Uint8Array | undefined {
+  const found = findExtension(extensions, 'authorityKeyIdentifier');
+  return found && unlessMalformed(() => readAuthorityKeyIdentifier(found.value));
 }
 
 function listed(

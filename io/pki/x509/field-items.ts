@@ -69,6 +69,11 @@ export function extensionItems(oid: string, value: Uint8Array | undefined): Item
   return new Map(extensionLabels(field).map((label) => [label, label]));
 }
 
+/** The OIDs of the services that an authorityInfoAccess value locates. */
+export function accessMethods(value: Uint8Array | undefined): readonly string[] {
+  return value ? membersOf(value).map((member) => readAccess(member).method) : [];
+}
+
 function membersOf(der: Uint8Array): readonly DerValue[] {
   return readChildren(readDer(der, TAG.sequence, WHAT), WHAT);
 }
@@ -94,10 +99,15 @@ function distributionItems(point: DerValue): readonly Item[] {
   return names.map((name) => nameItem('CRL location', name));
 }
 
-function accessItems({ bytes }: DerValue): readonly Item[] {
+function accessItems(member: DerValue): readonly Item[] {
+  const { method, location } = readAccess(member);
+  return [nameItem(ACCESS_METHODS.get(method) ?? `${method} location`, location)];
+}
+
+function readAccess({ bytes }: DerValue) {
   const fields = readSequence(bytes, WHAT);
   const method = readObjectIdentifier(fields.next(TAG.objectIdentifier, 'a method'), WHAT);
-  return [nameItem(ACCESS_METHODS.get(method) ?? `${method} location`, fields.any('a location'))];
+  return { method, location: fields.any('a location') };
 }
 
 function policyItems({ bytes }: DerValue): readonly Item[] {

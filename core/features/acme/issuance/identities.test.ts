@@ -38,7 +38,7 @@ const PROFILES = new Map<string, Profile>([
   ['mesh', profile(['uri:spiffe://a\\.test/.*', 'uri:urn:.*', 'dns:.*\\.a\\.test'])],
   ['servers', profile(['cn:.*'], { purposes: [SERVER_AUTH] })],
   ['hosts', profile(['cn:.*', 'dns:.*\\.a\\.test'])],
-  ['keeping', { ...profile(['cn:.*']), keepsSubject: true }],
+  ['keeping', { ...profile(['cn:.*', 'email:.*']), keepsSubject: true }],
   ['nameless', profile(['cn:.*'], { hasCommonName: false })],
 ]);
 
@@ -197,8 +197,13 @@ test('a certificate that is revoked while the signer is busy is not renewed', ()
   assert.is(rig.select({ kind: 'certificate', limit: 9 }).length, 1);
 });
 
-/** Renews Jane's certificate, whose subject also has this attribute. */
-function renewWithSubject(policy: Partial<Policy>, oid: readonly number[], text: string): string {
+/** Renews a certificate whose subject also has this attribute. */
+function renewWithSubject(
+  policy: Partial<Policy>,
+  oid: readonly number[],
+  text: string,
+  name = 'cn:Jane Doe',
+): string {
   const der = (tag: number, ...content: number[]) => [tag, content.length, ...content];
   const attribute = der(0x30, ...der(6, ...oid), ...der(12, ...toUtf8(text)));
   const fields = [der(2), der(0x30), der(0x30), der(0x30), der(0x30, ...der(0x31, ...attribute))];
@@ -214,7 +219,7 @@ function renewWithSubject(policy: Partial<Policy>, oid: readonly number[], text:
   });
   const certificate = { ...info, der: toBase64(bytes) };
   rig.administer({ kind: 'own-certificate', ...about, certificate });
-  const { status, body } = issue(rig, 'keeping', ['cn:Jane Doe'], { renews: certificate.serial });
+  const { status, body } = issue(rig, 'keeping', [name], { renews: certificate.serial });
   return status === 200 ? 'issued' : String(body['error']);
 }
 
@@ -232,6 +237,14 @@ test("the names in a kept subject pass the name policy and the CA's name constra
   assert.match(renewWithSubject(constrained, cn, 'b.test'), /name constraints/);
   assert.match(renewWithSubject(constrained, email, 'j@b.test'), /name constraints/);
   assert.is(renewWithSubject(constrained, email, 'j@a.test'), 'issued');
+});
+
+test('no subject is kept under name constraints on subjects', () => {
+  const renew = (policy: Partial<Policy>) =>
+    renewWithSubject(policy, [0x55, 4, 10], 'Corp', 'email:j@a.test');
+  const nameConstraints = [{ permitted: { cn: [] }, excluded: {} }];
+  assert.match(renew({ cas: [{ ...CA, nameConstraints }] }), 'name constraints on subjects');
+  assert.is(renew({}), 'issued');
 });
 
 test.run();

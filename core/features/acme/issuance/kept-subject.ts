@@ -7,13 +7,13 @@ import { chainConstraintError } from '../../../lib/names/name-constraints.ts';
 import { NAME_TYPES } from '../../../lib/names/name-types.ts';
 import type { IssueRequest } from '../../ca/issuance.ts';
 import { certificateFields, children, typeOf } from '../records/certificate-fields.ts';
-import { textOf } from '../records/certificate-holder.ts';
+import { OID, textOf } from '../records/certificate-holder.ts';
 import { type Applicant, identityError } from './identities.ts';
 
-/** The attributes that verifiers treat as names, by OID: commonName and emailAddress. */
+/** The attributes that verifiers treat as names. */
 const NAME_ATTRIBUTES: ReadonlyMap<string, 'cn' | 'email'> = new Map([
-  ['550403', 'cn'],
-  ['2a864886f70d010901', 'email'],
+  [OID.commonName, 'cn'],
+  [OID.emailAddress, 'email'],
 ] as const);
 
 /** The names that only the kept subject has, as it spells them. Undefined if nothing is kept. */

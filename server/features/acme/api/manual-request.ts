@@ -2,7 +2,7 @@
 // Invariant: invalid input is a BadRequest, and never reaches the core.
 
 import type { ManualCommand } from '../../../../core/features/acme/issuance/manual.ts';
-import { hasPatternFor } from '../../../../core/features/ca/name-patterns.ts';
+import { hasPatternFor, matchesPattern } from '../../../../core/features/ca/name-patterns.ts';
 import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Reading } from '../../../../core/lib/json.ts';
 import { readCommonName } from '../../../../core/lib/names/person.ts';
@@ -31,11 +31,12 @@ export interface ManualBody
   readonly replaceNames?: boolean | undefined;
 }
 
+export type Renewed = Certificate & { readonly isImported: boolean };
+
 export interface Signing {
   readonly command: ManualCommand;
   readonly csr: ManualCsr;
-  /** The certificate that is renewed. */
-  readonly old: Certificate | undefined;
+  readonly old: Renewed | undefined;
 }
 
 type Resolved = ValueOf<'resolve-manually'>;
@@ -85,7 +86,9 @@ function requestedNames(csr: ManualCsr, body: ManualBody, patterns: Resolved['pa
 
 function givenNames(body: ManualBody, patterns: Resolved['patterns']): readonly WrittenName[] {
   const allowsCommonName = body.commonName === undefined && hasPatternFor(patterns, 'cn');
-  const names = splitNames(body.names ?? [], allowsCommonName);
+  const isHost = (text: string) =>
+    matchesPattern(patterns, { type: 'dns', value: text.toLowerCase() });
+  const names = splitNames(body.names ?? [], allowsCommonName, isHost);
   const [first = '', ...others] = names;
   const isImplied = allowsCommonName && first !== '' && isMeantAsCommonName(first, patterns);
   const commonName = isImplied ? first : body.commonName;
@@ -102,7 +105,7 @@ function nameFix(text: string): string {
   if (/\/|^[^:]+:\d+$/.test(text)) {
     return 'give only the host, without a scheme, port or path; for a URI, put URI: in front';
   }
-  return 'correct the name; a common name must come first (CLI: or use --common-name), and needs a profile with a "cn:" pattern';
+  return 'correct the name, or put commas between names; a common name must come first (CLI: or use --common-name), and needs a profile with a "cn:" pattern';
 }
 
 function keptNames(
@@ -115,7 +118,7 @@ function keptNames(
   const old = read(() => parseCertificate(Buffer.from(renewed.der, 'base64')));
   const names = read(() => renewedNames(old, renewed, patterns));
   if (names.length === 0) throw new BadRequest('the certificate has no names to renew', fix);
-  return { ...chooseNames(csr, names, true), old };
+  return { ...chooseNames(csr, names, true), old: { ...old, isImported: renewed.isImported } };
 }
 
 function valid<T>(reading: Reading<T>, fix: string): T {

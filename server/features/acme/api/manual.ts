@@ -20,7 +20,7 @@ import { describeLeaf, type LeafContents } from '../../ca/authority/leaves/manua
 import { planLeaf } from '../../ca/authority/profile.ts';
 import { type Authorities, findAuthority } from '../../ca/issuers.ts';
 import { type ManualBody, type Signing, signingFor } from './manual-request.ts';
-import { renewalChanges } from './renewal-changes.ts';
+import { renewalChanges, staysWithCa } from './renewal-changes.ts';
 import type { Signed } from './schemas/manual.ts';
 import {
   CREATED_CERTIFICATE,
@@ -201,5 +201,12 @@ function describe<T extends ValueOf<'preview-manually'>>(
   if (old === undefined) return { ...rest, ...contents };
   const { notBeforeMs, notAfterMs } = answer;
   const plan = planLeaf(names, csr, issuer, policy, { notBeforeMs, notAfterMs }, new Uint8Array());
-  return { ...rest, ...contents, ...renewalChanges(old, plan, contents, policy) };
+  const changes = renewalChanges(
+    old,
+    plan,
+    contents,
+    policy,
+    staysWithCa(old, answer.ca, authorities),
+  );
+  return { ...rest, ...contents, ...changes };
 }

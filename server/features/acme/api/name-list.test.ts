@@ -48,6 +48,13 @@ test('single words are hosts unless they can be a common name', () => {
   assert.equal(splitNames(['nas, ups, ::1, pdu'], true), ['nas', 'ups', '::1', 'pdu']);
 });
 
+test('capitalized hosts that the profile allows do not merge into a common name', () => {
+  const isHost = (word: string) => word.startsWith('Web');
+  assert.equal(splitNames(['Web1,Web2,a.test'], true, isHost), ['Web1', 'Web2', 'a.test']);
+  assert.equal(splitNames(['Jane Doe,Web2'], true, isHost), ['Jane Doe', 'Web2']);
+  assert.equal(splitNames(['Doe,Jane'], true, isHost), ['Doe,Jane']);
+});
+
 test('text that is no list of hosts stays whole, so that it is refused as it was written', () => {
   for (const name of ['Jane Doe', 'Example, Inc.', 'Doe, Jane A.', 'my host.test']) {
     assert.equal(splitNames([name], false), [name]);

@@ -6,11 +6,18 @@
 const ABBREVIATION = /^(?:(?:\p{Lu}\p{Ll}{0,3}\.)+\p{Lu}?|(?:\p{L}\.){2,})$/u;
 const CAPITALIZED = /^\p{Lu}\p{Ll}/u;
 
-/** `allowsCommonName`: whether the first name can be a common name. */
-export function splitNames(texts: readonly string[], allowsCommonName: boolean): readonly string[] {
+/**
+ * `allowsCommonName`: whether the first name can be a common name. `isHost`: whether the profile also
+ * allows a word as a hostname, which tells `Web1,Web2` from `Doe,Jane`.
+ */
+export function splitNames(
+  texts: readonly string[],
+  allowsCommonName: boolean,
+  isHost: (word: string) => boolean = () => false,
+): readonly string[] {
   return texts.flatMap((text, index) => {
     const parts = text.split(',');
-    const count = partsInFirstName(parts, allowsCommonName && index === 0);
+    const count = partsInFirstName(parts, allowsCommonName && index === 0, isHost);
     return [parts.slice(0, count).join(','), ...splitAltNames(parts.slice(count))]
       .map((name) => name.trim())
       .filter((name) => name !== '');
@@ -18,7 +25,11 @@ export function splitNames(texts: readonly string[], allowsCommonName: boolean):
 }
 
 /** How many of the leading parts belong together as the name of a person or an organization. */
-function partsInFirstName(parts: readonly string[], mayBeCommonName: boolean): number {
+function partsInFirstName(
+  parts: readonly string[],
+  mayBeCommonName: boolean,
+  isHost: (word: string) => boolean,
+): number {
   const trimmed = parts.map((part) => part.trim());
   const [first = '', second = ''] = trimmed;
   if (/^(?:URI|urn):/i.test(first)) return 0;
@@ -31,7 +42,7 @@ function partsInFirstName(parts: readonly string[], mayBeCommonName: boolean): n
   const cannotBeHosts = hasSuffix || leading.slice(1).some((part) => /[\s=]|^\d+$/.test(part));
   const isProse = parts[1]?.startsWith(' ')
     ? end < 0 || leading.some((part) => CAPITALIZED.test(part))
-    : leading.every((part) => CAPITALIZED.test(part));
+    : leading.every((part) => CAPITALIZED.test(part)) && !leading.slice(1).some(isHost);
   return cannotBeHosts || (mayBeCommonName && isProse) ? leading.length : 0;
 }
 

@@ -7,17 +7,36 @@ import { compareCertificates, plannedContents } from '../../../../io/pki/x509/co
 import { purposeLabel } from '../../../../io/pki/x509/csr-labels.ts';
 import { findExtension } from '../../../../io/pki/x509/extension-reader.ts';
 import { extensionItems } from '../../../../io/pki/x509/field-items.ts';
+import { isSignedBy } from '../../ca/authority/chain/chain.ts';
 import type { LeafPolicy } from '../../ca/authority/leaves/leaf-policy.ts';
 import type { LeafContents } from '../../ca/authority/leaves/manual-leaf.ts';
+import type { Authorities } from '../../ca/issuers.ts';
+import type { Renewed } from './manual-request.ts';
 import type { Previewed } from './schemas/manual.ts';
+
+/** These change with the CA's key, as they do for ACME clients. */
+const ISSUER_FIELDS = ['issuer', 'crlDistributionPoints', 'authorityInfoAccess'];
+
+/** Whether Akamu issued `old` with any key of the CA that has this issuer. */
+export function staysWithCa(old: Renewed, issuerId: string, authorities: Authorities): boolean {
+  if (old.isImported) return false;
+  return [...authorities.values()]
+    .map(({ history }) => history?.issuers ?? [])
+    .filter((issuers) => issuers.some(({ id }) => id === issuerId))
+    .flat()
+    .some(({ certificates }) => certificates.some((each) => isSignedBy(old, each)));
+}
 
 export function renewalChanges(
   old: Certificate,
   plan: CertificatePlan,
   contents: LeafContents,
   { needsEmptySubject }: LeafPolicy,
+  isSameCa: boolean,
 ): Pick<Previewed, 'ignored' | 'added' | 'warnings'> {
-  const differences = compareCertificates(old, plannedContents(plan));
+  const differences = compareCertificates(old, plannedContents(plan)).filter(
+    ({ kind, field }) => !(isSameCa && kind === 'changed' && ISSUER_FIELDS.includes(field)),
+  );
   const dropped = differences.flatMap(({ kind, items }) => (kind === 'dropped' ? items : []));
   const eku = findExtension(old.extensions, 'extKeyUsage');
   const purposes = eku && extensionItems(eku.oid, eku.value);

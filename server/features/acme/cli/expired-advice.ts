@@ -13,14 +13,15 @@ import {
 } from '../../../../io/pki/x509/certificate.ts';
 import { KEY_TYPES, type KeyType } from '../../../../io/pki/x509/key-type.ts';
 import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
-import { nameText, summarize } from '../../../../io/pki/x509/summary.ts';
-import { shellWord } from '../../../../io/printable.ts';
+import { nameText } from '../../../../io/pki/x509/summary.ts';
+import { printable, shellWord } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type OptionValues, textOption } from '../../../cli/command.ts';
 import { SERVER_OPTIONS } from '../../../cli/options.ts';
 import { keyTypeIn, newKey } from '../../ca/authority/leaves/key-bundle.ts';
 import { DEFAULT_KEY_TYPE } from '../../ca/authority/leaves/key-formats.ts';
 import { renewedNames } from '../../ca/authority/leaves/renewed-names.ts';
+import { type Changes, changesFrom } from './expired-changes.ts';
 
 interface Request {
   readonly names: readonly string[];
@@ -51,8 +52,18 @@ export async function refuseExpired(
     return isCaCertificate(certificate) ? undefined : certificate;
   });
   if (old === undefined || old.notAfterMs > Date.now()) return;
-  const problem = `expired at ${formatTime(old.notAfterMs)}, and the server has no record of it or of whether it was revoked`;
+  const problem = `expired at ${formatTime(old.notAfterMs)}, and the server does not have it, so it may have been revoked`;
   const issuers = await issuersFor(server, old, values);
+  if (issuers.length === 0) {
+    const missing = values.has('ca')
+      ? 'the CA that you chose'
+      : `its issuer, ${printable(nameText(old.issuer))},`;
+    throw new FileError(
+      file,
+      problem,
+      `choose a CA with cert renew --ca ID, because ${missing} does not issue here`,
+    );
+  }
   const requests = issuers.flatMap((issuer) =>
     namesOf(old).map((names) => ({ ...issuer, ...names })),
   );
@@ -65,14 +76,16 @@ export async function refuseExpired(
         : Buffer.from(readFileBytes(csrFile)).toString('base64');
     const { best, refusal } = await previewAll(server, old, requests, csr, values);
     if (best !== undefined) {
-      const command = commandFor(best, keyType, file, values);
-      throw new FileError(
-        file,
-        problem,
-        `if its holder should have a new one for the same names, run:\n    ${command}`,
-      );
+      const command = commandFor(best.request, keyType, file, values);
+      const lines = [
+        'if its holder should have a new one for the same names, run:',
+        `    ${command}`,
+        ...best.sentences,
+      ];
+      throw new FileError(file, problem, lines.join('\n'));
     }
-    if (refusal !== undefined) refusals.push(`\nIts names are refused now: ${refusal}`);
+    if (refusal !== undefined)
+      refusals.push(`\nA request for the same names is refused: ${refusal}`);
   }
   throw new FileError(
     file,
@@ -95,7 +108,7 @@ async function issuersFor(
     const signers = [chain[0], ...otherKeys.map(({ certificate }) => certificate)];
     return !isRetired && signers.some((signer) => signer?.subject === nameText(old.issuer));
   });
-  return (chosen.length > 0 ? chosen : items).flatMap(({ id, isDefault, profiles }) => [
+  return chosen.flatMap(({ id, isDefault, profiles }) => [
     { ca: ca ?? (isDefault ? undefined : id) },
     ...profiles.map((profile) => ({ ca, profile })),
   ]);
@@ -128,7 +141,7 @@ function keyTypesFor(pem: string, values: OptionValues): ReadonlySet<KeyType | u
   );
 }
 
-/** The allowed request whose EKUs are closest to the old ones, and the first refusal. */
+/** The allowed request that comes closest to the old certificate, and the first refusal. */
 async function previewAll(
   server: AdminServer,
   old: Certificate,
@@ -136,29 +149,22 @@ async function previewAll(
   csr: string,
   values: OptionValues,
 ) {
-  const before = summarize(old.der)?.extendedKeyUsages ?? [];
   const days = values.has('days') ? Number(textOption(values, 'days')) : undefined;
-  const allowed: { readonly request: Request; readonly distance: number }[] = [];
+  const allowed: (Changes & { readonly request: Request })[] = [];
   let refusal: string | undefined;
   for (const request of requests) {
     try {
       const body = { ...request, csr, days, replaceNames: true };
-      const { extendedKeyUsages: after } = await callRoute(
-        server,
-        'POST /admin/certs/preview',
-        body,
-        'names',
-      );
-      const shared = after.filter((purpose) => before.includes(purpose)).length;
-      const distance = before.length === 0 ? 0 : before.length + after.length - 2 * shared;
-      allowed.push({ request, distance });
-      if (distance === 0) break;
+      const preview = await callRoute(server, 'POST /admin/certs/preview', body, 'names');
+      const changes = changesFrom(old, preview);
+      allowed.push({ request, ...changes });
+      if (changes.distance === 0) break;
     } catch (error) {
       if (!(error instanceof AdminFailure) || error.status === undefined) throw error;
       refusal ??= error.message;
     }
   }
-  return { best: allowed.sort((a, b) => a.distance - b.distance)[0]?.request, refusal };
+  return { best: allowed.sort((a, b) => a.distance - b.distance)[0], refusal };
 }
 
 function commandFor(

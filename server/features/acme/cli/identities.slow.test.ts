@@ -34,6 +34,11 @@ subject.keep_on_renewal = true
 description = "Imported hosts"
 eku = ["server_auth", "client_auth"]
 subject.keep_on_renewal = true
+[profiles.providers.local.profiles.guests]
+description = "Guests and their laptops"
+eku = ["client_auth"]
+allowed_identifiers = ['cn:guest.*', 'dns:b\.test']
+subject = { organization = "Guests", keep_on_renewal = true }
 [profiles.providers.local.profiles.mesh]
 description = "Workloads"
 eku = ["server_auth", "client_auth"]
@@ -308,8 +313,9 @@ test('a renewal warns of what it drops in every output, and of nothing if it is 
     assert.equal(ignored, ['O "Corp"', 'extension 1.2.3', 'certificate policy 1.2.4']);
     assert.match(warnings[0].fix, 'subject.keep_on_renewal');
     assert.match(preview.err, 'warning: the renewal drops extension 1.2.3');
+    assert.match(preview.err, 'valid for 90 days instead of 20 days');
     assert.match((await issued('a.crt', ...renew)).err, preview.err);
-    assert.not.match((await issued('b.crt', 'renew', path('a.crt'))).err, 'warning');
+    assert.not.match((await issued('b.crt', 'renew', path('a.crt'))).err, /warning|note/);
   }));
 
 test('a profile keeps the subject through every renewal, and never takes it from a CSR', () =>
@@ -338,6 +344,32 @@ test('a profile keeps the subject through every renewal, and never takes it from
       assert.equal(subjectOf(path(`${profile}2.crt`)), subjectOf(file));
     }
     assert.is((await issued('c.crt', 'sign', other, '--profile', 'database')).names[0], 'CN=root');
+  }));
+
+test("a kept common name does not get past another profile's patterns", () =>
+  withNode(async ({ path, issued, imported, refusal }) => {
+    const file = await imported('a.pem', '/CN=postgres', 'subjectAltName=DNS:b.test');
+    await issued('a.crt', 'renew', file, '--profile', 'appliance');
+    const error = await refusal('renew', path('a.crt'), '--profile', 'guests');
+    assert.match(error, 'does not allow the common name "postgres"');
+  }));
+
+test('the advice for an expired file keeps the subject if it can, and says what is lost', () =>
+  withNode(async ({ path, cert, csr }) => {
+    const ours = ['-CA', path('ca/cert.pem'), '-CAkey', path('ca/key.pem')];
+    const advice = async (subject: string, signer = ours) => {
+      const request = csr('old.csr', subject, 'extendedKeyUsage=clientAuth', '1.2.3=DER:0500');
+      const options = ['-copy_extensions', 'copy', '-days', '0', '-out', path('old.crt')];
+      succeeds('x509', '-req', '-in', request, ...signer, ...options);
+      return (await cert('renew', path('old.crt'))).err;
+    };
+    const lossy = await advice('/O=Corp/CN=Jane');
+    assert.match(lossy, 'would be CN "Jane" instead of O "Corp", CN "Jane"');
+    assert.match(lossy, 'would not take over extension 1.2.3.');
+    const same = await advice('/O=Guests/CN=guest1');
+    assert.match(same, '--profile guests');
+    assert.not.match(same, 'subject');
+    assert.match(await advice('/CN=Jane', ['-key', path('old.csr.key')]), 'does not issue here');
   }));
 
 test('the command that is advised for an expired file works when pasted', () =>

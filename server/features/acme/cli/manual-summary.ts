@@ -1,7 +1,10 @@
 // The summary that `akamu cert sign`, `create` and `renew` print.
 
+import { formatOffset } from '../../../../core/lib/time.ts';
+import type { Certificate } from '../../../../io/pki/x509/certificate.ts';
 import { printableData } from '../../../../io/printable.ts';
-import type { Context } from '../../../cli/command.ts';
+import type { Context, OptionValues } from '../../../cli/command.ts';
+import { messageText } from '../../../cli/layout.ts';
 import { formatDetails, formatTimestamp } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
 import type { Previewed } from '../api/schemas/manual.ts';
@@ -9,13 +12,14 @@ import { shownNames } from '../queries/names.ts';
 
 export type Files = readonly (readonly [what: string, path: string | undefined])[];
 
-/** Warns of what a renewal drops or widens. Other requests have no warnings. */
-export function warnOfChanges(
+/** Warns of what a renewal drops or widens. The lifetime is the profile's, so it gets only a note. */
+export function reportChanges(
+  values: OptionValues,
   context: Context,
-  { renews }: { readonly renews?: string | undefined },
-  { warnings }: Previewed,
+  old: Certificate,
+  { warnings, notBeforeMs, notAfterMs }: Previewed,
 ): void {
-  if (renews !== undefined && warnings === undefined) {
+  if (warnings === undefined) {
     warn(
       context,
       'this server is too old to report all that a renewal drops; compare the certificates yourself',
@@ -23,6 +27,12 @@ export function warnOfChanges(
   }
   for (const { message, fix } of printableData(warnings ?? [])) {
     warn(context, fix === null ? message : `${message}; ${fix}`);
+  }
+  const oldLifetimeMs = old.notAfterMs - old.notBeforeMs;
+  const lifetimeMs = notAfterMs - notBeforeMs;
+  if (lifetimeMs > 2 * oldLifetimeMs && !values.has('days')) {
+    const note = `note: the renewal is valid for ${formatOffset(lifetimeMs)} instead of ${formatOffset(oldLifetimeMs)}; --days limits that`;
+    context.stderr(messageText(note, context.widths?.stderr));
   }
 }
 

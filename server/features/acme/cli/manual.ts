@@ -9,9 +9,8 @@ import { OperatorError } from '../../../../io/operator-error.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { type Certificate, parseCertificate } from '../../../../io/pki/x509/certificate.ts';
-import { KEY_TYPES, type KeyType } from '../../../../io/pki/x509/key-type.ts';
+import type { KeyType } from '../../../../io/pki/x509/key-type.ts';
 import { findCsr } from '../../../../io/pki/x509/manual-csr.ts';
-import { keyTypeOf, readPublicKey } from '../../../../io/pki/x509/public-key.ts';
 import { plainJson, printable, printableData, shellWord } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
@@ -26,12 +25,12 @@ import {
 import { PKCS12_NAME, requirePrinted } from '../../../cli/output-file.ts';
 import { readPassphraseFile } from '../../../cli/passphrase-file.ts';
 import { findServer, show, warn } from '../../../cli/server-command.ts';
-import { newKey, passwordError } from '../../ca/authority/leaves/key-bundle.ts';
+import { keyTypeIn, newKey, passwordError } from '../../ca/authority/leaves/key-bundle.ts';
 import { splitNames } from '../api/name-list.ts';
 import { csrRenewalOutput, renewalOutput, requireOwnPkcs12 } from './files/in-place.ts';
 import { fileNameFor, keyOptionsOf } from './files/options.ts';
 import { chainFile, checkOutput, pemOutput, pkcs12Output, save } from './files/output.ts';
-import { type Files, summaryOf, warnOfChanges } from './manual-summary.ts';
+import { type Files, reportChanges, summaryOf } from './manual-summary.ts';
 import { certificateNamedBy } from './serial.ts';
 
 /** A request without its CSR. */
@@ -40,6 +39,7 @@ type Request = Omit<Api['POST /admin/certs/sign']['input'], 'csr'>;
 interface Renewal {
   readonly server: AdminServer;
   readonly old: Certificate;
+  readonly keyType: KeyType | undefined;
   /** Its name in a PKCS#12 file. */
   readonly alias: string;
 }
@@ -77,6 +77,7 @@ export async function renewCertificate(values: OptionValues, context: Context): 
   const renewal = {
     server,
     old: parseCertificate(fromPem(old.pem)[0]!.der),
+    keyType: keyTypeIn(old.pem),
     alias: old.names[0] ?? '',
   };
   if (csr !== undefined) return issueForCsr(values, context, request, csr, renewal);
@@ -101,10 +102,10 @@ async function issueForCsr(
   const output = out === undefined ? undefined : outputAt(out);
   if (output) checkOutput(output, values, context);
   const server = renewal?.server ?? (await findServer(values, context));
-  if (values.has('dry-run')) return preview(values, context, server, body);
+  if (values.has('dry-run')) return preview(values, context, server, body, renewal);
   const signed = await callRoute(server, 'POST /admin/certs/sign', body, 'chainPem');
   if (output) save(output, signed);
-  warnOfChanges(context, body, signed);
+  if (renewal) reportChanges(values, context, renewal.old, signed);
   show(
     values,
     context,
@@ -125,7 +126,7 @@ async function issueForNewKey(
   renewal?: Renewal,
 ): Promise<void> {
   const options = keyOptionsOf(values, defaultOut);
-  const { format, keyType = renewal && keyTypeIn(renewal.old), out, passwordFile } = options;
+  const { format, keyType = renewal?.keyType, out, passwordFile } = options;
   const password =
     passwordFile === undefined ? newPassphrase() : readPassphraseFile(passwordFile, context);
   const error = passwordError(password);
@@ -138,10 +139,10 @@ async function issueForNewKey(
   const server = renewal?.server ?? (await findServer(values, context));
   const key = await newKey(keyType);
   const body = { ...request, csr: key.csrPem };
-  if (values.has('dry-run')) return preview(values, context, server, body);
+  if (values.has('dry-run')) return preview(values, context, server, body, renewal);
   const signed = await callRoute(server, 'POST /admin/certs/sign', body, 'chainPem');
   save(output, { ...signed, keyPem: key.keyPem });
-  warnOfChanges(context, body, signed);
+  if (renewal) reportChanges(values, context, renewal.old, signed);
   const keyFile = output.key?.path ?? out;
   if (isPublic(statSync(keyFile)))
     warn(context, `other users can read the key; run: chmod o= ${shellWord(keyFile)}`);
@@ -166,16 +167,11 @@ async function preview(
   context: Context,
   server: AdminServer,
   body: Request & { readonly csr: string },
+  renewal: Renewal | undefined,
 ): Promise<void> {
   const answer = await callRoute(server, 'POST /admin/certs/preview', body, 'names');
-  warnOfChanges(context, body, answer);
+  if (renewal) reportChanges(values, context, renewal.old, answer);
   show(values, context, answer, summaryOf);
-}
-
-/** Undefined for a type that Akamu does not generate, such as RSA 1024. */
-function keyTypeIn({ spki }: Certificate): KeyType | undefined {
-  const key = readPublicKey(spki);
-  return KEY_TYPES.find((type) => key.ok && type === keyTypeOf(key.value));
 }
 
 /** Only the server knows whether the profile allows a common name, so it may split further. */

@@ -416,4 +416,16 @@ test('its leaves are not taken for ours, even with the name and serial number of
   assert.is(await logIn(read('leaf.pem'), 'leaf.key'), 401);
 });
 
+test('a new intermediate key is no reason to warn of a renewal', async () => {
+  await node.start();
+  request('sub');
+  await sign('sub', '--name-constraints a.test');
+  const old = await json('cert create a.test --key-type ec:P-256 --out @a.crt');
+  await run('ca renew --new-key --delay 0');
+  const { ca, warnings, ignored } = await json('cert renew @a.crt --force');
+  assert.is.not(ca, old.ca);
+  assert.equal([warnings, ignored], [[], []]);
+  assert.equal((await json('ca sign @sub.csr --name-constraints a.test')).warnings, []);
+});
+
 test.run();

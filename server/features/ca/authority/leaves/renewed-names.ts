@@ -34,9 +34,12 @@ export function renewedNames(
   // Active Directory has a common name for each container. The holder's comes last.
   const text = commonNamesOf(subject, 'the subject').at(-1);
   if (text === undefined) return altNames;
-  // A kept subject can have a CN that was never one of the certificate's names.
+  // A kept subject can have a CN that was never one of the certificate's names. A profile that
+  // limits common names must still see it.
   const isName = identifiers.some((name) => name.type === 'cn' || isSpellingOf(text, name));
-  if (!isImported && !isName && altNames.length > 0) return altNames;
+  if (!isImported && !isName && altNames.length > 0 && !hasPatternFor(patterns, 'cn')) {
+    return altNames;
+  }
   const ofServer = isImported ? serverNames(text, altNames, purposes, patterns) : undefined;
   return ofServer ?? [toWritten({ type: 'cn', text }), ...altNames];
 }
