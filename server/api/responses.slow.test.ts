@@ -102,6 +102,7 @@ test('responses about certificates, accounts, orders and the logs match their sc
     const signed = await api.ok('POST', '/admin/certs/sign', { csr, names });
     await api.ok('GET', `/admin/certs/${signed['serial']}`);
     await api.ok('POST', '/admin/certs/sign', { csr, renews: signed['serial'] });
+    await api.ok('POST', '/admin/certs/preview', { keyType: 'rsa:2048', renews: signed['serial'] });
     await api.ok('GET', `/admin/certs/${signed['serial']}/same-holder`);
     await api.fails('issuance_denied', 'POST', '/admin/certs/sign', { csr, names, days: 999 });
     for (const format of ['pem', 'pkcs12']) {

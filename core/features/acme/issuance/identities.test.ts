@@ -237,6 +237,8 @@ test("the names in a kept subject pass the name policy and the CA's name constra
   assert.match(renewWithSubject(constrained, cn, 'b.test'), /name constraints/);
   assert.match(renewWithSubject(constrained, email, 'j@b.test'), /name constraints/);
   assert.is(renewWithSubject(constrained, email, 'j@a.test'), 'issued');
+  assert.is(renewWithSubject({}, email, 'N/A'), 'issued');
+  assert.match(renewWithSubject(constrained, email, 'N/A'), /not a valid email/);
 });
 
 test('no subject is kept under name constraints on subjects', () => {

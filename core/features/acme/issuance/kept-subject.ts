@@ -42,10 +42,16 @@ export function keptSubjectError(
   if (chainConstraintError(applicant.ca.nameConstraints, { type: 'cn', value: '' })) {
     return "the CA's chain has name constraints on subjects";
   }
-  for (const { type, value } of names) {
-    const reading = NAME_TYPES[type].read(value);
-    const error = reading.ok ? identityError(applicant, reading.value) : reading.reason;
-    if (error !== undefined) return error;
-  }
-  return undefined;
+  return names.map((name) => nameError(applicant, name)).find((error) => error !== undefined);
+}
+
+function nameError(applicant: Applicant, name: Identifier): string | undefined {
+  const reading = NAME_TYPES[name.type].read(name.value);
+  if (reading.ok) return identityError(applicant, reading.value);
+  // People enter "none" or "N/A" where a tool demands an address. That names no mailbox.
+  const isFiller = name.type === 'email' && /^[\w ./-]*$/.test(name.value);
+  const isConstrained = applicant.ca.nameConstraints.some(
+    ({ permitted, excluded }) => permitted.email ?? excluded.email?.length,
+  );
+  return isFiller && !isConstrained ? undefined : reading.reason;
 }
