@@ -98,7 +98,7 @@ export const CERTIFICATE_QUERY = {
   notRenewed: optionalFlag(
     true,
     'Only unrevoked certificates with a SAN that no later certificate of the same holder covers.',
-    { doc: 'Only certificates that their account has not renewed.' },
+    { doc: 'Only certificates that their holder has not renewed.' },
   ),
   renewal: {
     ...optionalText(

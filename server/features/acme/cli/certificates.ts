@@ -1,8 +1,8 @@
 // `akamu cert …`: finds and shows certificates. Never here: the search itself (../queries).
 
 import { existsSync, statSync } from 'node:fs';
+import { isOperatorManaged } from '../../../../core/features/acme/records/same-holder.ts';
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
-import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { serialDigits, shortSerial } from '../../../../core/lib/serial.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { formatDate, printable, quote, shellWord } from '../../../../io/printable.ts';
@@ -173,7 +173,10 @@ function textOf(certificate: CertificateDetails): string {
     ['UPN', upns.join(', ')],
     ['state', `${state}${since}`],
     ['valid', `${formatTimestamp(notBeforeMs)} to ${formatTimestamp(notAfterMs)} UTC`],
-    ['renewed', renewed ? `yes${account === IMPORTED ? '' : ' (by the same account)'}` : 'no'],
+    [
+      'renewed',
+      renewed ? `yes${isOperatorManaged(account) ? '' : ' (by the same account)'}` : 'no',
+    ],
     ['account', account === SERVER ? `${account} (${OWN} certificate)` : account],
     ['operator', operator],
     ['EAB key', certificate.requester?.binding ?? null],

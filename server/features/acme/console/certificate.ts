@@ -25,7 +25,7 @@ import type { SameHolder } from '../queries/same-holder.ts';
 import { statusBadge } from './certificates.ts';
 import { renewalDialogs } from './manual.ts';
 import { clientRows, eabKeyRow, renderRequester } from './requester.ts';
-import { renderSameHolder, sameHolderSentence } from './same-holder.ts';
+import { renderSameHolder, renderSharedName, sameHolderSentence } from './same-holder.ts';
 
 const REASONS: readonly Choice[] = (
   [
@@ -55,6 +55,7 @@ ${revokedMs === null ? undefined : html`<p class="notice"><b>Revoked</b> on ${da
 ${state === 'untrusted' ? html`<p class="notice"><b>Untrusted:</b> part of the chain that it was issued with is revoked, withdrawn or expired.</p>` : undefined}
 ${renderDetails(contentsOf(certificate, viewer))}
 ${renderSameHolder(others)}
+${renderSharedName(others)}
 <h2>Issuance</h2>
 ${renderDetails(issuanceOf(certificate, viewer))}
 <h2>PEM</h2>

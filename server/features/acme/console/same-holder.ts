@@ -14,6 +14,12 @@ export function sameHolderSentence(others: SameHolder | undefined): string {
   return ` Its holder has ${others.isCapped ? 'over ' : ''}${count}, listed on this page.`;
 }
 
+export function renderSharedName(others: SameHolder | undefined): Html | undefined {
+  if (others?.sharedName === undefined) return undefined;
+  const query = new URLSearchParams({ exactName: others.sharedName, state: 'valid' });
+  return html`<p class="note">Another valid certificate has <a href="${UI}/certificates?${String(query)}">the same name</a>, and may belong to this holder.</p>`;
+}
+
 export function renderSameHolder(others: SameHolder | undefined): Html | undefined {
   if (!others?.items.length) return undefined;
   const rows = others.items.map(({ serial, isNewer, notAfterMs }) => [

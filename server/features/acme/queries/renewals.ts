@@ -230,8 +230,8 @@ export const DIALECTS = {
 
 /**
  * The valid ACME certificates that are their account's newest for a name, each once, and whether they
- * are due. These are the ones that findCertificates lists as not renewed. The statement
- * ends with two more parameters, for the range of expiry times.
+ * are due. These are the ones that findCertificates lists as not renewed. The statement ends
+ * with two more parameters, for the range of expiry times.
  */
 export function notRenewedAt({ dialect }: Reader, nowMs: number): Sql {
   const { integer, notBeforeMs, identifiers, head, tail } = DIALECTS[dialect];

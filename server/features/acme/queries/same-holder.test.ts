@@ -35,6 +35,22 @@ onEachDatabase("a holder's other certificates", {
     assert.equal(await others(10), []);
   },
 
+  'an import that 0.6 renewed with another subject is mentioned only by name': async ({
+    reader,
+    write,
+  }) => {
+    const records = [
+      heldBy(0, 'imported', { cn: 'ann', unit: 'Sales', ca: 'lab' }),
+      heldBy(1, 'manual', { cn: 'ann', isLegacy: true }),
+      heldBy(2, 'manual', { cn: 'ann', renews: ['000001'] }),
+      heldBy(3, 'manual', { cn: 'joanna' }),
+    ];
+    await write(...records);
+    const { items, sharedName } = await findSameHolder(reader, records[2]!, NOW);
+    assert.equal([items.map(({ serial }) => serial), sharedName], [['000001'], 'ann']);
+    assert.is((await findSameHolder(reader, records[2]!, NOW, ['default'])).sharedName, undefined);
+  },
+
   'a long list is capped': async ({ reader, write }) => {
     const records = Array.from({ length: 52 }, (_, at) => heldBy(at, 'ann', WEB));
     await write(...records);

@@ -1,8 +1,9 @@
 // Finds the other certificates of a certificate's holder, which keep working when it is revoked.
-// Invariant: operators may revoke whatever this finds, so sharing a name is never enough. A certificate
+// Invariant: operators may revoke whatever this lists, so sharing a name is never enough. A certificate
 // has the same holder, or `akamu cert renew` links the two.
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
+import { holderOf } from '../../../../core/features/acme/records/certificate-holder.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { certificateSpec, issuedMsOf } from '../../../../core/features/acme/records/records.ts';
 import {
@@ -28,7 +29,7 @@ import type { Reader } from '../../../../io/store/reader.ts';
 import { hasTerm, loadRecords, oneOf, paddedChunks, type Sql } from '../../../api/find.ts';
 import type { Infer } from '../../../api/schema.ts';
 import type { SAME_HOLDER } from '../api/schemas/certificates.ts';
-import { REVOKED } from './certificates.ts';
+import { findCertificates, REVOKED } from './certificates.ts';
 import { LACKS_SUCCESSOR_TERMS } from './holder-renewals.ts';
 
 export type SameHolder = Infer<typeof SAME_HOLDER>;
@@ -68,7 +69,35 @@ export async function findSameHolder(
       notAfterMs: certificateSpec(other).notAfterMs,
       isNewer: issuedMsOf(other) > issuedMsOf(record),
     }));
-  return { items, isCapped: found.length > MAX_LISTED };
+  const isCapped = found.length > MAX_LISTED;
+  if (isCapped || !isOperatorManaged(own.account)) return { items, isCapped };
+  const sharedName = await findSharedName(reader, record, found, nowMs, cas);
+  return { items, isCapped, ...(sharedName && { sharedName }) };
+}
+
+/**
+ * The common name, if a certificate other than the listed ones has it. That may be the same person's,
+ * because a renewal before 0.7 could change the subject, and recorded no predecessor.
+ */
+async function findSharedName(
+  reader: Reader,
+  record: StoredRecord,
+  listed: readonly StoredRecord[],
+  nowMs: number,
+  cas: readonly string[] | undefined,
+): Promise<string | undefined> {
+  const exactName = holderOf(certificateSpec(record).der).commonNames.at(-1);
+  if (exactName === undefined) return undefined;
+  const known = new Set([record, ...listed].map(({ id }) => id));
+  const search = {
+    exactName,
+    cas,
+    state: 'valid',
+    source: 'users',
+    limit: 2 * MAX_LISTED,
+  } as const;
+  const { items } = await findCertificates(reader, search, nowMs);
+  return items.some(({ serial }) => !known.has(serial)) ? exactName : undefined;
 }
 
 async function findCandidates(

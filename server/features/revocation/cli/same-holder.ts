@@ -6,6 +6,7 @@ import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-cl
 import type { Context } from '../../../cli/command.ts';
 import { formatTimestamp } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
+import { exactNameOption } from '../../acme/cli/filters.ts';
 import type { SameHolder } from '../../acme/queries/same-holder.ts';
 
 export async function fetchSameHolder(
@@ -24,9 +25,13 @@ export async function fetchSameHolder(
   }
 }
 
+export function sameHolderText(others: SameHolder): string {
+  return [...listedLines(others), ...sharedNameLines(others)].join('\n');
+}
+
 /** The commands have no reason, because these certificates may have other keys. */
-export function sameHolderText({ items, isCapped }: SameHolder): string {
-  if (items.length === 0) return '';
+function listedLines({ items, isCapped }: SameHolder): readonly string[] {
+  if (items.length === 0) return [];
   const count = `${isCapped ? 'over ' : ''}${pluralize(items.length, 'other valid certificate')}`;
   return [
     `Its holder still has ${count}:`,
@@ -35,5 +40,13 @@ export function sameHolderText({ items, isCapped }: SameHolder): string {
     }),
     `If the holder should lose access, revoke ${items.length === 1 ? 'it' : 'them'} too:`,
     ...items.map(({ serial }) => `  akamu revoke ${serial}`),
-  ].join('\n');
+  ];
+}
+
+function sharedNameLines({ sharedName }: SameHolder): readonly string[] {
+  if (sharedName === undefined) return [];
+  return [
+    'Another valid certificate has the same name. Check who holds it:',
+    `  akamu cert list ${exactNameOption(sharedName)} --state valid`,
+  ];
 }

@@ -87,6 +87,11 @@ export const SAME_HOLDER = s.object('SameHolder', "The holder's other valid cert
     'Oldest first.',
   ),
   isCapped: s.flag('True if there are more than those listed.'),
+  sharedName: s.optional(
+    s.text(
+      'The common name, if a valid certificate that is not listed has that name too. Only for imported and manual certificates.',
+    ),
+  ),
 });
 
 export const REASON_CODE = s.integer('Revocation reason code (RFC 5280 §5.3.1).');
