@@ -21,7 +21,6 @@ import { answerReader } from '../features/acme/mail.ts';
 import { observeRequests } from '../features/acme/metrics.ts';
 import { AdminTls } from '../features/acme/own-certificates/admin-tls.ts';
 import { identitySource } from '../features/acme/own-certificates/server-identity.ts';
-import { certificateNames } from '../features/acme/queries/certificates.ts';
 import { certificateSource } from '../features/acme/queries/issued.ts';
 import { withStartPage } from '../features/acme/welcome/start-page.ts';
 import { ownNames } from '../features/cluster/options.ts';
@@ -32,6 +31,7 @@ import { caServer } from '../features/revocation/listener.ts';
 import { OcspResponses } from '../features/revocation/ocsp.ts';
 import { withOcsp } from '../features/revocation/ocsp-http.ts';
 import { isWithdrawn, revokedBy } from '../features/revocation/own-revocation.ts';
+import { certificateNames } from '../features/revocation/revoked-names.ts';
 import { thisMachine } from '../host/machine.ts';
 import { acceptProxyProtocol } from '../http/client-address.ts';
 import { acceptTlsOnSamePort } from '../http/dual-protocol.ts';
@@ -226,7 +226,7 @@ function serverSide(node: ServerNode): ServerSide {
     config,
     audit,
     reader,
-    certificateNames: (serials) => certificateNames(reader, serials),
+    certificateNames: (revocations) => certificateNames(reader, authorities, revocations),
     statistics,
     secret: () => node.secret.current,
     authorities,

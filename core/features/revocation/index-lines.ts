@@ -1,7 +1,7 @@
 // The lines of an imported index.txt that could not be applied. Each may stand for a certificate that
 // clients accept, although it is missing here or the old CA has withdrawn it.
 // Invariant: a line changes no certificate's status. Earlier releases store it without reading it, so
-// it needs no feature gate.
+// it needs no feature gate. It must not expire or be deleted, or their digests would differ from ours.
 
 import { canonical, sameJson } from '../../crdt/canonical.ts';
 import { field, kind, type Value } from '../../crdt/kind.ts';
@@ -65,7 +65,7 @@ export interface SerialView {
   readonly caOf: (issuer: string) => string | undefined;
 }
 
-/** Stores the lines that are not settled. `source` is the file's name, for the audit log. */
+/** Adds the lines that are not settled, and updates stored ones. `source` is the file's name. */
 export function noteIndexLines(
   tx: Transaction,
   { lines, source }: { readonly lines: readonly UnappliedLine[]; readonly source: string },
@@ -80,7 +80,7 @@ export function noteIndexLines(
   return done({ changed: count });
 }
 
-/** Accepts that these lines stay unapplied, until an import changes their status. */
+/** Accepts that these lines stay unapplied, until an import revokes them or puts them on hold. */
 export function vouchForLines(
   tx: Transaction,
   { ids }: { readonly ids: readonly string[] },
@@ -126,7 +126,9 @@ export function describes(line: StoredLine, certificate: Draft | undefined): boo
 }
 
 export function isVouched(record: Draft): boolean {
-  return INDEX_LINE.read(record, 'vouched') === statusOf(INDEX_LINE.read(record, 'line'));
+  const vouched = INDEX_LINE.read(record, 'vouched');
+  const status = statusOf(INDEX_LINE.read(record, 'line'));
+  return status === 'valid' ? vouched !== undefined : vouched === status;
 }
 
 export function statusOf({ revokedMs, isHeld }: UnappliedLine): (typeof LINE_STATUSES)[number] {

@@ -83,7 +83,7 @@ interface Trail {
 export async function findAudit(
   reader: Reader,
   search: AuditSearch,
-  certificateNames: CertificateNames = async () => new Map(),
+  certificateNames: CertificateNames = async () => [],
 ): Promise<Page<AuditLine>> {
   const { after: position } = search;
   const { words, sinceMs = 0, limit } = search;

@@ -1,11 +1,18 @@
-// Looks up the names for revocations that an earlier release recorded by serial number only.
+// Looks up the names for revocations that were recorded by serial number only: those of CAs, those
+// whose certificate was imported later, and those of earlier releases.
 // Invariant: the names are only searched. A line stays as stored, because its hash covers it.
 
 import type { AuditPage } from '../../../core/features/audit/page.ts';
 import type { Event } from './sentences.ts';
 
-/** The names of stored certificates, by serial number. */
-export type CertificateNames = (serials: readonly string[]) => Promise<ReadonlyMap<string, string>>;
+export type NamelessRevocation =
+  | { readonly serial: string; readonly isCa: true; readonly ca: string }
+  | { readonly serial: string; readonly isCa: false; readonly ca: string | undefined };
+
+/** The names for each revocation, or an empty string. */
+export type CertificateNames = (
+  revocations: readonly NamelessRevocation[],
+) => Promise<readonly string[]>;
 
 declare module '../../api/route.ts' {
   interface ServerSide {
@@ -17,19 +24,25 @@ declare module '../../api/route.ts' {
 export function revokedNames(load: CertificateNames) {
   const known = new Map<string, string>();
   return async (event: Event, upcoming: readonly AuditPage[]): Promise<string> => {
-    const serial = namelessSerial(event);
-    if (serial === undefined) return '';
-    if (!known.has(serial)) {
+    const revocation = nameless(event);
+    if (revocation === undefined) return '';
+    if (!known.has(keyOf(revocation))) {
       const lines = upcoming.flatMap((page) => page.lines);
-      const serials = [serial, ...lines.flatMap((line) => namelessSerial(JSON.parse(line)) ?? [])];
-      const found = await load(serials);
-      for (const each of serials) known.set(each, found.get(each) ?? '');
+      const batch = [revocation, ...lines.flatMap((line) => nameless(JSON.parse(line)) ?? [])];
+      const names = await load(batch);
+      for (const [index, each] of batch.entries()) known.set(keyOf(each), names[index] ?? '');
     }
-    return known.get(serial)!;
+    return known.get(keyOf(revocation))!;
   };
 }
 
-function namelessSerial({ event, serial, names }: Event): string | undefined {
-  const isNameless = event === 'ca: certificate revoked' && names === undefined;
-  return isNameless && typeof serial === 'string' ? serial : undefined;
+function nameless({ event, serial, names, ca, id }: Event): NamelessRevocation | undefined {
+  if (names || typeof serial !== 'string') return undefined;
+  if (event === 'ca: intermediate revoked') return { serial, isCa: true, ca: String(id) };
+  if (event !== 'ca: certificate revoked') return undefined;
+  return { serial, isCa: false, ca: typeof ca === 'string' ? ca : undefined };
+}
+
+function keyOf(revocation: NamelessRevocation): string {
+  return JSON.stringify(revocation);
 }

@@ -29,7 +29,8 @@ const SENTENCES: { readonly [type in EventType]: { readonly [name: string]: Sent
     'ca: CRL imported': 'imported the CRL that CA {ca} signed at {signed}',
     'ca: imported certificates vouched for':
       'vouched for the certificates of CA {ca} that were imported until {until}',
-    'ca: index lines not applied': 'imported {source}, with unapplied lines ({count})',
+    'ca: index lines not applied':
+      'imported {source}, and added or updated unapplied lines ({count})',
     'ca: index line vouched for': 'vouched for {subject} in index.txt, with serial {serial}',
     'ca: issuance failed': 'could not issue a certificate: {detail}',
     'ca: certificates recalled': 'recalled certificates',

@@ -14,6 +14,17 @@ const REASON: Option = {
     'unspecified.',
 };
 
+const WITHOUT_CERTIFICATE: readonly Option[] = [
+  {
+    name: 'without-certificate',
+    doc: 'Revoke a certificate that Akamu has no record of. Needs its full serial number, --ca and an administrator.',
+  },
+  {
+    name: 'force',
+    doc: 'With --without-certificate: accept a serial number that looks like a mistake.',
+  },
+];
+
 const SERIAL = {
   name: 'SERIAL',
   doc: 'Serial number in hex, its first 12 digits as shown by `akamu cert list`, or a certificate file.',
@@ -30,7 +41,14 @@ export const REVOCATION_COMMANDS: readonly Command[] = [
       'Use --exact-name NAME for a person or a host. It fails if no certificate has that name.',
     ],
     argument: { ...SERIAL, isOptional: true },
-    options: [...CERTIFICATE_FILTERS, REASON, YES, ...SERVER_OPTIONS, JSON_OPTION],
+    options: [
+      ...CERTIFICATE_FILTERS,
+      REASON,
+      ...WITHOUT_CERTIFICATE,
+      YES,
+      ...SERVER_OPTIONS,
+      JSON_OPTION,
+    ],
     run: lazy(async () => (await import('./cli/bulk-revoke.ts')).revokeCertificates),
   },
   {
@@ -89,15 +107,8 @@ export const REVOCATION_COMMANDS: readonly Command[] = [
     options: [
       ...SERVER_OPTIONS,
       REASON,
-      {
-        name: 'without-certificate',
-        doc: 'Revoke a certificate that Akamu has no record of. Needs its full serial number, --ca and an administrator.',
-      },
+      ...WITHOUT_CERTIFICATE,
       { name: 'ca', value: 'ID', doc: 'With --without-certificate: the CA that issued it.' },
-      {
-        name: 'force',
-        doc: 'With --without-certificate: accept a serial number that looks like a mistake.',
-      },
       JSON_OPTION,
     ],
     run: lazy(async () => (await import('./cli/revoke.ts')).revokeCertificate),

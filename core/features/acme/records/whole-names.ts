@@ -101,7 +101,7 @@ function distinct(names: readonly string[]): readonly string[] {
 }
 
 /** Without -utf8, `openssl req` reads UTF-8 as Latin-1 and encodes it again, so that ü becomes Ã¼. */
-function repairUtf8(text: string): string {
+export function repairUtf8(text: string): string {
   if (!/[\u00c2-\u00f4]/.test(text) || /[\u0100-\uffff]/.test(text)) return text;
   return fromUtf8(Uint8Array.from(text, (character) => character.charCodeAt(0))) ?? text;
 }

@@ -3,7 +3,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { isOperatorManaged } from '../../../../core/features/acme/records/same-holder.ts';
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
-import { serialDigits, shortSerial } from '../../../../core/lib/serial.ts';
+import { SERIAL_DIGITS, serialDigits, serialOf, shortSerial } from '../../../../core/lib/serial.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { formatDate, printable, quote, shellWord } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
@@ -30,9 +30,10 @@ import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
 import { isBlankName } from '../api/name-filters.ts';
 import { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CertificateDetails, CertificateItem } from '../queries/certificates.ts';
-import { shownNames, withoutType } from '../queries/names.ts';
-import { warnAboutFilters } from './filters.ts';
-import { certificateNamedBy, mayMeanFile, serialFrom } from './serial.ts';
+import { findName } from '../queries/exact-name.ts';
+import { shownNames } from '../queries/names.ts';
+import { exactNameOption, ifSupported, type Query, warnAboutFilters } from './filters.ts';
+import { certificateNamedBy, fetchCertificate, mayMeanFile, serialFrom } from './serial.ts';
 
 export const TITLES = ['SERIAL', 'EXPIRES', 'STATE', 'NAMES'];
 /** Marks the certificates of the nodes' own listeners, which `akamu status` does not count. */
@@ -58,8 +59,7 @@ export async function showCertificate(values: OptionValues, context: Context): P
     const { stored } = await certificateNamedBy(server, text, values, context);
     return show(values, context, stored, textOf);
   }
-  const serial =
-    (prefix && (await serialFrom(server, prefix))) ?? (await latestFor(server, text, context));
+  const serial = await serialToShow(server, text, context);
   if (serial === undefined) {
     if (prefix !== undefined) await refuseSubordinate(server, prefix);
     const kinds = prefix === undefined ? 'a file' : 'the start of a serial number';
@@ -77,23 +77,40 @@ function isFilePath(path: string): boolean {
   return existsSync(path) && !statSync(path).isDirectory();
 }
 
+/** A name such as db1 can be the start of a serial number by chance, so a short prefix comes last. */
+async function serialToShow(server: AdminServer, text: string, context: Context) {
+  const digits = serialDigits(text);
+  if (digits === undefined) return latestFor(server, text, context);
+  if (digits.length >= SERIAL_DIGITS)
+    return (await serialFrom(server, digits)) ?? latestFor(server, text, context);
+  const whole = await fetchCertificate(server, serialOf(digits)!);
+  return whole?.serial ?? (await latestFor(server, text, context)) ?? serialFrom(server, digits);
+}
+
 /** The serial number of the valid certificate for this name that expires last, or else of any. */
 async function latestFor(server: AdminServer, name: string, context: Context) {
-  const wanted = withoutType(name).toLowerCase();
-  for (const filter of [{ state: 'valid' }, {}] as const) {
-    // The server also finds names that only contain this one.
-    for await (const { items } of fetchPages(server, 'GET /admin/certs', { name, ...filter })) {
-      const [latest, other] = items.filter(({ names, commonNames = [] }) => {
-        return [...names, ...commonNames].some((each) => each.toLowerCase() === wanted);
-      });
-      if (other !== undefined) {
-        const command = `akamu cert list --name ${shellWord(printable(name))}`;
-        note(context, `several certificates have this name; to list them, run: ${command}`);
+  const search = async (query: Query, option: string) => {
+    for (const filter of [{ state: 'valid' }, {}] as const) {
+      for await (const { items } of fetchPages(server, 'GET /admin/certs', {
+        ...query,
+        ...filter,
+      })) {
+        const [latest, other] = items.filter(({ matchedName, names, commonNames = [] }) => {
+          return matchedName ?? findName([...names, ...commonNames], name);
+        });
+        if (other !== undefined)
+          note(
+            context,
+            `several certificates have this name; to list them, run: akamu cert list ${option}`,
+          );
+        if (latest !== undefined) return latest.serial;
       }
-      if (latest !== undefined) return latest.serial;
     }
-  }
-  return undefined;
+    return undefined;
+  };
+  const exact = await ifSupported(search({ exactName: name }, exactNameOption(name)));
+  // This also finds a common name that is not the holder's own.
+  return exact ?? search({ name }, `--name ${shellWord(printable(name))}`);
 }
 
 /** The matches that are neither revoked nor expired. Some clients still accept an untrusted one. */
@@ -105,14 +122,10 @@ export async function fetchLive(
   const inState = (state: 'valid' | 'untrusted') =>
     fetchFound(server, 'GET /admin/certs', { ...query, state }, limit);
   const valid = await inState('valid');
-  try {
-    const { items, next } = await inState('untrusted');
-    return { items: [...valid.items, ...items], next: valid.next ?? next };
-  } catch (error) {
-    // An earlier release lists them as valid.
-    if (error instanceof AdminFailure && error.status === 400) return valid;
-    throw error;
-  }
+  // An earlier release lists them as valid.
+  const untrusted = await ifSupported(inState('untrusted'));
+  if (untrusted === undefined) return valid;
+  return { items: [...valid.items, ...untrusted.items], next: valid.next ?? untrusted.next };
 }
 
 /** The query for these options. */

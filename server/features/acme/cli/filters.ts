@@ -77,6 +77,16 @@ export async function fetchFirst(
   return undefined;
 }
 
+/** Undefined if the server rejects the search, as an older one does for a filter that it does not know. */
+export async function ifSupported<T>(search: Promise<T>): Promise<T | undefined> {
+  try {
+    return await search;
+  } catch (error) {
+    if (error instanceof AdminFailure && error.status === 400) return undefined;
+    throw error;
+  }
+}
+
 /** Whether an issuer passes the filter --ca, which names a CA or one of its keys. */
 export function isIssuedBy(ca: string | undefined, issuer: string): boolean {
   return ca === undefined || ca === issuer || isWithin([ca], issuer);

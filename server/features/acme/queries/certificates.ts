@@ -11,7 +11,6 @@ import {
   certificateStanding,
   issuedMsOf,
   MANUAL,
-  wholeNamesOf,
 } from '../../../../core/features/acme/records/records.ts';
 import { MAX_VALUES, TERMS } from '../../../../core/features/acme/records/search-terms.ts';
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
@@ -193,16 +192,6 @@ export async function showCertificate(
   const renewed = await renewedAmong(reader, [record], nowMs, cas);
   const x509 = summarize(Buffer.from(certificateSpec(record).der, 'base64'));
   return { ...itemOf(record, nowMs, renewed.has(serial), issuers), ...contents(record), x509 };
-}
-
-/** The names of these certificates, as the audit log records them. */
-export async function certificateNames(
-  reader: Reader,
-  serials: readonly string[],
-): Promise<ReadonlyMap<string, string>> {
-  const records = [...(await loadRecords(reader, 'certificate', serials)).values()];
-  const issued = records.filter((record) => CERTIFICATE.read(record, 'made') !== undefined);
-  return new Map(issued.map((record) => [record.id, wholeNamesOf(record).own.join(',')]));
 }
 
 function contents(

@@ -8,8 +8,10 @@ import { certificateTerms } from '../../../../core/features/acme/records/search-
 import { type HolderSample, holderDer } from '../../../../core/testing/holder-der.ts';
 import type { TermRow } from '../../../../io/store/store.ts';
 import { findAudit } from '../../audit/queries.ts';
+import type { Authorities } from '../../ca/issuers.ts';
+import { certificateNames } from '../../revocation/revoked-names.ts';
 import { countCertificates } from './certificate-total.ts';
-import { type CertificateSearch, certificateNames, findCertificates } from './certificates.ts';
+import { type CertificateSearch, findCertificates } from './certificates.ts';
 import { candidatesFor, matchedName } from './exact-name.ts';
 import { holderIndex } from './holder-index.ts';
 import { similarNames } from './similar-names.ts';
@@ -154,9 +156,20 @@ onEachDatabase('exact names', {
 
   'an audit search finds a revocation that was recorded without names': async (database) => {
     const { reader } = database;
-    const events = ['000001', '000002', '000003'].map((serial) => {
-      return { at: new Date(NOW).toISOString(), event: 'ca: certificate revoked', serial };
-    });
+    const events = [
+      { serial: '000001' },
+      { serial: '000001', names: '', ca: 'default' },
+      { serial: '000001', names: '', ca: 'other' },
+      { serial: '000001', event: 'ca: intermediate revoked', id: 'default' },
+      { serial: '000002' },
+      { serial: '000003' },
+    ].map((more) => ({
+      at: new Date(NOW).toISOString(),
+      event: 'ca: certificate revoked',
+      ...more,
+    }));
+    const ca = { id: 'default', formerIds: [], issuer: { key: { publicKey: {} } } };
+    const authorities = new Map([[ca.id, ca]]) as unknown as Authorities;
     const lines = events.map((event) => JSON.stringify(event));
     const page = { at: 'stamp', value: { page: 0, first: 1, before: '', end: '', lines } };
     await database.write(
@@ -165,10 +178,12 @@ onEachDatabase('exact names', {
       { kind: 'audit', id: 'head/n', fields: { page }, dot: { origin: 'n.1', seq: 9 } },
     );
     const search = { words: ['ju\u0308rgen revoked'], limit: 9 };
-    const { items } = await findAudit(reader, search, (ids) => certificateNames(reader, ids));
+    const { items } = await findAudit(reader, search, (batch) =>
+      certificateNames(reader, authorities, batch),
+    );
     assert.equal(
       items.map(({ event }) => event),
-      [events[0]],
+      [events[1], events[0]],
     );
   },
 }).run();

@@ -360,6 +360,7 @@ test('its revocation survives a renewal, later CRLs and a restore, and sticks to
   assert.not.match(text, 'not a known');
   const event = { event: 'ca: intermediate revoked', id: 'default', serial };
   assert.match(sentenceParts(event).join(''), 'subordinate');
+  assert.match((await run('audit list --text CN=sub')).text, `or subordinate ${serial}`);
   await run('ca renew --new-key');
   await run('ca root-list');
   await node.stop();

@@ -25,6 +25,7 @@ import { checkFilters, warnAboutFilters } from '../../acme/cli/filters.ts';
 import type { CertificateItem } from '../../acme/queries/certificates.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { revokeCertificate } from './revoke.ts';
+import { warnOfLostFiles } from './revoke-serial.ts';
 import { PREVIEW, previewSelection } from './selection.ts';
 
 type Failure = { readonly serial: string; readonly reason: string };
@@ -39,12 +40,15 @@ export async function revokeCertificates(
   context: Context,
 ): Promise<ExitCode> {
   const query = queryOf(values);
-  const hasFilter = Object.values(query).some((value) => value !== undefined);
+  const filters = values.has('without-certificate') ? { ...query, ca: undefined } : query;
+  const hasFilter = Object.values(filters).some((value) => value !== undefined);
   if (values.has('SERIAL')) {
     if (hasFilter) throw new UsageError('give either a serial number or filters, not both');
     await revokeCertificate(values, context);
     return EXIT.ok;
   }
+  const stray = ['without-certificate', 'force'].find((name) => values.has(name));
+  if (stray !== undefined) throw new UsageError(`--${stray} needs a serial number`);
   const reason = parseReason(textOption(values, 'reason') ?? 'unspecified');
   if (typeof reason === 'string') throw new UsageError(reason);
   if (!hasFilter) {
@@ -54,6 +58,7 @@ export async function revokeCertificates(
   }
   const server = await findServer(values, context);
   await requireAllowed(server, 'POST', '/admin/revoke');
+  await warnOfLostFiles(server, context, query, reason);
   if (query.exactName !== undefined) await checkFilters(server, query);
   // Revoking an expired certificate dismisses the warning about it.
   const state = query.renewal === 'missed' ? 'expired' : 'valid';

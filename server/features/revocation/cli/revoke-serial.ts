@@ -2,10 +2,11 @@
 // Invariant: the number is sent as given. It is never completed, and never read from a file.
 
 import { reasonName } from '../../../../core/lib/revocation-reason.ts';
-import { serialOf } from '../../../../core/lib/serial.ts';
+import { SERIAL_DIGITS, serialOf } from '../../../../core/lib/serial.ts';
+import { pluralize } from '../../../../core/lib/time.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
-import { quote } from '../../../../io/printable.ts';
-import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
+import { printableData, quote, truncateList } from '../../../../io/printable.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
   type OptionValues,
@@ -13,11 +14,15 @@ import {
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
-import { findServer, warn } from '../../../cli/server-command.ts';
+import { fetchFound } from '../../../cli/search-results.ts';
+import { warn } from '../../../cli/server-command.ts';
+import { isIssuedBy, type Query } from '../../acme/cli/filters.ts';
 import { mayMeanFile } from '../../acme/cli/serial.ts';
 import { fetchCas } from '../../ca/cli/exposed-keys.ts';
+import { PREVIEW } from './selection.ts';
 
 export async function revokeWithoutCertificate(
+  server: AdminServer,
   values: OptionValues,
   context: Context,
   reason: number,
@@ -31,10 +36,12 @@ export async function revokeWithoutCertificate(
     throw new UsageError(`${quote(text)} is also a file; give 0x${serial} for the serial number`);
   if (ca === undefined)
     throw new UsageError('--without-certificate needs --ca; find the ID with: akamu ca show');
-  const server = await findServer(values, context);
   const input = { ca, serial, reason, force: values.has('force') };
   const revoked = await callRoute(server, 'POST /admin/revoke-serial', input, 'serial');
-  if (revoked.withoutCertificate && reason === REVOCATION_REASONS.keyCompromise)
+  if (!revoked.withoutCertificate) return revoked;
+  if (revoked.changed && revoked.names.length === 0)
+    warn(context, 'no certificate or line of index.txt confirms this number; check it for typos');
+  if (reason === REVOCATION_REASONS.keyCompromise)
     warn(context, 'the key is not blocked unless you import the certificate');
   return revoked;
 }
@@ -43,7 +50,42 @@ export async function revokeWithoutCertificate(
 export async function lostFileAdvice(server: AdminServer, serial: string, reason: number) {
   const [only, ...others] = await fetchCas(server);
   const ca = only && others.length === 0 ? only.id : 'CA';
+  const command = lostFileCommand(serial.length === SERIAL_DIGITS ? 'SERIAL' : serial, ca, reason);
+  return `\nIf the certificate is lost, an administrator with its full number can run: ${command}`;
+}
+
+/** A revocation by name cannot select the certificates that only an imported index.txt lists. */
+export async function warnOfLostFiles(
+  server: AdminServer,
+  context: Context,
+  query: Query,
+  reason: number,
+): Promise<void> {
+  const name = query.exactName ?? query.name;
+  if (name === undefined) return;
+  const lost = (await fetchLines(server, name)).filter(({ ca, certificate }) => {
+    return certificate !== 'valid' && (ca === null || isIssuedBy(query.ca, ca));
+  });
+  if (lost.length === 0) return;
+  const rows = printableData(lost).map(({ serial, subject, ca }) => {
+    return `${subject}\n    ${lostFileCommand(serial, ca ?? 'CA', reason)}`;
+  });
+  const problem = `not selected: ${pluralize(lost.length, 'certificate')} with this name that only index.txt lists`;
+  const list = truncateList(rows, PREVIEW).join('\n  ');
+  warn(context, `${problem}; check the subject, and revoke by serial number:\n  ${list}`);
+}
+
+export function lostFileCommand(serial: string, ca: string, reason: number): string {
   const why = reason === REVOCATION_REASONS.unspecified ? '' : ` --reason ${reasonName(reason)}`;
-  const options = `--without-certificate --ca ${ca}${why}`;
-  return `\nIf this is the full number of a lost certificate, an administrator can run: akamu revoke ${serial} ${options}`;
+  return `akamu revoke ${serial} --without-certificate --ca ${ca}${why}`;
+}
+
+async function fetchLines(server: AdminServer, exactName: string) {
+  try {
+    return (await fetchFound(server, 'GET /admin/import/lines', { exactName }, Infinity)).items;
+  } catch (error) {
+    // An operator who is limited to some CAs may not read them, and an older server has none.
+    if (error instanceof AdminFailure && [403, 404].includes(error.status ?? 0)) return [];
+    throw error;
+  }
 }

@@ -36,6 +36,24 @@ const akamu = (...args: string[]): Promise<CommandRun> =>
       member.asHost(method, target, body).Authorization,
   });
 
+async function issue(out: string, ...args: string[]): Promise<string> {
+  const options = ['--key-type', 'ec:P-256', '--out', join(directory, out), '--json'];
+  const run = await akamu('cert', ...args, ...options);
+  assert.is(run.code, 0, run.err);
+  return JSON.parse(run.out).serial;
+}
+
+const review = async (flag: string) => (await akamu('cert', 'vouch', '--index-lines', flag)).out;
+
+/** Returns the common names in the lines that need a decision. */
+async function importLines(...lines: string[]): Promise<readonly string[]> {
+  const file = join(directory, 'index.txt');
+  writeFileSync(file, `${lines.join('\n').replaceAll(' ', '\t')}\n`);
+  const { code, err } = await akamu('cert', 'import', file);
+  assert.is(code, 0, err);
+  return (await review('--dry-run')).match(/CN=\w+/g) ?? [];
+}
+
 test('invalid values are usage errors that list the valid ones', async () => {
   const wrong: [args: string[], said: RegExp][] = [
     [['revoke'], /"revoke" needs SERIAL: Serial number in hex/],
@@ -50,6 +68,9 @@ test('invalid values are usage errors that list the valid ones', async () => {
     [['revoke', 'ab', '--without-certificate'], /needs --ca/],
     [['revoke', 'ab', '--ca', 'default'], /--ca needs --without-certificate/],
     [['revoke', 'a.pem', '--without-certificate', '--ca', 'default'], /not a file/],
+    [['cert', 'revoke', '--without-certificate', '--ca', 'default', '--yes'], /needs a serial/],
+    [['cert', 'revoke', 'ab', '--without-certificate', '--name', 'a'], /not both/],
+    [['cert', 'revoke', 'ann'], /akamu cert revoke --exact-name ann/],
     [['account', 'deactivate'], /needs ID: Account ID \(the last part of the account URL\)/],
     [['account', 'deactivated', 'x'], /did you mean "deactivate"\?/],
     [['eab'], /"eab" needs a subcommand/],
@@ -108,10 +129,6 @@ test("a serial number is accepted in any tool's format, and a reason by name or 
 });
 
 test("a revocation lists the holder's other valid certificates, with commands that revoke them", async () => {
-  const issue = async (out: string, ...args: string[]): Promise<string> => {
-    const options = ['--key-type', 'ec:P-256', '--out', join(directory, out), '--json'];
-    return JSON.parse((await akamu('cert', ...args, ...options)).out).serial;
-  };
   const first = await issue('first.crt', 'create', 'nas.example.com');
   const second = await issue('second.crt', 'renew', first);
   const third = await issue('third.crt', 'renew', second);
@@ -171,14 +188,6 @@ test('a file that is named like a serial number never selects another certificat
 });
 
 test('a line of index.txt without a certificate is revoked as advised, or vouched for', async () => {
-  const file = join(directory, 'index.txt');
-  const review = async (flag: string) => (await akamu('cert', 'vouch', '--index-lines', flag)).out;
-  const importLines = async (...lines: string[]) => {
-    writeFileSync(file, `${lines.join('\n').replaceAll(' ', '\t')}\n`);
-    const { code, err } = await akamu('cert', 'import', file);
-    assert.is(code, 0, err);
-    return (await review('--dry-run')).match(/CN=\w+/g) ?? [];
-  };
   const lines = [
     'V 490101000000Z  0A unknown /CN=leaver',
     'V 490101000000Z  0B unknown /CN=stayer',
@@ -195,6 +204,52 @@ test('a line of index.txt without a certificate is revoked as advised, or vouche
   const withdrawn = 'R 490101000000Z 240101000000Z 0B unknown /CN=stayer';
   assert.equal(await importLines(withdrawn), ['CN=stayer']);
   assert.equal(await importLines(...lines), ['CN=stayer']);
+});
+
+test('a line is reported only until its hold is released', async () => {
+  const serial = await issue('held.crt', 'create', 'held.example.com');
+  const { notAfterMs } = JSON.parse((await akamu('cert', 'show', serial, '--json')).out);
+  const expiry = new Date(notAfterMs).toISOString().replace(/^20|[-T:]|\.\d+/g, '');
+  const rest = `${serial} unknown /CN=held.example.com`;
+  const held = await importLines(`R ${expiry} 240101000000Z,certificateHold ${rest}`);
+  assert.ok(held.includes('CN=held'));
+  assert.not.ok((await importLines(`V ${expiry}  ${rest}`)).includes('CN=held'));
+  await importLines('S 490101000000Z  0D unknown /CN=suspended');
+  await review('--yes');
+  assert.equal(await importLines('V 490101000000Z  0D unknown /CN=suspended'), []);
+});
+
+test('revoking by name points to lost certificates, even those that were vouched for', async () => {
+  await importLines(
+    'V 490101000000Z  1A unknown /CN=J\\xC3\\xBCrgen/O=Example',
+    'V 490101000000Z  1B unknown /CN=J\\xC3\\x83\\xC2\\xBCrgen',
+    'V 490101000000Z  1C unknown /CN=J\\xC3\\xBCrgens',
+  );
+  await review('--yes');
+  const advice = async () => {
+    const { err } = await akamu('cert', 'revoke', '--exact-name', 'jürgen', '--reason', '4');
+    return err.match(/(?<=akamu )revoke .* superseded/g) ?? [];
+  };
+  for (const command of await advice())
+    assert.match((await akamu('cert', ...command.split(' '))).err, /^1[ab] \(\/CN=Jürgen/);
+  assert.equal(await advice(), []);
+  const { out } = await akamu('audit', 'list', '--text', 'Jürgen');
+  assert.is(out.match(/revoked certificate/g)?.length, 2);
+});
+
+test('a serial number that nothing confirms is revoked with a warning', async () => {
+  const { code, err } = await akamu('revoke', '2f', '--without-certificate', '--ca', 'default');
+  assert.is(code, 0);
+  assert.match(err, 'check it for typos');
+});
+
+test('a name that is also a hex number is not taken for a serial number', async () => {
+  const other = await issue('other.crt', 'create', 'other.example.com');
+  const name = other.slice(0, 11);
+  const serial = await issue('hex.crt', 'create', 'hex.example.com', '--common-name', name);
+  assert.match((await akamu('cert', 'show', name)).out, serial);
+  const { err } = await akamu('revoke', name);
+  assert.ok(err.endsWith(`akamu cert revoke --exact-name ${name}\n`), err);
 });
 
 test('a missed renewal is dismissed by revoking the expired certificate', async () => {

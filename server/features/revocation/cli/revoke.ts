@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { reasonName } from '../../../../core/lib/revocation-reason.ts';
 import { serialOf } from '../../../../core/lib/serial.ts';
 import type { Api } from '../../../api/route.ts';
-import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
   type Context,
   type OptionValues,
@@ -14,6 +14,7 @@ import {
   UsageError,
 } from '../../../cli/command.ts';
 import { alreadySuffix, findServer, report } from '../../../cli/server-command.ts';
+import { exactNameOption, fetchFirst } from '../../acme/cli/filters.ts';
 import { refuseUnknown, resolveTarget } from '../../acme/cli/serial.ts';
 import { shownNames } from '../../acme/queries/names.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
@@ -30,29 +31,47 @@ export async function revokeCertificate(values: OptionValues, context: Context):
   if (serialOf(text) === undefined && !/[./]|^-$/.test(text) && !existsSync(file)) {
     throw new UsageError(
       'SERIAL must be a hex number of at most 20 bytes; find it with akamu ' +
-        'cert list or openssl x509 -serial, or give a certificate file',
+        `cert list or openssl x509 -serial, or give a certificate file${nameAdvice(text)}`,
     );
   }
   if (typeof reason === 'string') throw new UsageError(reason);
-  if (values.has('without-certificate')) {
-    const revoked = await revokeWithoutCertificate(values, context, reason);
-    return report(values, context, revoked, revokedText);
-  }
+  const isLost = values.has('without-certificate');
   const stray = ['ca', 'force'].find((name) => values.has(name));
-  if (stray !== undefined) throw new UsageError(`--${stray} needs --without-certificate`);
+  if (stray && !isLost) throw new UsageError(`--${stray} needs --without-certificate`);
   const server = await findServer(values, context);
-  const target = await resolveTarget(server, text, context);
-  const serial = 'file' in target ? await ensureStored(server, target.file) : target.serial;
-  const answer = await callRoute(server, 'POST /admin/revoke', { serial, reason }, 'serial').catch(
-    async (error: unknown) => {
-      if (!(error instanceof AdminFailure && error.status === 404)) throw error;
-      return refuseUnknown(server, text, await lostFileAdvice(server, serial, reason));
-    },
-  );
-  const sameHolder = await fetchSameHolder(server, answer.serial, context);
+  const revoke = isLost ? revokeWithoutCertificate : revokeStored;
+  const answer = await revoke(server, values, context, reason);
+  // Another CA's certificate may be stored under the same serial number.
+  const sameHolder = answer.withoutCertificate
+    ? undefined
+    : await fetchSameHolder(server, answer.serial, context);
   report(values, context, { ...answer, ...(sameHolder && { sameHolder }) }, (revoked) => {
     return revokedText(revoked) + (revoked.sameHolder ? sameHolderText(revoked.sameHolder) : '');
   });
+}
+
+async function revokeStored(
+  server: AdminServer,
+  values: OptionValues,
+  context: Context,
+  reason: number,
+): Promise<Revoked> {
+  const text = textOption(values, 'SERIAL')!;
+  const target = await resolveTarget(server, text, context);
+  const serial = 'file' in target ? await ensureStored(server, target.file, reason) : target.serial;
+  try {
+    return await callRoute(server, 'POST /admin/revoke', { serial, reason }, 'serial');
+  } catch (error) {
+    if (!(error instanceof AdminFailure && error.status === 404)) throw error;
+    // Names such as ada and db1 are hex numbers too.
+    const named = await fetchFirst(server, { exactName: text }).catch(() => undefined);
+    const advice = named ? nameAdvice(text) : await lostFileAdvice(server, serial, reason);
+    return refuseUnknown(server, text, advice);
+  }
+}
+
+function nameAdvice(name: string): string {
+  return `\nTo revoke by name, run: akamu cert revoke ${exactNameOption(name)}`;
 }
 
 function revokedText(revoked: Revoked): string {

@@ -18,7 +18,7 @@ export async function fetchSameHolder(
     return await callRoute(server, 'GET /admin/certs/{serial}/same-holder', { serial }, 'items');
   } catch (error) {
     if (!(error instanceof AdminFailure)) throw error;
-    // An older server does not have the route, and a revocation may have no certificate.
+    // An older server does not have the route.
     if (error.status !== 404)
       warn(context, `cannot list the holder's other certificates: ${error.message}`);
     return undefined;

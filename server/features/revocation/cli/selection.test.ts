@@ -97,6 +97,7 @@ test('a server without exact names revokes nothing by one, and --name still work
   let status = 0;
   const server = createServer(({ url = '' }, response) => {
     response.statusCode = url.includes('exactName') ? status : 200;
+    if (url.includes('/import/')) response.statusCode = 404;
     response.end(JSON.stringify({ items: url.includes('untrusted') ? [] : items, next: null }));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -114,6 +115,11 @@ test('a server without exact names revokes nothing by one, and --name still work
   } finally {
     server.close();
   }
+});
+
+test('cert show accepts the same spellings as --exact-name', async () => {
+  assert.match((await akamu('cert show', 'ANN.test.')).out, /^names +ann.test$/m);
+  assert.is((await akamu('cert show', 'nn.test')).code, 1);
 });
 
 test('an exact name revokes only its holder, can be repeated, and is in the audit log', async () => {

@@ -4,12 +4,12 @@
 
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printableData, quote, truncateList } from '../../../../io/printable.ts';
-import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
+import type { AdminServer } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
 import { table } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
 import { fetchLive, rowOf, TITLES } from '../../acme/cli/certificates.ts';
-import { exactNameOption, type Query } from '../../acme/cli/filters.ts';
+import { exactNameOption, ifSupported, type Query } from '../../acme/cli/filters.ts';
 import type { CertificateItem } from '../../acme/queries/certificates.ts';
 import { findName } from '../../acme/queries/exact-name.ts';
 
@@ -26,7 +26,8 @@ export async function previewSelection(
   if (items.length > 0) printSelected(context, query, items);
   const selected = new Set(items.map(({ serial }) => serial));
   const warnOfMissed = async (search: Query, description: string, fix: string): Promise<void> => {
-    const found = await fetchIfSupported(server, search);
+    const found = await ifSupported(fetchLive(server, search, MAX_MISSED));
+    if (found === undefined) return;
     const missed = printableData(found.items.filter(({ serial }) => !selected.has(serial)));
     if (missed.length === 0) return;
     const count = `${found.next === null ? '' : 'at least '}${pluralize(missed.length, 'valid certificate')}`;
@@ -77,14 +78,4 @@ function printSelected(context: Context, { name }: Query, items: readonly Certif
 function hasName({ matchedName, names, commonNames = [] }: CertificateItem, text: string): boolean {
   if (matchedName !== undefined) return matchedName !== null;
   return findName([...names, ...commonNames.slice(-1)], text) !== undefined;
-}
-
-/** --name must keep working with a server that rejects `exactName`. */
-async function fetchIfSupported(server: AdminServer, query: Query) {
-  try {
-    return await fetchLive(server, query, MAX_MISSED);
-  } catch (error) {
-    if (error instanceof AdminFailure && error.status === 400) return { items: [], next: null };
-    throw error;
-  }
 }

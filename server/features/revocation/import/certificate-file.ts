@@ -3,10 +3,15 @@
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { lookUpFile } from '../../acme/cli/serial.ts';
+import { lostFileCommand } from '../cli/revoke-serial.ts';
 import { SKIP_REASONS } from './contract.ts';
 
 /** Returns its serial number. */
-export async function ensureStored(server: AdminServer, file: string): Promise<string> {
+export async function ensureStored(
+  server: AdminServer,
+  file: string,
+  reason: number,
+): Promise<string> {
   const { pem, serial, stored } = await lookUpFile(server, file);
   // Only an administrator may import, but other roles may revoke a stored certificate.
   if (stored !== undefined) return stored.serial;
@@ -19,7 +24,7 @@ export async function ensureStored(server: AdminServer, file: string): Promise<s
     throw new FileError(file, `is ${SKIP_REASONS[outcome]}`, fix);
   }
   if (outcome === 'serial-taken' && ca !== undefined) {
-    const command = `akamu revoke ${serial} --without-certificate --ca ${ca.split('.', 1)[0]} --force`;
+    const command = `${lostFileCommand(serial!, ca.split('.', 1)[0]!, reason)} --force`;
     const fix = `to revoke every certificate of that CA with this number, run: ${command}`;
     throw new AdminFailure(`cannot revoke ${file}: ${SKIP_REASONS[outcome]}; ${fix}`);
   }

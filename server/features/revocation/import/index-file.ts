@@ -2,6 +2,7 @@
 // between them: status, expiry, revocation, serial number, file name and subject.
 
 import type { Revocation } from '../../../../core/features/acme/records/serial-entry.ts';
+import { repairUtf8 } from '../../../../core/features/acme/records/whole-names.ts';
 import { serialOf } from '../../../../core/lib/serial.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { TAG } from '../../../../io/pki/der.ts';
@@ -63,6 +64,21 @@ export function parseIndexLine(line: string): IndexLine {
 export function mismatch(line: IndexLine, certificate: Indexed): string | undefined {
   if (!hasSubject(line, certificate)) return 'the subject differs';
   return line.notAfterMs === certificate.notAfterMs ? undefined : 'the expiry differs';
+}
+
+/** Decodes the letters that OpenSSL has escaped. `openssl req` may have encoded them twice. */
+export function readableSubject(subject: string): string {
+  return subject.replace(/(?:\\x[89A-F][0-9A-F])+/gi, (escapes) => {
+    return repairUtf8(repairUtf8(unescaped(Buffer.from(escapes))));
+  });
+}
+
+/** The common names and email addresses in a line's subject. */
+export function subjectNames(subject: string): readonly string[] {
+  return subject
+    .split(/(?<!\\)[/+](?=[\w.-]+=)/)
+    .flatMap((attribute) => /^(?:CN|emailAddress)=(.+)/.exec(attribute)?.[1] ?? [])
+    .map((name) => name.replace(/\\([/+])/g, '$1'));
 }
 
 function parseDate(text: string): number {

@@ -16,7 +16,7 @@ import { groupBy } from '../../../api/find.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
 import { isSignedBy } from '../../ca/authority/chain/chain.ts';
 import type { Authorities } from '../../ca/issuers.ts';
-import { type IndexLine, mismatch, parseIndexLine } from './index-file.ts';
+import { type IndexLine, mismatch, parseIndexLine, readableSubject } from './index-file.ts';
 import { casByIssuer, type ImportIssuer, knownIssuers, ownCertificates } from './issuers.ts';
 import { orInvalid, requireStorable, type Unchanged } from './verify.ts';
 
@@ -25,13 +25,13 @@ type Comparison = { readonly ca: string; readonly detail: string | undefined };
 
 const UNAPPLIED: readonly Unchanged['outcome'][] = ['unmatched', 'mismatch', 'hold'];
 
-/** `page` has an entry for each line. */
+/** `page` has an entry for each line. `notes` are for `note-index-lines`. */
 export async function matchIndex(
   { records }: OperatorSide,
   authorities: Authorities,
   texts: readonly string[],
   issuer: ImportIssuer | undefined,
-): Promise<{ page: (ImportItem | Unchanged)[]; unapplied: UnappliedLine[] }> {
+): Promise<{ page: (ImportItem | Unchanged)[]; notes: UnappliedLine[] }> {
   const lines = texts.map((text) => orInvalid<IndexLine>('the line', () => parseIndexLine(text)));
   const keys = lines.flatMap(({ serial }) => (serial === undefined ? [] : serialKeys(serial)));
   const loaded = (await records.load(keys)).filter((record) => record !== undefined);
@@ -56,19 +56,23 @@ export async function matchIndex(
       : item;
   });
   const ca = issuer?.id ?? onlyCa(authorities, compared);
-  const unapplied = lines.flatMap((line, at) => {
+  const notes = lines.flatMap((line, at) => {
     const item = page[at]!;
-    if ('outcome' in line || !('outcome' in item) || !UNAPPLIED.includes(item.outcome)) return [];
+    if ('outcome' in line || !('outcome' in item)) return [];
     const { revocation, isHeld = false, ...certificate } = line;
+    const isMismatch = compared[at]?.detail !== undefined;
+    const mayEndHold = compared[at] !== undefined && !isMismatch && !revocation && !isHeld;
+    if (!UNAPPLIED.includes(item.outcome) && !mayEndHold) return [];
     return {
       ...certificate,
+      subject: readableSubject(line.subject),
       ...(revocation && { revokedMs: Math.max(0, revocation.atMs) }),
       ...(ca !== undefined && { ca }),
       isHeld,
-      isMismatch: compared[at]?.detail !== undefined,
+      isMismatch,
     };
   });
-  return { page, unapplied };
+  return { page, notes };
 }
 
 function compare(line: IndexLine, records: readonly StoredRecord[]): Comparison | undefined {

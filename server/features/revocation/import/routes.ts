@@ -128,10 +128,10 @@ export const IMPORT_ROUTES = [
         const fix = `use one of: ${issuers.map(({ id }) => id).join(', ')}`;
         return refusal('invalid_request', `there is no CA ${quote(ca)}`, fix);
       }
-      const { page, unapplied } = await matchIndex(node, authorities, lines, issuer);
+      const { page, notes } = await matchIndex(node, authorities, lines, issuer);
       const imported = await importPage(node, page, { dryRun, source });
-      if (!imported?.ok || dryRun || unapplied.length === 0) return imported;
-      const noted = await node.command({ kind: 'note-index-lines', lines: unapplied, source });
+      if (!imported?.ok || dryRun || notes.length === 0) return imported;
+      const noted = await node.command({ kind: 'note-index-lines', lines: notes, source });
       return noted?.ok ? imported : noted;
     },
   }),
@@ -141,9 +141,16 @@ export const IMPORT_ROUTES = [
     minRole: 'auditor',
     description: 'List the unexpired lines of index.txt that could not be applied.',
     returns: s.page(INDEX_LINE_ITEM),
-    query: PAGING,
+    query: {
+      exactName: optionalText(
+        'alice',
+        'Filter by a common name or email address in the subject, and include lines that were vouched for.',
+      ),
+      ...PAGING,
+    },
     run: async ({ server: { reader, authorities }, query }) => {
-      return found(findUnappliedLines(reader, authorities, parsePaging(query), Date.now()));
+      const search = { ...query, ...parsePaging(query) };
+      return found(findUnappliedLines(reader, authorities, search, Date.now()));
     },
   }),
   route({

@@ -66,7 +66,7 @@ export const INDEX_LINE_ITEM = s.object('IndexLine', 'A line of index.txt that w
   id: s.text('ID of the line.'),
   serial: SERIAL,
   ca: s.nullable(s.text('ID of the CA. Null if the import could not tell.')),
-  subject: s.text('The subject, as in the file.'),
+  subject: s.text('The subject, in OpenSSL notation.'),
   notAfterMs: s.time('When the certificate expires'),
   status: s.choice(LINE_STATUSES, 'The status in the file.'),
   certificate: s.choice(

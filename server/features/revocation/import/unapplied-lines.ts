@@ -26,9 +26,11 @@ import {
 import type { Paging } from '../../../api/search.ts';
 import { check } from '../../../health/check.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
+import { findName } from '../../acme/queries/exact-name.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import { cachedImportChecksum } from './check.ts';
 import { lineProblem } from './contract.ts';
+import { subjectNames } from './index-file.ts';
 import { casByIssuer } from './issuers.ts';
 import type { IndexLineItem } from './schemas.ts';
 
@@ -57,16 +59,22 @@ export const INDEX_CHECK = check({
   },
 });
 
-/** The lines that still need a decision, by serial number. A page can be empty. */
+/** By serial number. Only a search by name finds lines that were vouched for. A page can be empty. */
 export async function findUnappliedLines(
   reader: Reader,
   authorities: Authorities,
-  { after, limit }: Paging,
+  { after, limit, exactName }: Paging & { readonly exactName?: string | undefined },
   nowMs: number,
 ): Promise<Page<IndexLineItem>> {
   const values = [after?.id ?? '', limit];
   const records = await recordsWhere(reader, INDEX_LINE.name, 'id > ? ORDER BY id LIMIT ?', values);
-  const serials = records.map((record) => INDEX_LINE.read(record, 'line').serial);
+  const candidates = records.filter((record) => {
+    const { subject, notAfterMs } = INDEX_LINE.read(record, 'line');
+    if (notAfterMs <= nowMs) return false;
+    if (exactName === undefined) return !isVouched(record);
+    return findName(subjectNames(subject), exactName) !== undefined;
+  });
+  const serials = candidates.map((record) => INDEX_LINE.read(record, 'line').serial);
   const certificates = await loadRecords(reader, CERTIFICATE.name, serials);
   const revoked = await loadRecords(reader, REVOKED_SERIAL.name, serials);
   const cas = casByIssuer(authorities);
@@ -75,11 +83,11 @@ export async function findUnappliedLines(
     get: (kind, serial) => (kind === CERTIFICATE.name ? certificates : revoked).get(serial),
     caOf: (issuer) => cas.get(issuer),
   };
-  const items = records.flatMap((record): IndexLineItem[] => {
+  const items = candidates.flatMap((record): IndexLineItem[] => {
     const line = INDEX_LINE.read(record, 'line');
     const ca = line.ca === undefined ? null : cas.get(line.ca);
     // The line's CA may have been removed from the config.
-    if (ca === undefined || isVouched(record) || isSettled(line, view)) return [];
+    if (ca === undefined || isSettled(line, view)) return [];
     const { serial, subject, notAfterMs } = line;
     const stored = certificates.get(serial);
     const certificate = describes(line, stored) ? 'valid' : stored ? 'other' : 'missing';
