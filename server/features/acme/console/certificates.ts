@@ -93,7 +93,7 @@ export function certificatesPage(found: CertificateList, viewer: Viewer, caList?
   const actions = html`${exportLink(query)} ${manualDialogs(cas, viewer)}`;
   return html`${heading('Certificates', { actions })}
 ${filters(query)}
-${totalOf(found)}${suggestions(found, viewer)}${found.items.length === 0 ? macAddressHint(query) : undefined}
+${totalOf(found)}${suggestions(found, viewer)}${macAddressHint(found, query)}
 ${results}`;
 }
 
@@ -117,14 +117,14 @@ function suggestions({ similarNames = [] }: CertificateList, viewer: Viewer): Ht
   return html`<p class="note">Similar names: ${links}</p>`;
 }
 
-/** The search field takes a MAC address for the start of a serial number. */
-function macAddressHint(query: URLSearchParams): Html | undefined {
-  // Without its leading zeros, an address is too short for that, and is searched as typed.
+/** The search field takes a MAC address for a serial number, or for a name if it starts with 00. */
+function macAddressHint({ items }: CertificateList, query: URLSearchParams): Html | undefined {
+  if (query.has('serial') && items.length > 0) return undefined;
   const digits =
     query.get('serial') ?? query.get('name')?.replace(/[\s:]/g, '').toLowerCase() ?? '';
   if (!/^[0-9a-f]{12}$/.test(digits)) return undefined;
   const pattern = digits.replace(/../g, '*$&');
-  return html`<p class="note">If that is a MAC address, <a href="${UI}/certificates?name=${pattern}">search for it as a name</a>.</p>`;
+  return html`<p class="note">If that is a MAC address, <a href="${UI}/certificates?name=${pattern}">search for it as a name in any notation</a>.</p>`;
 }
 
 function exportLink(query: URLSearchParams): Html {

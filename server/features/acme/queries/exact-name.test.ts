@@ -154,6 +154,16 @@ onEachDatabase('exact names', {
     assert.equal(await find(database, { exactName: 'carol.test', cas: ['default'] }), []);
   },
 
+  'a typo is corrected among thousands of names in one domain': async (database) => {
+    const records = Array.from({ length: 22 }, (_, seq) => {
+      const names = Array.from({ length: 100 }, (_, at) => `a${seq}-${at}.dept.example.com`);
+      return certificateOf(seq, { names, from: -9, to: 9 });
+    });
+    await database.write(...records, ordered(99, 'webmail.dept.example.com'));
+    const [first] = await similarNames(database.reader, 'wbemail.dept.example.com', undefined, NOW);
+    assert.is(first, 'webmail.dept.example.com');
+  },
+
   'an audit search finds a revocation that was recorded without names': async (database) => {
     const { reader } = database;
     const events = [

@@ -45,14 +45,10 @@ export async function similarNames(
 
 /** The values of the terms that differ from the text by a typo, and then of those that contain it. */
 async function similarTerms(reader: Reader, text: string): Promise<readonly string[]> {
-  const characters = [...text];
-  const length = Math.max(1, Math.floor((characters.length - 1) / 2));
-  // One typo leaves the start or the end intact.
-  const start = characters.slice(0, length).join('');
-  const end = characters.slice(-length).join('');
+  const patterns = new Set([text, ...typoPatterns(text, 2), ...typoPatterns(text, 8)]);
   const found = new Set<string>();
   for (const field of NAME_FIELDS) {
-    for (const pattern of [text, `${start}*`, `*${end}`]) {
+    for (const pattern of patterns) {
       const terms = await findDistinctTerms(reader, termPattern(field, pattern), MAX_TERMS);
       for (const term of terms) found.add(term.slice(field.length));
     }
@@ -60,6 +56,18 @@ async function similarTerms(reader: Reader, text: string): Promise<readonly stri
   const values = [...found].sort();
   const containing = values.filter((value) => value.includes(text));
   return [...new Set([...closest(text, values), ...containing])].slice(0, MAX_LOOKUPS);
+}
+
+/** Each pattern leaves out one part. Smaller parts tell apart the many names of one domain. */
+function typoPatterns(text: string, parts: number): readonly string[] {
+  const characters = [...text];
+  const size = characters.length / parts;
+  return Array.from({ length: parts }, (_, part) => {
+    // The parts overlap, because a typo can swap two characters.
+    const start = characters.slice(0, Math.floor(part * size));
+    const end = characters.slice(Math.floor((part + 1) * size) + 1);
+    return `${start.join('')}*${end.join('')}`;
+  });
 }
 
 /** A term that is none of the certificate's names is its garbled common name, which comes first. */

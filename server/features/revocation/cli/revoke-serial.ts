@@ -39,7 +39,7 @@ export async function revokeWithoutCertificate(
   const input = { ca, serial, reason, force: values.has('force') };
   const revoked = await callRoute(server, 'POST /admin/revoke-serial', input, 'serial');
   if (!revoked.withoutCertificate) return revoked;
-  if (revoked.changed && revoked.names.length === 0)
+  if (revoked.changed && revoked.names.length === 0 && !input.force)
     warn(context, 'no certificate or line of index.txt confirms this number; check it for typos');
   if (reason === REVOCATION_REASONS.keyCompromise)
     warn(context, 'the key is not blocked unless you import the certificate');

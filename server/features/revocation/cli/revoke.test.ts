@@ -12,11 +12,19 @@ import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
 
+const PROFILE = `[profiles.providers.local]
+type = "builtin"
+[profiles.providers.local.profiles.people]
+description = "People"
+eku = ["client_auth"]
+allowed_accounts = ["manual"]
+allowed_identifiers = ["cn:.+"]`;
+
 const directory = tempDir();
 let member: Member;
 
 test.before(async () => {
-  member = await Member.start({ directory, name: 'a' });
+  member = await Member.start({ directory, name: 'a', settings: PROFILE });
 });
 test.after(() => member.close());
 
@@ -246,7 +254,7 @@ test('a serial number that nothing confirms is revoked with a warning', async ()
 test('a name that is also a hex number is not taken for a serial number', async () => {
   const other = await issue('other.crt', 'create', 'other.example.com');
   const name = other.slice(0, 11);
-  const serial = await issue('hex.crt', 'create', 'hex.example.com', '--common-name', name);
+  const serial = await issue('hex.crt', 'create', '--common-name', name, '--profile', 'people');
   assert.match((await akamu('cert', 'show', name)).out, serial);
   const { err } = await akamu('revoke', name);
   assert.ok(err.endsWith(`akamu cert revoke --exact-name ${name}\n`), err);
