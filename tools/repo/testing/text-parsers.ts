@@ -71,7 +71,11 @@ import { readTilePath } from '../../../server/features/issuance-log/resources.ts
 import { parseTrustAnchorId } from '../../../server/features/issuance-log/settings.ts';
 import { readToken } from '../../../server/features/operators/token.ts';
 import { parseDays } from '../../../server/features/retention/limits.ts';
-import { parseIndexLine } from '../../../server/features/revocation/import/index-file.ts';
+import {
+  parseIndexLine,
+  readableSubject,
+  subjectNames,
+} from '../../../server/features/revocation/import/index-file.ts';
 import { clientAddress } from '../../../server/http/client-address.ts';
 import { parseProxyHeader } from '../../../server/http/proxy-header.ts';
 import { parseLine } from '../../../server/node/journal/lines.ts';
@@ -167,6 +171,11 @@ export const TEXT_PARSERS: readonly Parser[] = [
     'index.txt line',
     parseIndexLine,
     'R\t490101000000Z\t240101000000Z\t«00»0A\tunknown\t«/CN=a»«\t»',
+  ),
+  text(
+    'index.txt subject',
+    (subject) => subjectNames(readableSubject(subject)),
+    '«/CN=a»«\\xC3\\xBC»«\\/»/«a»',
   ),
   text('CSV cell', (cell) => toCsv([[cell]]), '«;»« »«"»=a'),
 
