@@ -81,6 +81,16 @@ test('every key of the CA publishes it, and it holds when the certificate arrive
   assert.equal([changed, reason, names], [false, 1, ['a.example.com']]);
 });
 
+test('with force, a stored number is revoked under the other keys too', () => {
+  const rig = new Rig({ policy: { cas: [NEXT, CA] } });
+  outcomes(rig, leaf('05'));
+  revoke(rig, '05');
+  assert.equal(crl(rig, NEXT.id), []);
+  assert.is(revoke(rig, '05', { force: true }).changed, true);
+  for (const { id } of [CA, NEXT]) assert.equal(crl(rig, id), ['05 0']);
+  assert.is(revoke(rig, '05', { force: true }).changed, false);
+});
+
 test('a key that this node does not have gets the entry too, and is reported', () => {
   const rig = new Rig({ policy: { issuers: [{ id: NEXT.id, keyId: 'next', untrusted: [] }] } });
   assert.match(revoke(rig, '01').missingCrl.cause, NEXT.id);

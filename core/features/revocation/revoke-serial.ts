@@ -54,9 +54,14 @@ export function revokeSerial(tx: Transaction, command: RevokeSerialCommand, by: 
     const fix = 'check the CA and the full serial number in hex, and add --force if both are right';
     return refusal('conflict', `nothing was revoked: ${serial} ${doubt}`, fix);
   }
-  return isStored
-    ? revokeStored(tx, { serial, reason }, by)
-    : addEntries(tx, { ca, serial, reason }, by);
+  const issuers = issuersOf(tx, ca);
+  if (!isStored) return addEntries(tx, { ca, serial, reason }, issuers, by);
+  const result = revokeStored(tx, { serial, reason }, by);
+  // Another of the CA's keys may have used the number too, and only one certificate can be stored.
+  const others = issuers.filter((id) => !issuerIds(tx, id).includes(certificateSpec(stored).ca));
+  if (!command.force || others.length === 0) return result;
+  const added = addEntries(tx, { ca, serial, reason }, others, by);
+  return added.value.changed ? added : result;
 }
 
 function invalidTarget({ policy }: Transaction, command: RevokeSerialCommand) {
@@ -75,10 +80,10 @@ function invalidTarget({ policy }: Transaction, command: RevokeSerialCommand) {
 function addEntries(
   tx: Transaction,
   { ca, serial, reason }: Required<Pick<RevokeSerialCommand, 'ca' | 'serial' | 'reason'>>,
+  issuers: readonly string[],
   by: string,
 ) {
   const subject = linesOf(tx, ca, serial)[0]?.subject;
-  const issuers = issuersOf(tx, ca);
   const changed = issuers.filter((issuer) => changesEntries(tx, issuer, serial, reason));
   for (const issuer of changed)
     addRevokedSerial(tx, issuer, serial, { atMs: tx.now.wallMs, reason });

@@ -31,6 +31,7 @@ import {
 import { isDer, readDer } from '../../../io/pki/der-reader.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import { readCertificate } from '../../../io/pki/x509/certificate.ts';
+import { readSubtrees } from '../../../io/pki/x509/compare-constraints.ts';
 import { parseCrl } from '../../../io/pki/x509/crl-reader.ts';
 import { readCsr } from '../../../io/pki/x509/csr.ts';
 import {
@@ -134,6 +135,7 @@ export const BINARY_PARSERS: readonly Parser[] = [
   der('name', (name) => !isSameName(name, sequence()), NAME),
   der('OCSP request', readOcspRequest, sequence(sequence(sequence(sequence(CERT_ID))))),
   der('basic constraints', readBasicConstraints, sequence(integer(1))),
+  der('name constraints', readSubtrees, sequence(encode(0xa0, sequence(encode(0x82, integer(1)))))),
   der('key identifier', readSubjectKeyIdentifier, octetString(integer(1))),
   der('authority key identifier', readAuthorityKeyIdentifier, sequence(encode(0x80, integer(1)))),
   der('purposes', readPurposes, sequence(OTHER_OID)),

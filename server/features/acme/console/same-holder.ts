@@ -1,5 +1,6 @@
 // The part of a certificate's page that lists its holder's other valid certificates.
 
+import { shortSerial } from '../../../../core/lib/serial.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { dateTime } from '../../../console/format.ts';
 import { type Html, html } from '../../../console/html.ts';
@@ -23,7 +24,7 @@ export function renderSharedName(others: SameHolder | undefined): Html | undefin
 export function renderSameHolder(others: SameHolder | undefined): Html | undefined {
   if (!others?.items.length) return undefined;
   const rows = others.items.map(({ serial, isNewer, notAfterMs }) => [
-    html`<a class="mono" href="${UI}/certificates/${serial}">${serial.slice(0, 12)}</a>`,
+    html`<a class="mono" href="${UI}/certificates/${serial}">${shortSerial(serial)}</a>`,
     isNewer ? 'Later' : 'Earlier',
     dateTime(notAfterMs),
   ]);

@@ -35,6 +35,7 @@ function entryOf(ca: string, atMs: number) {
 async function detailAt({ reader, node }: Database, hours = 0) {
   const context = { reader, node, authorities, nowMs: NOW + hours * HOUR };
   const [finding] = await runChecks([INDEX_CHECK], context);
+  if (finding) assert.is(finding.code, 'index-lines-unapplied');
   return finding?.details?.join() ?? '';
 }
 
