@@ -23,6 +23,8 @@ export class ClockErrors {
   readonly #aheadSince = new Map<number, number>();
   /** By node: the true time at which each of its open loads and calls began, oldest first. */
   readonly #begunMs: number[][] = [];
+  /** By sender and receiver: the true time of the latest sync request. */
+  readonly #sentMs = new Map<string, number>();
   #isLoneJump = false;
 
   /** The node of the latest step has run far ahead for under an hour, and no other ever has. */
@@ -37,7 +39,8 @@ export class ClockErrors {
     const offsetMs = now.wallMs - now.monoMs;
     const shiftMs = offsetMs - (this.#offsetsMs[node] ??= offsetMs);
     // After a pause or a stall, a peer's time may be handled so late that it seems wrong.
-    if (Math.max(Math.abs(errorMs), Math.abs(shiftMs), this.#delayMs(step)) > MINUTE_MS)
+    const lateMs = Math.max(this.#delayMs(step), this.#requestAgeMs(step, nodes[node]!.id));
+    if (Math.max(Math.abs(errorMs), Math.abs(shiftMs), lateMs) > MINUTE_MS)
       this.areAllCorrect = false;
     const isUnaware = input.kind === 'boot' && !nodes[node]!.disk.metadata.has(CLOCK_DOUBT);
     if (errorMs > FAR_MS && isUnaware) this.#aheadSince.set(node, -Infinity);
@@ -46,6 +49,14 @@ export class ClockErrors {
       errorMs > 2 * FAR_MS &&
       this.#aheadSince.size === 1 &&
       now.monoMs - this.#aheadSince.get(node)! < HOUR_MS;
+  }
+
+  /** The least age of the sync request that this step handles, if any. */
+  #requestAgeMs({ input, effects }: Observed<'step'>, id: string): number {
+    for (const effect of effects)
+      if (effect.kind === 'send-sync') this.#sentMs.set(`${id} ${effect.peer}`, this.trueMs);
+    if (input.kind !== 'sync-request') return 0;
+    return this.trueMs - (this.#sentMs.get(`${input.from} ${id}`) ?? this.trueMs);
   }
 
   /** For how long the node has waited, if this step ends a load or a call. */

@@ -63,7 +63,10 @@ function confined(module: Module, release: AkamuRelease): Module {
     jobs: mapped(jobs, (job) => ({ ...job, run: confine(job.run) })),
     inputs: mapped(inputs as { [kind: string]: (tx: Transaction) => undefined }, confine),
     leases: mapped(leases, (expired) => expired && confine(expired)),
-    work: work.map((each) => ({ ...each, run: confine(each.run) })),
+    work: work.map((each) => {
+      const run: typeof each.run = (tx, record) => each.run(tx, asSeenBy(release, record));
+      return { ...each, run: confine(run) };
+    }),
     ...(membershipChanged && { membershipChanged: confine(membershipChanged) }),
   };
 }

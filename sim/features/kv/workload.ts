@@ -54,7 +54,9 @@ function deadEnd(world: WorldView): DeadEnd | undefined {
   const isInvited = waiting.some(({ index }) => isJoiner(index, options));
   const hasSource = !wasAnyRebuilt(world) && waiting.length < cluster.length;
   const isLost = world.ledger.replacements.has('emptied') || cluster.length < options.nodes;
-  return world.excused('nothing-to-copy', (hasPart || isInvited) && !hasSource && isLost)
+  // Nodes that meet an invited one before they have founded the cluster must assume the same.
+  const seemsLost = isLost || (isInvited && waiting.length === cluster.length);
+  return world.excused('nothing-to-copy', (hasPart || isInvited) && !hasSource && seemsLost)
     ? { reason: 'a new node waits for data that is lost', blocks: 'everything' }
     : undefined;
 }
