@@ -160,7 +160,7 @@ else {
     for (const directory of ['data', 'elsewhere']) mkdirSync(directory);
     symlinkSync('../elsewhere', 'data/ca');
     for (const path of ['data', 'data/ca']) lchownSync(path, 4242, 4242);
-    assert.match((await runCommand(RESTORE)).err, /data\/ca is a link/);
+    assert.match((await runCommand(RESTORE)).err, /data\/ca: is a link/);
     assert.equal(readdirSync('elsewhere'), []);
     chownSync('elsewhere', 4242, 4242);
     assert.is((await runCommand(RESTORE)).code, 0);

@@ -107,6 +107,7 @@ const NEED_CREDENTIALS = [
   'POST /admin/ca/{ca}/files',
   'POST /admin/ca-withdrawals',
   'POST /admin/ca/{ca}/subordinates',
+  'PUT /admin/ca/{ca}/subordinates/{serial}',
   'POST /admin/key-exports',
   'POST /admin/certs/sign',
   'POST /admin/certs/preview',
