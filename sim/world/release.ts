@@ -1,6 +1,6 @@
 // Which node runs an earlier release at what time, and what that release sees.
 
-import type { Fields, StoredRecord } from '../../core/crdt/record.ts';
+import type { Draft, Fields } from '../../core/crdt/record.ts';
 import { FEATURES, PROTOCOL } from '../../core/gossip/versions/protocol.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Options } from '../plan/options.ts';
@@ -42,7 +42,7 @@ export function isExempt({ release }: Versioned, checker: string) {
 }
 
 /** A record without the fields that the handlers of a release cannot see. */
-export function asSeenBy(release: Release | undefined, record: StoredRecord): StoredRecord {
+export function asSeenBy<T extends Draft>(release: Release | undefined, record: T): T {
   if (release === undefined) return record;
   return { ...record, fields: knownFields(release, record.kind, record.fields) };
 }
