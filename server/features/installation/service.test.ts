@@ -1,7 +1,16 @@
 // `akamu service install` in a scratch root, with a recorder in place of useradd and the like.
 // .ci/pages runs the real programs, in mount namespaces.
 
-import { existsSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -282,6 +291,26 @@ test('if the service would not start, the node stays where it is', async () => {
   assert.match(await install({ failing: /config check/ }), 'would not start:\nit failed');
   assert.equal(filesIn(root), files);
   assert.ok(existsSync('data/akamu.db'));
+});
+
+test('a failed installation keeps a password that was in place before', async () => {
+  const password = `${root}/etc/akamu/key-password`;
+  put({
+    'akamu.toml': `${listeners}[ca]\nkey_password_file = "key-password"\n`,
+    [password]: 'secret',
+  });
+  symlinkSync(password, 'key-password');
+  assert.match(await install({ failing: /config check/ }), 'would not start');
+  assert.is(readFileSync('key-password', 'utf8'), 'secret');
+});
+
+test('data that is already in place, behind a link, is not deleted as the original', async () => {
+  const state = `${root}/var/lib/akamu`;
+  mkdirSync(state, { recursive: true });
+  renameSync('data', `${state}/data`);
+  symlinkSync(`${state}/data`, 'data');
+  assert.match(await install(), 'next: systemctl enable');
+  assert.equal(filesIn(state), DATA);
 });
 
 test.run();

@@ -16,7 +16,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import {
   dropPending,
   pendingPath,
@@ -97,6 +97,7 @@ export function planRelocation(
     const journals = journalsIn(setting, from);
     const targets = withCompanions(setting, to, journals);
     for (const [index, source] of withCompanions(setting, from, journals).entries()) {
+      if (isSameEntry(source, targets[index]!)) continue;
       const isFile = statSync(source, { throwIfNoEntry: false })?.isFile();
       const isCertificate = isFile && isCertificateFile(loaded.config, source, directory);
       const certificates = isCertificate ? withoutKeys(source) : undefined;
@@ -158,6 +159,15 @@ function journalsIn({ path, use }: FileSetting, file: string): readonly string[]
     (name) =>
       JOURNAL_FILE_NAME.test(name) || LOSS_FILE_NAME.test(name) || MARKER_FILE_NAME.test(name),
   );
+}
+
+/** Through a link or a bind mount, both paths may be in one directory. Deleting one would delete both. */
+function isSameEntry(a: string, b: string): boolean {
+  const [first, second] = [a, b].map((path) =>
+    statSync(dirname(path), { bigint: true, throwIfNoEntry: false }),
+  );
+  if (first === undefined || second === undefined) return false;
+  return first.dev === second.dev && first.ino === second.ino && basename(a) === basename(b);
 }
 
 /** The certificates in a file; undefined if it holds nothing else. */

@@ -77,14 +77,15 @@ export async function installService(system: System, installation: Installation)
   }
   makeDirectory(paths.state);
   chmodSync(paths.state, 0o700);
-  copyFiles(plan.moves);
-  mustRun(system, 'chown', '-R', '-h', OWNER, paths.state);
+  const newCopies = plan.moves.filter(({ to }) => !existsSync(to));
   try {
+    copyFiles(plan.moves);
+    mustRun(system, 'chown', '-R', '-h', OWNER, paths.state);
     for (const { to, isPassword } of plan.moves) if (isPassword) shareReadOnly(system, to);
     installConfig(system, program, plan.text, loaded.config);
   } catch (error) {
     // The node may keep running in its old location, and stale copies would block the next attempt.
-    for (const { to } of plan.moves) rmSync(to, { force: true });
+    for (const { to } of newCopies) if (existsSync(to)) rmSync(to);
     throw error;
   }
   report(`wrote ${paths.config}`);
