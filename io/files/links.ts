@@ -2,7 +2,7 @@
 // Invariant: a link is followed only if root, the caller or its target's owner owns it. Otherwise any
 // user could have root write to a file of their choice.
 
-import { existsSync, lstatSync, readlinkSync, realpathSync } from 'node:fs';
+import { existsSync, lstatSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, sep } from 'node:path';
 import { shellWord } from '../printable.ts';
 import { FileError } from './operator-file.ts';
@@ -20,6 +20,7 @@ export function followLinks(path: string): string {
       const stats = lstatSync(current, { throwIfNoEntry: false });
       if (!stats?.isSymbolicLink()) continue;
       if (++links > MAX_LINKS) throw new FileError(path, 'is a loop of links', 'check the path');
+      requireNotPlanted(current, stats.uid);
       const target = walk(dirname(current), readlinkSync(current));
       if (![0, process.geteuid?.(), ownerOf(target)].includes(stats.uid)) {
         const fix = `if that is intended, run: chown -h root ${shellWord(current)}`;
@@ -30,6 +31,18 @@ export function followLinks(path: string): string {
     return current;
   };
   return walk(isAbsolute(path) ? sep : process.cwd(), path);
+}
+
+/**
+ * In a directory such as /tmp, any user could have created the file or link, and would then own what
+ * is written to it. Linux has the same rule: see `protected_regular` in proc_sys_fs(5).
+ */
+export function requireNotPlanted(path: string, owner: number): void {
+  const directory = statSync(dirname(path));
+  const isShared = (directory.mode & 0o1002) === 0o1002;
+  if (!isShared || [0, process.geteuid?.(), directory.uid].includes(owner)) return;
+  const problem = 'belongs to another user, in a directory that anyone can write to';
+  throw new FileError(path, problem, 'use a private directory, or run this as its owner');
 }
 
 /** Like `followLinks`, but only to compare paths: it follows any link that has a target. */

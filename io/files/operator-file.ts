@@ -57,13 +57,7 @@ export function readFileBytes(file: string): Uint8Array {
     if (!status.isFile() && !SHELL_PIPES.test(path)) {
       throw new FileError(file, 'is not a regular file', 'specify a regular file');
     }
-    const bytes = readAtMost(descriptor, MAX_FILE_BYTES + 1);
-    if (bytes.length <= MAX_FILE_BYTES) return bytes;
-    throw new FileError(
-      file,
-      `is larger than ${MAX_FILE_BYTES} bytes`,
-      'check that this is the right file',
-    );
+    return readOpenFile(file, descriptor);
   } catch (error) {
     throw error instanceof FileError ? error : systemError(file, error as NodeJS.ErrnoException);
   } finally {
@@ -109,13 +103,20 @@ export function encodeLike(original: Uint8Array, text: string): Buffer {
   return encoding === 'utf-16be' ? bytes.swap16() : bytes;
 }
 
-function readAtMost(descriptor: number, length: number): Uint8Array {
-  const buffer = Buffer.alloc(length);
+/** Throws FileError if it is too large, or a system error. */
+export function readOpenFile(file: string, descriptor: number): Uint8Array {
+  const buffer = Buffer.alloc(MAX_FILE_BYTES + 1);
   let filled = 0;
-  for (let read = -1; read !== 0 && filled < length; filled += read) {
-    read = readMore(descriptor, buffer.subarray(filled));
+  while (filled < buffer.length) {
+    const read = readMore(descriptor, buffer.subarray(filled));
+    if (read === 0) return buffer.subarray(0, filled);
+    filled += read;
   }
-  return buffer.subarray(0, filled);
+  throw new FileError(
+    file,
+    `is larger than ${MAX_FILE_BYTES} bytes`,
+    'check that this is the right file',
+  );
 }
 
 /** Waits while a pipe is empty, because Node.js may have made it non-blocking. */

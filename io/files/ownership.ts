@@ -15,8 +15,7 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { dropPending, type NewFile, pendingPath, settle, writePending } from './durable-files.ts';
-import { followLinks, realPathOf } from './links.ts';
-import { FileError } from './operator-file.ts';
+import { followLinks } from './links.ts';
 
 export interface Permissions {
   readonly mode: number;
@@ -47,15 +46,6 @@ export function createNodeDirectory(path: string, former?: FormerPermissions): v
 
 export function isPublic({ mode }: Permissions): boolean {
   return (mode & 0o007) !== 0;
-}
-
-/** In a directory such as /tmp, any user could have created the file, and would then own its secret. */
-export function requireNotPlanted(path: string): void {
-  if (!existsSync(path)) return;
-  const isOurs = (uid: number): boolean => uid === 0 || uid === process.geteuid?.();
-  const isShared = (directory: string): boolean => (statSync(directory).mode & 0o1002) === 0o1002;
-  if (isOurs(statSync(path).uid) || ![path, realPathOf(path)].map(dirname).some(isShared)) return;
-  throw new FileError(path, "is another user's file in a shared directory", 'choose another path');
 }
 
 /** For a file with secrets. Its group keeps access only if that was deliberate: others had none. */

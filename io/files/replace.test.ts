@@ -1,5 +1,6 @@
-// What a replaced file keeps. .ci/renewal covers ACLs and mount points.
+// What a replaced file keeps. .ci/renewal covers mount points.
 
+import childProcess, { execFileSync, spawnSync } from 'node:child_process';
 import {
   chmodSync,
   chownSync,
@@ -10,22 +11,44 @@ import {
   readlinkSync,
   statSync,
   symlinkSync,
+  truncateSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../core/testing/skip.ts';
 import { withFailingRename } from '../testing/failing-rename.ts';
 import { tempDir } from '../testing/temp-dir.ts';
-import { requireNotPlanted } from './ownership.ts';
+import { MAX_FILE_BYTES } from './operator-file.ts';
 import { inheritPermissions, replaceFiles, requireReplaceable } from './replace.ts';
 
 const rootTest = skipIf(test, process.geteuid?.() === 0 ? undefined : 'needs root');
+const aclTest = skipIf(
+  test,
+  spawnSync('setfacl', ['-m', 'u:1883:r', tempDir()]).status === 0
+    ? undefined
+    : 'needs setfacl, and ACLs in the temporary directory',
+);
 const home = process.cwd();
 const read = (path: string): string => readFileSync(path, 'utf8');
 const modeOf = (path: string): number => statSync(path).mode & 0o777;
 const update = (path: string) => ({ path, content: 'new' });
+
+function withoutCp(body: () => void): void {
+  const original = childProcess.spawnSync;
+  const failing = (program: string, args: string[], options: object) =>
+    original(program === '/bin/cp' ? 'false' : program, args, options);
+  childProcess.spawnSync = failing as typeof original;
+  syncBuiltinESMExports();
+  try {
+    body();
+  } finally {
+    childProcess.spawnSync = original;
+    syncBuiltinESMExports();
+  }
+}
 
 test.before.each(() => {
   process.chdir(tempDir());
@@ -90,6 +113,25 @@ test('if one file cannot be replaced, none changes', async () => {
   assert.equal(readdirSync('.').map(read), ['old', 'old']);
 });
 
+test('a file above the size limit is not replaced', () => {
+  truncateSync('a', MAX_FILE_BYTES + 1);
+  assert.throws(() => requireReplaceable('a'), /is larger than/);
+  assert.throws(() => replaceFiles(update('a')), /is larger than/);
+  assert.equal(readdirSync('.'), ['a']);
+});
+
+aclTest('an ACL stays, and only a file with one needs GNU cp', () => {
+  writeFileSync('b', 'old');
+  execFileSync('setfacl', ['-m', 'u:1883:r', 'a']);
+  withoutCp(() => {
+    assert.throws(() => replaceFiles(update('a')), /would lose its ACL/);
+    replaceFiles(update('b'));
+  });
+  assert.equal(readdirSync('.').map(read), ['old', 'new']);
+  replaceFiles(update('a'));
+  assert.match(String(execFileSync('getfacl', ['-n', 'a'])), 'user:1883:r--');
+});
+
 rootTest('the owner and group stay', () => {
   chownSync('a', 1883, 1884);
   replaceFiles(update('a'));
@@ -124,11 +166,21 @@ rootTest('a large file inherits the permissions, but not the time or public acce
   }
 });
 
-rootTest("a secret does not go into another user's file in a shared directory", () => {
-  chownSync('a', 1883, 1883);
-  requireNotPlanted('a');
+rootTest("another user's file or link in a shared directory is refused", () => {
+  mkdirSync('home');
+  writeFileSync('home/b', 'old');
+  symlinkSync('home/b', 'link');
+  symlinkSync('../link', 'home/chained');
+  for (const path of ['a', 'home/b', 'link']) lchownSync(path, 1883, 1883);
   chmodSync('.', 0o1777);
-  assert.throws(() => requireNotPlanted('a'), /shared directory/);
+  for (const path of ['a', 'link', 'home/chained']) {
+    assert.throws(() => requireReplaceable(path), /belongs to another user/);
+    assert.throws(() => replaceFiles(update(path)), /belongs to another user/);
+  }
+  replaceFiles(update('home/b'));
+  chownSync('.', 1883, 1883);
+  replaceFiles(update('a'));
+  assert.equal(['a', 'home/b'].map(read), ['new', 'new']);
 });
 
 test.run();

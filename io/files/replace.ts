@@ -1,6 +1,6 @@
 // Replaces an operator's files, or creates them. Every command that overwrites one does so here.
-// Invariant: a file keeps its owner, group, mode, symbolic links and encoding, and is never seen half
-// written. If that is impossible for one file, all stay as they were.
+// Invariant: a file keeps its owner, group, mode, ACL, symbolic links and encoding, and is never seen
+// half written. If that is impossible for one file, all stay as they were.
 
 import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -14,16 +14,16 @@ import {
   fsyncSync,
   lstatSync,
   openSync,
-  readFileSync,
   renameSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { equalBytes } from '../../core/lib/bytes.ts';
 import { errorCode } from '../../core/lib/errors.ts';
 import { readIfPresent, syncDirectory } from './durable-files.ts';
-import { followLinks } from './links.ts';
-import { encodeLike, FileError } from './operator-file.ts';
+import { followLinks, requireNotPlanted } from './links.ts';
+import { encodeLike, FileError, readFileBytes, readOpenFile } from './operator-file.ts';
 import { isPublic } from './ownership.ts';
 
 export interface Replacement {
@@ -34,7 +34,7 @@ export interface Replacement {
   readonly becomesPrivate?: boolean;
   /** The bytes that `content` is based on. The file must still have them. */
   readonly expected?: Uint8Array;
-  /** If the caller cannot keep the owner, it takes the file over instead of failing. */
+  /** If the caller cannot keep the owner or the ACL, it takes the file over instead of failing. */
   readonly mayTakeOver?: boolean;
 }
 
@@ -46,7 +46,7 @@ interface Staged extends Replacement {
   readonly before: Uint8Array | undefined;
 }
 
-const COPY_TIMEOUT_MS = 10_000;
+const PROGRAM_TIMEOUT_MS = 10_000;
 
 /** Throws FileError. */
 export function replaceFiles(...files: readonly Replacement[]): void {
@@ -82,7 +82,7 @@ export function inheritPermissions(temporary: string, path: string): void {
   let handle: number | undefined;
   try {
     handle = openSync(temporary, constants.O_RDWR | constants.O_NOFOLLOW);
-    copyPermissions(old, handle, {
+    copyPermissions(old, handle, path, {
       path,
       becomesPrivate: isPublic(fstatSync(old)),
       mayTakeOver: true,
@@ -101,8 +101,8 @@ function stage(file: Replacement): Staged {
   let handle: number | undefined;
   try {
     handle = openSync(temporary, 'wx', old === undefined && !becomesPrivate ? 0o644 : 0o600);
-    if (old !== undefined) copyPermissions(old, handle, file);
-    const before = old === undefined ? undefined : readFileSync(old);
+    if (old !== undefined) copyPermissions(old, handle, target, file);
+    const before = old === undefined ? undefined : readOpenFile(path, old);
     const isEncoded = typeof content === 'string' && before !== undefined;
     writeFileSync(handle, isEncoded ? encodeLike(before, content) : content);
     fsyncSync(handle);
@@ -123,8 +123,14 @@ function openExisting(path: string, target: string): number | undefined {
   return openSync(target, constants.O_NOFOLLOW | constants.O_NONBLOCK);
 }
 
-function copyPermissions(from: number, to: number, file: Omit<Replacement, 'content'>): void {
+function copyPermissions(
+  from: number,
+  to: number,
+  target: string,
+  file: Omit<Replacement, 'content'>,
+): void {
   const { mode, uid, gid } = fstatSync(from);
+  requireNotPlanted(target, uid);
   try {
     fchownSync(to, uid, gid);
   } catch {
@@ -135,23 +141,36 @@ function copyPermissions(from: number, to: number, file: Omit<Replacement, 'cont
       throw new FileError(file.path, problem, 'run this as root');
     }
   }
-  if (!file.becomesPrivate) copyExtendedAttributes(from, to);
+  if (!file.becomesPrivate) {
+    const isCopied = copyExtendedAttributes(from, to);
+    if (!isCopied && !file.mayTakeOver && hasAcl(target)) {
+      const fix = 'install GNU cp as /bin/cp, or remove the ACL and set it again afterwards';
+      throw new FileError(file.path, 'would lose its ACL, which cp did not copy', fix);
+    }
+  }
   const wanted = file.becomesPrivate ? 0o600 : mode & 0o777;
   // Some file systems, such as FAT, have one mode for all files, and reject a change.
   if ((fstatSync(to).mode & 0o7777) !== wanted) fchmodSync(to, wanted);
 }
 
 /** Node.js cannot read an ACL or a SELinux label. GNU cp can, and any other rejects these options. */
-function copyExtendedAttributes(from: number, to: number): void {
+function copyExtendedAttributes(from: number, to: number): boolean {
   const options = ['--attributes-only', '--preserve=all', '--no-preserve=timestamps'];
-  spawnSync('/bin/cp', [...options, '/dev/fd/3', '/dev/fd/4'], {
+  const { status } = spawnSync('/bin/cp', [...options, '/dev/fd/3', '/dev/fd/4'], {
     stdio: ['ignore', 'ignore', 'ignore', from, to],
-    timeout: COPY_TIMEOUT_MS,
+    timeout: PROGRAM_TIMEOUT_MS,
   });
+  return status === 0;
+}
+
+/** `ls` marks an ACL with a plus sign after the mode. */
+function hasAcl(path: string): boolean {
+  const { stdout } = spawnSync('/bin/ls', ['-ln', '--', path], { timeout: PROGRAM_TIMEOUT_MS });
+  return /^\S{10}\+/.test(String(stdout));
 }
 
 function requireUnchanged({ path, target, expected }: Staged): void {
-  if (expected === undefined || readFileSync(target).equals(expected)) return;
+  if (expected === undefined || equalBytes(readFileBytes(target), expected)) return;
   throw new FileError(path, 'is being edited', 'try again');
 }
 

@@ -4,8 +4,7 @@
 import { existsSync, lstatSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorMessage } from '../../../core/lib/errors.ts';
-import { followLinks, realPathOf } from '../../../io/files/links.ts';
-import { requireNotPlanted } from '../../../io/files/ownership.ts';
+import { followLinks, realPathOf, requireNotPlanted } from '../../../io/files/links.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { type Backup, fileType, peekBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import type { Config } from '../../config/config.ts';
@@ -37,7 +36,7 @@ export function resolveDestination(config: Config, file: string, isForced: boole
   if (existing.size > 0 && fileType(path) !== 'backup') {
     throw new OperatorError(`${file} already exists and is not a backup; choose another name`);
   }
-  requireNotPlanted(file);
+  requireNotPlanted(path, existing.uid);
   if (isForced) return path;
   throw new OperatorError(
     `${file} already exists; choose another name, or overwrite it with --force`,

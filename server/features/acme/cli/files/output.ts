@@ -3,7 +3,6 @@
 
 import { errorMessage } from '../../../../../core/lib/errors.ts';
 import { isSamePath } from '../../../../../io/files/links.ts';
-import { requireNotPlanted } from '../../../../../io/files/ownership.ts';
 import { type Replacement, replaceFiles } from '../../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../../io/operator-error.ts';
 import type { Context, OptionValues } from '../../../../cli/command.ts';
@@ -81,9 +80,7 @@ export function save(output: Output, issued: Issued): void {
 }
 
 function secretFile(path: string, contentOf: (issued: Issued) => Replacement['content']): Target {
-  requireNotPlanted(path);
   const fill = (issued: Issued): Replacement => {
-    requireNotPlanted(path);
     const old = tryReading(path);
     return { path, content: contentOf(issued), becomesPrivate: !old || !hasAnyKey(old) };
   };
