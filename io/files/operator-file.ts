@@ -91,6 +91,11 @@ export function decodeText(bytes: Uint8Array): string | undefined {
   }
 }
 
+/** Falls back to Latin-1, because the notes between PEM blocks may be in any encoding. */
+export function decodeLeniently(bytes: Uint8Array): string {
+  return decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
+}
+
 /** Gives a text the encoding, byte order mark and line endings of another file, if that is text. */
 export function encodeLike(original: Uint8Array, text: string): Buffer {
   if (decodeText(original) === undefined) return Buffer.from(text);

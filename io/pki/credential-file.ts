@@ -2,7 +2,7 @@
 // Invariant: everything else in the file keeps its bytes.
 
 import { scanPem } from '../../core/lib/pem.ts';
-import { decodeText, encodeLike, readFileBytes } from '../files/operator-file.ts';
+import { decodeLeniently, decodeText, encodeLike, readFileBytes } from '../files/operator-file.ts';
 import { type DerKind, knownDer, splitDerValues } from './der-kind.ts';
 import { fromPem, toPem } from './pem.ts';
 
@@ -35,12 +35,9 @@ const LINE_BREAK = /^-----BEGIN [^-]+-----((?:\s|\\[rn])+)/;
 const LAST_BREAK = /(?:\r\n?|\n|(?:\\r)?\\n)[ \t]*$/;
 
 /** Throws FileError. */
-export function readCredentialFile(
-  path: string,
-  bytes: Uint8Array = readFileBytes(path),
-): CredentialFile {
-  // Notes between the blocks may be in any encoding.
-  const text = decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
+export function readCredentialFile(path: string): CredentialFile {
+  const bytes = readFileBytes(path);
+  const text = decodeLeniently(bytes);
   const { sections } = scanPem(text);
   if (sections.length === 0)
     return { path, bytes, isPem: false, parts: splitDerValues(bytes).map(derPart), trailer: '' };

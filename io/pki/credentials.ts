@@ -5,7 +5,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import { CRL_LABEL, scanPem } from '../../core/lib/pem.ts';
-import { decodeText, FileError, readFileBytes } from '../files/operator-file.ts';
+import { decodeLeniently, FileError, readFileBytes } from '../files/operator-file.ts';
 import { shellWord } from '../printable.ts';
 import { type DerKind, type Known, knownDer, splitDerValues } from './der-kind.ts';
 import { fromPem, type PemBlock, toPem } from './pem.ts';
@@ -148,8 +148,7 @@ function contentsOf(
   file: string,
   bytes: Uint8Array = readFileBytes(file),
 ): { text: string; items: readonly Item[]; isPem: boolean } {
-  // Notes between the blocks may be in any encoding.
-  const text = decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
+  const text = decodeLeniently(bytes);
   const blocks = fromPem(text);
   const broken = blocks.find(({ der, encrypted }) => der.length === 0 && !encrypted);
   if (broken !== undefined) {

@@ -8,6 +8,7 @@ import { contextTag } from '../der.ts';
 import { type DerValue, readChildren, readSequence } from '../der-reader.ts';
 import { GENERAL_NAME } from './extensions.ts';
 import { GENERAL_NAME_TYPES } from './general-name.ts';
+import { isPlaceholder } from './placeholders.ts';
 import { nameText } from './summary.ts';
 
 /** The base name of a subtree. An empty one stands for every name of its type. */
@@ -21,8 +22,6 @@ const TYPE_LABELS: ReadonlyMap<number, string> = new Map([
   [GENERAL_NAME.uri, 'URI'],
   [GENERAL_NAME.ip, 'IP'],
 ]);
-/** No host has these names. A CA permits them in order to permit nothing of their type. */
-const PLACEHOLDERS = new Set(['invalid', '.invalid', '255.255.255.255/32', '::/128']);
 
 /** Labels for what the extension value `one` allows and `other` does not. Throws DerError. */
 export function allowedOnlyBy(
@@ -40,7 +39,7 @@ export function allowedOnlyBy(
       ...theirs.excluded.filter((base) => isWithin(permitted, base)),
     ];
   });
-  const real = bases.filter((base) => !PLACEHOLDERS.has(textOf(base)));
+  const real = bases.filter((base) => !isPlaceholder(textOf(base)));
   return [...new Set(real.filter((base) => !isWithin(ours.excluded, base)).map(labelOf))];
 }
 

@@ -16,7 +16,7 @@ import {
 import { bytesToIp, canonicalIp } from '../../../core/lib/names/ip-address.ts';
 import { IDENTITY_TYPES, NAME_TYPES } from '../../../core/lib/names/name-types.ts';
 import { scanPem } from '../../../core/lib/pem.ts';
-import { decodeText } from '../../files/operator-file.ts';
+import { decodeLeniently } from '../../files/operator-file.ts';
 import { octetString, TAG } from '../der.ts';
 import { knownDer } from '../der-kind.ts';
 import {
@@ -132,7 +132,7 @@ function csrIn(bytes: Uint8Array, depth: number): Uint8Array {
   const binary = knownDer(bytes)?.kind;
   // Some devices pad the file.
   if (binary === 'request') return new DerReader(bytes, WHAT).any(WHAT).bytes;
-  const text = decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
+  const text = decodeLeniently(bytes);
   const pem = fromPem(text).map(({ der }) => der);
   const isPem = pem.length > 0 || scanPem(text).truncated !== undefined;
   const blocks = isPem ? pem : bareBlocks(text);

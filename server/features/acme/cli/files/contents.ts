@@ -13,7 +13,7 @@ import { toPem } from '../../../../../io/pki/pem.ts';
 import { type Certificate, parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
 import { spkiOfPrivateKey } from '../../../../../io/pki/x509/keys.ts';
-import { attempt } from '../../../../../io/pki/x509/refusal.ts';
+import { unlessMalformed } from '../../../../../io/pki/x509/refusal.ts';
 
 /** Undefined if the file is missing or cannot be read. */
 export function tryReading(path: string): CredentialFile | undefined {
@@ -28,8 +28,7 @@ export function tryReading(path: string): CredentialFile | undefined {
 export function certificateIn({ kind, der }: Part): Certificate | undefined {
   if (kind !== 'certificate') return undefined;
   // OpenSSL's "TRUSTED CERTIFICATE" appends trust settings.
-  const reading = attempt('it', () => parseCertificate(splitDerValues(der)[0]!));
-  return reading.ok ? reading.value : undefined;
+  return unlessMalformed(() => parseCertificate(splitDerValues(der)[0]!));
 }
 
 export function copiesOf({ der }: Certificate, { parts }: CredentialFile): readonly Part[] {

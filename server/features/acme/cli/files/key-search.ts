@@ -35,10 +35,12 @@ export function findKey(
   nowMs: number,
 ): FoundKey | undefined {
   const { usual, namesakes, unrelated } = filesNear(own.path);
-  const file = firstWithKey(old, [[own], usual, namesakes, unrelated]);
+  const groups = [[own], usual, namesakes, unrelated];
+  const withKey = groups.flat().filter((each) => keysOf(old, each).length > 0);
+  const file = likeliest(withKey, groups);
   if (file === undefined) return undefined;
   const others = [...usual, ...namesakes, ...unrelated].filter((each) => each !== file);
-  const copies = others.filter((each) => keysOf(old, each).length > 0);
+  const copies = withKey.filter((each) => each !== file);
   const usersIn = ({ parts }: CredentialFile): readonly Certificate[] =>
     parts
       .flatMap((part) => certificateIn(part) ?? [])
@@ -67,12 +69,12 @@ export function findKey(
 }
 
 /** `groups` are in order of likelihood. */
-function firstWithKey(
-  old: Certificate,
+function likeliest(
+  withKey: readonly CredentialFile[],
   groups: readonly (readonly CredentialFile[])[],
 ): CredentialFile | undefined {
   for (const group of groups) {
-    const [first, second] = group.filter((each) => keysOf(old, each).length > 0);
+    const [first, second] = group.filter((each) => withKey.includes(each));
     if (first !== undefined && second !== undefined) throw ambiguity(first, second);
     if (first !== undefined) return first;
     const encrypted = group.find((each) => encryptedKeysIn(each).length > 0);
@@ -96,9 +98,10 @@ function filesNear(path: string) {
       return tryReading(each) ?? [];
     });
   const stems = starts.map(stemOf);
-  const nearby = starts.flatMap((start) =>
-    DIRECTORIES.flatMap((directory) => filesIn(join(dirname(start), directory))),
-  );
+  const nearby = starts
+    .flatMap((start) => DIRECTORIES.map((directory) => join(dirname(start), directory)))
+    .filter((each, index, all) => all.findIndex((other) => isSamePath(each, other)) === index)
+    .flatMap(filesIn);
   const likely = nearby.filter((each) => {
     return CREDENTIAL_NAME.test(basename(each)) && !BACKUP_NAME.test(basename(each));
   });

@@ -10,17 +10,8 @@ import {
 } from '../../../../../core/lib/names/name-constraints.ts';
 import { characterString, contextTag, encode, sequence } from '../../../../../io/pki/der.ts';
 import { extension, GENERAL_NAME } from '../../../../../io/pki/x509/extensions.ts';
+import { isPlaceholder, NO_DOMAIN, NO_HOSTS } from '../../../../../io/pki/x509/placeholders.ts';
 
-/** A type without a permitted subtree is unconstrained, so permit a name that cannot exist. */
-export const NO_DOMAIN = 'invalid';
-/**
- * The same for each IP version, which GnuTLS treats as a type of its own. Excluding `::/0` instead
- * would make Java reject every IPv4 address.
- */
-const NO_HOSTS = [
-  { version: 'IPv4', address: '255.255.255.255', bits: 32 },
-  { version: 'IPv6', address: '::', bits: 128 },
-].map((host) => ({ ...host, network: `${host.address}/${host.bits}` }));
 const ALL_ADDRESSES = ['0.0.0.0/0', '::/0'].map((text) => parseNetwork(text)!);
 
 /** The extension for these domains and networks; none if the list is empty. */
@@ -51,9 +42,7 @@ export function nameConstraints(
 
 /** Akamu neither certifies nor shows the addresses that only close an IP version. */
 export function withoutPlaceholders(names: NameConstraints): NameConstraints {
-  const ip = names.permitted.ip?.filter((each) =>
-    NO_HOSTS.every(({ network }) => network !== each),
-  );
+  const ip = names.permitted.ip?.filter((each) => !isPlaceholder(each));
   return ip === undefined ? names : { ...names, permitted: { ...names.permitted, ip } };
 }
 

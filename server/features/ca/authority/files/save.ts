@@ -6,7 +6,7 @@ import { errorCode } from '../../../../../core/lib/errors.ts';
 import { scanPem } from '../../../../../core/lib/pem.ts';
 import { dropPending, settle, writePending } from '../../../../../io/files/durable-files.ts';
 import {
-  decodeText,
+  decodeLeniently,
   MAX_FILE_BYTES,
   readFileBytes,
 } from '../../../../../io/files/operator-file.ts';
@@ -23,7 +23,7 @@ export function saveCertificates(path: string, pem: string, remedy: string): voi
       throw new Error(`it would be larger than ${MAX_FILE_BYTES >> 20} MiB`);
     if (!existsSync(path)) return createNodeFile({ path, content: pem, mode: 0o644 });
     const bytes = readFileBytes(path);
-    const text = decodeText(bytes) ?? Buffer.from(bytes).toString('latin1');
+    const text = decodeLeniently(bytes);
     const keys = scanPem(text)
       .sections.filter(({ label }) => label.endsWith('PRIVATE KEY'))
       .map(({ start, end }) => text.slice(start, end));
