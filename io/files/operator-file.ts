@@ -18,16 +18,16 @@ const SHELL_PIPES = /^\/dev\/(?:stdin|fd\/\d+)$/;
 export class FileError extends OperatorError {
   override readonly name = 'FileError';
   readonly file: string;
-  /** The problem, as the end of a sentence that begins with the file's name. */
-  readonly complaint: string;
+  /** The end of a sentence that begins with the file's name. */
+  readonly problem: string;
   readonly fix: string;
   /** The system error code, such as ENOENT. */
   readonly code: string | undefined;
 
-  constructor(file: string, complaint: string, fix: string, code?: string) {
-    super(`${file}: ${complaint}; ${fix}`);
+  constructor(file: string, problem: string, fix: string, code?: string) {
+    super(`${file}: ${problem}; ${fix}`);
     this.file = file;
-    this.complaint = complaint;
+    this.problem = problem;
     this.fix = fix;
     this.code = code;
   }

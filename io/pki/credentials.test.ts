@@ -114,8 +114,8 @@ for (const [name, created, known, typed] of CONVERTED) {
     openssl(`${created} -out ${name}`);
     const isKey = known === 'encrypted';
     const read = isKey ? readPrivateKey : readCertificates;
-    const { complaint, fix } = refusalOf(() => read(at(name)));
-    assert.match(complaint, known);
+    const { problem, fix } = refusalOf(() => read(at(name)));
+    assert.match(problem, known);
     const command = fix.replace(/^.*? with: /, '');
     execFileSync('sh', ['-c', `${command} ${typed}`], { stdio: 'pipe' });
     const converted = at(name).replace(/\.\w+$/, '-converted.pem');

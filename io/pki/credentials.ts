@@ -20,7 +20,7 @@ interface Item extends Known {
 type Conversion = (file: string, target: string, isPem: boolean) => string;
 
 /** Unsupported formats, each with the end of the error sentence and its conversion. */
-const REFUSED: ReadonlyMap<DerKind, readonly [complaint: string, conversion: Conversion]> = new Map<
+const REFUSED: ReadonlyMap<DerKind, readonly [problem: string, conversion: Conversion]> = new Map<
   DerKind,
   [string, Conversion]
 >([
@@ -193,14 +193,14 @@ function withoutWanted(
 ): FileError {
   const target = shellWord(`${file.replace(/\.\w{1,5}$/, '')}-converted.pem`);
   for (const { kind } of items) {
-    const [complaint, conversion] = REFUSED.get(kind) ?? [];
-    if (complaint === undefined || conversion === undefined) continue;
-    return new FileError(file, complaint, conversion(shellWord(file), target, isPem));
+    const [problem, conversion] = REFUSED.get(kind) ?? [];
+    if (problem === undefined || conversion === undefined) continue;
+    return new FileError(file, problem, conversion(shellWord(file), target, isPem));
   }
   const [other] = items;
   if (other !== undefined) {
-    const complaint = `has a ${other.kind}, but no ${wanted}`;
-    return new FileError(file, complaint, `use the file that contains the ${wanted}`);
+    const problem = `has a ${other.kind}, but no ${wanted}`;
+    return new FileError(file, problem, `use the file that contains the ${wanted}`);
   }
   if (text.trim() === '') return new FileError(file, 'is empty', `put the ${wanted} in it`);
   if (text.startsWith('LS0tLS1CRUdJTi')) {

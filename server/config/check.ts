@@ -77,9 +77,9 @@ function checkText(
   within: readonly (string | number)[],
 ): readonly ValueError[] {
   if (typeof value !== 'string') return [wrongType(name, 'a quoted string', value, within)];
-  const complaint = checkFormat(format, value);
-  if (complaint === undefined) return [];
-  return [{ within, message: `${quoteName(name)} ${complaint.message}`, fix: complaint.fix }];
+  const problem = checkFormat(format, value);
+  if (problem === undefined) return [];
+  return [{ within, message: `${quoteName(name)} ${problem.message}`, fix: problem.fix }];
 }
 
 function checkInteger(
@@ -149,10 +149,10 @@ function checkTextMap(
     return [{ within: [], message, fix: `list at most ${setting.max}` }];
   }
   return entries.flatMap(([key, text]) => {
-    const complaint = checkFormat(setting.nameFormat, key);
-    if (complaint !== undefined) {
-      const message = `${quote(key)} ${complaint.message}`;
-      return [{ within: [key], at: 'key', message, fix: complaint.fix }];
+    const problem = checkFormat(setting.nameFormat, key);
+    if (problem !== undefined) {
+      const message = `${quote(key)} ${problem.message}`;
+      return [{ within: [key], at: 'key', message, fix: problem.fix }];
     }
     // A table names the source of a secret, which the reader checks.
     if (isTable(text) && isSecret(setting)) return [];

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { readConfig } from '../testing/config.ts';
 
 /** Configs that each fail one cross-check, with the expected position and message. */
-const BROKEN: readonly (readonly [text: string, complaint: RegExp])[] = [
+const BROKEN: readonly (readonly [text: string, problem: RegExp])[] = [
   ['listen_addr = "127.0.0.1:8081"\n', /^1:15 the ACME listener and the admin listener/],
   ['[admin]\nlisten_addr = "0.0.0.0:8443"\n', /^2:15 the ACME listener and the admin listener/],
   ['ca_listen_addr = "0.0.0.0:8443"\n', /^1:18 the ACME listener and the plain HTTP listener/],
@@ -95,52 +95,52 @@ const BROKEN: readonly (readonly [text: string, complaint: RegExp])[] = [
   ],
 ];
 
-function complaints(text: string): readonly string[] {
+function problems(text: string): readonly string[] {
   const result = readConfig(text, 'akamu.toml');
   return result.ok ? [] : result.errors.map((e) => `${e.line}:${e.column} ${e.message} → ${e.fix}`);
 }
 
-for (const [text, complaint] of BROKEN) {
+for (const [text, problem] of BROKEN) {
   test(`refused: ${text.trim().replaceAll('\n', '; ')}`, () => {
-    const found = complaints(text);
+    const found = problems(text);
     assert.is(found.length, 1, found.join('\n'));
-    assert.match(found[0] ?? '', complaint);
+    assert.match(found[0] ?? '', problem);
   });
 }
 
 test('two CAs: ids differ and one is the default', () => {
   const second = '[[ca]]\nid = "b"\nkey_file = "b.key"\ncert_file = "b.pem"\n';
-  assert.match(complaints(`[[ca]]\n${second}`)[0] ?? '', /no CA is marked as the default/);
+  assert.match(problems(`[[ca]]\n${second}`)[0] ?? '', /no CA is marked as the default/);
   const both = `[[ca]]\nis_default = true\n${second}is_default = true\n`;
-  assert.match(complaints(both)[0] ?? '', /^7:14 more than one CA is marked as the default/);
+  assert.match(problems(both)[0] ?? '', /^7:14 more than one CA is marked as the default/);
   const same = `[[ca]]\nis_default = true\n${second.replace('"b"', '"default"')}`;
-  assert.match(complaints(same)[0] ?? '', /^4:6 two CAs have the ID "default"/);
-  assert.equal(complaints(`[[ca]]\nis_default = true\n${second}`), []);
+  assert.match(problems(same)[0] ?? '', /^4:6 two CAs have the ID "default"/);
+  assert.equal(problems(`[[ca]]\nis_default = true\n${second}`), []);
 });
 
 test('several CAs may share one root, and nothing else', () => {
   const first = '[[ca]]\nis_default = true\nkey_file = "d/a.key"\ncert_file = "d/a.pem"\n';
   const second = '[[ca]]\nid = "b"\nkey_file = "d/b.key"\ncert_file = "d/b.pem"\n';
-  assert.equal(complaints(first + second), []);
-  const shared = complaints(first + second.replace('d/b.key', 'd/a.key'));
+  assert.equal(problems(first + second), []);
+  const shared = problems(first + second.replace('d/b.key', 'd/a.key'));
   assert.match(shared[0] ?? '', /^7:12 "d\/a.key" is used as both .* CA "default" and .* CA "b"/);
 });
 
 test('a key and its certificate may share one file', () => {
-  assert.equal(complaints('[ca]\nkey_file = "a"\ncert_file = "a"\n'), []);
-  assert.equal(complaints('[tls]\nkey_file = "a"\ncert_file = "a"\n'), []);
+  assert.equal(problems('[ca]\nkey_file = "a"\ncert_file = "a"\n'), []);
+  assert.equal(problems('[tls]\nkey_file = "a"\ncert_file = "a"\n'), []);
 });
 
 test('a cross-check is skipped if one of its settings is already invalid', () => {
-  assert.equal(complaints('[ca]\nca_validity_years = 1\nvalidity_days = 99999\n').length, 1);
-  assert.equal(complaints('base_url = "http://ca/"\n').length, 1);
+  assert.equal(problems('[ca]\nca_validity_years = 1\nvalidity_days = 99999\n').length, 1);
+  assert.equal(problems('base_url = "http://ca/"\n').length, 1);
 });
 
 test('a proxy that speaks TLS: https outside, plain or a socket inside', () => {
   const proxied = 'base_url = "https://ca.example"\n[tls]\nenabled = false\n';
-  assert.equal(complaints(`listen_addr = "unix:/run/akamu.sock"\n${proxied}`), []);
-  assert.equal(complaints(`listen_addr = "127.0.0.1:8080"\n${proxied}`), []);
-  assert.equal(complaints('base_url = "http://ca.example"\n[tls]\nenabled = false\n'), []);
+  assert.equal(problems(`listen_addr = "unix:/run/akamu.sock"\n${proxied}`), []);
+  assert.equal(problems(`listen_addr = "127.0.0.1:8080"\n${proxied}`), []);
+  assert.equal(problems('base_url = "http://ca.example"\n[tls]\nenabled = false\n'), []);
 });
 
 test('a database URL that enforces TLS satisfies require_tls', () => {
@@ -151,9 +151,9 @@ test('a database URL that enforces TLS satisfies require_tls', () => {
     'postgres:///d?host=/run/postgresql',
     'mariadb://localhost/d?socket=/run/mysqld/mysqld.sock',
   ]) {
-    assert.equal(complaints(`[database]\nurl = "${url}"\nrequire_tls = true\n`), [], url);
+    assert.equal(problems(`[database]\nurl = "${url}"\nrequire_tls = true\n`), [], url);
   }
-  assert.equal(complaints('[database]\nrequire_tls = true\n'), []);
+  assert.equal(problems('[database]\nrequire_tls = true\n'), []);
 });
 
 test.run();

@@ -20,48 +20,45 @@ function configOf(text: string): Config {
 }
 
 /** `line:column message → fix`, for all errors of `text`. */
-function complaints(text: string): readonly string[] {
+function problems(text: string): readonly string[] {
   return errorsOf(text).map((e) => `${e.line}:${e.column} ${e.message} → ${e.fix}`);
 }
 
 test('an unknown key is an error that suggests the intended one', () => {
-  assert.equal(complaints('[server]\norder_expirey_secs = 1\n'), [
+  assert.equal(problems('[server]\norder_expirey_secs = 1\n'), [
     '2:1 unknown key "order_expirey_secs" in [server] → did you mean "order_expiry_secs"?',
   ]);
-  assert.equal(complaints('[gosip]\n'), [
+  assert.equal(problems('[gosip]\n'), [
     '1:2 unknown key or section "gosip" → did you mean "gossip"?',
   ]);
-  assert.equal(complaints('[[ca]]\nid = "b"\nkeyfile = "x"\n'), [
+  assert.equal(problems('[[ca]]\nid = "b"\nkeyfile = "x"\n'), [
     '3:1 unknown key "keyfile" in [[ca]] → did you mean "key_file"?',
   ]);
 });
 
 test('a key in the wrong section points to the right one', () => {
-  assert.equal(complaints('[database]\nbase_url = "https://a"\n'), [
+  assert.equal(problems('[database]\nbase_url = "https://a"\n'), [
     '2:1 unknown key "base_url" in [database] → move it to the top of the file',
   ]);
-  assert.match(complaints('interval_secs = 3\n')[0] ?? '', /move it to \[gossip\]$/);
-  assert.match(complaints('is_default = true\n')[0] ?? '', /move it to \[\[ca\]\]$/);
+  assert.match(problems('interval_secs = 3\n')[0] ?? '', /move it to \[gossip\]$/);
+  assert.match(problems('is_default = true\n')[0] ?? '', /move it to \[\[ca\]\]$/);
 });
 
 test('a key is not mistaken for a section of the same name', () => {
-  assert.match(
-    complaints('[oidc.roles]\nadmin = ["a"]\n').join('\n'),
-    /valid here: .*administrator/,
-  );
-  assert.match(complaints('[log]\nadmin.listen_addr = "a"\n')[0]!, 'move it to the top');
+  assert.match(problems('[oidc.roles]\nadmin = ["a"]\n').join('\n'), /valid here: .*administrator/);
+  assert.match(problems('[log]\nadmin.listen_addr = "a"\n')[0]!, 'move it to the top');
 });
 
 test('an unknown key with no close match lists the known keys', () => {
   assert.match(
-    complaints('[log]\nzzzzzz = 1\n')[0] ?? '',
+    problems('[log]\nzzzzzz = 1\n')[0] ?? '',
     /→ use one of the keys that are valid here: level, format$/,
   );
 });
 
 test('names that JavaScript treats specially are ordinary unknown keys', () => {
   for (const name of ['__proto__', 'constructor', 'toString', 'hasOwnProperty']) {
-    assert.match(complaints(`[server]\n${name} = 1\n`)[0] ?? '', `2:1 unknown key "${name}"`);
+    assert.match(problems(`[server]\n${name} = 1\n`)[0] ?? '', `2:1 unknown key "${name}"`);
   }
 });
 
@@ -79,27 +76,27 @@ test('all errors are reported together, in file order', () => {
 });
 
 test('a wrong type names the right one', () => {
-  assert.equal(complaints('[server]\norder_expiry_secs = "1d"\n'), [
+  assert.equal(problems('[server]\norder_expiry_secs = "1d"\n'), [
     '2:21 order_expiry_secs must be a whole number, not a string → use a whole number of seconds from 60 to 2592000',
   ]);
-  assert.match(complaints('listen_addr = 443\n')[0] ?? '', /must be a quoted string, not a number/);
-  assert.match(complaints('[tls]\nenabled = 1\n')[0] ?? '', /must be true or false/);
+  assert.match(problems('listen_addr = 443\n')[0] ?? '', /must be a quoted string, not a number/);
+  assert.match(problems('[tls]\nenabled = 1\n')[0] ?? '', /must be true or false/);
   assert.match(
-    complaints('[gossip]\npeers = "x"\n')[0] ?? '',
+    problems('[gossip]\npeers = "x"\n')[0] ?? '',
     /must be an array of strings, not a string/,
   );
-  assert.match(complaints('server = 1\n')[0] ?? '', /1:10 server must be a section, not a number/);
-  assert.match(complaints('ca = [1]\n')[0] ?? '', /ca must be an array of tables/);
-  assert.match(complaints('base_url = 1979-05-27\n')[0] ?? '', /not a date/);
-  assert.match(complaints('[server]\neab_keys = []\n')[0] ?? '', /must be a table/);
+  assert.match(problems('server = 1\n')[0] ?? '', /1:10 server must be a section, not a number/);
+  assert.match(problems('ca = [1]\n')[0] ?? '', /ca must be an array of tables/);
+  assert.match(problems('base_url = 1979-05-27\n')[0] ?? '', /not a date/);
+  assert.match(problems('[server]\neab_keys = []\n')[0] ?? '', /must be a table/);
 });
 
 test('a string given for a list is suggested as a list, if it is a valid element', () => {
   const message = '2:9 peers must be an array of strings, not a string → use';
   const text = '[gossip]\npeers = "http://a.test:1"\n';
-  assert.equal(complaints(text), [`${message} ["http://a.test:1"]`]);
+  assert.equal(problems(text), [`${message} ["http://a.test:1"]`]);
   for (const unfit of ['nonsense', 'http://u:hunter2@a.test']) {
-    assert.equal(complaints(`[gossip]\npeers = "${unfit}"\n`), [`${message} an array of strings`]);
+    assert.equal(problems(`[gossip]\npeers = "${unfit}"\n`), [`${message} an array of strings`]);
   }
 });
 
@@ -107,11 +104,11 @@ test('a synonym for true or false suggests the intended boolean', () => {
   const words = ['yes', 'on', 'True', 'no', 'off', 'FALSE'];
   for (const [at, word] of words.entries()) {
     for (const rest of ['', '\n', ' # once\n']) {
-      const [complaint = ''] = complaints(`[tls]\nenabled = ${word}${rest}`);
-      assert.match(complaint, `→ use ${at < 3}, or "${word}" in quotes if you mean a string`);
+      const [problem = ''] = problems(`[tls]\nenabled = ${word}${rest}`);
+      assert.match(problem, `→ use ${at < 3}, or "${word}" in quotes if you mean a string`);
     }
   }
-  assert.match(complaints('[log]\nlevel = nothing\n')[0] ?? '', '→ quote strings');
+  assert.match(problems('[log]\nlevel = nothing\n')[0] ?? '', '→ quote strings');
 });
 
 test('numbers must be integers within their bounds', () => {
@@ -124,19 +121,19 @@ test('numbers must be integers within their bounds', () => {
 test('an error in a list points at the invalid element', () => {
   const text = '[gossip]\npeers = [\n  "http://a:1",\n  "http://b:1/x",\n]\n';
   assert.match(
-    complaints(text)[0] ?? '',
+    problems(text)[0] ?? '',
     '4:3 peers is not the base URL of a peer → use "http://b:1"',
   );
   assert.match(
-    complaints('[tls]\nprotocols = []\n')[0] ?? '',
+    problems('[tls]\nprotocols = []\n')[0] ?? '',
     /has 0 elements → list 1 to 2 elements/,
   );
   const twice = '[gossip]\npeers = ["http://a:1", "http://a:1"]\n';
-  assert.match(complaints(twice)[0] ?? '', '2:24 peers has a duplicate element');
+  assert.match(problems(twice)[0] ?? '', '2:24 peers has a duplicate element');
 });
 
 test('a missing setting points at its section', () => {
-  assert.equal(complaints('\n[mtc.signing_key]\n'), [
+  assert.equal(problems('\n[mtc.signing_key]\n'), [
     '2:6 [mtc.signing_key] is missing key_file → add key_file = "data/mtc/key.pem"',
   ]);
 });
@@ -146,8 +143,8 @@ test('a syntax error has its position, its line and a fix', () => {
   assert.equal([error?.line, error?.column], [2, 5]);
   assert.equal(error?.excerpt, ['b = ***', '    ^']);
   assert.match(error?.fix ?? '', /quote strings/);
-  assert.match(complaints('[ca]\n[ca]\n')[0] ?? '', /remove one of the two/);
-  assert.match(complaints(`a = ${'['.repeat(100)}`)[0] ?? '', /reduce the nesting/);
+  assert.match(problems('[ca]\n[ca]\n')[0] ?? '', /remove one of the two/);
+  assert.match(problems(`a = ${'['.repeat(100)}`)[0] ?? '', /reduce the nesting/);
 });
 
 test('characters inserted by a web page or word processor are identified', () => {

@@ -173,9 +173,9 @@ class SectionReader {
     }
     const secret = readSecret(source);
     if (typeof secret !== 'string') return refuse(secret.message, secret.fix);
-    const complaint = checkFormat(format, secret);
-    if (complaint === undefined) return secret;
-    return refuse(`from ${describeSource(source)} ${complaint.message}`, complaint.fix);
+    const problem = checkFormat(format, secret);
+    if (problem === undefined) return secret;
+    return refuse(`from ${describeSource(source)} ${problem.message}`, problem.fix);
   }
 
   #subsection(key: string, setting: Section, value: unknown, path: Path): unknown {
@@ -227,9 +227,9 @@ class SectionReader {
     const sections = new Map<string, unknown>();
     for (const [name, value] of Object.entries(table)) {
       const at = [...path, name];
-      const complaint = checkFormat(setting.nameFormat, name);
-      if (complaint !== undefined) {
-        this.#report(at, 'key', { ...complaint, message: `${quote(name)} ${complaint.message}` });
+      const problem = checkFormat(setting.nameFormat, name);
+      if (problem !== undefined) {
+        this.#report(at, 'key', { ...problem, message: `${quote(name)} ${problem.message}` });
       } else if (sections.size >= setting.max) {
         const message = `there are too many [${path.join('.')}] sections`;
         this.#report(at, 'key', { message, fix: `define at most ${setting.max}` });

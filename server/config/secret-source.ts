@@ -15,7 +15,7 @@ export type WantedSecrets = 'all' | 'database' | 'none';
 
 const FORMS = 'use { file = "/run/secrets/NAME" } or { env = "NAME" }';
 
-/** The complaint continues a sentence that starts with the name of the setting. */
+/** The problem continues a sentence that starts with the name of the setting. */
 export function parseSource(table: Readonly<Record<string, unknown>>): SecretSource | FormatError {
   const { file, env } = table;
   const isSingle = Object.keys(table).length === 1;
@@ -30,9 +30,9 @@ export function parseSource(table: Readonly<Record<string, unknown>>): SecretSou
   // Standard input could not be read again at a reload.
   if (file === '-' || file.includes('://'))
     return { message: 'must refer to a file path', fix: FORMS };
-  const complaint = checkFormat('path', file);
-  if (complaint === undefined) return { file };
-  return { ...complaint, message: `refers to a file whose path ${complaint.message}` };
+  const problem = checkFormat('path', file);
+  if (problem === undefined) return { file };
+  return { ...problem, message: `refers to a file whose path ${problem.message}` };
 }
 
 export function describeSource(source: SecretSource): string {
@@ -49,7 +49,7 @@ export function readSecret(source: SecretSource): string | FormatError {
     text = 'env' in source ? process.env[source.env] : readTextFile(source.file);
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
-    return { message: `${from}: ${error.complaint}`, fix: error.fix };
+    return { message: `${from}: ${error.problem}`, fix: error.fix };
   }
   // `process.env` inherits members such as "constructor".
   if (typeof text !== 'string') {

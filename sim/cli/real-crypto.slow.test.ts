@@ -51,7 +51,7 @@ test('with real cryptography, a profile refuses a key of another type, as the mo
      with = { identifiers = [{ type = "dns", value = "c0.example" }], mistake = "another kind of key", profile = "keyed" }`,
     'x.toml',
   );
-  assert.is(judge(scenario, SETUP).complaint, undefined);
+  assert.is(judge(scenario, SETUP).problem, undefined);
 });
 
 test.run();

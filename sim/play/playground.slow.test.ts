@@ -55,7 +55,7 @@ function holdings(play: Playground): number[][] {
 
 function replay({ scenario, result }: Outcome, setup = ACME): void {
   const judged = judge(readScenario(scenario, 'playground.toml'), setup);
-  assert.is(judged.complaint, undefined);
+  assert.is(judged.problem, undefined);
   assert.is(judged.result.traceHash, result.traceHash);
 }
 

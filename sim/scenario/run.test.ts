@@ -41,8 +41,8 @@ const immortal = (): Checker => ({
   atEnd: () => [],
 });
 
-function complaint(text: string, setup: Setup = SETUP): string | undefined {
-  return judge(readScenario(text, 'x.toml'), setup).complaint;
+function problem(text: string, setup: Setup = SETUP): string | undefined {
+  return judge(readScenario(text, 'x.toml'), setup).problem;
 }
 
 const GOLDEN = writeGolden(TEXT, judge(readScenario(TEXT, 'x.toml'), SETUP).golden!);
@@ -50,13 +50,13 @@ const GOLDEN = writeGolden(TEXT, judge(readScenario(TEXT, 'x.toml'), SETUP).gold
 test('a scenario fails on an unexpected violation, and on a missing expected one', () => {
   const broken: Setup = { ...SETUP, checkers: [immortal] };
   assert.match(
-    complaint(GOLDEN, broken)!,
+    problem(GOLDEN, broken)!,
     /expected to pass, but: safety; nothing acknowledged is lost/,
   );
   const violating = GOLDEN.replace('expect = "pass"', 'violates = "nothing acknowledged is lost"');
-  assert.is(complaint(violating, broken), undefined);
+  assert.is(problem(violating, broken), undefined);
   assert.match(
-    complaint(violating)!,
+    problem(violating)!,
     /expected to violate "nothing acknowledged is lost", but: pass/,
   );
 });
@@ -80,8 +80,8 @@ function violating(invariant: string, more = ''): string {
 
 test('a scenario stops at its first violation', () => {
   const scenario = readScenario(violating('nothing acknowledged is lost'), 'x.toml');
-  const { result, complaint, isMetLater } = judge(scenario, TWICE);
-  assert.equal([result.violations.length, complaint, isMetLater], [1, undefined, undefined]);
+  const { result, problem, isMetLater } = judge(scenario, TWICE);
+  assert.equal([result.violations.length, problem, isMetLater], [1, undefined, undefined]);
   assert.is(result.counts['start'], 1);
 });
 
@@ -91,11 +91,11 @@ test('a scenario that expects something after the first violation still passes',
   for (const text of [violating(LATER), violating(first, 'shows = ["start boot 2"]'), golden]) {
     let events = 0;
     const setup: Setup = { ...TWICE, traceSink: () => void events++ };
-    const { result, complaint, isMetLater } = judge(readScenario(text, 'x.toml'), setup);
-    assert.equal([complaint, isMetLater], [undefined, true]);
+    const { result, problem, isMetLater } = judge(readScenario(text, 'x.toml'), setup);
+    assert.equal([problem, isMetLater], [undefined, true]);
     assert.equal([result.violations.length, result.events], [1, events]);
   }
-  assert.match(complaint(violating('every 503 has a reason'), TWICE)!, /expected to violate/);
+  assert.match(problem(violating('every 503 has a reason'), TWICE)!, /expected to violate/);
 });
 
 test('a rewritten golden trace ends at the first violation, unless the scenario needs more', () => {
@@ -103,39 +103,36 @@ test('a rewritten golden trace ends at the first violation, unless the scenario 
     const text = TEXT.replace(/expect = .*\nshows = .*/, `violates = "${invariant}"`);
     const renewed = writeGolden(text, judge(readScenario(text, 'x.toml'), TWICE).golden!);
     assert.is(renewed.includes('boot 2'), invariant === LATER);
-    assert.is(complaint(renewed, TWICE), undefined);
+    assert.is(problem(renewed, TWICE), undefined);
   }
 });
 
 test('a scenario must produce its expected output, in order', () => {
   const elsewhere = GOLDEN.replace('n0 crash between events', 'n0 crash before a commit');
   assert.match(
-    complaint(elsewhere)!,
+    problem(elsewhere)!,
     /does not show "n0 crash before a commit"; check it with --trace/,
   );
   const turned = GOLDEN.replace(
     '["n0 crash between events", "n0 start boot 2"]',
     '["n0 start boot 2", "n0 crash between events"]',
   );
-  assert.match(
-    complaint(turned)!,
-    /does not show "n0 crash between events" after "n0 start boot 2"/,
-  );
+  assert.match(problem(turned)!, /does not show "n0 crash between events" after "n0 start boot 2"/);
 });
 
 test('a golden trace that has changed is shown at its first differing line', () => {
-  assert.match(complaint(TEXT)!, /golden line 1 was {2}and is 0:00:00\.000000 {2}n0 {2}start/);
+  assert.match(problem(TEXT)!, /golden line 1 was {2}and is 0:00:00\.000000 {2}n0 {2}start/);
   const sooner = GOLDEN.replace('at = "5s"', 'at = "4s"');
   assert.match(
-    complaint(sooner)!,
+    problem(sooner)!,
     /golden line 2 was \S+ {2}n0 {2}crash .* and is \S+ {2}n0 {2}crash/,
   );
   const longer = GOLDEN.replace("'''\n\n", "more\n'''\n\n");
-  assert.match(complaint(longer)!, /golden line 4 was more and is/);
+  assert.match(problem(longer)!, /golden line 4 was more and is/);
 });
 
 test('rewriting updates the golden trace and leaves everything else as it was written', () => {
-  assert.is(complaint(GOLDEN), undefined);
+  assert.is(problem(GOLDEN), undefined);
   const cut = (text: string): string => text.replace(/\[golden\][\s\S]*?(?=\[\[)/, '');
   assert.is(cut(GOLDEN), cut(TEXT));
   assert.match(GOLDEN, /^# What a person wrote beside it\.\n/);
@@ -145,10 +142,10 @@ test('rewriting updates the golden trace and leaves everything else as it was wr
 
 test('a golden hash is that of the whole trace', () => {
   const text = TEXT.replace(/kinds[^\n]*\nlines[^\n]*/, 'hash = "0000000000000000"');
-  const { result, complaint: changed, golden } = judge(readScenario(text, 'x.toml'), SETUP);
+  const { result, problem: changed, golden } = judge(readScenario(text, 'x.toml'), SETUP);
   assert.match(changed!, /the trace hash was 0000000000000000 and is/);
   assert.is(golden?.hash, result.traceHash);
-  assert.is(complaint(writeGolden(text, golden!)), undefined);
+  assert.is(problem(writeGolden(text, golden!)), undefined);
 });
 
 test('a scenario behaves the same after it is rewritten', () => {

@@ -16,7 +16,7 @@ import type { PlanResult } from './shrink-search.ts';
 export interface ScenarioOutcome {
   readonly result: Result;
   /** Why the scenario failed. Undefined if it passed. */
-  readonly complaint?: string;
+  readonly problem?: string;
   /** This run's golden trace, if the scenario has one. */
   readonly golden?: Golden;
   /** It passed only in a run that went on after the first violation. */
@@ -55,15 +55,15 @@ const MAX_VIOLATIONS = 10;
  */
 export function judge(scenario: Scenario, setup: Setup): ScenarioOutcome {
   const first = judgeRun(scenario, setup);
-  const { result, complaint } = first;
+  const { result, problem } = first;
   const mayBeLater = scenario.expectation.kind === 'violates' && result.violations.length > 0;
-  if (complaint === undefined || !mayBeLater) return first;
+  if (problem === undefined || !mayBeLater) return first;
   const longer = judgeRun(scenario, {
     ...setup,
     traceSink: () => {},
     maxViolations: MAX_VIOLATIONS,
   });
-  if (longer.complaint === undefined) return { ...longer, result, isMetLater: true };
+  if (longer.problem === undefined) return { ...longer, result, isMetLater: true };
   // A golden trace is rewritten from the shortest run that meets the other expectations.
   return first.isOnlyGoldenWrong ? first : { ...longer, result };
 }
@@ -82,11 +82,11 @@ function judgeRun(
   });
   const golden = matcher.goldenOf(result);
   const unmet = refuseOutcome(scenario.expectation, result) ?? matcher.missing();
-  const complaint = unmet ?? refuseGolden(scenario.golden, golden);
+  const problem = unmet ?? refuseGolden(scenario.golden, golden);
   return {
     result,
-    isOnlyGoldenWrong: complaint !== unmet,
-    ...(complaint !== undefined && { complaint }),
+    isOnlyGoldenWrong: problem !== unmet,
+    ...(problem !== undefined && { problem }),
     ...(golden !== undefined && { golden }),
   };
 }

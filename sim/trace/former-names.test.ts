@@ -12,7 +12,7 @@ function isShown(shows: readonly string[]): boolean {
     expect = "pass"
     shows = ${JSON.stringify(shows)}
     options = { nodes = 2, clients = 0, safetySecs = 20 }`;
-  return judge(readScenario(text, 'x.toml'), AKAMU).complaint === undefined;
+  return judge(readScenario(text, 'x.toml'), AKAMU).problem === undefined;
 }
 
 test('a scenario can name an invariant as earlier releases did', () => {

@@ -28,8 +28,8 @@ export class PasswordError extends FileError {}
 export function loadKeyFile(file: string, access: KeyAccess, bytes?: Uint8Array): CaKey {
   const { pem, isEncrypted } = readAnyPrivateKey(file, bytes);
   if (!isEncrypted && access.requireEncryptedKey) {
-    const complaint = 'is not encrypted, but require_encrypted_key is set';
-    throw new FileError(file, complaint, 'run: akamu ca encrypt');
+    const problem = 'is not encrypted, but require_encrypted_key is set';
+    throw new FileError(file, problem, 'run: akamu ca encrypt');
   }
   const reading = readCaKey(isEncrypted ? decryptKey(file, pem, access) : pem);
   if (reading.ok) return reading.value;
@@ -87,14 +87,14 @@ export function decryptKey(file: string, pem: string, access: KeyAccess): string
   if (result === 'cipher')
     throw new FileError(file, 'is encrypted with an unsupported cipher', conversionOf(file));
   if (result === 'content') {
-    const complaint = 'has an unsupported key type or encryption, or a different password';
-    throw new PasswordError(file, complaint, `${fix}. If OpenSSL opens it, ${conversionOf(file)}`);
+    const problem = 'has an unsupported key type or encryption, or a different password';
+    throw new PasswordError(file, problem, `${fix}. If OpenSSL opens it, ${conversionOf(file)}`);
   }
-  const complaint =
+  const problem =
     access.password === undefined
       ? `cannot be decrypted with the password in ${passwordFileOf(access)}`
       : 'cannot be decrypted with the password that you typed';
-  throw new PasswordError(file, complaint, fix);
+  throw new PasswordError(file, problem, fix);
 }
 
 /** The node's password file opens its other keys too, so overwriting it could stop the next start. */

@@ -8,7 +8,7 @@ import { dirname, isAbsolute } from 'node:path';
 export const TOKEN_FIELDS = ['token', 'manufacturer', 'model', 'serial'] as const;
 
 /** As `FormatError` in server/config/setting/format.ts, which imports this file. */
-type Complaint = { readonly message: string; readonly fix: string };
+type Problem = { readonly message: string; readonly fix: string };
 
 export interface TokenUri {
   readonly modulePath: string;
@@ -33,18 +33,18 @@ export function keyFolder(ca: { readonly keyFile: string; readonly certFile: str
   return dirname(isTokenUri(ca.keyFile) ? ca.certFile : ca.keyFile);
 }
 
-/** The complaint continues a sentence that starts with the name of the setting. */
-export function parseTokenUri(uri: string): TokenUri | Complaint {
+/** The problem continues a sentence that starts with the name of the setting. */
+export function parseTokenUri(uri: string): TokenUri | Problem {
   if (/pin-value/i.test(uri)) {
     const fix = 'put the PIN in a file, and replace pin-value with pin-source=/PATH/PIN';
     return { message: 'contains the PIN, which would appear in logs', fix };
   }
   const [path = '', ...query] = uri.slice('pkcs11:'.length).split('?');
   const values = new Map<string, Buffer>();
-  const complaint =
+  const problem =
     collect(values, path.split(';'), PATH_NAMES) ??
     collect(values, query.join('?').split('&'), QUERY_NAMES);
-  if (complaint !== undefined) return complaint;
+  if (problem !== undefined) return problem;
   const text = (name: string): string | undefined => values.get(name)?.toString();
   const modulePath = text('module-path');
   const object = text('object');
@@ -64,7 +64,7 @@ function collect(
   values: Map<string, Buffer>,
   attributes: readonly string[],
   names: readonly string[],
-): Complaint | undefined {
+): Problem | undefined {
   for (const attribute of attributes.filter((each) => each !== '')) {
     const [, name = '', value = ''] = /^([\w-]+)=((?:[^%]|%[\da-f]{2})*)$/i.exec(attribute) ?? [];
     if (name === '') return needs('attributes of the form NAME=VALUE, with % written as %25');
@@ -84,7 +84,7 @@ function collect(
   return undefined;
 }
 
-function needs(what: string): Complaint {
+function needs(what: string): Problem {
   return { message: `is a PKCS#11 URI that needs ${what}`, fix: `use "${EXAMPLE}"` };
 }
 

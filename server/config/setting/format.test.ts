@@ -108,8 +108,8 @@ const CASES: Partial<Record<FormatName, { readonly bad: string[]; readonly good:
 for (const [name, { bad, good }] of Object.entries(CASES)) {
   test(`${name}: a value in the wrong format is rejected with a fix`, () => {
     for (const text of bad) {
-      const complaint = checkFormat(name as FormatName, text);
-      assert.ok(complaint !== undefined && complaint.fix !== '', JSON.stringify(text));
+      const problem = checkFormat(name as FormatName, text);
+      assert.ok(problem !== undefined && problem.fix !== '', JSON.stringify(text));
     }
     for (const text of good) {
       assert.is(checkFormat(name as FormatName, text), undefined, JSON.stringify(text));

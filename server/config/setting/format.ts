@@ -89,8 +89,8 @@ const FORMATS: Readonly<Record<FormatName, Check>> = {
   'listen-address': listenAddress,
   'base-url': baseUrl,
   'peer-url': peerUrl,
-  url: (text: string): FormatError | undefined => httpUrl(text)?.complaint,
-  'webhook-url': (text: string): FormatError | undefined => urlWithLogin(text).complaint,
+  url: (text: string): FormatError | undefined => httpUrl(text)?.problem,
+  'webhook-url': (text: string): FormatError | undefined => urlWithLogin(text).problem,
   'proxy-url': proxyUrl,
   'bearer-token': require_(
     (text) => /^[\x21-\x7e]{1,4096}$/.test(text),
@@ -230,14 +230,14 @@ function spelling(text: string, before: string = ''): FormatError | undefined {
   return { message: 'starts or ends with whitespace', fix: `use "${before}${text.trim()}"` };
 }
 
-function httpUrl(text: string): { url?: URL; complaint?: FormatError } {
+function httpUrl(text: string): { url?: URL; problem?: FormatError } {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url !== undefined && /^https?:$/.test(url.protocol) && !/[\s\p{Cc}]/u.test(text)) {
     if (url.username === '' && url.password === '') return { url };
     const fix = 'remove the user name and password';
-    return { complaint: { message: 'contains credentials', fix } };
+    return { problem: { message: 'contains credentials', fix } };
   }
-  return { complaint: { message: 'is not a URL', fix: 'use "https://host" or "http://host"' } };
+  return { problem: { message: 'is not a URL', fix: 'use "https://host" or "http://host"' } };
 }
 
 /** Like `httpUrl`, but allows a user name and password. */
@@ -248,13 +248,13 @@ function urlWithLogin(text: string): ReturnType<typeof httpUrl> {
   const isWellFormed = URL.canParse(text) && !rest.includes('@') && isPercentEncoded(login);
   if (isWellFormed) return httpUrl(scheme + rest);
   const fix = 'percent-encode them, such as %40 for @, %2F for / and %25 for %';
-  return { complaint: { message: 'has credentials with special characters', fix } };
+  return { problem: { message: 'has credentials with special characters', fix } };
 }
 
 function proxyUrl(text: string): FormatError | undefined {
-  const { url, complaint } = urlWithLogin(text);
+  const { url, problem } = urlWithLogin(text);
   if (url?.protocol === 'http:' && url.href === `${url.origin}/`) return undefined;
-  if (url === undefined && text.startsWith('http://')) return complaint;
+  if (url === undefined && text.startsWith('http://')) return problem;
   const fix = 'use "http://host:3128" or "http://user:password@host:3128"';
   return { message: 'is not the URL of an HTTP proxy', fix };
 }
@@ -281,10 +281,8 @@ function databaseUrl(text: string): FormatError | undefined {
   if (target?.kind === 'memory') return undefined;
   if (target !== undefined) {
     const files = [target.caFile, target.certFile, target.keyFile];
-    const complaint = files.map((file = '') => spelling(file)).find((each) => each !== undefined);
-    return (
-      complaint && { ...complaint, message: `refers to a file whose path ${complaint.message}` }
-    );
+    const problem = files.map((file = '') => spelling(file)).find((each) => each !== undefined);
+    return problem && { ...problem, message: `refers to a file whose path ${problem.message}` };
   }
   const server = /^(?:postgres|postgresql|mariadb|mysql):/.test(text) && readDatabaseUrl(text);
   if (server && 'fault' in server) return { message: server.fault, fix: server.fix };
@@ -296,8 +294,8 @@ function databaseUrl(text: string): FormatError | undefined {
 
 /** Clients compare URLs as strings (RFC 8555 §6.4), so the base URL must be canonical. */
 function baseUrl(text: string): FormatError | undefined {
-  const { url, complaint } = httpUrl(text);
-  if (url === undefined) return complaint;
+  const { url, problem } = httpUrl(text);
+  if (url === undefined) return problem;
   if (text.endsWith('/')) {
     return { message: 'ends with a slash', fix: `use "${trimEnd(text, '/')}"` };
   }
@@ -313,8 +311,8 @@ function baseUrl(text: string): FormatError | undefined {
 }
 
 function peerUrl(text: string): FormatError | undefined {
-  const { url, complaint } = httpUrl(text);
-  if (url === undefined) return complaint;
+  const { url, problem } = httpUrl(text);
+  if (url === undefined) return problem;
   if (url.href === `${url.origin}/` && url.origin === text) return undefined;
   return { message: 'is not the base URL of a peer', fix: `use "${url.origin}"` };
 }

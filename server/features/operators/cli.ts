@@ -145,6 +145,6 @@ function fingerprintOf(file: string): string {
   const all = readX509Certificates(file);
   const { fingerprint256, validTo } = all.find(({ ca }) => !ca) ?? all[0]!;
   if (Date.now() < Date.parse(validTo)) return fingerprint256;
-  const complaint = `has a certificate that expired on ${formatDate(Date.parse(validTo))}`;
-  throw new FileError(file, complaint, 'use the renewed certificate');
+  const problem = `has a certificate that expired on ${formatDate(Date.parse(validTo))}`;
+  throw new FileError(file, problem, 'use the renewed certificate');
 }

@@ -19,14 +19,12 @@ export function crlWarnings(config: Config): readonly Violation[] {
     if (ca.crlUrl === undefined) return [];
     const url = new URL(ca.crlUrl);
     if (url.hostname !== base.hostname) return [];
-    const complaint = crlComplaint(config, ca, url);
-    return complaint
-      ? [{ paths: [['ca', index, 'crl_url'], ['ca_listen_addr']], ...complaint }]
-      : [];
+    const problem = crlProblem(config, ca, url);
+    return problem ? [{ paths: [['ca', index, 'crl_url'], ['ca_listen_addr']], ...problem }] : [];
   });
 }
 
-function crlComplaint(
+function crlProblem(
   config: Config,
   { id, isDefault }: CaConfig,
   url: URL,
@@ -34,7 +32,7 @@ function crlComplaint(
   const own = caUrl('', 'crl-of', id);
   const followsDefault = url.pathname.endsWith(caUrl('', 'crl', id));
   if (url.pathname.endsWith(own) || (followsDefault && isDefault)) {
-    return portComplaint(config, 'crl_url', url);
+    return portProblem(config, 'crl_url', url);
   }
   const message = `this CA's CRL is not served at ${quote(url.pathname)}`;
   const fix = `set crl_url = "${url.origin}${own}"`;
@@ -44,7 +42,7 @@ function crlComplaint(
 }
 
 /** Warns if a URL names this host but a port that this node does not serve. */
-function portComplaint(
+function portProblem(
   config: Config,
   setting: 'crl_url' | 'ocsp_url',
   url: URL,
@@ -81,9 +79,7 @@ function ocspWarnings(config: Config): readonly Violation[] {
       fix: `set ocsp_url = "${url.origin}${path}"`,
     };
     const isHere = trimEnd(url.pathname, '/').endsWith(path);
-    const complaint = isHere ? portComplaint(config, 'ocsp_url', url) : wrongPath;
-    return complaint
-      ? [{ paths: [['ca', index, 'ocsp_url'], ['ca_listen_addr']], ...complaint }]
-      : [];
+    const problem = isHere ? portProblem(config, 'ocsp_url', url) : wrongPath;
+    return problem ? [{ paths: [['ca', index, 'ocsp_url'], ['ca_listen_addr']], ...problem }] : [];
   });
 }

@@ -37,7 +37,7 @@ function interrupted(args: string, at: string, signal = 'SIGINT') {
 function assertFailsAsExpected(text: string): void {
   const scenario = readScenario(text, 'x.toml');
   assert.is(scenario.expectation.kind, 'violates');
-  assert.is(judge(scenario, setupOf(scenario.plan)).complaint, undefined);
+  assert.is(judge(scenario, setupOf(scenario.plan)).problem, undefined);
 }
 
 test('Ctrl-C ends the first run at once, and saves nothing', () => {

@@ -90,7 +90,7 @@ test('a shrink that runs out of time still yields a scenario that fails', () => 
   const { scenario: text, summary } = shrinkTrial(task, () => {}, 0);
   assert.match(summary, /\(100%\) in 0 runs: .*; ran out of time/);
   const scenario = readScenario(text, 'shrunk.toml');
-  assert.is(judge(scenario, setupOf(scenario.plan)).complaint, undefined);
+  assert.is(judge(scenario, setupOf(scenario.plan)).problem, undefined);
 });
 
 test('a capped run is not a pass, but its probes count', async () => {

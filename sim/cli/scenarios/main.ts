@@ -163,7 +163,7 @@ async function replayScenario(file: string, isRewriting: boolean): Promise<Outco
       if (isNew) writeFileSync(file, renewed);
       judged = judge(readScenario(renewed, file), setup);
     }
-    const drift = judged.complaint === undefined ? await checkUndo(file, scenario) : undefined;
+    const drift = judged.problem === undefined ? await checkUndo(file, scenario) : undefined;
     if (drift !== undefined) return { mark: 'FAIL', text: drift, code: EXIT_CODES.safety };
     return outcomeOf(judged, isNew, performance.now() - startMs);
   } catch (error) {
@@ -181,15 +181,11 @@ async function checkUndo(file: string, { plan, undo }: Scenario): Promise<string
   return isReproduced ? undefined : driftText(file, undo);
 }
 
-function outcomeOf(
-  { complaint, result }: ScenarioOutcome,
-  isNew: boolean,
-  hostMs: number,
-): Outcome {
-  if (complaint === undefined)
+function outcomeOf({ problem, result }: ScenarioOutcome, isNew: boolean, hostMs: number): Outcome {
+  if (problem === undefined)
     return { mark: isNew ? 'new' : 'ok', text: timeText(hostMs), code: 0, excused: result.excused };
   const code = EXIT_CODES[result.verdict] || EXIT_CODES.safety;
-  return { mark: 'FAIL', text: complaint, code };
+  return { mark: 'FAIL', text: problem, code };
 }
 
 function timeText(hostMs: number): string {

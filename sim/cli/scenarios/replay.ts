@@ -27,7 +27,7 @@ export function replayScenario(session: Session, scenario: Scenario): number {
   const code = runAndReport(session, scenario.plan, (setup) => {
     const judged = judge(scenario, setup);
     // Only the first run counts: a rerun for a report may stop early.
-    isAsExpected ??= judged.complaint === undefined;
+    isAsExpected ??= judged.problem === undefined;
     return { result: judged.result, notes: row('Scenario', outcomeText(judged, setup)) };
   });
   if (code === NOT_DETERMINISTIC) return code;
@@ -35,13 +35,13 @@ export function replayScenario(session: Session, scenario: Scenario): number {
 }
 
 function outcomeText(
-  { result, complaint, isMetLater }: ScenarioOutcome,
+  { result, problem, isMetLater }: ScenarioOutcome,
   { maxEvents = Infinity }: Setup,
 ): string {
   if (isMetLater) return 'as expected, in a second run that went on after this violation';
-  if (complaint === undefined) return 'as expected';
+  if (problem === undefined) return 'as expected';
   const isCutShort = result.verdict === 'pass' && result.events >= maxEvents;
-  return isCutShort ? 'not checked: --max-events stopped the run' : `not as expected: ${complaint}`;
+  return isCutShort ? 'not checked: --max-events stopped the run' : `not as expected: ${problem}`;
 }
 
 /** The run passed, but the scenario expected a violation or a different trace. */

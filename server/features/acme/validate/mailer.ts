@@ -90,7 +90,7 @@ function mailError(error: unknown): MailError {
   return new MailError('setup', `the mail server rejected ${command} (${response}); ${fix}`);
 }
 
-/** Servers also answer RCPT TO with complaints about the sender, such as "relay access denied". */
+/** Servers also answer RCPT TO with errors about the sender, such as "relay access denied". */
 function isAboutMailbox(response: string): boolean {
   // RFC 3463 §3.2 and §3.3; 5.1.10 is from RFC 7505.
   const status = /^\d{3}[ -](5\.\d+\.\d+)/.exec(response)?.[1];

@@ -44,8 +44,8 @@ export async function joinCluster(
   values: OptionValues,
   context: Context,
 ): Promise<void> {
-  const complaint = checkFormat('peer-url', url);
-  if (complaint) throw new OperatorError(`the URL ${complaint.message}; ${complaint.fix}`);
+  const problem = checkFormat('peer-url', url);
+  if (problem) throw new OperatorError(`the URL ${problem.message}; ${problem.fix}`);
   if (!HOST.test(new URL(url).hostname)) throw new OperatorError('the URL has an invalid hostname');
   const file = new ConfigFile(values);
   // Imported lazily: its HTTP client takes longer to load than other commands take to run.

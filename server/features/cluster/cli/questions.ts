@@ -89,9 +89,9 @@ export function nameQuestion(host: string): Question<string> {
     text: 'What should the CA be called? You cannot change this name later.',
     proposal: `${organizationDomain(host)} CA`,
     read: (answer) => {
-      const complaint = checkFormat('operator-name', answer);
-      if (complaint === undefined) return { value: answer };
-      return { ...complaint, message: `the name ${complaint.message}` };
+      const problem = checkFormat('operator-name', answer);
+      if (problem === undefined) return { value: answer };
+      return { ...problem, message: `the name ${problem.message}` };
     },
   };
 }
@@ -113,8 +113,8 @@ export function constraintsQuestion(host: string): Question<readonly string[]> {
     read: (answer) => {
       const names = listIn(answer.toLowerCase());
       for (const text of names) {
-        const complaint = checkFormat('name-or-network', text);
-        if (complaint) return { ...complaint, message: `"${text}" ${complaint.message}` };
+        const problem = checkFormat('name-or-network', text);
+        if (problem) return { ...problem, message: `"${text}" ${problem.message}` };
       }
       if (names.length > MAX_CONSTRAINTS) {
         return {
@@ -140,10 +140,8 @@ export const PASSWORD_QUESTION: Question<string> = {
     if (/^(?:none|no?)$/i.test(answer)) return { value: '' };
     const fix = `enter a path such as /etc/akamu-key-password, or ${NONE}`;
     if (/^(?:y|yes|-)$/i.test(answer)) return { message: 'that is not a path', fix };
-    const complaint = checkFormat('path', answer);
-    return complaint
-      ? { ...complaint, message: `the path ${complaint.message}` }
-      : { value: answer };
+    const problem = checkFormat('path', answer);
+    return problem ? { ...problem, message: `the path ${problem.message}` } : { value: answer };
   },
 };
 
@@ -168,8 +166,8 @@ export function networksQuestion(
     read: (answer) => {
       const networks = listIn(answer);
       for (const text of networks) {
-        const complaint = checkFormat('network', text);
-        if (complaint) return { ...complaint, message: `"${text}" ${complaint.message}` };
+        const problem = checkFormat('network', text);
+        if (problem) return { ...problem, message: `"${text}" ${problem.message}` };
         if (!widensPolicy(parseNetwork(text)!)) {
           const fix = 'remove it: public addresses are always allowed';
           return { message: `"${text}" contains no private addresses`, fix };
