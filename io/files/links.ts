@@ -55,6 +55,17 @@ export function isSamePath(a: string, b: string): boolean {
   return realPathOf(a) === realPathOf(b);
 }
 
+/** Unlike `isSamePath`, this sees through bind mounts. False if either is missing. */
+export function isSameInode(a: string, b: string): boolean {
+  if (!existsSync(a) || !existsSync(b)) return false;
+  const [first, second] = [statSync(a, { bigint: true }), statSync(b, { bigint: true })];
+  return first.dev === second.dev && first.ino === second.ino;
+}
+
+export function hasHardLinks(path: string): boolean {
+  return existsSync(path) && statSync(path).nlink > 1;
+}
+
 /** A missing file counts as belonging to the owner of its directory. */
 function ownerOf(path: string): number {
   return lstatSync(path, { throwIfNoEntry: false })?.uid ?? ownerOf(dirname(path));

@@ -36,10 +36,10 @@ const read = (path: string): string => readFileSync(path, 'utf8');
 const modeOf = (path: string): number => statSync(path).mode & 0o777;
 const update = (path: string) => ({ path, content: 'new' });
 
-function withoutCp(body: () => void): void {
+function withoutPrograms(missing: readonly string[], body: () => void): void {
   const original = childProcess.spawnSync;
   const failing = (program: string, args: string[], options: object) =>
-    original(program === '/bin/cp' ? 'false' : program, args, options);
+    original(missing.includes(program) ? 'false' : program, args, options);
   childProcess.spawnSync = failing as typeof original;
   syncBuiltinESMExports();
   try {
@@ -123,10 +123,12 @@ test('a file above the size limit is not replaced', () => {
 aclTest('an ACL stays, and only a file with one needs GNU cp', () => {
   writeFileSync('b', 'old');
   execFileSync('setfacl', ['-m', 'u:1883:r', 'a']);
-  withoutCp(() => {
-    assert.throws(() => replaceFiles(update('a')), /would lose its ACL/);
-    replaceFiles(update('b'));
-  });
+  for (const other of ['/bin/ls', 'getfacl']) {
+    withoutPrograms(['/bin/cp', other], () => {
+      assert.throws(() => replaceFiles(update('a')), /has an ACL/);
+      replaceFiles(update('b'));
+    });
+  }
   assert.equal(readdirSync('.').map(read), ['old', 'new']);
   replaceFiles(update('a'));
   assert.match(String(execFileSync('getfacl', ['-n', 'a'])), 'user:1883:r--');

@@ -1,6 +1,6 @@
 // Replaces an operator's files, or creates them. Every command that overwrites one does so here.
-// Invariant: a file keeps its owner, group, mode, ACL, symbolic links and encoding, and is never seen
-// half written. If that is impossible for one file, all stay as they were.
+// Invariant: a file is never seen half written, and keeps its owner, group, mode, ACL, symbolic links
+// and encoding, except as `Replacement` says. If that is impossible for one file, none changes.
 
 import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -145,7 +145,7 @@ function copyPermissions(
     const isCopied = copyExtendedAttributes(from, to);
     if (!isCopied && !file.mayTakeOver && hasAcl(target)) {
       const fix = 'install GNU cp as /bin/cp, or remove the ACL and set it again afterwards';
-      throw new FileError(file.path, 'would lose its ACL, which cp did not copy', fix);
+      throw new FileError(file.path, 'has an ACL that cannot be copied', fix);
     }
   }
   const wanted = file.becomesPrivate ? 0o600 : mode & 0o777;
@@ -163,10 +163,11 @@ function copyExtendedAttributes(from: number, to: number): boolean {
   return status === 0;
 }
 
-/** `ls` marks an ACL with a plus sign after the mode. */
+/** Most versions of `ls` put a plus sign after the mode, but BusyBox's does not. */
 function hasAcl(path: string): boolean {
-  const { stdout } = spawnSync('/bin/ls', ['-ln', '--', path], { timeout: PROGRAM_TIMEOUT_MS });
-  return /^\S{10}\+/.test(String(stdout));
+  const outputOf = (program: string, option: string): string =>
+    String(spawnSync(program, [option, '--', path], { timeout: PROGRAM_TIMEOUT_MS }).stdout);
+  return /^\S{10}\+/.test(outputOf('/bin/ls', '-ln')) || /^mask::/m.test(outputOf('getfacl', '-n'));
 }
 
 function requireUnchanged({ path, target, expected }: Staged): void {

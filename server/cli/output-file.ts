@@ -23,7 +23,7 @@ export function requireFittingName(path: string): void {
 }
 
 export function requireWritable(path: string, values: OptionValues): void {
-  if (values.has('dry-run')) return;
+  if (values.has('dry-run') && !values.has('force')) return;
   requireReplaceable(path);
   if (existsSync(path) && !values.has('force')) {
     throw new FileError(path, 'already exists', 'choose another name, or pass --force');

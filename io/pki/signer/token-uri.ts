@@ -8,7 +8,7 @@ import { dirname, isAbsolute } from 'node:path';
 export const TOKEN_FIELDS = ['token', 'manufacturer', 'model', 'serial'] as const;
 
 /** As `FormatError` in server/config/setting/format.ts, which imports this file. */
-type Problem = { readonly message: string; readonly fix: string };
+type UriError = { readonly message: string; readonly fix: string };
 
 export interface TokenUri {
   readonly modulePath: string;
@@ -34,7 +34,7 @@ export function keyFolder(ca: { readonly keyFile: string; readonly certFile: str
 }
 
 /** The problem continues a sentence that starts with the name of the setting. */
-export function parseTokenUri(uri: string): TokenUri | Problem {
+export function parseTokenUri(uri: string): TokenUri | UriError {
   if (/pin-value/i.test(uri)) {
     const fix = 'put the PIN in a file, and replace pin-value with pin-source=/PATH/PIN';
     return { message: 'contains the PIN, which would appear in logs', fix };
@@ -64,7 +64,7 @@ function collect(
   values: Map<string, Buffer>,
   attributes: readonly string[],
   names: readonly string[],
-): Problem | undefined {
+): UriError | undefined {
   for (const attribute of attributes.filter((each) => each !== '')) {
     const [, name = '', value = ''] = /^([\w-]+)=((?:[^%]|%[\da-f]{2})*)$/i.exec(attribute) ?? [];
     if (name === '') return needs('attributes of the form NAME=VALUE, with % written as %25');
@@ -84,7 +84,7 @@ function collect(
   return undefined;
 }
 
-function needs(what: string): Problem {
+function needs(what: string): UriError {
   return { message: `is a PKCS#11 URI that needs ${what}`, fix: `use "${EXAMPLE}"` };
 }
 

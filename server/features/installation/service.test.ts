@@ -309,8 +309,33 @@ test('data that is already in place, behind a link, is not deleted as the origin
   mkdirSync(state, { recursive: true });
   renameSync('data', `${state}/data`);
   symlinkSync(`${state}/data`, 'data');
-  assert.match(await install(), 'next: systemctl enable');
-  assert.equal(filesIn(state), DATA);
+  put({ 'akamu.toml': `${listeners}[ca]\nkey_password_file = "data/pw"\n`, 'data/pw': 'secret' });
+  assert.match(await install(), /move\s\/var\/lib\/akamu\/data\/pw.*next: systemctl/s);
+  assert.equal(filesIn(state), { ...DATA, 'data/pw': 'secret' });
+});
+
+test('a linked database moves with the write-ahead log of its target', async () => {
+  for (const name of ['akamu.db', 'akamu.db-wal']) renameSync(`data/${name}`, `${root}/${name}`);
+  symlinkSync(`${root}/akamu.db`, 'data/akamu.db');
+  await install();
+  assert.equal(filesIn(`${root}/var/lib/akamu`), DATA);
+  assert.not.ok(existsSync(`${root}/akamu.db`));
+});
+
+test('the installed config file is not retired under another name', async () => {
+  await install();
+  renameSync(`${root}/etc/akamu`, `${root}/conf`);
+  symlinkSync(`${root}/conf`, `${root}/etc/akamu`);
+  process.chdir(`${root}/conf`);
+  assert.match(await install(), 'wrote /etc/akamu/akamu.toml');
+  assert.equal(Object.keys(filesIn('.')), ['akamu.toml']);
+});
+
+test('two files cannot get the same destination', async () => {
+  const ca = (id: string, file: string) =>
+    `[[ca]]\nid = "${id}"\nis_default = ${id === 'a'}\nkey_file = "${id}.key"\ncert_file = "${id}.crt"\nkey_password_file = "${file}"\n`;
+  put({ 'akamu.toml': listeners + ca('a', 'a/pw') + ca('b', 'a-pw'), 'a/pw': '1', 'a-pw': '2' });
+  assert.match(await install(), 'would both become /etc/akamu/a-pw');
 });
 
 test.run();

@@ -1,6 +1,6 @@
 // Plans where a node's files live once it is a service. Files with relative paths, and files that
 // the service cannot see, go to its state directory; the others stay where the operator put them.
-// A key's password goes next to the config file instead, so that a copy of the data opens no key.
+// A key's password goes next to the config file instead, so that a copy of the data cannot decrypt the key.
 // Invariant: planning changes nothing, and fails if a file would be overwritten.
 
 import { createHash } from 'node:crypto';
@@ -23,6 +23,7 @@ import {
   readIfPresent,
   settle,
 } from '../../../../io/files/durable-files.ts';
+import { isSameInode, realPathOf } from '../../../../io/files/links.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { certificatesOnly } from '../../../../io/pki/credentials.ts';
 import { type Change, withSettings } from '../../../config/edit.ts';
@@ -83,7 +84,8 @@ export function planRelocation(
       ? join(dirname(config), below.replaceAll('/', '-'))
       : join(state, below);
     const to = stays ? from : moved;
-    if (isPassword && isWithin(state, to)) exposedPasswords.add(to);
+    if (isPassword && isWithin(realPathOf(state), realPathOf(from)))
+      exposedPasswords.add(realPathOf(from));
     if (to === from && !isWithin(state, to)) outside.push({ ...setting, file: to });
     // The root's files follow the other two unless they are set.
     const isDerived = String(path.at(-1)).startsWith('root_') && written.find(path) === undefined;
@@ -96,7 +98,9 @@ export function planRelocation(
     }
     const journals = journalsIn(setting, from);
     const targets = withCompanions(setting, to, journals);
-    for (const [index, source] of withCompanions(setting, from, journals).entries()) {
+    // SQLite keeps its write-ahead log next to a link's target.
+    const sources = withCompanions(setting, isDatabase ? realPathOf(from) : from, journals);
+    for (const [index, source] of sources.entries()) {
       if (isSameEntry(source, targets[index]!)) continue;
       const isFile = statSync(source, { throwIfNoEntry: false })?.isFile();
       const isCertificate = isFile && isCertificateFile(loaded.config, source, directory);
@@ -107,6 +111,7 @@ export function planRelocation(
       if (isFile) moves.set(source, move);
     }
   }
+  requireDistinctDestinations(moves.values());
   return {
     text: withSettings(loaded.text, changes),
     moves: [...moves.values()],
@@ -163,11 +168,7 @@ function journalsIn({ path, use }: FileSetting, file: string): readonly string[]
 
 /** Through a link or a bind mount, both paths may be in one directory. Deleting one would delete both. */
 function isSameEntry(a: string, b: string): boolean {
-  const [first, second] = [a, b].map((path) =>
-    statSync(dirname(path), { bigint: true, throwIfNoEntry: false }),
-  );
-  if (first === undefined || second === undefined) return false;
-  return first.dev === second.dev && first.ino === second.ino && basename(a) === basename(b);
+  return isSameInode(dirname(a), dirname(b)) && basename(a) === basename(b);
 }
 
 /** The certificates in a file; undefined if it holds nothing else. */
@@ -185,6 +186,16 @@ function requireFreeDestination({ from, to, certificates }: Move): void {
   throw new OperatorError(
     `${to} already exists and belongs to another installation; move it away first`,
   );
+}
+
+function requireDistinctDestinations(moves: Iterable<Move>): void {
+  const sources = new Map<string, string>();
+  for (const { from, to } of moves) {
+    const other = sources.get(to);
+    if (other !== undefined)
+      throw new OperatorError(`${other} and ${from} would both become ${to}; rename one of them`);
+    sources.set(to, from);
+  }
 }
 
 function digestOf(file: string): string {

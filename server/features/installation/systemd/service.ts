@@ -13,6 +13,7 @@ import {
   syncDirectory,
   writePending,
 } from '../../../../io/files/durable-files.ts';
+import { isSameInode } from '../../../../io/files/links.ts';
 import { replaceFiles } from '../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { shellWord } from '../../../../io/printable.ts';
@@ -92,7 +93,7 @@ export async function installService(system: System, installation: Installation)
   install(paths.unit, unitText(program, writable, journal ? mountUnitsFor(journal) : []), 0o644);
   report(`wrote ${paths.unit}`);
   if (installCommand(system, program)) report(`wrote ${paths.command}`);
-  retire(isInPlace ? undefined : loaded.file, plan.moves, report);
+  retire(isSameInode(loaded.file, paths.config) ? undefined : loaded.file, plan.moves, report);
   for (const file of plan.exposedPasswords) {
     report(
       `warning: a copy of ${paths.state} would include the key's password; ` +

@@ -46,6 +46,11 @@ export function encryptedKeysIn({ parts }: CredentialFile): readonly Part[] {
   return parts.filter(({ kind }) => kind === 'encrypted key');
 }
 
+/** An encrypted key cannot be compared. */
+export function mayHaveKeyOf(certificate: Certificate, file: CredentialFile): boolean {
+  return keysOf(certificate, file).length + encryptedKeysIn(file).length > 0;
+}
+
 export function hasAnyKey({ parts }: CredentialFile): boolean {
   return parts.some(
     ({ kind }) => kind === 'private key' || kind === 'encrypted key' || kind === 'PKCS#12',

@@ -38,7 +38,9 @@ export function renewedFile(
 ): Replacement {
   const chain = fromPem(issued.chainPem);
   const changes = new Map(copiesOf(old, file).flatMap((leaf) => chainChanges(file, leaf, chain)));
-  const keys = outdatedKeys(file, old, issued);
+  const keys = equalBytes(parseCertificate(chain[0]!.der).spki, old.spki)
+    ? []
+    : oldKeys(file, old, isKeyFile);
   for (const key of keys) {
     const blocks = isKeyFile ? [inFormat(key.label, issued.keyPem!)] : [];
     changes.set(key, blocks);
@@ -58,11 +60,10 @@ export function renewedFile(
   };
 }
 
-function outdatedKeys(file: CredentialFile, old: Certificate, issued: Issued): readonly Part[] {
-  if (equalBytes(parseCertificate(fromPem(issued.chainPem)[0]!.der).spki, old.spki)) return [];
+function oldKeys(file: CredentialFile, old: Certificate, isKeyFile: boolean): readonly Part[] {
   const keys = keysOf(old, file);
   // Only --key-out gets this far with an encrypted key, which cannot be compared.
-  return keys.length > 0 || issued.keyPem === undefined ? keys : encryptedKeysIn(file).slice(0, 1);
+  return keys.length > 0 || !isKeyFile ? keys : encryptedKeysIn(file).slice(0, 1);
 }
 
 function chainChanges(

@@ -9,10 +9,11 @@ import { parseCertificate, signCertificate } from '../../../../../io/pki/x509/ce
 import { type CaKey, generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../../io/pki/x509/name.ts';
 import { tempDir } from '../../../../../io/testing/temp-dir.ts';
+import type { Context } from '../../../../cli/command.ts';
 import { enter, filesIn } from '../../../../cli/testing/node-directory.ts';
 import { csrRenewalOutput, renewalOutput, requireOwnPkcs12 } from './in-place.ts';
 import { keyOptionsOf } from './options.ts';
-import { pkcs12Output, save } from './output.ts';
+import { chainFile, checkOutput, pkcs12Output, save } from './output.ts';
 
 type Files = Record<string, string>;
 
@@ -170,6 +171,7 @@ test('--key-out moves the key, and a file that first gains one becomes private',
     [{ a: OLD.pem + ENCRYPTED }, 'a', { a: chain(NEW) + NEW.key }, 0o640],
     [{ a: OLD.pem + OLD.key, b: '' }, 'b', { a: chain(NEW), b: NEW.key }, 0o600],
     [{ a: OLD.pem, b: ENCRYPTED + DH }, 'b', { a: chain(NEW), b: NEW.key + DH }, 0o640],
+    [{ a: OLD.pem + ENCRYPTED, b: OLD.key }, 'b', { a: chain(NEW) + ENCRYPTED, b: NEW.key }, 0o640],
   ] as [Files, string, Files, number][]) {
     enterWith(before);
     chmodSync(keyOut, 0o640);
@@ -199,7 +201,7 @@ test('a CSR for another key gets a warning if the file holds the old one', () =>
 test('--out on a copy of the certificate leaves the key in use alone', () => {
   const inUse = { 'certs/db.crt': OLD.pem, 'private/db.key': OLD.key };
   enterWith({ ...inUse, 'new/db.crt': OLD.pem });
-  renew('certs/db.crt', { out: 'new/db.crt' });
+  assert.match(renew('certs/db.crt', { out: 'new/db.crt' }).warning!, 'goes to new/db.key');
   assert.equal(filesIn('.'), { ...inUse, 'new/db.crt': chain(NEW), 'new/db.key': NEW.key });
 });
 
@@ -217,6 +219,21 @@ test("a default name never overwrites another's PKCS#12 file", () => {
   requireOwnPkcs12(options, parseCertificate(NEW.der), 'other');
   requireOwnPkcs12(options, parseCertificate(OLD.der), 'db');
   assert.throws(() => requireOwnPkcs12(options, parseCertificate(other.der), 'other'), /--out/);
+});
+
+test('a dry run with --force checks the files, and reports hard links', () => {
+  enterWith({ 'db.crt': OLD.pem });
+  linkSync('db.crt', 'jail.crt');
+  const printed: string[] = [];
+  const context = { stderr: (text: string) => printed.push(text) } as unknown as Context;
+  const values = new Map<string, true>([
+    ['dry-run', true],
+    ['force', true],
+  ]);
+  const check = (path: string) => checkOutput({ certificate: chainFile(path) }, values, context);
+  assert.throws(() => check('none/db.crt'), /directory is missing/);
+  check('db.crt');
+  assert.match(printed.join(''), 'db.crt has hard links');
 });
 
 test.run();

@@ -3,9 +3,9 @@
 // Invariant: --force allows replacing that certificate and its key, and nothing else. A renewal that
 // would lose more is refused before anything is issued.
 
-import { existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
-import { isSamePath } from '../../../../../io/files/links.ts';
+import { hasHardLinks, isSamePath } from '../../../../../io/files/links.ts';
 import { FileError, readFileBytes } from '../../../../../io/files/operator-file.ts';
 import { type CredentialFile, readCredentialFile } from '../../../../../io/pki/credential-file.ts';
 import type { Certificate } from '../../../../../io/pki/x509/certificate.ts';
@@ -14,9 +14,9 @@ import { truncateList } from '../../../../../io/printable.ts';
 import {
   certificateIn,
   copiesOf,
-  encryptedKeysIn,
   hasSameNames,
   keysOf,
+  mayHaveKeyOf,
   tryReading,
 } from './contents.ts';
 import { renewedFile } from './edits.ts';
@@ -52,7 +52,7 @@ export function requireOwnPkcs12(
 /** For a renewal that generates a PEM or DER key. Throws FileError. */
 export function renewalOutput(options: KeyOptions, renewed: Certificate, nowMs: number): Output {
   const { out, keyOut, isOutGiven, defaultOut } = options;
-  if (!isSamePath(out, defaultOut)) return pemOutput(options);
+  if (!isSamePath(out, defaultOut)) return namedOutput(options, renewed);
   const file = existsSync(out) ? readCredentialFile(out) : undefined;
   const old = file && replacedIn(file, renewed);
   if (file === undefined || old === undefined) {
@@ -81,6 +81,17 @@ export function renewalOutput(options: KeyOptions, renewed: Certificate, nowMs: 
   };
 }
 
+/** The operator names another file, which may be the service's, with its key elsewhere. */
+function namedOutput(options: KeyOptions, old: Certificate): Output {
+  const usual = defaultKeyPath(options.out);
+  const [file, key] = [options.out, usual].map(tryReading);
+  const holdsCertificate = file !== undefined && copiesOf(old, file).length > 0;
+  const holdsKey = key !== undefined && mayHaveKeyOf(old, key);
+  if (options.keyOut !== undefined || !holdsCertificate || holdsKey) return pemOutput(options);
+  const warning = `the new key goes to ${usual}, but the old one is elsewhere; make sure that the service reads the new key`;
+  return { ...pemOutput(options), warning };
+}
+
 /** A script that renews by a fixed serial number finds that certificate's successor in the file. */
 function replacedIn(file: CredentialFile, renewed: Certificate): Certificate | undefined {
   if (copiesOf(renewed, file).length > 0) return renewed;
@@ -106,8 +117,7 @@ function newOutput({ out, keyOut }: KeyOptions, old: Certificate): Output {
 function withKeyAt(path: string, file: CredentialFile, old: Certificate): Output {
   if (isSamePath(path, file.path)) return { certificate: edited(file, old, true) };
   const other = tryReading(path);
-  const mayHaveKey = other && keysOf(old, other).length + encryptedKeysIn(other).length > 0;
-  const key = mayHaveKey ? edited(other, old, true) : keyFile(path);
+  const key = other && mayHaveKeyOf(old, other) ? edited(other, old, true) : keyFile(path);
   return { certificate: edited(file, old, false), key };
 }
 
@@ -120,7 +130,7 @@ function edited(file: CredentialFile, old: Certificate, isKeyFile: boolean): Tar
 }
 
 function requireNoHardLinks(path: string): void {
-  if (statSync(path).nlink === 1) return;
+  if (!hasHardLinks(path)) return;
   const problem = 'has hard links, which would keep the old contents';
   throw new FileError(path, problem, "to accept that, name the key's file with --key-out FILE");
 }

@@ -2,7 +2,7 @@
 // Invariant: a key stays with its certificate, and a file that first gains a key becomes private.
 
 import { errorMessage } from '../../../../../core/lib/errors.ts';
-import { isSamePath } from '../../../../../io/files/links.ts';
+import { hasHardLinks, isSamePath } from '../../../../../io/files/links.ts';
 import { type Replacement, replaceFiles } from '../../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../../io/operator-error.ts';
 import type { Context, OptionValues } from '../../../../cli/command.ts';
@@ -62,7 +62,10 @@ export function keyFile(path: string): Target {
 
 /** Call before anything is issued. */
 export function checkOutput(output: Output, values: OptionValues, context: Context): void {
-  for (const { path } of targetsOf(output)) requireWritable(path, values);
+  for (const { path } of targetsOf(output)) {
+    requireWritable(path, values);
+    if (hasHardLinks(path)) warn(context, `${path} has hard links, which keep the old contents`);
+  }
   if (output.warning !== undefined) warn(context, output.warning);
 }
 
