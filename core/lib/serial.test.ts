@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { matchSerial, serialOf } from './serial.ts';
 
-test('text that is not hex, or has over 20 bytes, is no serial number', () => {
+test('text that is not hex, or has over 20 bytes, is not a serial number', () => {
   for (const text of ['', ' ', ':', '0x', 'serial=', '-1', 'a.pem', `1${'0'.repeat(40)}`])
     assert.is(serialOf(text), undefined, text);
 });
@@ -20,7 +20,7 @@ test('every notation of a number gives the same serial number', () => {
   );
 });
 
-test('a whole number wins over a prefix, and padding does not make a prefix long enough', () => {
+test('an exact match wins over a prefix, and padding does not make a prefix long enough', () => {
   const items = ['0123456789ab', '0123456789abcd', '1000'].map((serial) => ({ serial }));
   assert.equal(matchSerial('0123456789AB', items), [items[0]]);
   assert.equal(matchSerial('00:01:23:45:67:89:ab:c', items), [items[1]]);

@@ -8,6 +8,7 @@ export interface HolderSample {
   /** The subject's emailAddress. */
   readonly email?: string;
   readonly dnsName?: string;
+  /** An email SAN. */
   readonly mailbox?: string;
   readonly uri?: string;
   /** The subject's OU. */

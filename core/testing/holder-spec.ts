@@ -12,6 +12,11 @@ export interface HeldSample extends HolderSample {
   readonly isLegacy?: boolean;
 }
 
+export const WEB = { cn: 'web.test', dnsName: 'web.test' };
+// Two people who share a SAN.
+export const CAROL = { cn: 'carol', dnsName: 'localhost' };
+export const DAVE = { cn: 'dave', dnsName: 'localhost' };
+
 export function holderSpec(account: string, sample: HeldSample) {
   const { cn, dnsName: dns, mailbox: email, uri, upn, key = 'k', renews = [], isLegacy } = sample;
   const names = Object.entries({

@@ -61,12 +61,12 @@ test('a certificate with another key replaces only the one that the operator nam
   assert.equal(statesOf(new Subordinates([named], [])), ['valid']);
 });
 
-test('a record of 0.6 replaces all with its subject, unless the operator says otherwise', () => {
-  const released = { ...SIGNED, serial: '02', key: 'other', atMs: 2 };
-  assert.equal(statesOf(new Subordinates([OLD, released], [])), ['replaced', 'valid']);
+test('a record from 0.6 replaces earlier ones with its subject, unless the operator overrides that', () => {
+  const legacy = { ...SIGNED, serial: '02', key: 'other', atMs: 2 };
+  assert.equal(statesOf(new Subordinates([OLD, legacy], [])), ['replaced', 'valid']);
   const inUse = { ...OLD, successor: NO_SUCCESSOR };
-  assert.equal(statesOf(new Subordinates([inUse, released], [])), ['valid', 'valid']);
-  assert.equal(statesOf(new Subordinates([released, { ...OLD, atMs: 3 }], [])), ['valid', 'valid']);
+  assert.equal(statesOf(new Subordinates([inUse, legacy], [])), ['valid', 'valid']);
+  assert.equal(statesOf(new Subordinates([legacy, { ...OLD, atMs: 3 }], [])), ['valid', 'valid']);
 });
 
 test('a revoked successor counts only if it has been replaced in turn', () => {
@@ -77,19 +77,19 @@ test('a revoked successor counts only if it has been replaced in turn', () => {
   assert.equal(statesOf(new Subordinates(records, entries)), ['replaced', 'revoked', 'valid']);
 });
 
-test('a successor must be recorded and later, and naming one can be undone', () => {
+test('a successor must exist and be newer, and can be unset', () => {
   const rig = new Rig();
   const states = () => statesOf(new Subordinates(readSubordinates([...rig.database.values()]), []));
-  const add = (serial: string, named = {}) => {
+  const add = (serial: string, options = {}) => {
     const subordinate = { ...SIGNED, serial, key: serial };
-    return rig.administer({ kind: 'add-subordinate-ca', ca: 'default', subordinate, ...named })
+    return rig.administer({ kind: 'add-subordinate-ca', ca: 'default', subordinate, ...options })
       ?.status;
   };
   const mark = (id: string, successor: string) =>
     rig.administer({ kind: 'replace-subordinate-ca', ca: 'default', id, successor })?.status;
   assert.is(add('01', { replaces: 'root/02' }), 404);
   assert.equal(states(), []);
-  // The clock stands still, and the successor has the lower serial number.
+  // The successor must sort last, although it is added at the same time with a lower serial number.
   add('02');
   add('01', { replaces: 'root/02' });
   assert.equal(

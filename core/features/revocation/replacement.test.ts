@@ -2,12 +2,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { first } from '../../crdt/lattice.ts';
 import type { StoredRecord } from '../../crdt/record.ts';
-import { type HeldSample, holderSpec } from '../../testing/holder-spec.ts';
+import { CAROL, DAVE, type HeldSample, holderSpec, WEB } from '../../testing/holder-spec.ts';
 import { type Candidate, candidateOf, findReplaced } from './replacement.ts';
-
-const WEB = { cn: 'web.test', dnsName: 'web.test' };
-const CAROL = { cn: 'carol', dnsName: 'localhost' };
-const DAVE = { cn: 'dave', dnsName: 'localhost' };
 
 function fresh(account: string, sample: HeldSample, fields = {}): Candidate {
   const made = first('', {
@@ -25,7 +21,7 @@ function recalled(account: string, sample: HeldSample, fields = {}): Candidate {
 
 /** Each candidate's serial number is its index. */
 function replaced(...candidates: readonly Candidate[]): readonly number[] {
-  return findReplaced(candidates.map((one, at) => ({ ...one, id: `${at}` }))).map(Number);
+  return findReplaced(candidates.map((each, index) => ({ ...each, id: `${index}` }))).map(Number);
 }
 
 test("a person's new certificate replaces the imported one, which lists fewer of the names", () => {
@@ -45,7 +41,7 @@ test('holders who share a name neither replace nor wait for each other', () => {
   assert.equal(replaced(...old, fresh('manual', DAVE), fresh('manual', DAVE)), [1]);
 });
 
-test('a certificate with an additional UPN or common name is no successor', () => {
+test('a certificate with an additional UPN or common name is not a successor', () => {
   const vpn = { cn: 'Jo Doe' };
   const card = { ...vpn, upn: 'jo@a.test' };
   for (const account of ['manual', 'imported']) {
@@ -65,7 +61,7 @@ test('a successor counts for only one certificate, even after that one is revoke
   assert.not(replaced(old, recalled('ann', WEB, { status: 'revoked' }), next).includes(0));
 });
 
-test('successors from before 0.7 replace holders who share a name only all together', () => {
+test('holders who share a name wait until each has a successor, if those are from before 0.7', () => {
   const old = [recalled('imported', CAROL), recalled('imported', DAVE)];
   const next = fresh('ann', { dnsName: 'localhost', isLegacy: true });
   assert.equal(replaced(...old, next), []);

@@ -7,21 +7,21 @@ import type { RevokeSerialCommand } from './revoke-serial.ts';
 import { CA, crl, leaf, NOW_MS, outcomes, status } from './testing/imports.ts';
 
 const LONG = 'abcdef0123456789'.repeat(2);
-const NEXT = { ...CA, id: `${CA.id}.next`, successorOf: CA.id };
+const NEXT_KEY = { ...CA, id: `${CA.id}.next`, successorOf: CA.id };
 const TWO_CAS = { policy: { cas: [CA, { ...CA, id: 'other' }] } } as const;
 
-function revoke(rig: Rig, serial: string, more: Partial<RevokeSerialCommand> = {}) {
-  const { body } = rig.administer({ kind: 'revoke-serial', ca: CA.id, serial, ...more })!;
+function revoke(rig: Rig, serial: string, options: Partial<RevokeSerialCommand> = {}) {
+  const { body } = rig.administer({ kind: 'revoke-serial', ca: CA.id, serial, ...options })!;
   return JSON.parse(String(body));
 }
 
-function noteLine(rig: Rig, serial: string, ca = CA.id): void {
+function addIndexLine(rig: Rig, serial: string, ca = CA.id): void {
   const notAfterMs = NOW_MS + DAY_MS;
   const line = { ca, serial, subject: '/CN=lost', notAfterMs, isHeld: false, isMismatch: false };
   rig.administer({ kind: 'note-index-lines', lines: [line], source: 'index.txt' });
 }
 
-test('not even force revokes an invalid number, under an unknown CA, or the CA itself', () => {
+test("invalid input and the CA's own certificate are refused even with force", () => {
   const rig = new Rig();
   const force = true;
   assert.match(revoke(rig, 'ab'.repeat(21), { force }).error, 'invalid serial number');
@@ -36,10 +36,10 @@ test('not even force revokes an invalid number, under an unknown CA, or the CA i
 test('a number that looks like a mistake needs force, but only once', () => {
   const rig = new Rig(TWO_CAS);
   outcomes(rig, leaf(LONG), leaf('05'), { ...leaf('06'), ca: 'other' });
-  for (const serial of ['05', '1000', `ff${LONG}`]) noteLine(rig, serial);
-  noteLine(rig, '08', 'other');
+  for (const serial of ['05', '1000', `ff${LONG}`]) addIndexLine(rig, serial);
+  addIndexLine(rig, '08', 'other');
   const caCertificates = [{ serial: '07' }];
-  for (const [serial, doubt] of [
+  for (const [serial, error] of [
     [LONG.slice(0, 8), `the start of ${LONG}`],
     [`0${LONG.slice(0, 31)}`, `the start of ${LONG}`],
     ['ffabcdef', `the start of ff${LONG}`],
@@ -51,7 +51,7 @@ test('a number that looks like a mistake needs force, but only once', () => {
     ['07', 'a CA certificate'],
     ['08', 'index.txt of CA "other"'],
   ] as const) {
-    assert.match(revoke(rig, serial, { caCertificates }).error, doubt);
+    assert.match(revoke(rig, serial, { caCertificates }).error, error);
     assert.is(revoke(rig, serial, { caCertificates, force: true }).changed, true, serial);
     assert.is(revoke(rig, serial, { caCertificates }).changed, false, serial);
   }
@@ -62,42 +62,42 @@ test('sequential numbers, and any that index.txt lists, need no force', () => {
   const rig = new Rig(TWO_CAS);
   outcomes(rig, leaf('1001'), leaf('0a'), { ...leaf('06'), ca: 'other' });
   const listed = ['06', '07', 'ee'.repeat(6), '12'.repeat(10)];
-  for (const serial of listed) noteLine(rig, serial);
+  for (const serial of listed) addIndexLine(rig, serial);
   for (const serial of ['00', '10', '1000', 'ff'.repeat(20), ...listed])
     assert.is(revoke(rig, serial, { caCertificates: [{ serial: '07' }] }).changed, true, serial);
 });
 
-test('every key of the CA publishes it, and it holds when the certificate arrives', () => {
-  const rig = new Rig({ policy: { cas: [NEXT, CA] } });
+test('every key of the CA publishes the revocation, which survives an import of the certificate', () => {
+  const rig = new Rig({ policy: { cas: [NEXT_KEY, CA] } });
   revoke(rig, LONG, { reason: 4 });
   assert.is(revoke(rig, LONG, { reason: 5 }).reason, 4);
   assert.is(revoke(rig, LONG, { reason: 1 }).changed, true);
-  for (const { id } of [CA, NEXT]) {
+  for (const { id } of [CA, NEXT_KEY]) {
     assert.equal(crl(rig, id), [`${LONG} 1`]);
     assert.is(status(rig, LONG, id)['status'], 'revoked');
   }
-  outcomes(rig, { ...leaf(LONG), ca: NEXT.id });
+  outcomes(rig, { ...leaf(LONG), ca: NEXT_KEY.id });
   const { changed, reason, names } = revoke(rig, LONG);
   assert.equal([changed, reason, names], [false, 1, ['a.example.com']]);
 });
 
 test('with force, a stored number is revoked under the other keys too', () => {
-  const rig = new Rig({ policy: { cas: [NEXT, CA] } });
+  const rig = new Rig({ policy: { cas: [NEXT_KEY, CA] } });
   outcomes(rig, leaf('05'));
   revoke(rig, '05');
-  assert.equal(crl(rig, NEXT.id), []);
+  assert.equal(crl(rig, NEXT_KEY.id), []);
   assert.is(revoke(rig, '05', { force: true }).changed, true);
-  for (const { id } of [CA, NEXT]) assert.equal(crl(rig, id), ['05 0']);
+  for (const { id } of [CA, NEXT_KEY]) assert.equal(crl(rig, id), ['05 0']);
   assert.is(revoke(rig, '05', { force: true }).changed, false);
 });
 
 test('a key that this node does not have gets the entry too, and is reported', () => {
-  const rig = new Rig({ policy: { issuers: [{ id: NEXT.id, keyId: 'next', untrusted: [] }] } });
-  assert.match(revoke(rig, '01').missingCrl.cause, NEXT.id);
-  assert.equal(crl(rig, NEXT.id), ['01 0']);
+  const rig = new Rig({ policy: { issuers: [{ id: NEXT_KEY.id, keyId: 'next', untrusted: [] }] } });
+  assert.match(revoke(rig, '01').missingCrl.cause, NEXT_KEY.id);
+  assert.equal(crl(rig, NEXT_KEY.id), ['01 0']);
 });
 
-test('it is refused while a node would leave it off its CRL', () => {
+test('a revocation is refused while a node would leave it off its CRL', () => {
   const cluster = new Cluster(['a', 'b']);
   cluster.protocols.set('b', 2);
   cluster.restart('b', {});

@@ -13,24 +13,24 @@ const spkiOf = (namedCurve: string) =>
 const NAME = encodeName({ commonName: 'a' });
 const BASE = { subject: NAME, issuer: NAME, spki: spkiOf('P-256') };
 
-const having = (...extensions: Uint8Array[]) => plannedContents({ ...BASE, extensions });
-const named = (...rdns: Uint8Array[]) => ({ ...having(), subject: sequence(...rdns) });
+const cert = (...extensions: Uint8Array[]) => plannedContents({ ...BASE, extensions });
+const withSubject = (...rdns: Uint8Array[]) => ({ ...cert(), subject: sequence(...rdns) });
 const rdn = (type: Oid, text: string, tag: number = TAG.utf8String) =>
   setOf(sequence(encodedOid(type), characterString(tag, text)));
 const dns = (text: string) => characterString(x.GENERAL_NAME.dns, text);
 const uri = (text: string) => characterString(x.GENERAL_NAME.uri, text);
 const ip = (...bytes: number[]) => encode(x.GENERAL_NAME.ip, Uint8Array.from(bytes));
-const other = (oid: Oid, ...members: Uint8Array[]) =>
-  having(x.extension(oid, 'not critical', sequence(...members)));
+const withExtension = (oid: Oid, ...members: Uint8Array[]) =>
+  cert(x.extension(oid, 'not critical', sequence(...members)));
 
 function constrained(permitted: Uint8Array[], excluded: Uint8Array[] = []): Contents {
   const lists = [permitted, excluded].map((bases, field) => {
     return encode(contextTag(field, 'constructed'), ...bases.map((base) => sequence(base)));
   });
-  return other('nameConstraints', ...lists);
+  return withExtension('nameConstraints', ...lists);
 }
 
-function expect(old: Contents, renewal: Contents, ...expected: string[]): void {
+function assertDiff(old: Contents, renewal: Contents, ...expected: string[]): void {
   const found = compareCertificates(old, renewal);
   assert.equal(
     found.map(({ kind, message }) => message.replace('the renewal', `${kind}:`)),
@@ -41,126 +41,150 @@ function expect(old: Contents, renewal: Contents, ...expected: string[]): void {
 test('subjects are compared by their fields and order, and by encoding only for a CA', () => {
   const cn = rdn('commonName', 'a');
   const ou = rdn('organizationalUnit', 'b');
-  expect(named(ou, ou, cn), named(ou, cn), 'dropped: drops OU "b" from the subject');
-  expect(named(cn), named(ou, cn), 'widened: adds OU "b" to the subject');
-  expect(
-    named(cn, ou),
-    named(ou, cn),
+  assertDiff(
+    withSubject(ou, ou, cn),
+    withSubject(ou, cn),
+    'dropped: drops OU "b" from the subject',
+  );
+  assertDiff(withSubject(cn), withSubject(ou, cn), 'widened: adds OU "b" to the subject');
+  assertDiff(
+    withSubject(cn, ou),
+    withSubject(ou, cn),
     "changed: changes the order or grouping of the subject's fields",
   );
-  const { subject } = named(rdn('commonName', 'a', TAG.printableString));
-  expect({ ...having(), subject }, having());
-  const ca = having(x.basicConstraintsCa());
-  expect({ ...ca, subject }, ca, 'changed: changes the encoding of the subject');
+  const { subject } = withSubject(rdn('commonName', 'a', TAG.printableString));
+  assertDiff({ ...cert(), subject }, cert());
+  const ca = cert(x.basicConstraintsCa());
+  assertDiff({ ...ca, subject }, ca, 'changed: changes the encoding of the subject');
 });
 
 test('SANs are compared in full, in their canonical form and in any order', () => {
-  const sans = (...names: Uint8Array[]) => other('subjectAltName', ...names);
-  expect(sans(dns('A.test'), dns('b.test')), sans(dns('b.test'), dns('a.test')));
-  expect(sans(dns('a')), sans(dns('b')), 'dropped: drops SAN "a"', 'widened: adds SAN "b"');
+  const sans = (...names: Uint8Array[]) => withExtension('subjectAltName', ...names);
+  assertDiff(sans(dns('A.test'), dns('b.test')), sans(dns('b.test'), dns('a.test')));
+  assertDiff(sans(dns('a')), sans(dns('b')), 'dropped: drops SAN "a"', 'widened: adds SAN "b"');
   const long = `urn:x:${'y'.repeat(99)}`;
   assert.is(compareCertificates(sans(uri(`${long}1`)), sans(uri(`${long}2`))).length, 2);
 });
 
 test('a missing usage extension allows every usage', () => {
-  const client = having(x.extKeyUsage(['clientAuth']));
-  expect(having(), client, 'dropped: allows only extended key usage clientAuth instead of any');
-  expect(client, having(), 'widened: allows any extended key usage');
-  expect(having(x.extKeyUsage(['anyExtendedKeyUsage'])), having());
-  expect(
-    having(x.extKeyUsage(['clientAuth'], 'critical')),
+  const client = cert(x.extKeyUsage(['clientAuth']));
+  assertDiff(cert(), client, 'dropped: allows only extended key usage clientAuth instead of any');
+  assertDiff(client, cert(), 'widened: allows any extended key usage');
+  assertDiff(cert(x.extKeyUsage(['anyExtendedKeyUsage'])), cert());
+  assertDiff(
+    cert(x.extKeyUsage(['clientAuth'], 'critical')),
     client,
     'widened: no longer marks extKeyUsage as critical',
   );
-  expect(
-    having(x.keyUsage(['keyAgreement'])),
-    having(x.keyUsage(['crlSign'])),
+  assertDiff(
+    cert(x.keyUsage(['keyAgreement'])),
+    cert(x.keyUsage(['crlSign'])),
     'dropped: drops key usage keyAgreement',
     'widened: adds key usage crlSign',
   );
 });
 
 test('basic constraints are compared by what they allow', () => {
-  const ca = (pathLength?: number) => having(x.basicConstraintsCa(pathLength));
-  expect(having(), having(x.basicConstraintsLeaf()));
-  expect(having(), ca(), 'widened: adds CA:TRUE');
-  expect(ca(0), ca(), 'widened: changes the path length from 0 to any');
-  expect(ca(1), ca(0), 'dropped: changes the path length from 1 to 0');
+  const ca = (pathLength?: number) => cert(x.basicConstraintsCa(pathLength));
+  assertDiff(cert(), cert(x.basicConstraintsLeaf()));
+  assertDiff(cert(), ca(), 'widened: adds CA:TRUE');
+  assertDiff(ca(0), ca(), 'widened: changes the path length from 0 to any');
+  assertDiff(ca(1), ca(0), 'dropped: changes the path length from 1 to 0');
 });
 
 test('name constraints are compared by the names that they allow', () => {
   const a = dns('a.test');
   const sub = dns('x.a.test');
-  expect(constrained([a, sub]), constrained([a], [dns('b.test')]));
-  expect(constrained([sub]), constrained([a]), 'widened: also permits DNS "a.test"');
-  expect(constrained([a]), constrained([a, dns('ba.test')]), 'widened: also permits DNS "ba.test"');
-  expect(constrained([a]), constrained([a], [sub]), 'dropped: no longer permits DNS "x.a.test"');
-  expect(constrained([a, uri('a.test')]), constrained([a]), 'widened: also permits all URI names');
-  expect(constrained([a]), having(), 'widened: also permits all DNS names');
+  assertDiff(constrained([a, sub]), constrained([a], [dns('b.test')]));
+  assertDiff(constrained([sub]), constrained([a]), 'widened: also permits DNS "a.test"');
+  assertDiff(
+    constrained([a]),
+    constrained([a, dns('ba.test')]),
+    'widened: also permits DNS "ba.test"',
+  );
+  assertDiff(
+    constrained([a]),
+    constrained([a], [sub]),
+    'dropped: no longer permits DNS "x.a.test"',
+  );
+  assertDiff(
+    constrained([a, uri('a.test')]),
+    constrained([a]),
+    'widened: also permits all URI names',
+  );
+  assertDiff(constrained([a]), cert(), 'widened: also permits all DNS names');
   const everyAddress = [8, 32].map((length) => ip(...new Uint8Array(length)));
   const ten = constrained([ip(10, 0, 0, 0, 255, 0, 0, 0)]);
   const wider = 'widened: also permits IP "10.0.0.0/8"';
-  expect(constrained([], everyAddress), ten, wider);
-  expect(constrained([ip(10, 1, 0, 0, 255, 255, 0, 0)]), ten, wider);
+  assertDiff(constrained([], everyAddress), ten, wider);
+  assertDiff(constrained([ip(10, 1, 0, 0, 255, 255, 0, 0)]), ten, wider);
 });
 
 test('a lost revocation location is reported, and a new one is not', () => {
-  const crl = having(x.crlDistributionPoints('http://a/'));
-  expect(having(), crl);
-  expect(
+  const crl = cert(x.crlDistributionPoints('http://a/'));
+  assertDiff(cert(), crl);
+  assertDiff(
     crl,
-    having(x.noRevAvail()),
+    cert(x.noRevAvail()),
     'dropped: drops CRL location "http://a/"',
     'widened: adds extension noRevAvail',
   );
-  const ocsp = (url: string) => having(x.authorityInfoAccess({ ocsp: url }));
-  expect(
+  const ocsp = (url: string) => cert(x.authorityInfoAccess({ ocsp: url }));
+  assertDiff(
     ocsp('http://a/'),
     ocsp('http://b/'),
     'changed: replaces OCSP location "http://a/" with OCSP location "http://b/"',
   );
-  expect(
+  assertDiff(
     ocsp('http://a/'),
-    having(x.authorityInfoAccess({ caIssuers: 'http://b/' })),
+    cert(x.authorityInfoAccess({ caIssuers: 'http://b/' })),
     'dropped: replaces OCSP location "http://a/" with issuer location "http://b/"',
   );
 });
 
 test('policies, must-staple and unknown extensions are compared', () => {
-  expect(
-    having(x.certificatePolicies('1.2.3')),
-    having(),
+  assertDiff(
+    cert(x.certificatePolicies('1.2.3')),
+    cert(),
     'dropped: drops certificate policy 1.2.3',
   );
-  expect(other('1.3.6.1.5.5.7.1.24', integer(5)), having(), 'dropped: drops extension tlsFeature');
-  expect(other('1.2.3', integer(1)), other('1.2.3'), 'changed: changes extension 1.2.3');
+  assertDiff(
+    withExtension('1.3.6.1.5.5.7.1.24', integer(5)),
+    cert(),
+    'dropped: drops extension tlsFeature',
+  );
+  assertDiff(
+    withExtension('1.2.3', integer(1)),
+    withExtension('1.2.3'),
+    'changed: changes extension 1.2.3',
+  );
 });
 
 test('a weaker key and another issuer are reported', () => {
-  const strong = { ...having(), spki: spkiOf('P-384') };
-  expect(having(), strong);
-  expect(strong, having(), 'changed: has a weaker key: ECDSA P-256 instead of ECDSA P-384');
+  const strong = { ...cert(), spki: spkiOf('P-384') };
+  assertDiff(cert(), strong);
+  assertDiff(strong, cert(), 'changed: has a weaker key: ECDSA P-256 instead of ECDSA P-384');
   const issuer = encodeName({ commonName: 'b' });
-  expect(
-    having(),
-    { ...having(), issuer },
+  assertDiff(
+    cert(),
+    { ...cert(), issuer },
     'changed: has another issuer: "CN=b" instead of "CN=a"',
   );
 });
 
 test('an issuer with the same name and another key is reported', () => {
-  const signedBy = (keyId: number) => having(x.authorityKeyIdentifier(Uint8Array.of(keyId)));
-  expect(signedBy(1), signedBy(2), 'changed: has another issuer with the same name');
-  expect(having(), signedBy(2));
+  const signedBy = (keyId: number) => cert(x.authorityKeyIdentifier(Uint8Array.of(keyId)));
+  assertDiff(signedBy(1), signedBy(2), 'changed: has another issuer with the same name');
+  assertDiff(cert(), signedBy(2));
 });
 
 test('any extension equals itself, and its differences are printable', () => {
   const oids = fc.constantFrom(...Object.values(OID).filter((oid) => oid.startsWith('2.5.29')));
   fc.assert(
     fc.property(oids, fc.uint8Array(), (oid, bytes) => {
-      const odd = other(oid, bytes);
-      expect(odd, odd);
-      for (const { message } of compareCertificates(odd, having()))
+      const contents = withExtension(oid, bytes);
+      assertDiff(contents, contents);
+      for (const { message } of compareCertificates(contents, cert()))
         assert.not.match(message, /\p{Cc}/u);
     }),
   );

@@ -102,7 +102,7 @@ async function perform(source: HTMLElement, call: string, body: Json): Promise<v
 }
 
 function showPreview(source: HTMLElement, sent: Json, answer: Json): void {
-  // A field may have changed while the request was under way.
+  // A field may have changed while the request was in flight.
   if (
     source instanceof HTMLFormElement &&
     JSON.stringify(fieldsOf(source)) !== JSON.stringify(sent)

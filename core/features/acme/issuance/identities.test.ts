@@ -1,10 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { equalBytes, toBase64, toUtf8 } from '../../../lib/bytes.ts';
+import { toBase64 } from '../../../lib/bytes.ts';
 import type { Identifier, IdentifierType } from '../../../lib/names/identifier.ts';
 import { Client, type Reply, read } from '../../../testing/client.ts';
 import { Cluster } from '../../../testing/cluster.ts';
 import { refused } from '../../../testing/expect.ts';
+import { type HolderSample, holderDer } from '../../../testing/holder-der.ts';
 import { encodeCsr, POLICY, PRIMITIVES, plainIssue, Rig } from '../../../testing/rig.ts';
 import type { IssueRequest } from '../../ca/issuance.ts';
 import type { Profile } from '../../ca/profile.ts';
@@ -38,7 +39,7 @@ const PROFILES = new Map<string, Profile>([
   ['mesh', profile(['uri:spiffe://a\\.test/.*', 'uri:urn:.*', 'dns:.*\\.a\\.test'])],
   ['servers', profile(['cn:.*'], { purposes: [SERVER_AUTH] })],
   ['hosts', profile(['cn:.*', 'dns:.*\\.a\\.test'])],
-  ['keeping', { ...profile(['cn:.*', 'email:.*']), keepsSubject: true }],
+  ['keep-subject', { ...profile(['cn:.*', 'email:.*']), keepsSubject: true }],
   ['nameless', profile(['cn:.*'], { hasCommonName: false })],
 ]);
 
@@ -197,53 +198,48 @@ test('a certificate that is revoked while the signer is busy is not renewed', ()
   assert.is(rig.select({ kind: 'certificate', limit: 9 }).length, 1);
 });
 
-/** Renews a certificate whose subject also has this attribute. */
+/** Renews a certificate with this subject, and returns 'issued' or the error. */
 function renewWithSubject(
   policy: Partial<Policy>,
-  oid: readonly number[],
-  text: string,
+  subject: HolderSample,
   name = 'cn:Jane Doe',
 ): string {
-  const der = (tag: number, ...content: number[]) => [tag, content.length, ...content];
-  const attribute = der(0x30, ...der(6, ...oid), ...der(12, ...toUtf8(text)));
-  const fields = [der(2), der(0x30), der(0x30), der(0x30), der(0x30, ...der(0x31, ...attribute))];
-  const bytes = Uint8Array.from(der(0x30, ...der(0x30, ...fields.flat())));
+  const der = holderDer(subject);
   const about = { ca: CA.id, order: 'server/1', identifiers: [nameOf('dns:a.test')] };
   const info = { serial: '0a', notBeforeMs: 0, notAfterMs: 2e12, spkiHash: 'old' };
   const rig = new Rig({
     policy: { profiles: PROFILES, ...policy },
     primitives: {
       readCertificate: (given) =>
-        equalBytes(given, bytes) ? { ok: true, value: info } : PRIMITIVES.readCertificate(given),
+        toBase64(given) === der ? { ok: true, value: info } : PRIMITIVES.readCertificate(given),
     },
   });
-  const certificate = { ...info, der: toBase64(bytes) };
+  const certificate = { ...info, der };
   rig.administer({ kind: 'own-certificate', ...about, certificate });
-  const { status, body } = issue(rig, 'keeping', [name], { renews: certificate.serial });
+  const { status, body } = issue(rig, 'keep-subject', [name], { renews: certificate.serial });
   return status === 200 ? 'issued' : String(body['error']);
 }
 
 test("the names in a kept subject pass the name policy and the CA's name constraints", () => {
-  const cn = [0x55, 4, 3];
-  const email = [0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 1, 9, 1];
+  const cn = (name: string) => ({ commonNames: [name] });
   const denying = {
     rules: { excluded: { dns: ['ca.a.test'] }, bindings: new Map(), accounts: new Map() },
   };
-  assert.match(renewWithSubject(denying, cn, 'CA.a.test'), /cannot be kept.*excluded/);
-  assert.match(renewWithSubject(denying, cn, 'ca.a.test\0'), /has U\+0000/);
-  assert.is(renewWithSubject(denying, cn, 'Users'), 'issued');
+  assert.match(renewWithSubject(denying, cn('CA.a.test')), /cannot be kept.*excluded/);
+  assert.match(renewWithSubject(denying, cn('ca.a.test\0')), /has U\+0000/);
+  assert.is(renewWithSubject(denying, cn('Users')), 'issued');
   const nameConstraints = [{ permitted: { dns: ['a.test'], email: ['a.test'] }, excluded: {} }];
   const constrained = { cas: [{ ...CA, nameConstraints }] } as const;
-  assert.match(renewWithSubject(constrained, cn, 'b.test'), /name constraints/);
-  assert.match(renewWithSubject(constrained, email, 'j@b.test'), /name constraints/);
-  assert.is(renewWithSubject(constrained, email, 'j@a.test'), 'issued');
-  assert.is(renewWithSubject({}, email, 'N/A'), 'issued');
-  assert.match(renewWithSubject(constrained, email, 'N/A'), /not a valid email/);
+  assert.match(renewWithSubject(constrained, cn('b.test')), /name constraints/);
+  assert.match(renewWithSubject(constrained, { email: 'j@b.test' }), /name constraints/);
+  assert.is(renewWithSubject(constrained, { email: 'j@a.test' }), 'issued');
+  assert.is(renewWithSubject({}, { email: 'N/A' }), 'issued');
+  assert.match(renewWithSubject(constrained, { email: 'N/A' }), /not a valid email/);
 });
 
 test('no subject is kept under name constraints on subjects', () => {
   const renew = (policy: Partial<Policy>) =>
-    renewWithSubject(policy, [0x55, 4, 10], 'Corp', 'email:j@a.test');
+    renewWithSubject(policy, { unit: 'Sales' }, 'email:j@a.test');
   const nameConstraints = [{ permitted: { cn: [] }, excluded: {} }];
   assert.match(renew({ cas: [{ ...CA, nameConstraints }] }), 'name constraints on subjects');
   assert.is(renew({}), 'issued');

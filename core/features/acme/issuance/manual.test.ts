@@ -211,15 +211,20 @@ test('an IP address is not the CN where clients would check it against DNS name 
 test('a renewal records its predecessors, unless it renews an ACME certificate', () => {
   const rig = new Rig();
   const renew = (renews?: string) => String(issue(rig, { renews }).body['serial']);
-  const recorded = (serial: string) =>
+  const predecessors = (serial: string) =>
     registerMember(rig.record('certificate', serial), 'made', 'renews');
   Client.registered(rig).certificate(['a.example.com']);
   const ordered = rig.select({ kind: 'certificate', limit: 1 })[0]!.id;
-  assert.equal([recorded(ordered), recorded(renew(ordered))], [[], []]);
-  const line = [renew()];
-  for (let count = 0; count < 20; count++) line.push(renew(line.at(-1)));
-  assert.equal(line.slice(0, 3).map(recorded), [[], line.slice(0, 1), line.slice(0, 2)]);
-  assert.equal(recorded(line[20]!), [line[0], ...line.slice(5, 20)]);
+  assert.equal([predecessors(ordered), predecessors(renew(ordered))], [[], []]);
+  const serials = [renew()];
+  for (let count = 0; count < 20; count++) serials.push(renew(serials.at(-1)));
+  assert.equal(serials.slice(0, 3).map(predecessors), [
+    [],
+    serials.slice(0, 1),
+    serials.slice(0, 2),
+  ]);
+  // The list is capped at the oldest and the 15 newest.
+  assert.equal(predecessors(serials[20]!), [serials[0], ...serials.slice(5, 20)]);
 });
 
 test.run();

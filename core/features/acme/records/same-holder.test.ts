@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type HeldSample, holderSpec } from '../../../testing/holder-spec.ts';
+import { CAROL, DAVE, type HeldSample, holderSpec, WEB } from '../../../testing/holder-spec.ts';
 import {
   acceptedKeys,
   type HolderIdentity,
@@ -16,7 +16,6 @@ const holder = (account: string) => (sample: HeldSample) =>
 const imported = holder('imported');
 const manual = holder('manual');
 const acme = holder('ann');
-const WEB = { cn: 'web.test', dnsName: 'web.test' };
 
 function isRenewedBy(old: HolderIdentity, next: HolderIdentity): boolean {
   const offered = next.names.flatMap((name) => offeredKeys(next, [name]));
@@ -24,38 +23,39 @@ function isRenewedBy(old: HolderIdentity, next: HolderIdentity): boolean {
 }
 
 const LONG_URI = `urn:${'x'.repeat(250)}`;
-const PAIRS: readonly (readonly [what: string, isSame: boolean, HeldSample, HeldSample])[] = [
+const PAIRS: readonly (readonly [description: string, isSame: boolean, HeldSample, HeldSample])[] =
   [
-    'another CN',
-    false,
-    { cn: 'carol', dnsName: 'localhost' },
-    { cn: 'dave', dnsName: 'localhost' },
-  ],
-  ['another OU', false, { cn: 'client', unit: 'Sales' }, { cn: 'client', unit: 'Support' }],
-  ['another OU and a dotted CN', false, { cn: 'j.doe', unit: 'A' }, { cn: 'j.doe', unit: 'B' }],
-  ['another UPN', false, { cn: 'Jo', upn: 'jo1@a.test' }, { cn: 'Jo', upn: 'jo2@a.test' }],
-  ['an additional UPN', false, { cn: 'Jo' }, { cn: 'Jo', upn: 'jo@a.test' }],
-  ["a host with a user's name", false, { cn: 'nas' }, { cn: 'nas', dnsName: 'nas' }],
-  ["a person with a host's SAN", false, WEB, { ...WEB, cn: 'dave' }],
-  ['a UPN in place of an email address', false, { mailbox: 'j@a.test' }, { upn: 'j@a.test' }],
-  ['another case in a URI path', false, { uri: 'spiffe://a/Web' }, { uri: 'spiffe://a/web' }],
-  ['another end of a long URI', false, { uri: `${LONG_URI}1` }, { uri: `${LONG_URI}2` }],
-  ['another case in a local part', false, { mailbox: 'J@a.test' }, { mailbox: 'j@a.test' }],
-  ['ss in place of ß', false, { cn: 'Jo Weiß' }, { cn: 'Jo Weiss' }],
-  [
-    'another spelling of the subject',
-    true,
-    { cn: 'Zoë  D', unit: 'a' },
-    { cn: 'zoe\u0308 d', unit: 'A' },
-  ],
-  ['another string type', true, { cn: 'J' }, { cn: 'J', commonNames: [[0x1e, 0, 0x4a]] }],
-  ['another case in a UPN', true, { upn: 'Jo@A.test' }, { upn: 'jo@a.test' }],
-  ['the same URI', true, { uri: 'spiffe://a/web' }, { uri: 'spiffe://a/web' }],
-  ['another OU for a host', true, { ...WEB, unit: 'Old' }, WEB],
-];
+    ['another CN', false, CAROL, DAVE],
+    ['another OU', false, { cn: 'client', unit: 'Sales' }, { cn: 'client', unit: 'Support' }],
+    ['another OU and a dotted CN', false, { cn: 'j.doe', unit: 'A' }, { cn: 'j.doe', unit: 'B' }],
+    ['another UPN', false, { cn: 'Jo', upn: 'jo1@a.test' }, { cn: 'Jo', upn: 'jo2@a.test' }],
+    ['an additional UPN', false, { cn: 'Jo' }, { cn: 'Jo', upn: 'jo@a.test' }],
+    ["a host with a user's name", false, { cn: 'nas' }, { cn: 'nas', dnsName: 'nas' }],
+    ["a person with a host's SAN", false, WEB, { ...WEB, cn: 'dave' }],
+    ['a UPN in place of an email address', false, { mailbox: 'j@a.test' }, { upn: 'j@a.test' }],
+    ['different case in a URI path', false, { uri: 'spiffe://a/Web' }, { uri: 'spiffe://a/web' }],
+    [
+      'a difference at the end of a long URI',
+      false,
+      { uri: `${LONG_URI}1` },
+      { uri: `${LONG_URI}2` },
+    ],
+    ['different case in a local part', false, { mailbox: 'J@a.test' }, { mailbox: 'j@a.test' }],
+    ['ss in place of ß', false, { cn: 'Jo Weiß' }, { cn: 'Jo Weiss' }],
+    [
+      'another spelling of the subject',
+      true,
+      { cn: 'Zoë  D', unit: 'a' },
+      { cn: 'zoe\u0308 d', unit: 'A' },
+    ],
+    ['another string type', true, { cn: 'J' }, { cn: 'J', commonNames: [[0x1e, 0, 0x4a]] }],
+    ['different case in a UPN', true, { upn: 'Jo@A.test' }, { upn: 'jo@a.test' }],
+    ['the same URI', true, { uri: 'spiffe://a/web' }, { uri: 'spiffe://a/web' }],
+    ['another OU for a host', true, { ...WEB, unit: 'Old' }, WEB],
+  ];
 
-for (const [what, isSame, old, next] of PAIRS) {
-  test(`${what} means ${isSame ? 'the same' : 'another'} holder`, () => {
+for (const [description, isSame, old, next] of PAIRS) {
+  test(`${description} means ${isSame ? 'the same' : 'a different'} holder`, () => {
     for (const [before, after] of [
       [imported, imported],
       [imported, manual],
@@ -90,7 +90,7 @@ test('an imported CA is renewed only with its own key', () => {
   assert.ok(isRenewedBy(imported(ca), imported(ca)));
 });
 
-test('a successor from before 0.7 renews by name, but is not taken for the same holder', () => {
+test('a successor from before 0.7 renews by name, but is not treated as the same holder', () => {
   const carol = imported({ ...WEB, cn: 'carol' });
   for (const next of [acme, manual].map((issue) => issue({ ...WEB, isLegacy: true }))) {
     assert.ok(isRenewedBy(carol, next));
@@ -99,7 +99,7 @@ test('a successor from before 0.7 renews by name, but is not taken for the same 
   assert.ok(isRenewedBy(manual({ cn: 'Jo' }), manual({ cn: 'Jo', unit: 'New', isLegacy: true })));
 });
 
-test('people are the same holder exactly if their subjects and SANs are equal', () => {
+test('people are the same holder if and only if their subjects and SANs are equal', () => {
   const person = fc.record(
     {
       cn: fc.constantFrom('carol', 'Dave Doe'),

@@ -5,7 +5,7 @@ import { Successors } from './successors.ts';
 
 const NOW_MS = 6;
 
-test('a certificate is renewed exactly if a later one expires later or is still valid', () => {
+test('a certificate is renewed if and only if a newer one expires later or is still valid', () => {
   const issued = fc.record({
     serial: fc.constant(''),
     notBeforeMs: fc.nat(9),

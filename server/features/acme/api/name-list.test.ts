@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { splitNames } from './name-list.ts';
 
-const PEOPLE = [
+const COMMON_NAMES = [
   'Doe, Jane',
   'Doe,Jane',
   'Doe, Jane A.',
@@ -29,9 +29,9 @@ const SANS = [
   'urn:a:b,c',
 ];
 
-test('a name with commas stays whole', () => {
+test('a name with commas is not split', () => {
   for (const name of [
-    ...PEOPLE,
+    ...COMMON_NAMES,
     '山田, 太郎',
     'URI:x:a,,b,',
     'URI:https://a.test/x,b.test',
@@ -55,7 +55,7 @@ test('capitalized hosts that the profile allows do not merge into a common name'
   assert.equal(splitNames(['Doe,Jane'], true, isHost), ['Doe,Jane']);
 });
 
-test('text that is no list of hosts stays whole, so that it is refused as it was written', () => {
+test('text that is not a list of hosts is not split, so that the error quotes it as written', () => {
   for (const name of ['Jane Doe', 'Example, Inc.', 'Doe, Jane A.', 'my host.test']) {
     assert.equal(splitNames([name], false), [name]);
   }
@@ -67,11 +67,11 @@ test('a URI in a list keeps its commas', () => {
     assert.equal(splitNames([names.join(separator)], true), names);
 });
 
-test('a list splits into its names, once or twice', () => {
+test('a list splits into its names, and splitting again changes nothing', () => {
   const sans = fc.array(fc.constantFrom(...SANS));
   fc.assert(
     fc.property(
-      fc.constantFrom(...PEOPLE, ...SANS),
+      fc.constantFrom(...COMMON_NAMES, ...SANS),
       sans,
       fc.constantFrom(',', ', '),
       (first, others, separator) => {

@@ -81,11 +81,14 @@ async function toolsOf(start: Parameters<Parameters<typeof withMembers>[0]>[0], 
     succeeds('req', '-new', ...key, '-utf8', '-subj', subject, ...more, '-out', path(name));
     return path(name);
   };
-  /** Signs with the node's key as another CA program would, and imports the result. */
+  const nodeKey = ['-CA', path('ca/cert.pem'), '-CAkey', path('ca/key.pem')];
+  /** Signs a CSR as another CA program would. With 0 days, the certificate expires at once. */
+  const opensslSign = (request: string, out: string, days: number, signer = nodeKey): void => {
+    const options = ['-copy_extensions', 'copy', '-days', `${days}`, '-out', out];
+    succeeds('x509', '-req', '-in', request, ...signer, ...options);
+  };
   const imported = async (name: string, subject: string, ...extensions: string[]) => {
-    const request = ['-in', csr(`${name}.csr`, subject, ...extensions), '-copy_extensions', 'copy'];
-    const signer = ['-CA', path('ca/cert.pem'), '-CAkey', path('ca/key.pem'), '-days', '20'];
-    succeeds('x509', '-req', ...request, ...signer, '-out', path(name));
+    opensslSign(csr(`${name}.csr`, subject, ...extensions), path(name), 20);
     const { code, err } = await cert('import', path(name));
     assert.is(code, 0, err);
     return path(name);
@@ -105,6 +108,7 @@ async function toolsOf(start: Parameters<Parameters<typeof withMembers>[0]>[0], 
     issued,
     refusal,
     csr,
+    opensslSign,
     imported,
     found,
   };
@@ -118,12 +122,8 @@ test('a person, a device and a workload get exactly their names', () =>
       'CN=Jöe Doe',
       'email:j@a.test, othername:UPN:j@a.test, URI:"tag:a.test\\u002c2022:sid"',
     ]);
-    for (const [index, name] of [
-      'jdoe',
-      '00:11:22:AA:BB:CC',
-      'Roe, Ann',
-      'Roe, Ann B.',
-    ].entries()) {
+    const commonNames = ['jdoe', '00:11:22:AA:BB:CC', 'Roe, Ann', 'Roe, Ann B.'];
+    for (const [index, name] of commonNames.entries()) {
       const { names } = await issued(`${index}.crt`, 'create', name, ...vpn);
       assert.equal(names, [`CN=${name.replace(',', '\\,')}`, undefined]);
     }
@@ -299,7 +299,7 @@ test('an imported server is renewed without a profile', () =>
     assert.match(await refusal('renew', odd), /has a name of type registeredID/);
   }));
 
-test('a renewal warns of what it drops in every output, and of nothing if it is unchanged', () =>
+test('a renewal and its preview warn of dropped fields, and an unchanged renewal does not warn', () =>
   withNode(async ({ path, cert, issued, imported }) => {
     const file = await imported(
       'a.pem',
@@ -346,7 +346,7 @@ test('a profile keeps the subject through every renewal, and never takes it from
     assert.is((await issued('c.crt', 'sign', other, '--profile', 'database')).names[0], 'CN=root');
   }));
 
-test("a kept common name does not get past another profile's patterns", () =>
+test("a kept common name must match the new profile's patterns", () =>
   withNode(async ({ path, issued, imported, refusal }) => {
     const file = await imported('a.pem', '/CN=postgres', 'subjectAltName=DNS:b.test');
     await issued('a.crt', 'renew', file, '--profile', 'appliance');
@@ -355,12 +355,10 @@ test("a kept common name does not get past another profile's patterns", () =>
   }));
 
 test('the advice for an expired file keeps the subject if it can, and says what is lost', () =>
-  withNode(async ({ path, cert, csr }) => {
-    const ours = ['-CA', path('ca/cert.pem'), '-CAkey', path('ca/key.pem')];
-    const advice = async (subject: string, signer = ours) => {
+  withNode(async ({ path, cert, csr, opensslSign }) => {
+    const advice = async (subject: string, signer?: string[]) => {
       const request = csr('old.csr', subject, 'extendedKeyUsage=clientAuth', '1.2.3=DER:0500');
-      const options = ['-copy_extensions', 'copy', '-days', '0', '-out', path('old.crt')];
-      succeeds('x509', '-req', '-in', request, ...signer, ...options);
+      opensslSign(request, path('old.crt'), 0, signer);
       return (await cert('renew', path('old.crt'))).err;
     };
     const lossy = await advice('/O=Corp/CN=Jane');
@@ -372,10 +370,9 @@ test('the advice for an expired file keeps the subject if it can, and says what 
     assert.match(await advice('/CN=Jane', ['-key', path('old.csr.key')]), 'does not issue here');
   }));
 
-test('the command that is advised for an expired file works when pasted', () =>
-  withNode(async ({ path, cert, csr }) => {
+test('the suggested command for an expired file works when pasted', () =>
+  withNode(async ({ path, cert, csr, opensslSign }) => {
     const file = path("it's old.crt");
-    const signer = ['-CA', path('ca/cert.pem'), '-CAkey', path('ca/key.pem'), '-days', '0'];
     const sans = `subjectAltName=email:j@a.test,${UPN}j@a.test`;
     for (const [subject, ...extensions] of [
       [`/CN=--O'Neil, $HOME; "J."`, 'extendedKeyUsage=clientAuth', sans],
@@ -383,7 +380,7 @@ test('the command that is advised for an expired file works when pasted', () =>
       ['/CN=a.test', 'subjectAltName=DNS:*.a.test,DNS:a.test,IP:2001:db8::1'],
     ] as const) {
       const request = csr('old.csr', subject, ...extensions);
-      succeeds('x509', '-req', '-in', request, '-copy_extensions', 'copy', ...signer, '-out', file);
+      opensslSign(request, file, 0);
       const old = new X509Certificate(readFileSync(file));
       for (const args of [['show'], ['renew'], ['renew', '--csr', request]]) {
         const { err } = await cert(...args, file);

@@ -295,11 +295,9 @@ test('a CA with the same subject and another key replaces only the one that is n
   const east = await signed('@east.csr');
   const west = await signed('@west.csr');
   assert.match(west.warnings.join(), `--replaces ${east.serial}`);
-  for (const serial of ['', 'none', east.serial.slice(0, 4), serialIn('cert.pem')]) {
-    assert.match(
-      await refusal(`@next.csr --replaces ${serial}`, serial ? 1 : 2),
-      /no subordinate CA|--replaces/,
-    );
+  assert.match(await refusal('@next.csr --replaces ', 2), '--replaces');
+  for (const serial of ['none', east.serial.slice(0, 4), serialIn('cert.pem')]) {
+    assert.match(await refusal(`@next.csr --replaces ${serial}`), 'no subordinate CA');
   }
   assert.equal(await states(), ['valid', 'valid']);
 
@@ -417,7 +415,7 @@ test('its leaves are not taken for ours, even with the name and serial number of
   assert.is(await logIn(read('leaf.pem'), 'leaf.key'), 401);
 });
 
-test('a new intermediate key is no reason to warn of a renewal', async () => {
+test('a renewal under a new intermediate key gives no warning', async () => {
   await node.start();
   request('sub');
   await sign('sub', '--name-constraints a.test');

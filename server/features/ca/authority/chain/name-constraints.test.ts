@@ -1,4 +1,4 @@
-// .ci/verifiers checks what OpenSSL, GnuTLS and Java make of these constraints.
+// .ci/verifiers checks how OpenSSL, GnuTLS and Java enforce these constraints.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
