@@ -132,6 +132,8 @@ aclTest('an ACL stays, and only a file with one needs GNU cp', () => {
   assert.equal(readdirSync('.').map(read), ['old', 'new']);
   replaceFiles(update('a'));
   assert.match(String(execFileSync('getfacl', ['-n', 'a'])), 'user:1883:r--');
+  withoutPrograms(['/bin/cp'], () => replaceFiles({ ...update('a'), mayTakeOver: true }));
+  assert.is(modeOf('a'), 0o600);
 });
 
 rootTest('the owner and group stay', () => {

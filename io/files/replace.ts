@@ -141,14 +141,13 @@ function copyPermissions(
       throw new FileError(file.path, problem, 'run this as root');
     }
   }
-  if (!file.becomesPrivate) {
-    const isCopied = copyExtendedAttributes(from, to);
-    if (!isCopied && !file.mayTakeOver && hasAcl(target)) {
-      const fix = 'install GNU cp as /bin/cp, or remove the ACL and set it again afterwards';
-      throw new FileError(file.path, 'has an ACL that cannot be copied', fix);
-    }
+  const losesAcl = !file.becomesPrivate && !copyExtendedAttributes(from, to) && hasAcl(target);
+  if (losesAcl && !file.mayTakeOver) {
+    const fix = 'install GNU cp as /bin/cp, or remove the ACL and set it again afterwards';
+    throw new FileError(file.path, 'has an ACL that cannot be copied', fix);
   }
-  const wanted = file.becomesPrivate ? 0o600 : mode & 0o777;
+  // With an ACL, the group's bits are its mask, which may allow more than the group had.
+  const wanted = file.becomesPrivate || losesAcl ? 0o600 : mode & 0o777;
   // Some file systems, such as FAT, have one mode for all files, and reject a change.
   if ((fstatSync(to).mode & 0o7777) !== wanted) fchmodSync(to, wanted);
 }

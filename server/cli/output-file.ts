@@ -1,11 +1,12 @@
 // Checks the file for a certificate before anything is signed, and standard output afterwards.
 // Invariant: a file that exists is replaced only with --force.
 
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { FileError } from '../../io/files/operator-file.ts';
 import { requireReplaceable } from '../../io/files/replace.ts';
 import { OperatorError } from '../../io/operator-error.ts';
+import { readCredentialFile } from '../../io/pki/credential-file.ts';
 import type { Context, OptionValues } from './command.ts';
 
 export const PKCS12_NAME = /\.(?:p12|pfx)$/i;
@@ -20,6 +21,14 @@ export function requireFittingName(path: string): void {
   if (/\.(?:der|p7b|jks)$/i.test(path)) {
     throw new FileError(path, reason, 'use .pem, then convert the file with openssl or keytool');
   }
+}
+
+/** For a file that gets only certificates. */
+export function requireNotKeyFile(path: string): void {
+  if (!existsSync(path) || !statSync(path).isFile()) return;
+  const kinds = new Set(readCredentialFile(path).parts.map(({ kind }) => kind));
+  if (!kinds.has('certificate') && (kinds.has('private key') || kinds.has('encrypted key')))
+    throw new FileError(path, 'holds a private key, which would be lost', 'choose another name');
 }
 
 export function requireWritable(path: string, values: OptionValues): void {

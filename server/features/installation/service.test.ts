@@ -12,7 +12,7 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { describeError } from '../../../io/operator-error.ts';
@@ -336,6 +336,31 @@ test('two files cannot get the same destination', async () => {
     `[[ca]]\nid = "${id}"\nis_default = ${id === 'a'}\nkey_file = "${id}.key"\ncert_file = "${id}.crt"\nkey_password_file = "${file}"\n`;
   put({ 'akamu.toml': listeners + ca('a', 'a/pw') + ca('b', 'a-pw'), 'a/pw': '1', 'a-pw': '2' });
   assert.match(await install(), 'would both become /etc/akamu/a-pw');
+});
+
+test('a move by hand that is half done does not lead to a new CA', async () => {
+  const [config, data] = [`${root}/etc/akamu/akamu.toml`, `${root}/var/lib/akamu/data`];
+  for (const path of [config, data]) mkdirSync(dirname(path), { recursive: true });
+  renameSync('akamu.toml', config);
+  assert.match(await install(), /would start without \/home\/me\/data/);
+  renameSync(config, 'akamu.toml');
+  renameSync('data', data);
+  assert.match(await install(), 'move the config file to /etc/akamu/akamu.toml');
+  renameSync('akamu.toml', config);
+  assert.match(await install(), 'next: systemctl enable');
+});
+
+test('a linked root key stays offline, and a draft at the destination stays too', async () => {
+  const state = `${root}/var/lib/akamu`;
+  renameSync('data/ca/root-key.pem', `${root}/safe.pem`);
+  symlinkSync(`${root}/safe.pem`, 'data/ca/root-key.pem');
+  put({ [`${state}/data/ca/key.pem.new`]: 'draft' });
+  await install();
+  assert.equal(filesIn(`${state}/data/ca`), {
+    'key.pem': 'key',
+    'key.pem.new': 'draft',
+    'log-votes': 'votes',
+  });
 });
 
 test.run();

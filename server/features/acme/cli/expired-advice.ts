@@ -61,7 +61,7 @@ export async function refuseExpired(
     throw new FileError(
       file,
       problem,
-      `choose a CA with cert renew --ca ID, because ${missing} does not issue here`,
+      `choose a CA with cert renew --ca ID, because ${missing} is not an issuing CA on this server`,
     );
   }
   const requests = issuers.flatMap((issuer) =>

@@ -40,7 +40,7 @@ export function changesFrom(old: Certificate, preview: Previewed): Changes {
     !isSameSubject &&
       `Its subject would be ${listed(subject)} instead of ${listed(oldSubject)}. ` +
         "If software identifies the holder by the whole subject, update it, or set the profile's subject fields.",
-    omitted.length > 0 && `It would not take over ${listed(omitted)}.`,
+    omitted.length > 0 && `It would omit ${listed(omitted)}.`,
     added.length > 0 && `It would add ${listed(added)}.`,
   ];
   // One EKU counts for more than the subject.

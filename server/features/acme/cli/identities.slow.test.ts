@@ -363,11 +363,14 @@ test('the advice for an expired file keeps the subject if it can, and says what 
     };
     const lossy = await advice('/O=Corp/CN=Jane');
     assert.match(lossy, 'would be CN "Jane" instead of O "Corp", CN "Jane"');
-    assert.match(lossy, 'would not take over extension 1.2.3.');
+    assert.match(lossy, 'would omit extension 1.2.3.');
     const same = await advice('/O=Guests/CN=guest1');
     assert.match(same, '--profile guests');
     assert.not.match(same, 'subject');
-    assert.match(await advice('/CN=Jane', ['-key', path('old.csr.key')]), 'does not issue here');
+    assert.match(
+      await advice('/CN=Jane', ['-key', path('old.csr.key')]),
+      'is not an issuing CA on this server',
+    );
   }));
 
 test('the suggested command for an expired file works when pasted', () =>

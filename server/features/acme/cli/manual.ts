@@ -100,8 +100,8 @@ async function issueForCsr(
   const outputAt = (path: string) =>
     renewal ? csrRenewalOutput(path, renewal.old, der.value) : { certificate: chainFile(path) };
   const output = out === undefined ? undefined : outputAt(out);
-  if (output) checkOutput(output, values, context);
   const server = renewal?.server ?? (await findServer(values, context));
+  if (output) checkOutput(output, values, context, server);
   if (values.has('dry-run')) return preview(values, context, server, body, renewal);
   const signed = await callRoute(server, 'POST /admin/certs/sign', body, 'chainPem');
   if (output) save(output, signed);
@@ -135,8 +135,8 @@ async function issueForNewKey(
   const asPem = () =>
     renewal ? renewalOutput(options, renewal.old, Date.now()) : pemOutput(options);
   const output = format === 'pem' ? asPem() : pkcs12Output(out, format, password);
-  checkOutput(output, values, context);
   const server = renewal?.server ?? (await findServer(values, context));
+  checkOutput(output, values, context, server);
   const key = await newKey(keyType);
   const body = { ...request, csr: key.csrPem };
   if (values.has('dry-run')) return preview(values, context, server, body, renewal);

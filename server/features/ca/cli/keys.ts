@@ -76,7 +76,7 @@ export async function encryptKeys(values: OptionValues, context: Context): Promi
   const printStep = (file: string): void => {
     if (!values.has('json')) context.print(`encrypted ${file}\n`);
   };
-  if (!values.has('dry-run')) for (const file of encrypted) requireReplaceable(file);
+  for (const file of encrypted) requireReplaceable(file);
   const steps = encrypted.map((file) => `encrypt ${file}`);
   if (!(await approveWithAccess(command, steps))) return;
   for (const [index, file] of files.entries()) {

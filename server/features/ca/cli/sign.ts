@@ -10,7 +10,12 @@ import { summarize } from '../../../../io/pki/x509/summary.ts';
 import { formatDate, quote } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
-import { requireFittingName, requirePrinted, requireWritable } from '../../../cli/output-file.ts';
+import {
+  requireFittingName,
+  requireNotKeyFile,
+  requirePrinted,
+  requireWritable,
+} from '../../../cli/output-file.ts';
 import { formatDetails } from '../../../cli/search-results.ts';
 import { show } from '../../../cli/server-command.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
@@ -48,6 +53,7 @@ export async function signSubordinate(values: OptionValues, context: Context): P
   const out = textOption(values, 'out');
   if (out !== undefined) {
     requireFittingName(out);
+    requireNotKeyFile(out);
     requireWritable(out, values);
   }
 

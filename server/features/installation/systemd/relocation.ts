@@ -10,19 +10,17 @@ import {
   copyFileSync,
   existsSync,
   fsyncSync,
+  lstatSync,
   openSync,
   readdirSync,
   readSync,
+  renameSync,
+  rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import {
-  dropPending,
-  pendingPath,
-  readIfPresent,
-  settle,
-} from '../../../../io/files/durable-files.ts';
+import { readIfPresent, syncDirectory } from '../../../../io/files/durable-files.ts';
 import { isSameInode, realPathOf } from '../../../../io/files/links.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { certificatesOnly } from '../../../../io/pki/credentials.ts';
@@ -91,7 +89,7 @@ export function planRelocation(
     const isDerived = String(path.at(-1)).startsWith('root_') && written.find(path) === undefined;
     const isDatabase = path.join('.') === 'database.url';
     if (to !== file && !isDerived) changes.push([path, isDatabase ? `sqlite://${to}` : to]);
-    if (to === from) continue;
+    if (to === from || isOfflineRootKey(setting, from)) continue;
     const isInput = use === 'input' && !isNextKeySetting(path);
     if (isInput && !existsSync(from)) {
       throw new OperatorError(`${path.join('.')} refers to ${from}, which does not exist`);
@@ -107,7 +105,7 @@ export function planRelocation(
       const certificates = isCertificate ? withoutKeys(source) : undefined;
       const keepsOriginal = isInput || certificates !== undefined;
       const move = { from: source, to: targets[index]!, keepsOriginal, certificates, isPassword };
-      requireFreeDestination(move);
+      requireFreeDestination(move, config);
       if (isFile) moves.set(source, move);
     }
   }
@@ -120,21 +118,37 @@ export function planRelocation(
   };
 }
 
+/** For a config file that was put in place by hand, whose relative paths now lead elsewhere. */
+export function requireNothingLeftBehind(system: System, { config }: LoadedConfig): void {
+  const { state } = servicePaths(system);
+  const files = fileSettings(config).flatMap(({ file, use }) =>
+    use === 'state' && !isAbsolute(file) ? file : [],
+  );
+  const left = files.find((file) => existsSync(file));
+  if (left === undefined || files.some((file) => existsSync(join(state, file)))) return;
+  throw new OperatorError(
+    `the service would start without ${resolve(left)}; move the node's data to ${state}, ` +
+      'or run this in another directory to start an empty node',
+  );
+}
+
 /** Durably copies the files to their new places. The originals stay until the service is whole. */
 export function copyFiles(moves: readonly Move[]): void {
   for (const { from, to, certificates } of moves) {
     makeDirectory(dirname(to), 0o700);
-    dropPending(to);
-    if (certificates === undefined) copyFileSync(from, pendingPath(to));
-    else writeFileSync(pendingPath(to), certificates);
-    chmodSync(pendingPath(to), 0o600);
-    const handle = openSync(pendingPath(to), 'r+');
+    const temporary = join(dirname(to), '.akamu-copy');
+    rmSync(temporary, { force: true });
+    if (certificates === undefined) copyFileSync(from, temporary);
+    else writeFileSync(temporary, certificates);
+    chmodSync(temporary, 0o600);
+    const handle = openSync(temporary, 'r+');
     try {
       fsyncSync(handle);
     } finally {
       closeSync(handle);
     }
-    settle(to);
+    renameSync(temporary, to);
+    syncDirectory(dirname(to));
   }
 }
 
@@ -166,6 +180,11 @@ function journalsIn({ path, use }: FileSetting, file: string): readonly string[]
   );
 }
 
+/** A link may lead to removable media, from which the root key must not be copied. */
+function isOfflineRootKey({ path }: FileSetting, file: string): boolean {
+  return path.at(-1) === 'root_key_file' && existsSync(file) && lstatSync(file).isSymbolicLink();
+}
+
 /** Through a link or a bind mount, both paths may be in one directory. Deleting one would delete both. */
 function isSameEntry(a: string, b: string): boolean {
   return isSameInode(dirname(a), dirname(b)) && basename(a) === basename(b);
@@ -178,11 +197,17 @@ function withoutKeys(file: string): string | undefined {
   return certificates === content ? undefined : certificates;
 }
 
-function requireFreeDestination({ from, to, certificates }: Move): void {
+function requireFreeDestination({ from, to, certificates }: Move, config: string): void {
   if (!statSync(to, { throwIfNoEntry: false })?.isFile()) return;
   // An interrupted installation can be repeated.
   if (certificates !== undefined && certificates === readIfPresent(to)) return;
-  if (existsSync(from) && digestOf(from) === digestOf(to)) return;
+  if (!existsSync(from)) {
+    throw new OperatorError(
+      `${to} already exists; if you moved this node's data there, move the config file to ${config} ` +
+        'too, but if it belongs to another installation, move it away',
+    );
+  }
+  if (digestOf(from) === digestOf(to)) return;
   throw new OperatorError(
     `${to} already exists and belongs to another installation; move it away first`,
   );

@@ -28,7 +28,7 @@ import { volumeFailure } from '../journal/volume-check.ts';
 import { passwordGrants } from '../service-access.ts';
 import { mountUnitsFor, writablePathFor } from './journal-volume.ts';
 import { installProgram, MAIN, type Program } from './program.ts';
-import { copyFiles, type Move, planRelocation } from './relocation.ts';
+import { copyFiles, type Move, planRelocation, requireNothingLeftBehind } from './relocation.ts';
 import {
   isCredential,
   isHidden,
@@ -56,6 +56,7 @@ export async function installService(system: System, installation: Installation)
   const { loaded, report } = installation;
   const paths = servicePaths(system);
   const isInPlace = resolve(loaded.file) === paths.config;
+  if (isInPlace) requireNothingLeftBehind(system, loaded);
   const plan = planRelocation(system, loaded, isInPlace ? paths.state : process.cwd());
   requireFreeDestination(system, installation, isInPlace ? undefined : plan.text);
   if (!isInPlace || plan.moves.some((move) => !move.keepsOriginal)) {

@@ -18,7 +18,7 @@ export class CoverageReport {
   readonly #summary: Summary;
   /** From the CRLs of this import. */
   readonly #evidence: Evidence[] = [];
-  /** By issuer: why one of its CRLs is no evidence. */
+  /** By issuer: why one of its CRLs does not count. */
   readonly #caveats = new Map<string, string>();
 
   constructor(summary: Summary) {
@@ -33,7 +33,7 @@ export class CoverageReport {
     const caveat = hasInvalidEntry ? 'an entry is invalid' : whyNoEvidence(crl, facts, addedMs);
     if (caveat === undefined) this.#evidence.push({ ca, addedMs, crl: facts });
     // Akamu's own CRL, as after a restore, is not expected to be evidence.
-    else if (!isFromAkamu(crl)) this.#caveats.set(ca, `${file} is no evidence, because ${caveat}`);
+    else if (!isFromAkamu(crl)) this.#caveats.set(ca, `${file} does not count, because ${caveat}`);
     this.#summary.crlFiles.push({ file, signedMs: crl.thisUpdateMs, ...(caveat && { caveat }) });
   }
 

@@ -152,7 +152,7 @@ test('an incomplete CRL gets a warning even without certificates', async () => {
   const output = await akamu('cert import base.pem');
   assert.match(output, 'warning: revocations of CA "default" may be missing: a delta CRL');
   oldCa(`-gencrl -out crl.pem -crl_lastupdate ${inDays(20)}`);
-  assert.match(await akamu('cert import crl.pem'), /warning: .* crl.pem is no evidence/);
+  assert.match(await akamu('cert import crl.pem'), /warning: .* crl.pem does not count/);
   oldCa('-gencrl -out crl.pem -crlexts unknown');
   assert.match(await akamu('cert import crl.pem', 1), 'unknown critical extension 1.3.6.1.4.1');
 });

@@ -46,9 +46,10 @@ export function encryptedKeysIn({ parts }: CredentialFile): readonly Part[] {
   return parts.filter(({ kind }) => kind === 'encrypted key');
 }
 
-/** An encrypted key cannot be compared. */
-export function mayHaveKeyOf(certificate: Certificate, file: CredentialFile): boolean {
-  return keysOf(certificate, file).length + encryptedKeysIn(file).length > 0;
+/** Its keys, or else the first encrypted key, which cannot be compared. */
+export function possibleKeysOf(certificate: Certificate, file: CredentialFile): readonly Part[] {
+  const keys = keysOf(certificate, file);
+  return keys.length > 0 ? keys : encryptedKeysIn(file).slice(0, 1);
 }
 
 export function hasAnyKey({ parts }: CredentialFile): boolean {

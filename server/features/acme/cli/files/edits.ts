@@ -18,7 +18,7 @@ import {
 } from '../../../../../io/pki/x509/certificate.ts';
 import { readCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { isSignedBy } from '../../../ca/authority/chain/chain.ts';
-import { certificateIn, copiesOf, encryptedKeysIn, hasAnyKey, keysOf } from './contents.ts';
+import { certificateIn, copiesOf, hasAnyKey, keysOf, possibleKeysOf } from './contents.ts';
 import type { Issued } from './output.ts';
 
 type Change = readonly [part: Part, blocks: readonly Block[]];
@@ -38,9 +38,9 @@ export function renewedFile(
 ): Replacement {
   const chain = fromPem(issued.chainPem);
   const changes = new Map(copiesOf(old, file).flatMap((leaf) => chainChanges(file, leaf, chain)));
-  const keys = equalBytes(parseCertificate(chain[0]!.der).spki, old.spki)
-    ? []
-    : oldKeys(file, old, isKeyFile);
+  // Only --key-out gets this far with an encrypted key.
+  const oldKeys = isKeyFile ? possibleKeysOf(old, file) : keysOf(old, file);
+  const keys = equalBytes(parseCertificate(chain[0]!.der).spki, old.spki) ? [] : oldKeys;
   for (const key of keys) {
     const blocks = isKeyFile ? [inFormat(key.label, issued.keyPem!)] : [];
     changes.set(key, blocks);
@@ -58,12 +58,6 @@ export function renewedFile(
     expected: file.bytes,
     becomesPrivate: isKeyFile && !hasAnyKey(file),
   };
-}
-
-function oldKeys(file: CredentialFile, old: Certificate, isKeyFile: boolean): readonly Part[] {
-  const keys = keysOf(old, file);
-  // Only --key-out gets this far with an encrypted key, which cannot be compared.
-  return keys.length > 0 || !isKeyFile ? keys : encryptedKeysIn(file).slice(0, 1);
 }
 
 function chainChanges(

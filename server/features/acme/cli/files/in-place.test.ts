@@ -10,10 +10,10 @@ import { type CaKey, generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../../io/pki/x509/name.ts';
 import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import type { Context } from '../../../../cli/command.ts';
-import { enter, filesIn } from '../../../../cli/testing/node-directory.ts';
+import { configAt, enter, filesIn } from '../../../../cli/testing/node-directory.ts';
 import { csrRenewalOutput, renewalOutput, requireOwnPkcs12 } from './in-place.ts';
 import { keyOptionsOf } from './options.ts';
-import { chainFile, checkOutput, pkcs12Output, save } from './output.ts';
+import { chainFile, checkOutput, pemOutput, pkcs12Output, save } from './output.ts';
 
 type Files = Record<string, string>;
 
@@ -55,6 +55,16 @@ function renew(file: string, options: Record<string, string> = {}) {
   const output = renewalOutput(given, parseCertificate(OLD.der), NOW_MS);
   save(output, { ...ISSUED, keyPem: NEW.key });
   return output;
+}
+
+/** Returns the warnings. */
+function dryRun(out: string, keyOut?: string): string {
+  const printed: string[] = [];
+  const context = { stderr: (text: string) => printed.push(text) } as unknown as Context;
+  const values = new Map(Object.entries({ 'dry-run': true, force: true } as const));
+  writeFileSync('akamu.toml', '');
+  checkOutput(pemOutput({ out, keyOut }), values, context, configAt('akamu.toml'));
+  return printed.join('');
 }
 
 /** Each gives the files of a service for a certificate. The first file is renewed. */
@@ -224,16 +234,27 @@ test("a default name never overwrites another's PKCS#12 file", () => {
 test('a dry run with --force checks the files, and reports hard links', () => {
   enterWith({ 'db.crt': OLD.pem });
   linkSync('db.crt', 'jail.crt');
-  const printed: string[] = [];
-  const context = { stderr: (text: string) => printed.push(text) } as unknown as Context;
-  const values = new Map<string, true>([
-    ['dry-run', true],
-    ['force', true],
-  ]);
-  const check = (path: string) => checkOutput({ certificate: chainFile(path) }, values, context);
-  assert.throws(() => check('none/db.crt'), /directory is missing/);
-  check('db.crt');
-  assert.match(printed.join(''), 'db.crt has hard links');
+  assert.throws(() => dryRun('none/db.crt'), /directory is missing/);
+  assert.match(dryRun('db.crt'), 'db.crt has hard links');
+});
+
+test("--force overwrites neither a CA's file, nor a key file with a certificate", () => {
+  enterWith({ 'data/ca/key.pem': ca.key, 'db.key': OLD.key });
+  assert.throws(() => dryRun('db.crt', 'data/ca/key.pem'), /one of the CA's own files/);
+  assert.throws(() => dryRun('db.key', 'other.key'), /holds a private key/);
+  assert.is(dryRun('db.crt', 'db.key'), '');
+});
+
+test('a signed CSR does not displace its own key', () => {
+  for (const [key, kept] of [
+    [NEW.key + NEW.key, NEW.key],
+    [ENCRYPTED, ENCRYPTED],
+    [other.key, ''],
+  ]) {
+    enterWith({ a: chain(OLD) + key });
+    save({ certificate: chainFile('a') }, ISSUED);
+    assert.equal(filesIn('.'), { a: chain(NEW) + kept });
+  }
 });
 
 test.run();

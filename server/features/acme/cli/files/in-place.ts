@@ -16,7 +16,7 @@ import {
   copiesOf,
   hasSameNames,
   keysOf,
-  mayHaveKeyOf,
+  possibleKeysOf,
   tryReading,
 } from './contents.ts';
 import { renewedFile } from './edits.ts';
@@ -86,7 +86,7 @@ function namedOutput(options: KeyOptions, old: Certificate): Output {
   const usual = defaultKeyPath(options.out);
   const [file, key] = [options.out, usual].map(tryReading);
   const holdsCertificate = file !== undefined && copiesOf(old, file).length > 0;
-  const holdsKey = key !== undefined && mayHaveKeyOf(old, key);
+  const holdsKey = key !== undefined && possibleKeysOf(old, key).length > 0;
   if (options.keyOut !== undefined || !holdsCertificate || holdsKey) return pemOutput(options);
   const warning = `the new key goes to ${usual}, but the old one is elsewhere; make sure that the service reads the new key`;
   return { ...pemOutput(options), warning };
@@ -117,7 +117,8 @@ function newOutput({ out, keyOut }: KeyOptions, old: Certificate): Output {
 function withKeyAt(path: string, file: CredentialFile, old: Certificate): Output {
   if (isSamePath(path, file.path)) return { certificate: edited(file, old, true) };
   const other = tryReading(path);
-  const key = other && mayHaveKeyOf(old, other) ? edited(other, old, true) : keyFile(path);
+  const key =
+    other && possibleKeysOf(old, other).length > 0 ? edited(other, old, true) : keyFile(path);
   return { certificate: edited(file, old, false), key };
 }
 

@@ -2,16 +2,25 @@
 // Invariant: a key stays with its certificate, and a file that first gains a key becomes private.
 
 import { errorMessage } from '../../../../../core/lib/errors.ts';
-import { hasHardLinks, isSamePath } from '../../../../../io/files/links.ts';
+import { hasHardLinks, isSameInode, isSamePath } from '../../../../../io/files/links.ts';
+import { FileError } from '../../../../../io/files/operator-file.ts';
 import { type Replacement, replaceFiles } from '../../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../../io/operator-error.ts';
+import { fromPem } from '../../../../../io/pki/pem.ts';
+import { parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import type { Context, OptionValues } from '../../../../cli/command.ts';
-import { requireFittingName, requireWritable } from '../../../../cli/output-file.ts';
+import {
+  requireFittingName,
+  requireNotKeyFile,
+  requireWritable,
+} from '../../../../cli/output-file.ts';
 import { warn } from '../../../../cli/server-command.ts';
+import type { Config } from '../../../../config/config.ts';
+import { fileSettings } from '../../../../config/file-settings.ts';
 import { toPkcs12 } from '../../../ca/authority/leaves/key-bundle.ts';
 import type { KeyFormat } from '../../../ca/authority/leaves/key-formats.ts';
 import type { Signed } from '../../api/schemas/manual.ts';
-import { hasAnyKey, tryReading } from './contents.ts';
+import { hasAnyKey, possibleKeysOf, tryReading } from './contents.ts';
 import { defaultKeyPath, type KeyOptions } from './options.ts';
 
 export interface Issued extends Pick<Signed, 'serial' | 'names' | 'chainPem' | 'rootPem'> {
@@ -52,7 +61,16 @@ export function pkcs12Output(
 
 export function chainFile(path: string): Target {
   requireFittingName(path);
-  return { path, fill: ({ chainPem }) => ({ path, content: chainPem }) };
+  requireNotKeyFile(path);
+  return { path, fill: (issued) => ({ path, content: issued.chainPem + keyToKeep(path, issued) }) };
+}
+
+/** A signed CSR is useless without its key, which may be in the file that is replaced. */
+function keyToKeep(path: string, { chainPem, keyPem }: Issued): string {
+  const file = tryReading(path);
+  if (keyPem !== undefined || !file?.isPem) return '';
+  const [key] = possibleKeysOf(parseCertificate(fromPem(chainPem)[0]!.der), file);
+  return key === undefined ? '' : `${key.source}\n`;
 }
 
 export function keyFile(path: string): Target {
@@ -61,8 +79,16 @@ export function keyFile(path: string): Target {
 }
 
 /** Call before anything is issued. */
-export function checkOutput(output: Output, values: OptionValues, context: Context): void {
+export function checkOutput(
+  output: Output,
+  values: OptionValues,
+  context: Context,
+  config: Config,
+): void {
+  const caFiles = fileSettings(config).filter(({ path }) => path[0] === 'ca');
   for (const { path } of targetsOf(output)) {
+    if (caFiles.some(({ file }) => isSameInode(file, path)))
+      throw new FileError(path, "is one of the CA's own files", 'choose another name');
     requireWritable(path, values);
     if (hasHardLinks(path)) warn(context, `${path} has hard links, which keep the old contents`);
   }
