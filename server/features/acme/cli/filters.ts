@@ -92,6 +92,10 @@ export function isIssuedBy(ca: string | undefined, issuer: string): boolean {
   return ca === undefined || ca === issuer || isWithin([ca], issuer);
 }
 
+/** How a subject can have a name that is not its holder's. */
+export const AS_SHARED_NAME =
+  "as a directory folder (such as CN=Users) or a server's or CA's contact email";
+
 /** The option with its value, to paste into a shell. */
 export function exactNameOption(name: string): string {
   return `--exact-name${name.startsWith('-') ? '=' : ' '}${shellWord(printable(name))}`;
@@ -120,7 +124,7 @@ async function unknownNameError(
   const nearMiss = await fetchFirst(server, { exactName, nearMisses: true });
   if (nearMiss === undefined) return `${problem}; search with: akamu cert list --name TEXT`;
   const example = `see an example with: akamu cert show ${printable(nearMiss.serial)}`;
-  return `${problem}, except as a container or contact address; ${example}`;
+  return `${problem}, except ${AS_SHARED_NAME}, which --exact-name ignores; ${example}`;
 }
 
 async function isConfigured(server: AdminServer, ca: string): Promise<boolean> {

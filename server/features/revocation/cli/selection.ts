@@ -9,7 +9,12 @@ import type { Context } from '../../../cli/command.ts';
 import { table } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
 import { fetchLive, rowOf, TITLES } from '../../acme/cli/certificates.ts';
-import { exactNameOption, ifSupported, type Query } from '../../acme/cli/filters.ts';
+import {
+  AS_SHARED_NAME,
+  exactNameOption,
+  ifSupported,
+  type Query,
+} from '../../acme/cli/filters.ts';
 import type { CertificateItem } from '../../acme/queries/certificates.ts';
 import { findName } from '../../acme/queries/exact-name.ts';
 
@@ -43,7 +48,7 @@ export async function previewSelection(
   if (exactName === undefined) return;
   await warnOfMissed(
     { ...query, nearMisses: true },
-    'with nearly this name, or with it as a container or contact address',
+    `with a similar name, or with this one only ${AS_SHARED_NAME}`,
     'if you meant one, give its serial number',
   );
   if (items.length === 0) {
