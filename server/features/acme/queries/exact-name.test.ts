@@ -14,6 +14,7 @@ import { countCertificates } from './certificate-total.ts';
 import { type CertificateSearch, findCertificates } from './certificates.ts';
 import { candidatesFor, matchedName } from './exact-name.ts';
 import { holderIndex } from './holder-index.ts';
+import { shownNames } from './names.ts';
 import { similarNames } from './similar-names.ts';
 import { certificateOf, type Database, NOW, onEachDatabase } from './testing/databases.ts';
 
@@ -108,6 +109,18 @@ onEachDatabase('exact names', {
     await database.write(...rows.map(([name], index) => imported(index, { commonNames: [name!] })));
     await assertSelects(database, rows);
     assert.equal(await find(database, { exactName: 'Jürgen Weiß', nearMisses: true }), [6]);
+  },
+
+  'a doubly encoded name is shown as it is, beside the spelling that matched': async ({
+    reader,
+    write,
+  }) => {
+    await write(
+      imported(1, { commonNames: ['Jürgen'] }),
+      imported(2, { commonNames: [twiceEncoded('Jürgen')] }),
+    );
+    const { items } = await findCertificates(reader, { exactName: 'Jürgen', limit: 9 }, NOW);
+    assert.equal(items.map(shownNames), [['CN=JÃ¼rgen', 'Jürgen'], ['CN=Jürgen']]);
   },
 
   'a container or a contact address selects nothing, but is a near miss': async (database) => {
