@@ -17,7 +17,9 @@ import {
   NOW,
   onEachDatabase,
 } from '../../acme/queries/testing/databases.ts';
+import type { Authorities } from '../../ca/issuers.ts';
 import { COVERAGE_CHECK } from './check.ts';
+import { findCoverage } from './queries.ts';
 
 const key = generateCaKey('ec:P-256', randomBytes);
 const PLAN = {
@@ -47,6 +49,12 @@ async function countAt({ reader, node }: Database, hours: number): Promise<numbe
   const context = { reader, node, authorities, nowMs: NOW + hours * HOUR };
   const [finding] = await runChecks([COVERAGE_CHECK], context);
   return finding ? Number(/has (\d+)/.exec(finding.message)![1]) : 0;
+}
+
+async function vouch(database: Database): Promise<void> {
+  const made = { at: 'stamp', value: { ca: 'default', addedMs: NOW, vouchedUpTo: 'stamp' } };
+  const dot = { origin: 'n.1', seq: 2 };
+  await database.write({ kind: IMPORT_EVIDENCE.name, id: 'e', dot, fields: { made } });
 }
 
 onEachDatabase('coverage check', {
@@ -87,9 +95,21 @@ onEachDatabase('coverage check', {
   'new evidence ends the finding at the next run': async (database) => {
     await database.write(certificateOf(1, { ...IMPORTED, to: 5 }));
     assert.is(await countAt(database, 0), 1);
-    const made = { at: 'stamp', value: { ca: 'default', addedMs: NOW, vouchedUpTo: 'stamp' } };
-    const dot = { origin: 'n.1', seq: 2 };
-    await database.write({ kind: IMPORT_EVIDENCE.name, id: 'e', dot, fields: { made } });
+    await vouch(database);
     assert.is(await countAt(database, 0), 0);
+  },
+
+  'the coverage list reads the evidence again only when it changes': async (database) => {
+    const readPage = async () => {
+      const reader = counting(database.reader);
+      const cas = authorities as unknown as Authorities;
+      const { items } = await findCoverage(database.node, reader, cas, { limit: 9 }, NOW);
+      return { gap: items[0]!.gap, queries: reader.queries };
+    };
+    await database.write(certificateOf(1, { ...IMPORTED, to: 5 }));
+    const { queries } = await readPage();
+    assert.equal(await readPage(), { gap: 'no-crl', queries: queries - 1 });
+    await vouch(database);
+    assert.equal(await readPage(), { gap: undefined, queries });
   },
 }).run();

@@ -24,6 +24,7 @@ import {
   recordsWhere,
 } from '../../../api/find.ts';
 import type { Paging } from '../../../api/search.ts';
+import { type ChangeSource, QueryCache } from '../../../node/query-cache.ts';
 import { findPositions } from '../../acme/queries/certificates.ts';
 import { shownNames } from '../../acme/queries/names.ts';
 import { namedAs } from '../../acme/queries/renewals.ts';
@@ -44,16 +45,21 @@ export interface Uncovered {
 type Evidence = Awaited<ReturnType<typeof evidenceByIssuer>>;
 
 const SCAN_PAGE = 1000;
+const EVIDENCE = new QueryCache<Evidence>([IMPORT_EVIDENCE]);
 
 /** The valid imported certificates, each with its coverage. A page can be empty. */
 export async function findCoverage(
+  node: ChangeSource,
   reader: Reader,
   authorities: Authorities,
   paging: Paging,
   nowMs: number,
 ): Promise<Page<CoverageItem>> {
   const { records, next } = await findImported(reader, authorities, paging, nowMs);
-  const evidence = await evidenceByIssuer(reader, authorities);
+  const key = knownIssuers(authorities).map(({ ids }) => ids);
+  const evidence = await EVIDENCE.read(node, { key }, (previous) => {
+    return previous ?? evidenceByIssuer(reader, authorities);
+  });
   const items = records.flatMap((record): CoverageItem[] => {
     const coverage = coverageOf(record, evidence);
     if (coverage === undefined) return [];

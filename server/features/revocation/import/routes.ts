@@ -172,8 +172,8 @@ export const IMPORT_ROUTES = [
     description: 'List the valid imported certificates, and whether a CRL covers each one.',
     returns: s.page(COVERAGE_ITEM),
     query: PAGING,
-    run: async ({ server: { reader, authorities }, query }) => {
-      return found(findCoverage(reader, authorities, parsePaging(query), Date.now()));
+    run: async ({ node, server: { reader, authorities }, query }) => {
+      return found(findCoverage(node, reader, authorities, parsePaging(query), Date.now()));
     },
   }),
   route({
