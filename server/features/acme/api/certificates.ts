@@ -13,6 +13,7 @@ import type { OperatorSide } from '../../../node/engine.ts';
 import { findAuthority, issuerStandings } from '../../ca/issuers.ts';
 import { showCertificate } from '../queries/certificates.ts';
 import { addressFilter } from '../queries/clients.ts';
+import { hitCacheOf } from '../queries/hit-cache.ts';
 import { holderIndex } from '../queries/holder-index.ts';
 import { namedAs } from '../queries/renewals.ts';
 import { withRequester } from '../queries/requesters.ts';
@@ -109,7 +110,7 @@ export const CERTIFICATE_ROUTES = [
         const indexed = await within(INDEX_WAIT_MS, indexing);
         if (!indexed?.ok) return indexed ?? STILL_INDEXING;
       }
-      return listCertificates(server.reader, search);
+      return listCertificates(server.reader, { ...search, hitCache: await hitCacheOf(node) });
     },
   }),
   route({

@@ -42,6 +42,7 @@ import type { CERTIFICATE_QUERY } from '../api/parameters.ts';
 import type { CERTIFICATE_DETAILS, CERTIFICATE_ITEM } from '../api/schemas/certificates.ts';
 import { clientDetails, matchesClient } from './clients.ts';
 import { candidatesFor, matchedName } from './exact-name.ts';
+import type { HitCache } from './hit-cache.ts';
 import { type Hit, queryHits } from './hits.ts';
 import { withoutType } from './names.ts';
 import { resolveTerms } from './patterns.ts';
@@ -63,6 +64,7 @@ export type CertificateSearch = Omit<Inputs<typeof CERTIFICATE_QUERY>, DateFilte
     readonly formerIds?: readonly string[] | undefined;
     /** Without them, no certificate is untrusted. */
     readonly issuers?: readonly IssuerStanding[];
+    readonly hitCache?: HitCache;
   };
 
 /** A search that rejects many rows reads them in growing batches, so other searches can run in between. */
@@ -98,11 +100,11 @@ export async function itemsAt(
   search: CertificateSearch,
   nowMs: number,
 ): Promise<ReadonlyMap<string, CertificateItem>> {
-  const { cas, notRenewed } = search;
+  const { cas, notRenewed, hitCache } = search;
   const ids = positions.map(({ id }) => id);
   const records = await loadRecords(reader, 'certificate', ids);
   const matching = [...records.values()].filter((record) => matchesFilters(record, search));
-  const renewed = await renewedAmong(reader, notRenewed ? [] : matching, nowMs, cas);
+  const renewed = await renewedAmong(reader, notRenewed ? [] : matching, nowMs, cas, hitCache);
   const name = search.exactName ?? search.name;
   const items = matching.map((each) => ({
     ...itemOf(each, nowMs, renewed.has(each.id), search.issuers),
@@ -121,12 +123,12 @@ export async function findPositions(
   search: CertificateSearch,
   nowMs: number,
 ): Promise<readonly Position[]> {
-  const { limit, cas, notRenewed, renewal } = search;
+  const { limit, cas, notRenewed, renewal, hitCache } = search;
   const direction = search.soonest ? 'ASC' : 'DESC';
   const filters = await filtersOf(reader, search, nowMs);
   const filterByRenewal = renewal && (await renewalFilter(reader, renewal, nowMs, cas));
   const positions = new Map<string, Position>();
-  const renewals = new Renewals(reader, nowMs, cas);
+  const renewals = new Renewals(reader, nowMs, cas, { hitCache });
   let { after } = search;
   // A certificate has a row for each matching name. Every batch has room for a whole certificate.
   let size = Math.min(limit, MAX_BATCH) + 1 + MAX_VALUES + MAX_COMMON_NAMES;
@@ -314,9 +316,10 @@ async function renewedAmong(
   records: readonly StoredRecord[],
   nowMs: number,
   cas: readonly string[] | undefined,
+  hitCache?: HitCache,
 ): Promise<ReadonlySet<string>> {
   const hits = records.flatMap(nameHits);
-  const renewals = new Renewals(reader, nowMs, cas);
+  const renewals = new Renewals(reader, nowMs, cas, { hitCache });
   const renewed = new Set((await renewals.visible(hits)).map(({ id }) => id));
   for (const { id } of await renewals.notRenewed(hits, records)) renewed.delete(id);
   return renewed;

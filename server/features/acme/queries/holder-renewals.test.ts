@@ -5,8 +5,9 @@ import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { replacedAmong } from '../../revocation/queries.ts';
 import { type CertificateSearch, findCertificates } from './certificates.ts';
+import { hitCacheOf } from './hit-cache.ts';
 import { countAll } from './statistics.ts';
-import { counting, HOUR, heldBy, NOW, onEachDatabase } from './testing/databases.ts';
+import { counting, type Database, HOUR, heldBy, NOW, onEachDatabase } from './testing/databases.ts';
 import { scanUnrenewed } from './unrenewed.ts';
 
 const CAROL = { cn: 'carol', dnsName: 'localhost' };
@@ -27,6 +28,13 @@ async function assertUnrenewed(reader: Reader, expected: readonly number[]): Pro
   );
   const { notRenewed, due, overdue } = (await countAll(reader, NOW)).weeks[0]!;
   assert.equal([notRenewed, due, overdue], Array(3).fill(expected.length));
+}
+
+/** Searches as the API does, with the node's cache. */
+async function renewedIn({ reader, node }: Database, search: Partial<CertificateSearch> = {}) {
+  const hitCache = await hitCacheOf(node);
+  const { items } = await findCertificates(reader, { limit: 50, hitCache, ...search }, NOW);
+  return numbers(items.filter(({ renewed }) => renewed));
 }
 
 onEachDatabase('holders', {
@@ -88,6 +96,40 @@ onEachDatabase('holders', {
     const { items } = await findCertificates(counted, { soonest: true, limit: 5 }, NOW);
     assert.not(items.some(({ renewed }) => renewed));
     assert.ok(counted.count < 200, `${counted.count} rows`);
+  },
+
+  'a later page does not scan a shared name again': async (database) => {
+    await database.write(
+      heldBy(1, 'imported', CAROL),
+      heldBy(2, 'imported', { ...CAROL, cn: 'dave' }),
+    );
+    await renewedIn(database, { serial: '000001' });
+    const rows: Reader['rows'] = (sql, values) => {
+      assert.not(values?.includes('name:localhost'), 'the name must not be looked up again');
+      return database.reader.rows(sql, values);
+    };
+    const reader = { ...counting(database.reader), rows };
+    assert.equal(await renewedIn({ ...database, reader }, { serial: '000002' }), []);
+  },
+
+  "cached lookups show a new successor at once, but only from the caller's CAs": async (
+    database,
+  ) => {
+    await database.write(heldBy(1, 'imported', WEB));
+    assert.equal(await renewedIn(database), []);
+    await database.write(heldBy(2, 'ann', { ...WEB, ca: 'lab' }));
+    assert.equal(await renewedIn(database), [1]);
+    assert.equal(await renewedIn(database, { cas: ['default'] }), []);
+  },
+
+  'lookups for valid certificates do not hide an expired successor': async (database) => {
+    await database.write(
+      heldBy(1, 'imported', CAROL),
+      heldBy(2, 'imported', { cn: 'localhost', dnsName: 'localhost', to: -500 }),
+      heldBy(3, 'ann', { dnsName: 'localhost', to: -400 }),
+    );
+    assert.equal(await renewedIn(database, { state: 'valid' }), []);
+    assert.equal(await renewedIn(database, { state: 'expired' }), [2]);
   },
 
   'a damaged successor does not stop the statistics': async ({ reader, write, exec }) => {

@@ -24,7 +24,8 @@ import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { groupBy, hasTerm, loadRecords, paddedChunks } from '../../../api/find.ts';
-import { allWithTerms, type Hit, latestWithTerms, queryHits } from './hits.ts';
+import type { HitCache } from './hit-cache.ts';
+import { allWithTerms, type Hit, latestWithTerms } from './hits.ts';
 
 /** One name of a certificate, which needs a successor. */
 interface Need {
@@ -46,7 +47,7 @@ const LOOKUPS = [latestWithTerms, allWithTerms].flatMap((select) => [
   { select, condition: 'TRUE', termsOf: ({ terms }: Need) => terms },
   { select, condition: LACKS_SUCCESSOR_TERMS, termsOf: ({ hit }: Need) => [hit.term] },
 ]);
-/** Lookups start at a multiple of this, so that the batches of one scan can share them. */
+/** Lookups start at a multiple of this, so that batches and pages can share them. */
 const LOOKUP_STEP_MS = 7 * DAY_MS;
 
 export class HolderRenewals {
@@ -55,13 +56,13 @@ export class HolderRenewals {
   readonly #eligible: Eligible;
   readonly #successors: Successors;
   readonly #seen = new Set<string>();
-  /** `done` has the terms that were looked up, each with the earliest expiry that this covered. */
-  readonly #lookups = LOOKUPS.map((lookup) => ({ ...lookup, done: new Map<string, number>() }));
+  readonly #cache: HitCache;
 
-  constructor(reader: Reader, nowMs: number, eligible: Eligible) {
+  constructor(reader: Reader, nowMs: number, eligible: Eligible, cache: HitCache) {
     this.#reader = reader;
     this.#nowMs = nowMs;
     this.#eligible = eligible;
+    this.#cache = cache;
     this.#successors = new Successors(nowMs);
   }
 
@@ -90,15 +91,11 @@ export class HolderRenewals {
 
   async #unmet(needs: readonly Need[]): Promise<readonly Need[]> {
     let left = needs;
-    for (const { select, condition, termsOf, done } of this.#lookups) {
+    for (const lookup of LOOKUPS) {
       const firstMs = left.reduce((min, { hit }) => Math.min(min, hit.atMs), this.#nowMs);
       const sinceMs = firstMs === this.#nowMs ? firstMs : firstMs - (firstMs % LOOKUP_STEP_MS);
-      const isNew = (term: string): boolean => (done.get(term) ?? Infinity) > sinceMs;
-      for (const terms of paddedChunks([...new Set(left.flatMap(termsOf))].filter(isNew))) {
-        const hits = await queryHits(this.#reader, select(terms, condition), [...terms, sinceMs]);
-        await this.#load(hits);
-        for (const term of terms) done.set(term, sinceMs);
-      }
+      const terms = [...new Set(left.flatMap(lookup.termsOf))];
+      await this.#load(await this.#cache.read(this.#reader, lookup, terms, sinceMs));
       left = left.filter(({ issued, accepted }) => !this.#successors.hasRenewed(issued, accepted));
     }
     return left;

@@ -26,6 +26,7 @@ import {
   placeholders,
   type Sql,
 } from '../../../api/find.ts';
+import { HitCache } from './hit-cache.ts';
 import { allWithTerms, type Hit, latestWithTerms, queryHits } from './hits.ts';
 import { HolderRenewals } from './holder-renewals.ts';
 import type { Named } from './names.ts';
@@ -35,6 +36,11 @@ interface Summary {
   readonly account: string;
   readonly notBeforeMs: number;
   readonly isRevoked: boolean;
+}
+
+interface Options {
+  readonly countsRevoked?: boolean;
+  readonly hitCache?: HitCache | undefined;
 }
 
 /** Answers as if certificates of CAs outside `cas` did not exist. Use an instance for one search only. */
@@ -52,13 +58,13 @@ export class Renewals {
     reader: Reader,
     nowMs: number,
     cas: readonly string[] | undefined,
-    { countsRevoked = false } = {},
+    { countsRevoked = false, hitCache = new HitCache() }: Options = {},
   ) {
     this.#reader = reader;
     this.#nowMs = nowMs;
     this.#cas = cas;
     this.#countsRevoked = countsRevoked;
-    this.#holders = new HolderRenewals(reader, nowMs, (hits) => this.#eligible(hits));
+    this.#holders = new HolderRenewals(reader, nowMs, (hits) => this.#eligible(hits), hitCache);
   }
 
   /** The hits whose certificate exists and belongs to one of the CAs. */
