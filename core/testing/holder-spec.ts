@@ -4,7 +4,7 @@ import { type Identifier, readIdentifier } from '../lib/names/identifier.ts';
 import { primaryNames } from '../lib/names/imported-names.ts';
 import { type HolderSample, holderDer } from './holder-der.ts';
 
-export interface HeldSample extends HolderSample {
+export interface IssuedSample extends HolderSample {
   readonly cn?: string;
   readonly key?: string;
   readonly renews?: readonly string[];
@@ -17,7 +17,7 @@ export const WEB = { cn: 'web.test', dnsName: 'web.test' };
 export const CAROL = { cn: 'carol', dnsName: 'localhost' };
 export const DAVE = { cn: 'dave', dnsName: 'localhost' };
 
-export function holderSpec(account: string, sample: HeldSample) {
+export function holderSpec(account: string, sample: IssuedSample) {
   const { cn, dnsName: dns, mailbox: email, uri, upn, key = 'k', renews = [], isLegacy } = sample;
   const names = Object.entries({
     cn: cn === dns || cn === email ? undefined : cn,

@@ -2,10 +2,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { first } from '../../crdt/lattice.ts';
 import type { StoredRecord } from '../../crdt/record.ts';
-import { CAROL, DAVE, type HeldSample, holderSpec, WEB } from '../../testing/holder-spec.ts';
+import { CAROL, DAVE, holderSpec, type IssuedSample, WEB } from '../../testing/holder-spec.ts';
 import { type Candidate, candidateOf, findReplaced } from './replacement.ts';
 
-function fresh(account: string, sample: HeldSample, fields = {}): Candidate {
+function fresh(account: string, sample: IssuedSample, fields = {}): Candidate {
   const made = first('', {
     ...holderSpec(account, sample),
     notBeforeMs: 2,
@@ -15,7 +15,7 @@ function fresh(account: string, sample: HeldSample, fields = {}): Candidate {
   return candidateOf(record as unknown as StoredRecord, 0);
 }
 
-function recalled(account: string, sample: HeldSample, fields = {}): Candidate {
+function recalled(account: string, sample: IssuedSample, fields = {}): Candidate {
   return fresh(account, sample, { recall: first('', { id: 'r', atMs: 1 }), ...fields });
 }
 
@@ -25,7 +25,7 @@ function replaced(...candidates: readonly Candidate[]): readonly number[] {
 }
 
 test("a person's new certificate replaces the imported one, which lists fewer of the names", () => {
-  const replaces = (old: HeldSample, next = old) =>
+  const replaces = (old: IssuedSample, next = old) =>
     replaced(recalled('imported', old), fresh('manual', next)).length > 0;
   assert.not(replaces({ cn: 'Jane Doe' }, { cn: 'Joe Doe' }));
   assert.not(replaces({ cn: 'Jane Doe', mailbox: 'j@a.test' }, { cn: 'Jane Doe' }));

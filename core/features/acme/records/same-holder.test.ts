@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { CAROL, DAVE, type HeldSample, holderSpec, WEB } from '../../../testing/holder-spec.ts';
+import { CAROL, DAVE, holderSpec, type IssuedSample, WEB } from '../../../testing/holder-spec.ts';
 import {
   acceptedKeys,
   type HolderIdentity,
@@ -11,7 +11,7 @@ import {
   predecessorsOf,
 } from './same-holder.ts';
 
-const holder = (account: string) => (sample: HeldSample) =>
+const holder = (account: string) => (sample: IssuedSample) =>
   identifyHolder(holderSpec(account, sample));
 const imported = holder('imported');
 const manual = holder('manual');
@@ -23,36 +23,40 @@ function isRenewedBy(old: HolderIdentity, next: HolderIdentity): boolean {
 }
 
 const LONG_URI = `urn:${'x'.repeat(250)}`;
-const PAIRS: readonly (readonly [description: string, isSame: boolean, HeldSample, HeldSample])[] =
+const PAIRS: readonly (readonly [
+  description: string,
+  isSame: boolean,
+  IssuedSample,
+  IssuedSample,
+])[] = [
+  ['another CN', false, CAROL, DAVE],
+  ['another OU', false, { cn: 'client', unit: 'Sales' }, { cn: 'client', unit: 'Support' }],
+  ['another OU and a dotted CN', false, { cn: 'j.doe', unit: 'A' }, { cn: 'j.doe', unit: 'B' }],
+  ['another UPN', false, { cn: 'Jo', upn: 'jo1@a.test' }, { cn: 'Jo', upn: 'jo2@a.test' }],
+  ['an additional UPN', false, { cn: 'Jo' }, { cn: 'Jo', upn: 'jo@a.test' }],
+  ["a host with a user's name", false, { cn: 'nas' }, { cn: 'nas', dnsName: 'nas' }],
+  ["a person with a host's SAN", false, WEB, { ...WEB, cn: 'dave' }],
+  ['a UPN in place of an email address', false, { mailbox: 'j@a.test' }, { upn: 'j@a.test' }],
+  ['different case in a URI path', false, { uri: 'spiffe://a/Web' }, { uri: 'spiffe://a/web' }],
   [
-    ['another CN', false, CAROL, DAVE],
-    ['another OU', false, { cn: 'client', unit: 'Sales' }, { cn: 'client', unit: 'Support' }],
-    ['another OU and a dotted CN', false, { cn: 'j.doe', unit: 'A' }, { cn: 'j.doe', unit: 'B' }],
-    ['another UPN', false, { cn: 'Jo', upn: 'jo1@a.test' }, { cn: 'Jo', upn: 'jo2@a.test' }],
-    ['an additional UPN', false, { cn: 'Jo' }, { cn: 'Jo', upn: 'jo@a.test' }],
-    ["a host with a user's name", false, { cn: 'nas' }, { cn: 'nas', dnsName: 'nas' }],
-    ["a person with a host's SAN", false, WEB, { ...WEB, cn: 'dave' }],
-    ['a UPN in place of an email address', false, { mailbox: 'j@a.test' }, { upn: 'j@a.test' }],
-    ['different case in a URI path', false, { uri: 'spiffe://a/Web' }, { uri: 'spiffe://a/web' }],
-    [
-      'a difference at the end of a long URI',
-      false,
-      { uri: `${LONG_URI}1` },
-      { uri: `${LONG_URI}2` },
-    ],
-    ['different case in a local part', false, { mailbox: 'J@a.test' }, { mailbox: 'j@a.test' }],
-    ['ss in place of ß', false, { cn: 'Jo Weiß' }, { cn: 'Jo Weiss' }],
-    [
-      'another spelling of the subject',
-      true,
-      { cn: 'Zoë  D', unit: 'a' },
-      { cn: 'zoe\u0308 d', unit: 'A' },
-    ],
-    ['another string type', true, { cn: 'J' }, { cn: 'J', commonNames: [[0x1e, 0, 0x4a]] }],
-    ['different case in a UPN', true, { upn: 'Jo@A.test' }, { upn: 'jo@a.test' }],
-    ['the same URI', true, { uri: 'spiffe://a/web' }, { uri: 'spiffe://a/web' }],
-    ['another OU for a host', true, { ...WEB, unit: 'Old' }, WEB],
-  ];
+    'a difference at the end of a long URI',
+    false,
+    { uri: `${LONG_URI}1` },
+    { uri: `${LONG_URI}2` },
+  ],
+  ['different case in a local part', false, { mailbox: 'J@a.test' }, { mailbox: 'j@a.test' }],
+  ['ss in place of ß', false, { cn: 'Jo Weiß' }, { cn: 'Jo Weiss' }],
+  [
+    'another spelling of the subject',
+    true,
+    { cn: 'Zoë  D', unit: 'a' },
+    { cn: 'zoe\u0308 d', unit: 'A' },
+  ],
+  ['another string type', true, { cn: 'J' }, { cn: 'J', commonNames: [[0x1e, 0, 0x4a]] }],
+  ['different case in a UPN', true, { upn: 'Jo@A.test' }, { upn: 'jo@a.test' }],
+  ['the same URI', true, { uri: 'spiffe://a/web' }, { uri: 'spiffe://a/web' }],
+  ['another OU for a host', true, { ...WEB, unit: 'Old' }, WEB],
+];
 
 for (const [description, isSame, old, next] of PAIRS) {
   test(`${description} means ${isSame ? 'the same' : 'a different'} holder`, () => {
@@ -68,7 +72,7 @@ for (const [description, isSame, old, next] of PAIRS) {
 }
 
 test("an ACME certificate renews an imported one for the same host, but not a person's", () => {
-  const isRenewed = (old: HeldSample) => isRenewedBy(imported(old), acme(WEB));
+  const isRenewed = (old: IssuedSample) => isRenewedBy(imported(old), acme(WEB));
   assert.not(isRenewed({ ...WEB, cn: 'carol' }));
   assert.not(isRenewed({ cn: 'web.test', purposes: ['clientAuth'] }));
   assert.not(isRenewed({ cn: 'web.test', isCa: true }));

@@ -2,16 +2,21 @@
 
 import * as assert from 'uvu/assert';
 import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
+import { CAROL, WEB } from '../../../../core/testing/holder-spec.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { replacedAmong } from '../../revocation/queries.ts';
 import { type CertificateSearch, findCertificates } from './certificates.ts';
 import { hitCacheOf } from './hit-cache.ts';
 import { countAll } from './statistics.ts';
-import { counting, type Database, HOUR, heldBy, NOW, onEachDatabase } from './testing/databases.ts';
+import {
+  counting,
+  type Database,
+  HOUR,
+  issuedTo,
+  NOW,
+  onEachDatabase,
+} from './testing/databases.ts';
 import { scanUnrenewed } from './unrenewed.ts';
-
-const CAROL = { cn: 'carol', dnsName: 'localhost' };
-const WEB = { cn: 'web.test', dnsName: 'web.test' };
 
 function numbers(items: readonly { readonly serial: string }[]): readonly number[] {
   return items.map(({ serial }) => Number(serial)).sort((a, b) => a - b);
@@ -44,20 +49,20 @@ onEachDatabase('holders', {
     exec,
   }) => {
     await write(
-      heldBy(1, 'imported', CAROL),
-      heldBy(2, 'imported', { ...CAROL, cn: 'dave' }),
-      heldBy(3, 'manual', { ...CAROL, cn: 'dave' }),
-      heldBy(4, 'ann', { dnsName: 'localhost' }),
-      heldBy(5, 'manual', { cn: 'client', unit: 'Sales' }),
-      heldBy(6, 'manual', { cn: 'client', unit: 'Support' }),
-      heldBy(7, 'manual', { mailbox: 'j@a.test', upn: 'j@a.test' }),
-      heldBy(8, 'manual', { mailbox: 'j@a.test' }),
-      heldBy(9, 'imported', { ...WEB, unit: 'IT' }),
-      heldBy(10, 'ann', WEB),
-      heldBy(11, 'imported', { cn: 'Jo Doe', unit: 'Old' }),
-      heldBy(12, 'manual', { cn: 'Jo Doe', isLegacy: true }),
-      heldBy(13, 'imported', { cn: 'Al Doe', unit: 'Old' }),
-      heldBy(14, 'manual', { cn: 'Al Doe', renews: ['000013'] }),
+      issuedTo(1, 'imported', CAROL),
+      issuedTo(2, 'imported', { ...CAROL, cn: 'dave' }),
+      issuedTo(3, 'manual', { ...CAROL, cn: 'dave' }),
+      issuedTo(4, 'ann', { dnsName: 'localhost' }),
+      issuedTo(5, 'manual', { cn: 'client', unit: 'Sales' }),
+      issuedTo(6, 'manual', { cn: 'client', unit: 'Support' }),
+      issuedTo(7, 'manual', { mailbox: 'j@a.test', upn: 'j@a.test' }),
+      issuedTo(8, 'manual', { mailbox: 'j@a.test' }),
+      issuedTo(9, 'imported', { ...WEB, unit: 'IT' }),
+      issuedTo(10, 'ann', WEB),
+      issuedTo(11, 'imported', { cn: 'Jo Doe', unit: 'Old' }),
+      issuedTo(12, 'manual', { cn: 'Jo Doe', isLegacy: true }),
+      issuedTo(13, 'imported', { cn: 'Al Doe', unit: 'Old' }),
+      issuedTo(14, 'manual', { cn: 'Al Doe', renews: ['000013'] }),
     );
     const expected = [1, 3, 4, 5, 6, 7, 8, 10, 12, 14];
     await assertUnrenewed(reader, expected);
@@ -69,11 +74,13 @@ onEachDatabase('holders', {
     reader,
     write,
   }) => {
-    const old = heldBy(1, 'imported', { ...CAROL, recall: ['r', -1000] });
-    await write(old, heldBy(2, 'manual', { cn: 'C D', renews: ['000001'], isRevoked: true }));
+    const old = issuedTo(1, 'imported', { ...CAROL, recall: ['r', -1000] });
+    await write(old, issuedTo(2, 'manual', { cn: 'C D', renews: ['000001'], isRevoked: true }));
     await assertUnrenewed(reader, [1]);
     assert.equal(await replacedAmong(reader, [old], NOW), []);
-    await write(heldBy(3, 'manual', { cn: 'C D', renews: ['000001', '000002'], to: 1, ca: 'lab' }));
+    await write(
+      issuedTo(3, 'manual', { cn: 'C D', renews: ['000001', '000002'], to: 1, ca: 'lab' }),
+    );
     await assertUnrenewed(reader, [3]);
     assert.equal(await replacedAmong(reader, [old], NOW), ['000001']);
     const limited = await findCertificates(
@@ -89,7 +96,7 @@ onEachDatabase('holders', {
   'a page does not read the other holders of a shared name': async ({ reader, write }) => {
     await write(
       ...Array.from({ length: 300 }, (_, at) =>
-        heldBy(at, 'imported', { ...CAROL, cn: `user${at}` }),
+        issuedTo(at, 'imported', { ...CAROL, cn: `user${at}` }),
       ),
     );
     const counted = counting(reader);
@@ -100,8 +107,8 @@ onEachDatabase('holders', {
 
   'a later page does not scan a shared name again': async (database) => {
     await database.write(
-      heldBy(1, 'imported', CAROL),
-      heldBy(2, 'imported', { ...CAROL, cn: 'dave' }),
+      issuedTo(1, 'imported', CAROL),
+      issuedTo(2, 'imported', { ...CAROL, cn: 'dave' }),
     );
     await renewedIn(database, { serial: '000001' });
     const rows: Reader['rows'] = (sql, values) => {
@@ -115,25 +122,25 @@ onEachDatabase('holders', {
   "cached lookups show a new successor at once, but only from the caller's CAs": async (
     database,
   ) => {
-    await database.write(heldBy(1, 'imported', WEB));
+    await database.write(issuedTo(1, 'imported', WEB));
     assert.equal(await renewedIn(database), []);
-    await database.write(heldBy(2, 'ann', { ...WEB, ca: 'lab' }));
+    await database.write(issuedTo(2, 'ann', { ...WEB, ca: 'lab' }));
     assert.equal(await renewedIn(database), [1]);
     assert.equal(await renewedIn(database, { cas: ['default'] }), []);
   },
 
   'lookups for valid certificates do not hide an expired successor': async (database) => {
     await database.write(
-      heldBy(1, 'imported', CAROL),
-      heldBy(2, 'imported', { cn: 'localhost', dnsName: 'localhost', to: -500 }),
-      heldBy(3, 'ann', { dnsName: 'localhost', to: -400 }),
+      issuedTo(1, 'imported', CAROL),
+      issuedTo(2, 'imported', { cn: 'localhost', dnsName: 'localhost', to: -500 }),
+      issuedTo(3, 'ann', { dnsName: 'localhost', to: -400 }),
     );
     assert.equal(await renewedIn(database, { state: 'valid' }), []);
     assert.equal(await renewedIn(database, { state: 'expired' }), [2]);
   },
 
   'a damaged successor does not stop the statistics': async ({ reader, write, exec }) => {
-    await write(heldBy(1, 'imported', CAROL), heldBy(2, 'imported', CAROL));
+    await write(issuedTo(1, 'imported', CAROL), issuedTo(2, 'imported', CAROL));
     await exec(`UPDATE records SET fields = '{"made' WHERE id = '000002'`);
     assert.is((await countAll(reader, NOW)).weeks[0]!.notRenewed, 1);
   },

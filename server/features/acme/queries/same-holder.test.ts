@@ -1,9 +1,7 @@
 import * as assert from 'uvu/assert';
+import { CAROL, WEB } from '../../../../core/testing/holder-spec.ts';
 import { findSameHolder } from './same-holder.ts';
-import { heldBy, NOW, onEachDatabase } from './testing/databases.ts';
-
-const CAROL = { cn: 'carol', dnsName: 'localhost' };
-const WEB = { cn: 'web.test', dnsName: 'web.test' };
+import { issuedTo, NOW, onEachDatabase } from './testing/databases.ts';
 
 onEachDatabase("a holder's other certificates", {
   'they are the valid ones with the same holder or a recorded renewal': async ({
@@ -11,15 +9,15 @@ onEachDatabase("a holder's other certificates", {
     write,
   }) => {
     const records = [
-      heldBy(0, 'imported', CAROL),
-      heldBy(1, 'manual', { ...CAROL, ca: 'lab' }),
-      heldBy(2, 'manual', { cn: 'C D', renews: ['000000'], isRevoked: true }),
-      heldBy(3, 'manual', { cn: 'C D', renews: ['000000', '000002'] }),
-      heldBy(4, 'imported', { ...CAROL, to: -1 }),
-      heldBy(5, 'manual', { ...CAROL, cn: 'dave', isLegacy: true }),
-      heldBy(6, 'imported', { cn: 'web.test' }),
+      issuedTo(0, 'imported', CAROL),
+      issuedTo(1, 'manual', { ...CAROL, ca: 'lab' }),
+      issuedTo(2, 'manual', { cn: 'C D', renews: ['000000'], isRevoked: true }),
+      issuedTo(3, 'manual', { cn: 'C D', renews: ['000000', '000002'] }),
+      issuedTo(4, 'imported', { ...CAROL, to: -1 }),
+      issuedTo(5, 'manual', { ...CAROL, cn: 'dave', isLegacy: true }),
+      issuedTo(6, 'imported', { cn: 'web.test' }),
       ...['ann', 'ann', 'bob', 'server', 'server'].map((account, at) =>
-        heldBy(7 + at, account, WEB),
+        issuedTo(7 + at, account, WEB),
       ),
     ];
     await write(...records);
@@ -40,10 +38,10 @@ onEachDatabase("a holder's other certificates", {
     write,
   }) => {
     const records = [
-      heldBy(0, 'imported', { cn: 'ann', unit: 'Sales', ca: 'lab' }),
-      heldBy(1, 'manual', { cn: 'ann', isLegacy: true }),
-      heldBy(2, 'manual', { cn: 'ann', renews: ['000001'] }),
-      heldBy(3, 'manual', { cn: 'joanna' }),
+      issuedTo(0, 'imported', { cn: 'ann', unit: 'Sales', ca: 'lab' }),
+      issuedTo(1, 'manual', { cn: 'ann', isLegacy: true }),
+      issuedTo(2, 'manual', { cn: 'ann', renews: ['000001'] }),
+      issuedTo(3, 'manual', { cn: 'joanna' }),
     ];
     await write(...records);
     const { items, sharedName } = await findSameHolder(reader, records[2]!, NOW);
@@ -52,7 +50,7 @@ onEachDatabase("a holder's other certificates", {
   },
 
   'a long list is capped': async ({ reader, write }) => {
-    const records = Array.from({ length: 52 }, (_, at) => heldBy(at, 'ann', WEB));
+    const records = Array.from({ length: 52 }, (_, at) => issuedTo(at, 'ann', WEB));
     await write(...records);
     const { items, isCapped } = await findSameHolder(reader, records[0]!, NOW);
     assert.equal([items.length, isCapped], [50, true]);

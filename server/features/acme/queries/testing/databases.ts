@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type Callback, suite } from 'uvu';
 import type { StoredRecord } from '../../../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../../../core/modules.ts';
-import { type HeldSample, holderSpec } from '../../../../../core/testing/holder-spec.ts';
+import { holderSpec, type IssuedSample } from '../../../../../core/testing/holder-spec.ts';
 import type { Reader } from '../../../../../io/store/reader.ts';
 import { connectSqlite } from '../../../../../io/store/sql/sqlite-driver.ts';
 import { readSqlite } from '../../../../../io/store/sql/sqlite-reader.ts';
@@ -199,7 +199,7 @@ export function certificateOf(seq: number, sample: Sample): StoredRecord {
 }
 
 /** A certificate with a real subject. By default it is overdue, and later ones have higher numbers. */
-export function heldBy(seq: number, account: string, sample: HeldSample & Partial<Sample>) {
+export function issuedTo(seq: number, account: string, sample: IssuedSample & Partial<Sample>) {
   const period = { from: seq / 100 - 900, to: seq / 100 + 9 };
   return certificateOf(seq, { names: [], ...period, ...sample, ...holderSpec(account, sample) });
 }
