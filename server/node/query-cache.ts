@@ -43,4 +43,9 @@ export class QueryCache<T> {
     this.#cached.set(records, { version, asOfMs: nowMs, result });
     return result;
   }
+
+  /** For a change that is not a commit of records. */
+  discard(records: ChangeSource['records']): void {
+    this.#cached.delete(records);
+  }
 }

@@ -13,6 +13,7 @@ import { certificateNames } from '../../revocation/revoked-names.ts';
 import { countCertificates } from './certificate-total.ts';
 import { type CertificateSearch, findCertificates } from './certificates.ts';
 import { candidatesFor, matchedName } from './exact-name.ts';
+import { hitCacheOf } from './hit-cache.ts';
 import { holderIndex } from './holder-index.ts';
 import { shownNames } from './names.ts';
 import { similarNames } from './similar-names.ts';
@@ -145,7 +146,9 @@ onEachDatabase('exact names', {
     await database.exec("DELETE FROM search_terms WHERE term LIKE 'alias:%' OR term = 'holder-2'");
     const addTerms = (terms: readonly TermRow[]) =>
       store.commit({ records: [], forget: [], meta: new Map(), terms });
+    const cache = await hitCacheOf(database.node);
     await holderIndex(reader, { records: store, addTerms });
+    assert.is.not(await hitCacheOf(database.node), cache, 'earlier lookups lack the new terms');
     await assertSelects(database, [['Jürgen', EMAIL]]);
   },
 

@@ -1,7 +1,7 @@
 // Lets the pages of a list share their index lookups. Without it, each page would scan all the rows of
 // a name that many certificates have.
-// Invariant: a node's cache is discarded when a certificate changes. It holds the rows of every CA, so
-// the caller filters them.
+// Invariant: a node's cache is discarded when a certificate or its terms change. It holds the rows of
+// every CA, so the caller filters them.
 
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
@@ -26,6 +26,10 @@ const BY_NODE = new QueryCache<HitCache>([CERTIFICATE]);
 /** Call it for each request. */
 export function hitCacheOf(node: ChangeSource): Promise<HitCache> {
   return BY_NODE.read(node, {}, (previous) => previous ?? new HitCache());
+}
+
+export function discardHitCache(records: ChangeSource['records']): void {
+  BY_NODE.discard(records);
 }
 
 export class HitCache {

@@ -19,6 +19,7 @@ import {
   rowPositions,
 } from '../../../api/find.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
+import { discardHitCache } from './hit-cache.ts';
 
 type Indexer = Pick<OperatorSide, 'records' | 'addTerms'>;
 
@@ -29,7 +30,7 @@ const RUNS = new WeakMap<Indexer['records'], Promise<void>>();
 export function holderIndex(reader: Reader, { records, addTerms }: Indexer): Promise<void> {
   const run =
     RUNS.get(records) ??
-    complete(reader, addTerms).catch((error: unknown) => {
+    complete(reader, { records, addTerms }).catch((error: unknown) => {
       RUNS.delete(records);
       throw error;
     });
@@ -37,7 +38,7 @@ export function holderIndex(reader: Reader, { records, addTerms }: Indexer): Pro
   return run;
 }
 
-async function complete(reader: Reader, addTerms: Indexer['addTerms']): Promise<void> {
+async function complete(reader: Reader, node: Indexer): Promise<void> {
   for (const account of [IMPORTED, MANUAL]) {
     let after: Position | undefined;
     do {
@@ -48,7 +49,10 @@ async function complete(reader: Reader, addTerms: Indexer['addTerms']): Promise<
         const terms = holderTerms(fields).filter(({ term }) => isStorable(term));
         return terms.map(({ term, atMs }): TermRow => [term, atMs, id]);
       });
-      if (rows.length > 0) await addTerms(rows);
+      if (rows.length > 0) {
+        await node.addTerms(rows);
+        discardHitCache(node.records);
+      }
       after = positions[LONG_LIST - 1];
     } while (after !== undefined);
   }
