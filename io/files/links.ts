@@ -52,14 +52,20 @@ export function realPathOf(path: string): string {
 }
 
 export function isSamePath(a: string, b: string): boolean {
-  return realPathOf(a) === realPathOf(b);
+  const [first, second] = [realPathOf(a), realPathOf(b)];
+  return first === second || isSameEntry(first, second);
 }
 
-/** Unlike `isSamePath`, this sees through bind mounts. False if either is missing. */
+/** Sees through links and bind mounts. False if either is missing. */
 export function isSameInode(a: string, b: string): boolean {
   if (!existsSync(a) || !existsSync(b)) return false;
   const [first, second] = [statSync(a, { bigint: true }), statSync(b, { bigint: true })];
   return first.dev === second.dev && first.ino === second.ino;
+}
+
+/** Whether writing or deleting one path would do the same to the other. They need not exist. */
+export function isSameEntry(a: string, b: string): boolean {
+  return basename(a) === basename(b) && isSameInode(dirname(a), dirname(b));
 }
 
 export function hasHardLinks(path: string): boolean {

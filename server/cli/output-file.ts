@@ -3,10 +3,13 @@
 
 import { existsSync, statSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
+import { isSameInode } from '../../io/files/links.ts';
 import { FileError } from '../../io/files/operator-file.ts';
 import { requireReplaceable } from '../../io/files/replace.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { readCredentialFile } from '../../io/pki/credential-file.ts';
+import type { Config } from '../config/config.ts';
+import { fileSettings } from '../config/file-settings.ts';
 import type { Context, OptionValues } from './command.ts';
 
 export const PKCS12_NAME = /\.(?:p12|pfx)$/i;
@@ -29,6 +32,11 @@ export function requireNotKeyFile(path: string): void {
   const kinds = new Set(readCredentialFile(path).parts.map(({ kind }) => kind));
   if (!kinds.has('certificate') && (kinds.has('private key') || kinds.has('encrypted key')))
     throw new FileError(path, 'holds a private key, which would be lost', 'choose another name');
+}
+
+export function requireNotCaFile(path: string, config: Config): void {
+  if (fileSettings(config).some((each) => each.path[0] === 'ca' && isSameInode(each.file, path)))
+    throw new FileError(path, "is one of the CA's own files", 'choose another name');
 }
 
 export function requireWritable(path: string, values: OptionValues): void {

@@ -12,6 +12,7 @@ import { callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import {
   requireFittingName,
+  requireNotCaFile,
   requireNotKeyFile,
   requirePrinted,
   requireWritable,
@@ -51,13 +52,15 @@ export async function signSubordinate(values: OptionValues, context: Context): P
   if (!request.ok)
     throw new FileError(file, request.reason, 'create a new CSR on the subordinate CA');
   const out = textOption(values, 'out');
+  const selected = await selectCa(values, context);
   if (out !== undefined) {
     requireFittingName(out);
+    requireNotCaFile(out, selected.config);
     requireNotKeyFile(out);
     requireWritable(out, values);
   }
 
-  const session = await openSession(await selectCa(values, context));
+  const session = await openSession(selected);
   const { ca, history, caContext } = session;
   if (session.later === undefined) {
     throw new CaError('recording a subordinate CA needs a running server; start it first');

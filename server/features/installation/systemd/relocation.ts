@@ -1,6 +1,6 @@
 // Plans where a node's files live once it is a service. Files with relative paths, and files that
 // the service cannot see, go to its state directory; the others stay where the operator put them.
-// A key's password goes next to the config file instead, so that a copy of the data cannot decrypt the key.
+// A key's password goes next to the config file instead, to keep it out of copies of the data.
 // Invariant: planning changes nothing, and fails if a file would be overwritten.
 
 import { createHash } from 'node:crypto';
@@ -19,9 +19,9 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { readIfPresent, syncDirectory } from '../../../../io/files/durable-files.ts';
-import { isSameInode, realPathOf } from '../../../../io/files/links.ts';
+import { isSameEntry, realPathOf } from '../../../../io/files/links.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { certificatesOnly } from '../../../../io/pki/credentials.ts';
 import { type Change, withSettings } from '../../../config/edit.ts';
@@ -183,11 +183,6 @@ function journalsIn({ path, use }: FileSetting, file: string): readonly string[]
 /** A link may lead to removable media, from which the root key must not be copied. */
 function isOfflineRootKey({ path }: FileSetting, file: string): boolean {
   return path.at(-1) === 'root_key_file' && existsSync(file) && lstatSync(file).isSymbolicLink();
-}
-
-/** Through a link or a bind mount, both paths may be in one directory. Deleting one would delete both. */
-function isSameEntry(a: string, b: string): boolean {
-  return isSameInode(dirname(a), dirname(b)) && basename(a) === basename(b);
 }
 
 /** The certificates in a file; undefined if it holds nothing else. */

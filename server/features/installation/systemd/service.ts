@@ -4,6 +4,7 @@
 
 import { chmodSync, existsSync, lstatSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { errorCode } from '../../../../core/lib/errors.ts';
 import { parseListenAddress } from '../../../../io/address.ts';
 import {
   dropPending,
@@ -278,7 +279,14 @@ function retire(
     report(`renamed ${config} to ${config}.installed, which you can delete`);
   }
   for (const { from, to, keepsOriginal, certificates } of moves) {
-    if (!keepsOriginal) rmSync(from);
+    try {
+      if (!keepsOriginal) rmSync(from);
+    } catch (error) {
+      report(
+        `warning: copied ${from} to ${to}, but cannot delete it (${errorCode(error)}); delete it yourself`,
+      );
+      continue;
+    }
     const what = certificates === undefined ? from : `only the certificates in ${from}`;
     report(`${keepsOriginal ? 'copied' : 'moved'} ${what} to ${to}`);
   }

@@ -17,6 +17,8 @@ import { unlessMalformed } from '../../../../../io/pki/x509/refusal.ts';
 
 /** Undefined if the file is missing or cannot be read. */
 export function tryReading(path: string): CredentialFile | undefined {
+  // To the reader, "-" would be standard input.
+  if (path === '-') return undefined;
   try {
     return readCredentialFile(path);
   } catch (error) {

@@ -114,9 +114,9 @@ function filesNear(path: string) {
 
 function filesIn(directory: string): readonly string[] {
   try {
-    // To the reader, "-" would be standard input.
-    const names = readdirSync(directory).filter((name) => name !== '-');
-    return names.sort().map((name) => join(directory, name));
+    return readdirSync(directory)
+      .sort()
+      .map((name) => join(directory, name));
   } catch {
     return [];
   }

@@ -2,8 +2,7 @@
 // Invariant: a key stays with its certificate, and a file that first gains a key becomes private.
 
 import { errorMessage } from '../../../../../core/lib/errors.ts';
-import { hasHardLinks, isSameInode, isSamePath } from '../../../../../io/files/links.ts';
-import { FileError } from '../../../../../io/files/operator-file.ts';
+import { hasHardLinks, isSamePath } from '../../../../../io/files/links.ts';
 import { type Replacement, replaceFiles } from '../../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../../io/operator-error.ts';
 import { fromPem } from '../../../../../io/pki/pem.ts';
@@ -11,12 +10,12 @@ import { parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import type { Context, OptionValues } from '../../../../cli/command.ts';
 import {
   requireFittingName,
+  requireNotCaFile,
   requireNotKeyFile,
   requireWritable,
 } from '../../../../cli/output-file.ts';
 import { warn } from '../../../../cli/server-command.ts';
 import type { Config } from '../../../../config/config.ts';
-import { fileSettings } from '../../../../config/file-settings.ts';
 import { toPkcs12 } from '../../../ca/authority/leaves/key-bundle.ts';
 import type { KeyFormat } from '../../../ca/authority/leaves/key-formats.ts';
 import type { Signed } from '../../api/schemas/manual.ts';
@@ -85,10 +84,8 @@ export function checkOutput(
   context: Context,
   config: Config,
 ): void {
-  const caFiles = fileSettings(config).filter(({ path }) => path[0] === 'ca');
   for (const { path } of targetsOf(output)) {
-    if (caFiles.some(({ file }) => isSameInode(file, path)))
-      throw new FileError(path, "is one of the CA's own files", 'choose another name');
+    requireNotCaFile(path, config);
     requireWritable(path, values);
     if (hasHardLinks(path)) warn(context, `${path} has hard links, which keep the old contents`);
   }
