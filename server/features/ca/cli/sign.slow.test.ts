@@ -139,7 +139,9 @@ test('--out is checked before anything is signed', async () => {
   await node.start();
   request('sub');
   for (const [file, reason] of [
-    ['@sub.key', 'already exists'],
+    ['@sub.csr', 'already exists'],
+    ['@sub.key --force', 'holds a private key'],
+    ['@root.pem --force', "one of the CA's own files"],
     ['@missing/sub.pem', 'directory is missing'],
     ['@sub.der', 'the output is PEM'],
     ['-', 'not a regular file'],
