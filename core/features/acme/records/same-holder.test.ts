@@ -125,6 +125,13 @@ test('people are the same holder if and only if their subjects and SANs are equa
   fc.assert(property, { numRuns: 300 });
 });
 
+test('an additional common name means another manual holder, even if the subjects are unreadable', () => {
+  const unreadable = (sample: IssuedSample) =>
+    identifyHolder({ ...holderSpec('manual', sample), der: '' });
+  const mailbox = 'carol@a.test';
+  assert.not(isSameHolder(unreadable({ mailbox }), unreadable({ mailbox, cn: 'Zoë' })));
+});
+
 test("any JSON can be read as a peer's list of predecessors", () => {
   const property = fc.property(fc.jsonValue(), (renews) => {
     return predecessorsOf({ ...holderSpec('manual', WEB), renews }).every(

@@ -97,9 +97,12 @@ export function offeredKeys(holder: HolderIdentity, names: readonly Identifier[]
   if (account === SERVER) return [accountKey(account, names)];
   const source = isOperatorManaged(account) ? account : 'acme';
   const asImported = primaryNames(names);
-  const lists = asImported.length < names.length ? [names, asImported] : [names];
+  // Only an import stores fewer names than it has, so a manual certificate must not accept this key.
+  const forImports = () =>
+    holderKey(source === MANUAL ? IMPORTED : source, asImported, subject, otherNames);
   return [
-    ...lists.map((list) => holderKey(source, list, subject, otherNames)),
+    holderKey(source, names, subject, otherNames),
+    ...(asImported.length < names.length ? [forImports()] : []),
     ...(isLegacy || source === 'acme' ? [accountKey(account, names)] : []),
     ...(isLegacy ? [legacyKey(asImported)] : []),
   ];
