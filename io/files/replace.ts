@@ -69,10 +69,15 @@ export function requireReplaceable(path: string): void {
     // An empty file would fit on a full disk.
     const { target, temporary } = stage({ path, content: '\n' });
     rmSync(temporary);
-    if (isImmutable(target)) throw new FileError(path, 'is immutable', 'clear that with chattr -i');
-    if (isMountPoint(target))
-      throw new FileError(path, 'is a mount point', 'mount its directory instead');
+    requireRenamable(path, target);
   });
+}
+
+/** Throws FileError if nothing can be renamed to `target`, which is `path` without links. */
+export function requireRenamable(path: string, target: string): void {
+  if (isImmutable(target)) throw new FileError(path, 'is immutable', 'clear that with chattr -i');
+  if (isMountPoint(target))
+    throw new FileError(path, 'is a mount point', 'mount its directory instead');
 }
 
 /** For a secret that is too large for memory, which the caller writes and then renames to `path`. */

@@ -5,6 +5,7 @@ import { existsSync, lstatSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import { followLinks, realPathOf, requireNotPlanted } from '../../../io/files/links.ts';
+import { requireRenamable } from '../../../io/files/replace.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { type Backup, fileType, peekBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import type { Config } from '../../config/config.ts';
@@ -37,6 +38,7 @@ export function resolveDestination(config: Config, file: string, isForced: boole
     throw new OperatorError(`${file} already exists and is not a backup; choose another name`);
   }
   requireNotPlanted(path, existing.uid);
+  requireRenamable(file, path);
   if (isForced) return path;
   throw new OperatorError(
     `${file} already exists; choose another name, or overwrite it with --force`,
