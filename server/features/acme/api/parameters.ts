@@ -43,7 +43,7 @@ export const CERTIFICATE_QUERY = {
   exactName: EXACT_NAME,
   nearMisses: optionalFlag(
     false,
-    'With `exactName`, list the certificates that it narrowly misses instead: those with a look-alike name, and those whose subject has the name only as a directory folder (such as `CN=Users`) or as the contact email of a server or a CA.',
+    'With `exactName`, list the certificates that it narrowly misses instead: those with a look-alike name, and those whose subject has the name only as an LDAP container (such as `CN=Users`) or as the contact email of a server or a CA.',
   ),
   serial: optionalText('0a1b', 'Filter by serial number prefix, in lowercase hex.', {
     value: 'SERIAL',

@@ -94,7 +94,7 @@ export function isIssuedBy(ca: string | undefined, issuer: string): boolean {
 
 /** How a subject can have a name that is not its holder's. */
 export const AS_SHARED_NAME =
-  "as a directory folder (such as CN=Users) or a server's or CA's contact email";
+  "as an LDAP container (such as CN=Users) or a server's or CA's contact email";
 
 /** The option with its value, to paste into a shell. */
 export function exactNameOption(name: string): string {

@@ -136,6 +136,7 @@ export function requireNothingLeftBehind(system: System, { config }: LoadedConfi
 export function copyFiles(moves: readonly Move[]): void {
   for (const { from, to, certificates } of moves) {
     makeDirectory(dirname(to), 0o700);
+    // NAME.new could be the operator's draft.
     const temporary = join(dirname(to), '.akamu-copy');
     rmSync(temporary, { force: true });
     if (certificates === undefined) copyFileSync(from, temporary);
@@ -199,7 +200,7 @@ function requireFreeDestination({ from, to, certificates }: Move, config: string
   if (!existsSync(from)) {
     throw new OperatorError(
       `${to} already exists; if you moved this node's data there, move the config file to ${config} ` +
-        'too, but if it belongs to another installation, move it away',
+        'too; if the data belongs to another installation, move that data away',
     );
   }
   if (digestOf(from) === digestOf(to)) return;

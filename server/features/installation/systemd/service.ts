@@ -283,7 +283,7 @@ function retire(
       if (!keepsOriginal) rmSync(from);
     } catch (error) {
       report(
-        `warning: copied ${from} to ${to}, but cannot delete it (${errorCode(error)}); delete it yourself`,
+        `warning: copied ${from} to ${to}, but cannot delete the original (${errorCode(error)}); delete it yourself`,
       );
       continue;
     }

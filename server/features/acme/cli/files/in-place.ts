@@ -83,13 +83,15 @@ export function renewalOutput(options: KeyOptions, renewed: Certificate, nowMs: 
 
 /** The operator names another file, which may be the service's, with its key elsewhere. */
 function namedOutput(options: KeyOptions, old: Certificate): Output {
+  const output = pemOutput(options);
+  if (options.keyOut !== undefined) return output;
   const usual = defaultKeyPath(options.out);
   const [file, key] = [options.out, usual].map(tryReading);
   const holdsCertificate = file !== undefined && copiesOf(old, file).length > 0;
   const holdsKey = key !== undefined && possibleKeysOf(old, key).length > 0;
-  if (options.keyOut !== undefined || !holdsCertificate || holdsKey) return pemOutput(options);
+  if (!holdsCertificate || holdsKey) return output;
   const warning = `the new key goes to ${usual}, but the old one is elsewhere; make sure that the service reads the new key`;
-  return { ...pemOutput(options), warning };
+  return { ...output, warning };
 }
 
 /** A script that renews by a fixed serial number finds that certificate's successor in the file. */

@@ -66,8 +66,9 @@ export function chainFile(path: string): Target {
 
 /** A signed CSR is useless without its key, which may be in the file that is replaced. */
 function keyToKeep(path: string, { chainPem, keyPem }: Issued): string {
+  if (keyPem !== undefined) return '';
   const file = tryReading(path);
-  if (keyPem !== undefined || !file?.isPem) return '';
+  if (!file?.isPem) return '';
   const [key] = possibleKeysOf(parseCertificate(fromPem(chainPem)[0]!.der), file);
   return key === undefined ? '' : `${key.source}\n`;
 }
