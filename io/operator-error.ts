@@ -1,8 +1,10 @@
-// An expected error. Its message tells the operator what is wrong and what to do, so it is shown
+// An expected error. It tells the operator what is wrong and what to do, so it is shown
 // without a stack trace, which would only bury it.
 // Invariant: the message is complete on its own.
 
-export class OperatorError extends Error {
+import { ExplainedError } from '../core/lib/explanation.ts';
+
+export class OperatorError extends ExplainedError {
   override readonly name: string = 'OperatorError';
 }
 

@@ -4,6 +4,7 @@
 
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { errorCode } from '../../core/lib/errors.ts';
+import type { Advice } from '../../core/lib/explanation.ts';
 import { block } from '../block.ts';
 import { OperatorError } from '../operator-error.ts';
 
@@ -19,16 +20,18 @@ export class FileError extends OperatorError {
   override readonly name = 'FileError';
   readonly file: string;
   /** The end of a sentence that begins with the file's name. */
-  readonly problem: string;
-  readonly fix: string;
+  readonly reason: string;
+  declare readonly fix: string;
   /** The system error code, such as ENOENT. */
   readonly code: string | undefined;
 
-  constructor(file: string, problem: string, fix: string, code?: string) {
-    super(`${file}: ${problem}; ${fix}`);
+  constructor(file: string, reason: string, advice: string | Advice, code?: string) {
+    super({
+      ...(typeof advice === 'string' ? { fix: advice } : advice),
+      problem: `${file}: ${reason}`,
+    });
     this.file = file;
-    this.problem = problem;
-    this.fix = fix;
+    this.reason = reason;
     this.code = code;
   }
 }

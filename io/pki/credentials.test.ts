@@ -114,8 +114,8 @@ for (const [name, created, known, typed] of CONVERTED) {
     openssl(`${created} -out ${name}`);
     const isKey = known === 'encrypted';
     const read = isKey ? readPrivateKey : readCertificates;
-    const { problem, fix } = refusalOf(() => read(at(name)));
-    assert.match(problem, known);
+    const { reason, fix } = refusalOf(() => read(at(name)));
+    assert.match(reason, known);
     const command = fix.replace(/^.*? with: /, '');
     execFileSync('sh', ['-c', `${command} ${typed}`], { stdio: 'pipe' });
     const converted = at(name).replace(/\.\w+$/, '-converted.pem');

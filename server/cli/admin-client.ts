@@ -3,6 +3,7 @@
 
 import { type IncomingHttpHeaders, request } from 'node:http';
 import { type RequestOptions, request as requestTls } from 'node:https';
+import type { Explanation } from '../../core/lib/explanation.ts';
 import { isJsonObject, ownValue, parseJson } from '../../core/lib/json.ts';
 import { parseListenAddress } from '../../io/address.ts';
 import { OperatorError } from '../../io/operator-error.ts';
@@ -35,10 +36,10 @@ export class AdminFailure extends OperatorError {
   readonly status: number | undefined;
 
   constructor(
-    message: string,
+    explanation: string | Explanation,
     how: { readonly code?: string; readonly answer?: unknown; readonly status?: number } = {},
   ) {
-    super(message);
+    super(explanation);
     this.isDown = DOWN.includes(how.code ?? '');
     this.isTransient = TRANSIENT.includes(how.code ?? '');
     this.answer = how.answer;

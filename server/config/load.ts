@@ -58,6 +58,6 @@ export function loadConfig(
   return result.ok ? { ...result, file, text } : result;
 }
 
-function fileError({ file, problem, fix }: FileError): ConfigError {
-  return { file, line: 0, column: 0, message: problem, fix, excerpt: [] };
+function fileError({ file, reason, fix }: FileError): ConfigError {
+  return { file, line: 0, column: 0, message: reason, fix, excerpt: [] };
 }

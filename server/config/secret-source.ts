@@ -49,7 +49,7 @@ export function readSecret(source: SecretSource): string | FormatError {
     text = 'env' in source ? process.env[source.env] : readTextFile(source.file);
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
-    return { message: `${from}: ${error.problem}`, fix: error.fix };
+    return { message: `${from}: ${error.reason}`, fix: error.fix };
   }
   // `process.env` inherits members such as "constructor".
   if (typeof text !== 'string') {

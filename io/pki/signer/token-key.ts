@@ -143,7 +143,7 @@ function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
       } catch (error) {
         if (error instanceof SignatureRefused) throw error;
         noteFailure(error);
-        throw new SignerUnavailable(failure);
+        throw new SignerUnavailable(failure!);
       }
     },
     sign: (message) => {

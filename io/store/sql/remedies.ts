@@ -108,7 +108,7 @@ export function tlsOptions(server: DatabaseServer): TlsSettings | undefined {
         "use a file that contains the server's CA certificate",
       );
     }
-    throw unsuitableServer(server, `${error.file}: ${error.problem}`, error.fix);
+    throw unsuitableServer(server, error.problem, error.fix);
   }
 }
 

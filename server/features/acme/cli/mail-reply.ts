@@ -42,7 +42,7 @@ function mailIn(file: string, context: Context): Uint8Array | ExitCode {
     return readFileBytes(file);
   } catch (error) {
     if (file !== '-' || !(error instanceof FileError)) throw error;
-    reportFailure(['mail-reply'], `the email ${error.problem}`, context);
+    reportFailure(['mail-reply'], `the email ${error.reason}`, context);
     return error.code === undefined ? EXIT.ok : LATER;
   }
 }
