@@ -27,8 +27,8 @@ onEachDatabase('the index of groups', {
   'certificates that an earlier release stored or revoked are added': async (database) => {
     await database.write(...RECORDS);
     const complete = await termsIn(database);
-    assert.is(complete.length, 1100 + 158);
-    for (const lost of ['TRUE', "term LIKE 'revoked%'", "id = '001000'"]) {
+    assert.is(complete.length, 2 * 1100 + 158);
+    for (const lost of ['TRUE', "term LIKE 'sub%'", "term LIKE 'revoked%'", "id = '001000'"]) {
       await database.exec(`DELETE ${GROUP_TERMS} AND ${lost}`);
       await completeGroupIndex(database.reader, adder(database), NOW);
       assert.equal(await termsIn(database), complete, lost);
@@ -38,6 +38,6 @@ onEachDatabase('the index of groups', {
     await database.write(...RECORDS);
     const reader = counting(database.reader);
     await completeGroupIndex(reader, async () => assert.unreachable(), NOW);
-    assert.is(reader.count, 2);
+    assert.is(reader.count, 3);
   },
 }).run();

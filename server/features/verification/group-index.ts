@@ -19,6 +19,7 @@ import { termPattern } from '../acme/queries/patterns.ts';
 /** Each certificate with the first term must have one that starts with the second. */
 const COUNTERPARTS = [
   [TERMS.ends, TERMS.group],
+  [TERMS.ends, TERMS.subgroup],
   [TERMS.revoked, TERMS.revokedGroup],
 ] as const;
 

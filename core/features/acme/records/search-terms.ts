@@ -14,7 +14,7 @@ import { isIdentifierType, NAME_TYPES } from '../../../lib/names/name-types.ts';
 import { shortHash } from '../../../lib/short-hash.ts';
 import { DAY_MS } from '../../../lib/time.ts';
 import { IMPORTED } from '../../ca/imported.ts';
-import { certificateGroup } from './certificate-group.ts';
+import { certificateGroups } from './certificate-group.ts';
 import { holderOf } from './certificate-holder.ts';
 import {
   identifyHolder,
@@ -49,6 +49,7 @@ export const TERMS = {
   recall: 'recall:',
   replaced: 'replaced',
   group: 'group:',
+  subgroup: 'subgroup:',
   revokedGroup: 'revoked-group:',
   /** Certificates, sorted by notBefore. */
   issued: 'issued',
@@ -152,9 +153,10 @@ export function successorTerm(key: string): string {
 export function groupTerms(fields: Fields): readonly SearchTerm[] {
   const { notAfterMs, ca, der } = membersOf(registerValue(fields['made']));
   if (typeof ca !== 'string' || typeof der !== 'string') return NONE;
-  const group = certificateGroup(ca, der);
+  const { group, subgroup } = certificateGroups(ca, der);
   return [
     ...at(notAfterMs, TERMS.group, group),
+    ...at(notAfterMs, TERMS.subgroup, subgroup),
     ...(fields['status'] === 'revoked' ? at(notAfterMs, TERMS.revokedGroup, group) : NONE),
   ];
 }

@@ -4,6 +4,7 @@
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { revocationReason } from '../../../../core/features/acme/certificates/compromise.ts';
+import { parentGroup } from '../../../../core/features/acme/records/certificate-group.ts';
 import { MAX_COMMON_NAMES } from '../../../../core/features/acme/records/certificate-holder.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import {
@@ -228,7 +229,7 @@ async function sourceOf(reader: Reader, search: CertificateSearch): Promise<read
     ...(key === undefined ? [] : [TERMS.key + key]),
     ...(address === undefined ? [] : [TERMS.address + address]),
     ...(recall === undefined ? [] : [TERMS.recall + recall]),
-    ...(group === undefined ? [] : [groups + group]),
+    ...(group === undefined ? [] : [(parentGroup(group) ? TERMS.subgroup : groups) + group]),
     ...(state === 'revoked' ? [TERMS.revoked] : []),
   ];
   const first =

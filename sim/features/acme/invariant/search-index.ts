@@ -104,6 +104,7 @@ function certificate(record: StoredRecord): Entries {
     recall && `recall:${recall.id}`,
     'renewed' in record.fields && 'replaced',
     new RegExp(`^group:${group}$`),
+    new RegExp(`^subgroup:${group}-[0-9a-f]{6}$`),
     isRevoked && new RegExp(`^revoked-group:${group}$`),
     ...(owner === 'imported' || spec.operator !== undefined ? holderTerms(spec) : []),
   ];
