@@ -15,7 +15,7 @@ export interface Feature {
   readonly name: string;
   /** Its background jobs. */
   readonly jobs?: (context: JobContext) => Promise<readonly Task[]>;
-  /** What it can find wrong with a running node. */
+  /** Its health checks. Called for each node, so a check that has state must be created here. */
   readonly checks?: () => Promise<readonly Check[]>;
   /** Its `akamu` commands. Wrap each handler in `lazy`. */
   readonly commands?: readonly Command[];

@@ -9,7 +9,7 @@ import type { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
 import { shellWord } from '../../io/printable.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Config } from '../config/config.ts';
-import type { Engine, OperatorView } from '../node/engine.ts';
+import type { Engine, OperatorSide, OperatorView } from '../node/engine.ts';
 
 /**
  * `error`: clients or a guarantee are affected now. `warning`: they will be. `advice`: an open item
@@ -71,10 +71,10 @@ export interface CheckContext {
   readonly metrics: Metrics;
 }
 
-/** `unknown`: the node is down or not ready, so the previous findings stand. */
+/** `unknown`: the check cannot tell now, so the previous findings stand. */
 type Outcome<Code extends string> = readonly Finding<Code>[] | 'unknown';
 
-export interface Check<Code extends string = string> {
+export interface Check<Code extends string = string, Context = CheckContext> {
   /** What it can find, by code. Codes are stable. */
   readonly finds: { readonly [code in Code]: FindingType };
   /** It searches the database or calls another server, so it runs less often when it is slow. */
@@ -82,10 +82,19 @@ export interface Check<Code extends string = string> {
   /** Its searches are short, so a slow run has only waited for others, and causes no pause. */
   readonly neverPauses?: true;
   run(
-    context: CheckContext,
+    context: Context,
     previous: readonly Finding[],
   ): Outcome<NoInfer<Code>> | Promise<Outcome<NoInfer<Code>>>;
 }
+
+export interface RunningContext extends CheckContext {
+  readonly node: OperatorSide;
+}
+
+/** A check with `needs` runs only while the node is in that state. Otherwise its outcome is unknown. */
+type Definition<Code extends string> =
+  | (Check<Code> & { readonly needs?: undefined })
+  | (Check<Code, RunningContext> & { readonly needs: 'running' | 'ready' });
 
 /** The next step as one line of text. */
 export function nextStep({ fix, command }: Pick<Finding, 'fix' | 'command'>): string {
@@ -103,6 +112,14 @@ export function removalCommand(names: NodeNames | undefined, node: string): stri
 }
 
 /** Defines a check, and type-checks its findings against its codes. */
-export function check<Code extends string>(definition: Check<Code>): Check {
-  return definition;
+export function check<Code extends string>(definition: Definition<Code>): Check {
+  if (definition.needs === undefined) return definition;
+  const { needs, run, ...rest } = definition;
+  const canRun = (context: CheckContext): context is RunningContext =>
+    context.node !== 'stopped' &&
+    (needs === 'running' || context.engine.unreadyReason === undefined);
+  return {
+    ...rest,
+    run: (context, previous) => (canRun(context) ? run(context, previous) : 'unknown'),
+  };
 }

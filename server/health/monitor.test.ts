@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { createProcessLog } from '../../io/log.ts';
 import { createMetrics } from '../../io/metrics.ts';
 import { checkContext } from '../testing/checks.ts';
-import type { Check, FindingType } from './check.ts';
+import { type Check, check, type FindingType } from './check.ts';
 import { HealthMonitor } from './monitor.ts';
 
 const FOUND = [{ code: 'x', message: 'X is broken', fix: 'run', command: 'repair x' }];
@@ -109,6 +109,19 @@ test('a check that is still running does not count as passed', async () => {
     await refreshed;
     state.monoMs += 30_000;
   }
+});
+
+test('a check has an outcome only while the node is in the state that it needs', () => {
+  const contexts = [
+    checkContext({ node: 'stopped' }),
+    checkContext({ node: {}, engine: { unreadyReason: 'syncing' } }),
+    checkContext({ node: {} }),
+  ];
+  const outcomes = ({ run }: Check) => contexts.map((context) => run(context, []));
+  const passing = { finds: {}, run: () => [] };
+  assert.equal(outcomes(check(passing)), [[], [], []]);
+  assert.equal(outcomes(check({ ...passing, needs: 'running' })), ['unknown', [], []]);
+  assert.equal(outcomes(check({ ...passing, needs: 'ready' })), ['unknown', 'unknown', []]);
 });
 
 test.run();

@@ -4,7 +4,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findingTypes } from '../health/monitor.ts';
-import { CHECKS } from './health.ts';
+import { createChecks } from './health.ts';
+
+const CHECKS = await createChecks();
 
 test('no two checks share a code', () => {
   const codes = CHECKS.flatMap(({ finds }) => Object.keys(finds));

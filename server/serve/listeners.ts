@@ -239,6 +239,7 @@ function serverSide(node: ServerNode): ServerSide {
     ...(store.sqlite && { sqlite: store.sqlite }),
     cosigners: () => issuanceLog.opened?.cosigners() ?? [],
     tlsFor: node.tlsFor,
+    slots: node.slots,
     certificates: certificateSource(reader),
     caIds: () => [...authorities.keys()],
     readMailAnswer: answerReader(config, node.validator.resolver, log),

@@ -82,10 +82,11 @@ import type { ListenerTls } from '../http/tls.ts';
 import { ALL_METRICS } from '../metrics.ts';
 import type { NodeTask } from '../node/jobs.ts';
 import { LiveConfig, type ReloadCheck, type Reloaded } from '../node/live-config.ts';
+import { Slots } from '../node/slots.ts';
 import { openReader, openStore } from '../node/store.ts';
 import type { StartHooks } from '../node/supervisor.ts';
 import { ServerEngine } from './engine.ts';
-import { CHECKS } from './health.ts';
+import { createChecks } from './health.ts';
 import { watchCore } from './metrics.ts';
 
 /** Read once, because an upgrade replaces the file while the old release still runs. */
@@ -133,6 +134,7 @@ export class ServerNode {
     ({ message }) => clientKey(message, this.live.current),
   );
   readonly validationOutcomes: ValidationOutcomes = new ValidationOutcomes();
+  readonly slots: Slots = new Slots();
   readonly health: HealthMonitor;
   readonly rowCheck: NodeTask;
   /** Their failures are findings. The listeners and the jobs add themselves. */
@@ -162,6 +164,7 @@ export class ServerNode {
     return new ServerNode(
       { ...options, store },
       { ...cas, secret, journal },
+      options.checks ?? (await createChecks()),
       await loadAttestation(config.attestation),
     );
   }
@@ -169,6 +172,7 @@ export class ServerNode {
   private constructor(
     options: NodeOptions,
     { authorities, source, secret, journal }: OpenedCas,
+    checks: readonly Check[],
     attestation?: Attestation,
   ) {
     const { config, readConfig: read, store } = options;
@@ -237,7 +241,7 @@ export class ServerNode {
       this.engine.recorder,
       this.#sharer,
     ];
-    this.health = this.#createMonitor(options.checks ?? CHECKS);
+    this.health = this.#createMonitor(checks);
   }
 
   get policy(): Policy {
@@ -376,6 +380,7 @@ export class ServerNode {
       reader: isInMemory ? undefined : this.reader,
       listenerCertificate: this.listenerTls?.certificate,
       tlsFor: this.tlsFor,
+      slots: this.slots,
       secret: this.secret.current,
       refusedCrls: engine.refusedCrls,
       components: this.components,

@@ -3,16 +3,31 @@
 import { done } from '../../core/runtime/result.ts';
 import { createMetrics } from '../../io/metrics.ts';
 import type { Check, CheckContext, Finding } from '../health/check.ts';
+import { Slots } from '../node/slots.ts';
 
-export function checkContext(parts: object): CheckContext {
+/** Any part of a `T`, at any depth. */
+type Stub<T> = T extends (...args: never) => unknown
+  ? T
+  : T extends ReadonlyMap<infer Key, infer Value>
+    ? ReadonlyMap<Key, Stub<Value>>
+    : { readonly [Key in keyof T]?: Stub<T[Key]> };
+
+export function checkContext(parts: Stub<CheckContext>): CheckContext {
   const self = { name: 'alpha', host: 'ca.test' };
   const metrics = createMetrics();
-  return { nowMs: Date.now(), engine: {}, self, metrics, ...parts } as CheckContext;
+  return {
+    nowMs: Date.now(),
+    engine: {},
+    self,
+    metrics,
+    slots: new Slots(),
+    ...(parts as object),
+  } as CheckContext;
 }
 
 export async function runChecks(
   checks: readonly Check[],
-  parts: object,
+  parts: Stub<CheckContext>,
   previous: readonly Finding[] = [],
 ): Promise<readonly Finding[]> {
   const outcomes = await Promise.all(
@@ -24,7 +39,10 @@ export async function runChecks(
   });
 }
 
-export async function codesOf(checks: readonly Check[], parts: object): Promise<readonly string[]> {
+export async function codesOf(
+  checks: readonly Check[],
+  parts: Stub<CheckContext>,
+): Promise<readonly string[]> {
   return (await runChecks(checks, parts)).map(({ code }) => code);
 }
 

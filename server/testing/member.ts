@@ -26,7 +26,7 @@ import type { FirstLogin } from '../features/operators/first-login.ts';
 import { hostProof } from '../features/operators/host-proof.ts';
 import type { HealthMonitor } from '../health/monitor.ts';
 import type { ServerEngine } from '../serve/engine.ts';
-import { CHECKS } from '../serve/health.ts';
+import { createChecks } from '../serve/health.ts';
 import { Server } from '../serve/server.ts';
 import { readConfig } from './config.ts';
 
@@ -68,7 +68,9 @@ const GOSSIP: GossipConfig = {
 };
 
 /** Tests must not depend on this machine's free disk space. */
-const PORTABLE_CHECKS = CHECKS.filter(({ finds }) => !Object.hasOwn(finds, 'disk-low'));
+async function portableChecks() {
+  return (await createChecks()).filter(({ finds }) => !Object.hasOwn(finds, 'disk-low'));
+}
 
 const sampleProcess = processSampler();
 
@@ -104,7 +106,7 @@ export class Member {
       readConfig: read,
       log: createLog({ level, format: 'text', timestamps: false, now: Date.now, write }),
       validator: standInValidator(options.validate),
-      checks: PORTABLE_CHECKS,
+      checks: await portableChecks(),
       sampleProcess,
     });
     try {

@@ -9,9 +9,11 @@ import { FEATURES } from '../../server/features.ts';
 import { findingTypes } from '../../server/health/monitor.ts';
 import { ALL_METRICS } from '../../server/metrics.ts';
 import { ROUTES } from '../../server/routes.ts';
-import { CHECKS } from '../../server/serve/health.ts';
+import { createChecks } from '../../server/serve/health.ts';
 import { roleRows } from './roles.ts';
 import { STATE_DIAGRAMS } from './state-diagrams.ts';
+
+const CHECKS = await createChecks();
 
 type Row = readonly string[];
 

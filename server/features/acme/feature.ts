@@ -7,12 +7,12 @@ import { ACME_METRICS } from './metric-table.ts';
 export const acmeFeature: Feature = {
   name: 'acme',
   checks: async () => [
-    (await import('./checks/certificates.ts')).CERTIFICATE_CHECK,
-    (await import('./checks/client-auth.ts')).CLIENT_AUTH_CHECK,
+    (await import('./checks/certificates.ts')).certificateCheck(),
+    (await import('./checks/client-auth.ts')).clientAuthCheck(),
     (await import('./checks/clients.ts')).CLIENT_CHECK,
     (await import('./checks/failures.ts')).FAILURE_CHECK,
     (await import('./checks/listener.ts')).LISTENER_CHECK,
-    (await import('./checks/untrusted.ts')).UNTRUSTED_CHECK,
+    (await import('./checks/untrusted.ts')).untrustedCheck(),
   ],
   commands: ACME_COMMANDS,
   metrics: ACME_METRICS,

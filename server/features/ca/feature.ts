@@ -7,7 +7,7 @@ export const caFeature: Feature = {
   name: 'ca',
   checks: async () => [
     ...(await import('./checks.ts')).CA_CHECKS,
-    ...(await import('./load-checks.ts')).CA_LOAD_CHECKS,
+    ...(await import('./load-checks.ts')).caLoadChecks(),
     (await import('./subordinates/check.ts')).SUBORDINATE_CHECK,
   ],
   commands: CA_COMMANDS,

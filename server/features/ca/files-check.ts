@@ -18,49 +18,54 @@ type Code = 'ca-files-unusable' | 'ca-files-changed';
 /** The files as a start would find them, or why it would fail. */
 type Reading = CaFiles | string;
 
-/** By the files that the node started with. */
-const READINGS = new WeakMap<CaFiles, { readonly version: string; readonly reading: Reading }>();
+/** By CA ID. */
+type Readings = Map<string, { readonly version: string; readonly reading: Reading }>;
 
-export const CA_FILES_CHECK: Check = check<Code>({
-  finds: {
-    'ca-files-unusable': {
-      severity: 'warning',
-      scope: 'node',
-      canBeTransient: true,
-      doc: "A CA's files were damaged or removed. The node still runs, but could not start again. Restore the files from a backup or another node before it stops.",
+export function caFilesCheck(): Check {
+  const readings: Readings = new Map();
+  return check<Code>({
+    finds: {
+      'ca-files-unusable': {
+        severity: 'warning',
+        scope: 'node',
+        canBeTransient: true,
+        doc: "A CA's files were damaged or removed. The node still runs, but could not start again. Restore the files from a backup or another node before it stops.",
+      },
+      'ca-files-changed': {
+        severity: 'warning',
+        scope: 'node',
+        canBeTransient: true,
+        doc: "A CA's files have changed since the node started. If you meant to change them, restart the node. Otherwise put the previous files back.",
+      },
     },
-    'ca-files-changed': {
-      severity: 'warning',
-      scope: 'node',
-      canBeTransient: true,
-      doc: "A CA's files have changed since the node started. If you meant to change them, restart the node. Otherwise put the previous files back.",
-    },
-  },
-  isCostly: true,
-  run: ({ config, authorities, self, nowMs }) =>
-    config.ca.flatMap((ca): Finding<Code>[] => {
-      const history = authorities.get(ca.id)?.history;
-      if (history === undefined) return [];
-      const reading = currentReading(ca, history.loaded, nowMs);
-      const about = { subject: ca.id, ca: ca.id };
-      if (typeof reading === 'string') {
-        const message = `Node ${self.name} could not start again with the files of CA "${ca.id}"`;
-        const fix = 'restore them from a backup or another node, before this one stops';
-        return [{ ...about, code: 'ca-files-unusable', message, details: [reading], fix }];
-      }
-      if (isKnown(reading, history)) return [];
-      const message = `The files of CA "${ca.id}" on ${self.name} have changed since the node started`;
-      const fix = 'put the previous files back, or check the new ones and restart the node';
-      return [{ ...about, code: 'ca-files-changed', message, fix, command: 'akamu config check' }];
-    }),
-});
+    isCostly: true,
+    run: ({ config, authorities, self, nowMs }) =>
+      config.ca.flatMap((ca): Finding<Code>[] => {
+        const history = authorities.get(ca.id)?.history;
+        if (history === undefined) return [];
+        const reading = currentReading(readings, ca, nowMs);
+        const about = { subject: ca.id, ca: ca.id };
+        if (typeof reading === 'string') {
+          const message = `Node ${self.name} could not start again with the files of CA "${ca.id}"`;
+          const fix = 'restore them from a backup or another node, before this one stops';
+          return [{ ...about, code: 'ca-files-unusable', message, details: [reading], fix }];
+        }
+        if (isKnown(reading, history)) return [];
+        const message = `The files of CA "${ca.id}" on ${self.name} have changed since the node started`;
+        const fix = 'put the previous files back, or check the new ones and restart the node';
+        return [
+          { ...about, code: 'ca-files-changed', message, fix, command: 'akamu config check' },
+        ];
+      }),
+  });
+}
 
-function currentReading(ca: CaConfig, loaded: CaFiles, nowMs: number): Reading {
+function currentReading(readings: Readings, ca: CaConfig, nowMs: number): Reading {
   const files = [ca.keyFile, ca.certFile, ca.rootCertFile].filter((file) => !isTokenUri(file));
   const version = files.map(versionOf).join();
-  const last = READINGS.get(loaded);
+  const last = readings.get(ca.id);
   const reading = last?.version === version ? last.reading : read(ca, nowMs);
-  READINGS.set(loaded, { version, reading });
+  readings.set(ca.id, { version, reading });
   return reading;
 }
 

@@ -11,10 +11,11 @@ import { codesOf, runChecks } from '../../testing/checks.ts';
 import { configOf, type Member } from '../../testing/member.ts';
 import { fileId } from './authority/history/derive.ts';
 import { openCa } from './authority/testing/open-ca.ts';
-import { CA_LOAD_CHECKS } from './load-checks.ts';
+import { caLoadChecks } from './load-checks.ts';
 import { withHost } from './testing/host.ts';
 
-const CODES = CA_LOAD_CHECKS.flatMap(({ finds }) => Object.keys(finds));
+const checks = caLoadChecks();
+const CODES = checks.flatMap(({ finds }) => Object.keys(finds));
 const HEALTHY_WATCH = { failures: [], source: { nextKeys: { failures: [] } } };
 
 /** The findings of these checks. */
@@ -128,7 +129,7 @@ test('a chain that clients reject and a profile that is not offered are errors, 
     const ca = openCa(...host.ceremony());
     const authorities = new Map([['default', ca]]);
     const context = { config: configOf(host.path('.')), authorities, caWatch: HEALTHY_WATCH };
-    const codes = (parts: object) => codesOf(CA_LOAD_CHECKS, { ...context, ...parts });
+    const codes = (parts: object) => codesOf(checks, { ...context, ...parts });
     assert.equal(await codes({}), []);
     assert.equal(await codes({ nowMs: ca.startsMs - DAY_MS }), ['ca-rejected', 'ca-rejected']);
     assert.equal(await codes({ nowMs: ca.expiresMs }), [], 'ca-expired reports that');
@@ -141,7 +142,7 @@ test('a chain that clients reject and a profile that is not offered are errors, 
     );
     const limits = { ...ca.limits, allowsPurpose: (purpose: string) => purpose === 'serverAuth' };
     authorities.set('default', { ...ca, limits });
-    const [found] = await runChecks(CA_LOAD_CHECKS, { ...context, config });
+    const [found] = await runChecks(checks, { ...context, config });
     assert.is(found!.code, 'profile-unavailable');
     assert.match(
       found!.message,

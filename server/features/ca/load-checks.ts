@@ -5,8 +5,8 @@
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
 import { type Check, type CheckContext, check, type Finding } from '../../health/check.ts';
 import { failureFindings } from '../../health/failures.ts';
-import { CA_FILES_CHECK } from './files-check.ts';
-import { type Authorities, issuingFrom } from './issuers.ts';
+import { caFilesCheck } from './files-check.ts';
+import { issuingFrom } from './issuers.ts';
 import { unavailableProfiles } from './profiles.ts';
 import { type FlawCode, startWarnings } from './start-warnings.ts';
 
@@ -18,7 +18,6 @@ interface Judged {
 }
 
 /** Judging the chains would be most of an idle node's checks, and time alone rarely changes them. */
-const JUDGED = new WeakMap<Authorities, Judged>();
 const REJUDGE_MS = 600_000;
 
 const reload = check({
@@ -58,57 +57,61 @@ const profiles = check({
     }),
 });
 
-const flaws = check<FlawCode>({
-  finds: {
-    'ca-rejected': {
-      severity: 'error',
-      scope: 'node',
-      doc: "Clients reject a CA's chain, or the TLS certificate that the CA signs for this node. See [imported chains](keys.md#imported-chains).",
+function flawCheck(): Check {
+  let judged: Judged | undefined;
+  return check<FlawCode>({
+    finds: {
+      'ca-rejected': {
+        severity: 'error',
+        scope: 'node',
+        doc: "Clients reject a CA's chain, or the TLS certificate that the CA signs for this node. See [imported chains](keys.md#imported-chains).",
+      },
+      'ca-misconfigured': {
+        severity: 'warning',
+        scope: 'node',
+        doc: 'Two CAs have the same name, a key file is not encrypted although a password is configured, or a CRL in `cert_file` is unusable. Follow the next step shown.',
+      },
+      'ca-imperfect': {
+        severity: 'advice',
+        scope: 'node',
+        doc: "A CA's certificates do not suit every client or purpose, or do not match its settings. `akamu config check` shows where.",
+      },
     },
-    'ca-misconfigured': {
-      severity: 'warning',
-      scope: 'node',
-      doc: 'Two CAs have the same name, a key file is not encrypted although a password is configured, or a CRL in `cert_file` is unusable. Follow the next step shown.',
+    run: (context) => {
+      judged = judge(context, judged);
+      return judged.warnings.flatMap((warning): Finding<FlawCode>[] => {
+        const { finding: code, id, setting, message, fields = {}, fix } = warning;
+        if (code === undefined) return [];
+        const { reason, file, other } = fields;
+        const details = [reason, file, other && `The other CA is "${other}".`];
+        return [
+          {
+            code,
+            subject: `${id}/${setting}/${message}`,
+            message: `CA "${id}": ${message}`,
+            details: details.filter((each) => each !== undefined),
+            ...(fix.startsWith('akamu ') ? { fix: 'run', command: fix } : { fix }),
+            ca: id,
+            page: `/cas/${id}`,
+          },
+        ];
+      });
     },
-    'ca-imperfect': {
-      severity: 'advice',
-      scope: 'node',
-      doc: "A CA's certificates do not suit every client or purpose, or do not match its settings. `akamu config check` shows where.",
-    },
-  },
-  run: (context) =>
-    recentWarnings(context).flatMap((warning): Finding<FlawCode>[] => {
-      const { finding: code, id, setting, message, fields = {}, fix } = warning;
-      if (code === undefined) return [];
-      const { reason, file, other } = fields;
-      const details = [reason, file, other && `The other CA is "${other}".`];
-      return [
-        {
-          code,
-          subject: `${id}/${setting}/${message}`,
-          message: `CA "${id}": ${message}`,
-          details: details.filter((each) => each !== undefined),
-          ...(fix.startsWith('akamu ') ? { fix: 'run', command: fix } : { fix }),
-          ca: id,
-          page: `/cas/${id}`,
-        },
-      ];
-    }),
-});
+  });
+}
 
-export const CA_LOAD_CHECKS: readonly Check[] = [reload, profiles, flaws, CA_FILES_CHECK];
+export function caLoadChecks(): readonly Check[] {
+  return [reload, profiles, flawCheck(), caFilesCheck()];
+}
 
 /** Warnings are judged again at every run, so that each ends as soon as its cause does. */
-function recentWarnings({ config, authorities, nowMs }: CheckContext): Judged['warnings'] {
+function judge({ config, authorities, nowMs }: CheckContext, last: Judged | undefined): Judged {
   const inputs = [
     config,
     ...[...authorities.values()].flatMap((ca) => [ca, activeIssuer(ca, nowMs)]),
   ];
-  const last = JUDGED.get(authorities);
   const isSame =
     last?.inputs.length === inputs.length && last.inputs.every((each, at) => each === inputs[at]);
-  if (isSame && last.warnings.length === 0 && Math.abs(nowMs - last.atMs) < REJUDGE_MS) return [];
-  const warnings = startWarnings(config, authorities, nowMs);
-  JUDGED.set(authorities, { inputs, atMs: nowMs, warnings });
-  return warnings;
+  if (isSame && last.warnings.length === 0 && Math.abs(nowMs - last.atMs) < REJUDGE_MS) return last;
+  return { inputs, atMs: nowMs, warnings: startWarnings(config, authorities, nowMs) };
 }

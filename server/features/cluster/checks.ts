@@ -50,8 +50,8 @@ const cluster = check<Code>({
       detailsRole: VALUES_ROLE,
     },
   },
+  needs: 'running',
   run: async ({ node, config }) => {
-    if (node === 'stopped') return 'unknown';
     // A duplicate has cut its own links.
     if (node.cluster === undefined || node.cluster.duplicateUrl !== undefined) return [];
     const response = await node.command({ kind: 'status' });
@@ -75,8 +75,8 @@ const replica = check({
       'The node is serving, but may be missing accounts or revocations. Either it is still catching up with a peer, or its cluster [was formed while a peer was unreachable](cluster.md#the-first-start). Start or reconnect that peer.',
     ),
   },
-  run: ({ node, self }) =>
-    node === 'stopped' ? 'unknown' : replicaFindings(self.name, node.cluster),
+  needs: 'running',
+  run: ({ node, self }) => replicaFindings(self.name, node.cluster),
 });
 
 export const CLUSTER_CHECKS: readonly Check[] = [cluster, replica, UNMARKED_CHECK];

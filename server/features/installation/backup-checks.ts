@@ -26,10 +26,10 @@ const keys = check({
       doc: 'No backup has the current CA keys. Make a [backup](backup.md) with `--ca-files` on any node.',
     },
   },
+  needs: 'ready',
   run: async (context) => {
-    const { node, engine, reader } = context;
+    const { node, reader } = context;
     if (reader === undefined) return [];
-    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
     if (await areKeysBackedUp(node, context)) return [];
     const message = 'There is no backup of the current CA keys';
     const fix = 'put a long passphrase in a file, make a backup, and copy it off this host';
@@ -46,10 +46,10 @@ const schedule = check({
       doc: 'Regular [backups](backup.md#notice-when-backups-stop) have stopped. Repair the job that makes them.',
     },
   },
+  needs: 'ready',
   run: async (context) => {
-    const { node, engine, reader, metrics, nowMs } = context;
+    const { node, reader, metrics, nowMs } = context;
     if (reader === undefined) return [];
-    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
     const recent = await recentBackups(node, context);
     const [lastMs = 0] = recent;
     metrics.set('akamu_last_backup_timestamp_seconds', Math.floor(lastMs / 1000));
@@ -69,10 +69,10 @@ const age = check({
       doc: 'The last [backup](backup.md#notice-when-backups-stop) is over 30 days old, and certificates have been issued or revoked since. Make a new one.',
     },
   },
+  needs: 'ready',
   run: async (context) => {
-    const { node, engine, reader, nowMs } = context;
+    const { node, reader, nowMs } = context;
     if (reader === undefined) return [];
-    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
     const [lastMs] = await recentBackups(node, context);
     if (lastMs === undefined || nowMs - lastMs < OLD_MS) return [];
     if (!(await hasChangedSince(reader, lastMs, nowMs))) return [];

@@ -6,7 +6,7 @@ import { BACKUP_METRICS } from './metrics.ts';
 
 export const installationFeature: Feature = {
   name: 'installation',
-  checks: async () => (await import('./checks.ts')).INSTALLATION_CHECKS,
+  checks: async () => (await import('./checks.ts')).installationChecks(),
   commands: INSTALLATION_COMMANDS,
   metrics: BACKUP_METRICS,
   routes: async () => [

@@ -7,8 +7,9 @@ import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { codesOf } from '../../testing/checks.ts';
 import { readConfig } from '../../testing/config.ts';
-import { READABLE_SECRET_CHECK, readableSecrets } from './readable-secrets.ts';
+import { readableSecretCheck, readableSecrets } from './readable-secrets.ts';
 
+const check = readableSecretCheck();
 const directory = tempDir();
 const at = (name: string) => join(directory, name);
 const SECRETS = ['ca.key', 'next.key', 'root.key', 'password', 'secret', 'tls.key', 'token'];
@@ -56,9 +57,9 @@ test("a group may read a secret only if it is one of the server's", () => {
 test('the finding follows the mode of the file', async () => {
   const config = configWith(0o600);
   chmodSync(at('root.key'), 0o604);
-  assert.equal(await codesOf([READABLE_SECRET_CHECK], { config }), ['secret-readable']);
+  assert.equal(await codesOf([check], { config }), ['secret-readable']);
   chmodSync(at('root.key'), 0o600);
-  assert.equal(await codesOf([READABLE_SECRET_CHECK], { config }), []);
+  assert.equal(await codesOf([check], { config }), []);
 });
 
 test.run();

@@ -29,27 +29,29 @@ const WORLD_READ = 0o004;
 /** `file` is that of `{ file = "PATH" }`, which any secret setting accepts. */
 const SECRET_SETTING = /^(?:file|\w*key_files?|key_password_file)$/;
 
-/** Each file once. Finding them takes a walk through all settings, which a check need not repeat. */
-const FILES = new WeakMap<Config, ReadonlyMap<string, SecretFile>>();
-
-export const READABLE_SECRET_CHECK: Check = check({
-  finds: {
-    'secret-readable': {
-      severity: 'warning',
-      scope: 'node',
-      doc: "Other users of the host can read a private key, a password or the cluster secret. Run the command shown, so that only the file's owner and the server can read it.",
+export function readableSecretCheck(): Check {
+  // Finding the files takes a walk through all settings, which only a reload makes necessary.
+  let known: { readonly config: Config; readonly files: readonly SecretFile[] } | undefined;
+  return check({
+    finds: {
+      'secret-readable': {
+        severity: 'warning',
+        scope: 'node',
+        doc: "Other users of the host can read a private key, a password or the cluster secret. Run the command shown, so that only the file's owner and the server can read it.",
+      },
     },
-  },
-  run: ({ config, self }) => {
-    return readableSecrets(config, process.getgroups?.()).map(({ file, command }) => ({
-      code: 'secret-readable',
-      subject: file,
-      message: `Other users on ${self.name} can read the secret in ${file}`,
-      fix: 'restrict it (in a container, mount it with mode 0440)',
-      command,
-    }));
-  },
-});
+    run: ({ config, self }) => {
+      if (known?.config !== config) known = { config, files: secretFiles(config) };
+      return readableAmong(known.files, process.getgroups?.()).map(({ file, command }) => ({
+        code: 'secret-readable',
+        subject: file,
+        message: `Other users on ${self.name} can read the secret in ${file}`,
+        fix: 'restrict it (in a container, mount it with mode 0440)',
+        command,
+      }));
+    },
+  });
+}
 
 /**
  * `groups` are those of the server. They may read, because that is how a service or a Kubernetes pod
@@ -59,29 +61,36 @@ export function readableSecrets(
   config: Config,
   groups?: readonly number[],
 ): readonly ReadableSecret[] {
+  return readableAmong(secretFiles(config), groups);
+}
+
+function readableAmong(
+  files: readonly SecretFile[],
+  groups: readonly number[] | undefined,
+): readonly ReadableSecret[] {
   // Windows has access control lists, and reports a made-up mode.
   if (process.platform === 'win32') return [];
-  if (!FILES.has(config))
-    FILES.set(config, new Map(secretFiles(config).map((each) => [each.file, each])));
-  return [...FILES.get(config)!.values()].flatMap(({ path, file }) => {
+  return files.flatMap(({ path, file }) => {
     const command = isCredential(file) ? undefined : restriction(file, groups);
     return command === undefined ? [] : { path, file, command };
   });
 }
 
+/** Each file once. */
 function secretFiles(config: Config): readonly SecretFile[] {
   const named = fileSettings(config).filter(({ path }) => {
     return SECRET_SETTING.test(path.findLast((part) => typeof part === 'string') ?? '');
   });
   const database = parseDatabaseUrl(config.database.url);
   const clientKey = database && 'keyFile' in database ? database.keyFile : undefined;
-  return [
+  const all = [
     { path: ['server', 'cluster_secret_file'], file: clusterSecretFile(config) },
     { path: ['mtc', 'enabled'], file: logKeyFile(config) },
     ...(clientKey === undefined ? [] : [{ path: ['database', 'url'], file: clientKey }]),
     ...pinFiles(config),
     ...named,
   ];
+  return [...new Map(all.map((each) => [each.file, each])).values()];
 }
 
 function pinFiles({ ca }: Config): readonly SecretFile[] {

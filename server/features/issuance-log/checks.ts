@@ -15,8 +15,8 @@ const stalled = check({
       doc: 'The [issuance log](extras/issuance-log.md) needs a majority of its voting nodes, and too few can vote. Start or repair the nodes that the finding names.',
     },
   },
-  run: async ({ node, engine }) => {
-    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
+  needs: 'ready',
+  run: async ({ node }) => {
     if (node.log === undefined) return [];
     const response = await node.command({ kind: 'log-status' });
     if (!response?.ok) return 'unknown';
@@ -52,8 +52,8 @@ const paused = check({
       doc: "The node cannot use the issuance log's key or vote file. Give the server read and write access to the path shown.",
     },
   },
+  needs: 'running',
   run: ({ node, self }) => {
-    if (node === 'stopped') return 'unknown';
     if (node.logError === undefined) return [];
     return [
       {

@@ -1,7 +1,7 @@
 // The checks that notifications have somewhere to go, and that they get there.
 
 import { type Check, check } from '../../health/check.ts';
-import { failedDeliveries } from './deliveries.ts';
+import { Deliveries } from './deliveries.ts';
 
 export const UNDELIVERED = 'notification-undelivered';
 
@@ -31,8 +31,8 @@ const delivery = check({
       doc: 'The last notification from this node failed. Fix the receiver, and run `akamu notify test` there.',
     },
   },
-  run: ({ config, tlsFor, self }) => {
-    return [...failedDeliveries(config, tlsFor)].map(([channel, { reason }]) => ({
+  run: ({ config, slots, self }) => {
+    return [...slots.get(Deliveries).failed(config)].map(([channel, { reason }]) => ({
       code: UNDELIVERED,
       subject: channel,
       message: `A ${channel} notification from ${self.name} could not be delivered`,

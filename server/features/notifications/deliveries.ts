@@ -3,7 +3,6 @@
 // Invariant: a failure lasts until a delivery over that channel succeeds, or [notices] changes.
 
 import type { Config } from '../../config/config.ts';
-import type { TlsFor } from '../acme/own-certificates/outbound-tls.ts';
 import type { Channel } from './channels.ts';
 
 interface FailedDelivery {
@@ -14,17 +13,12 @@ interface FailedDelivery {
 
 export type FailedDeliveries = Map<Channel['name'], FailedDelivery>;
 
-const byNode = new WeakMap<
-  TlsFor,
-  { readonly settings: string; readonly failed: FailedDeliveries }
->();
+export class Deliveries {
+  #known: { readonly settings: string; readonly failed: FailedDeliveries } | undefined;
 
-/** Takes what channels are created from. Each node has its own `tlsFor`, which identifies it here. */
-export function failedDeliveries({ notices }: Config, tlsFor: TlsFor): FailedDeliveries {
-  const settings = JSON.stringify(notices);
-  const known = byNode.get(tlsFor);
-  if (known?.settings === settings) return known.failed;
-  const failed: FailedDeliveries = new Map();
-  byNode.set(tlsFor, { settings, failed });
-  return failed;
+  failed({ notices }: Config): FailedDeliveries {
+    const settings = JSON.stringify(notices);
+    if (this.#known?.settings !== settings) this.#known = { settings, failed: new Map() };
+    return this.#known.failed;
+  }
 }

@@ -16,17 +16,18 @@ import type { Config } from '../../config/config.ts';
 import type { Check } from '../../health/check.ts';
 import { HealthMonitor } from '../../health/monitor.ts';
 import type { OperatorSide, OperatorView } from '../../node/engine.ts';
+import { Slots } from '../../node/slots.ts';
 import { openReader } from '../../node/store.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { checkContext, codesOf } from '../../testing/checks.ts';
 import { databaseConfig, readConfig } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
-import { CERTIFICATE_CHECK } from '../acme/checks/certificates.ts';
+import { certificateCheck } from '../acme/checks/certificates.ts';
 import { MailServer } from '../acme/validate/testing/mail-server.ts';
 import { diskCheck, NODE_CHECKS } from '../overview/checks.ts';
 import { createChannels } from './channels.ts';
 import { NOTIFICATION_CHECKS } from './checks.ts';
-import { failedDeliveries } from './deliveries.ts';
+import { Deliveries } from './deliveries.ts';
 import { Notifier } from './job.ts';
 import { buildMessage } from './message.ts';
 
@@ -110,16 +111,17 @@ function node(
     blocks: space.diskBytes,
     bsize: 1,
   }));
-  const checks: Check[] = [CERTIFICATE_CHECK, NODE_CHECKS[0]!, disk, ...NOTIFICATION_CHECKS];
+  const checks: Check[] = [certificateCheck(), NODE_CHECKS[0]!, disk, ...NOTIFICATION_CHECKS];
   const tlsFor = () => tls;
-  const failed = () => failedDeliveries(config, tlsFor);
+  const slots = new Slots();
+  const failed = () => slots.get(Deliveries).failed(config);
   const context = () =>
     checkContext({
       nowMs,
       config,
       reader,
       engine,
-      tlsFor,
+      slots,
       node: side(),
       self: { name: host, host },
     });
@@ -143,7 +145,7 @@ function node(
 }
 
 test('a node without a channel is advised to have one', async () => {
-  const found = (config: Config) => codesOf(NOTIFICATION_CHECKS, { config, tlsFor: () => tls });
+  const found = (config: Config) => codesOf(NOTIFICATION_CHECKS, { config });
   assert.equal(await Promise.all([configure(''), byHook, byMail].map(found)), [
     ['no-notifications'],
     [],
@@ -350,10 +352,10 @@ test('a failed delivery is a finding, which ends by itself with one notification
 });
 
 test('a failed delivery is forgotten when [notices] changes', () => {
-  const tlsFor = () => tls;
-  failedDeliveries(byHook, tlsFor).set('webhook', { reason: 'HTTP 404' });
-  assert.is(failedDeliveries({ ...byHook }, tlsFor).size, 1);
-  assert.is(failedDeliveries(byMail, tlsFor).size, 0);
+  const deliveries = new Deliveries();
+  deliveries.failed(byHook).set('webhook', { reason: 'HTTP 404' });
+  assert.is(deliveries.failed({ ...byHook }).size, 1);
+  assert.is(deliveries.failed(byMail).size, 0);
 });
 
 test.run();

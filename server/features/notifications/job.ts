@@ -18,7 +18,7 @@ import type { OperatorView } from '../../node/engine.ts';
 import type { JobContext, Task } from '../../node/jobs.ts';
 import { type Channel, createChannels } from './channels.ts';
 import { UNDELIVERED } from './checks.ts';
-import { type FailedDeliveries, failedDeliveries } from './deliveries.ts';
+import { Deliveries, type FailedDeliveries } from './deliveries.ts';
 import { NotificationHistory } from './history.ts';
 import { type Alert, buildMessage, type Message } from './message.ts';
 import { WebhookRejection } from './webhook.ts';
@@ -42,7 +42,7 @@ const PROBE_AFTER_MS = MINUTE_MS;
 
 export function notificationJobs(context: JobContext): readonly Task[] {
   const channels = () => createChannels(context.config().notices, context.tlsFor);
-  const failed = () => failedDeliveries(context.config(), context.tlsFor);
+  const failed = () => context.slots.get(Deliveries).failed(context.config());
   const notifier = new Notifier({ ...context, channels, failed });
   const what = 'send notifications';
   const isWanted = async () => channels().length > 0;

@@ -4,7 +4,7 @@ import { done } from '../../../core/runtime/result.ts';
 import { route } from '../../api/route.ts';
 import * as s from '../../api/schema.ts';
 import { type ChannelTest, testChannels, testedChannels } from './channels.ts';
-import { failedDeliveries } from './deliveries.ts';
+import { Deliveries } from './deliveries.ts';
 
 const CHANNEL_TEST = s.object<ChannelTest>('ChannelTest', 'The outcome for one channel.', {
   channel: s.choice(['webhook', 'mail', 'syslog'], 'The kind of channel.'),
@@ -30,8 +30,8 @@ export const NOTIFICATION_ROUTES = [
     minRole: 'ca_operations',
     description: 'Send a test notification from this node through every channel.',
     returns: NOTIFICATION_TEST,
-    run: async ({ server: { tlsFor, config }, caller }) => {
-      const failed = failedDeliveries(config(), tlsFor);
+    run: async ({ server: { tlsFor, config, slots }, caller }) => {
+      const failed = slots.get(Deliveries).failed(config());
       const tested = testedChannels(config(), tlsFor);
       const channels = await testChannels(tested, config().baseUrl, caller.name);
       for (const { channel, ok } of channels) if (ok) failed.delete(channel);

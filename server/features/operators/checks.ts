@@ -26,8 +26,8 @@ const operators = check({
       doc: '[Create an administrator](operators.md#create-the-first-administrator).',
     },
   },
-  run: async ({ node, engine, nowMs }) => {
-    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
+  needs: 'ready',
+  run: async ({ node, nowMs }) => {
     const response = await node.command({ kind: 'operators' });
     if (!response?.ok) return 'unknown';
     const active = response.value.operators.filter(({ status }) => status === 'active');
@@ -71,8 +71,8 @@ const locks = check({
       doc: "An operator's token or role was changed after the backup that you restored, so this node rejects that operator. Check their role, and replace their token.",
     },
   },
-  run: async ({ node, engine }) => {
-    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
+  needs: 'ready',
+  run: async ({ node }) => {
     const response = await node.command({ kind: 'operators' });
     if (!response?.ok) return 'unknown';
     // A person with single sign-on only has to log in again.

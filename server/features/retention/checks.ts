@@ -16,8 +16,8 @@ const stalled = check({
       doc: 'Expired certificates are not being deleted, so the database grows. The finding says [what pruning is waiting for](capacity.md#when-pruning-waits).',
     },
   },
-  run: async ({ node, engine }) => {
-    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
+  needs: 'ready',
+  run: async ({ node }) => {
     const status = await node.command({ kind: 'retention-status' });
     if (!status?.ok) return 'unknown';
     const { waitsFor } = status.value;
@@ -45,9 +45,9 @@ const unset = check({
     },
   },
   isCostly: true,
-  run: async ({ config, node, reader, nowMs }) => {
+  needs: 'running',
+  run: async ({ config, reader, nowMs }) => {
     if (config.server.certificateRetentionDays !== undefined || reader === undefined) return [];
-    if (node === 'stopped') return 'unknown';
     if (!(await isWorthPruning(reader, nowMs))) return [];
     const message = 'Expired certificates are piling up in the database';
     const fix = 'set certificate_retention_days to delete them. For a preview';

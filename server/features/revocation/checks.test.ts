@@ -11,8 +11,9 @@ import {
   NOW,
   onEachDatabase,
 } from '../acme/queries/testing/databases.ts';
-import { RECALL_CHECK } from './checks.ts';
+import { recallCheck } from './checks.ts';
 
+const check = recallCheck();
 const DEADLINE = { revokeMs: NOW + 48 * HOUR };
 
 function recalled(terms: object, more: StoredRecord['fields'] = {}): StoredRecord {
@@ -23,7 +24,7 @@ function recalled(terms: object, more: StoredRecord['fields'] = {}): StoredRecor
 
 async function codesAt({ reader, node }: Database, hours: number): Promise<string> {
   const context = { nowMs: NOW + hours * HOUR, node, reader } as CheckContext;
-  const findings = await RECALL_CHECK.run(context, []);
+  const findings = await check.run(context, []);
   return findings === 'unknown' ? findings : findings.map(({ code }) => code).join();
 }
 

@@ -1,25 +1,38 @@
-// Warns before a recall's deadline revokes certificates that are still in use.
+// The checks of revocation. The one defined here warns before a recall's deadline revokes certificates
+// that are still in use.
 
 import { formatTime, pluralize } from '../../../core/lib/time.ts';
-import { check, type Finding } from '../../health/check.ts';
-import { findRecalls, mayHaveActiveRecall, type RecallItem } from './queries.ts';
+import { type Check, check, type Finding } from '../../health/check.ts';
+import { coverageCheck } from './import/check.ts';
+import { ImportChecksum } from './import/checksum.ts';
+import { indexCheck } from './import/unapplied-lines.ts';
+import { findRecalls, type RecallItem, RecallSearch } from './queries.ts';
+import { CRL_CHECK } from './refused-crls.ts';
 
-export const RECALL_CHECK = check({
-  finds: {
-    'recall-deadline': {
-      severity: 'warning',
-      scope: 'cluster',
-      doc: 'A recall is halfway to its deadline, and will revoke certificates that have not been replaced. Renew them, or cancel the revocations with `akamu recall end`.',
+export function revocationChecks(): readonly Check[] {
+  const imports = new ImportChecksum();
+  return [recallCheck(), CRL_CHECK, coverageCheck(imports), indexCheck(imports)];
+}
+
+export function recallCheck(): Check {
+  const search = new RecallSearch();
+  return check({
+    finds: {
+      'recall-deadline': {
+        severity: 'warning',
+        scope: 'cluster',
+        doc: 'A recall is halfway to its deadline, and will revoke certificates that have not been replaced. Renew them, or cancel the revocations with `akamu recall end`.',
+      },
     },
-  },
-  isCostly: true,
-  run: async ({ node, reader, nowMs }) => {
-    if (node === 'stopped') return 'unknown';
-    if (reader === undefined || !(await mayHaveActiveRecall(reader, node, nowMs))) return [];
-    const { items } = await findRecalls(reader, nowMs);
-    return items.flatMap((recall) => deadlineFinding(recall, nowMs) ?? []);
-  },
-});
+    isCostly: true,
+    needs: 'running',
+    run: async ({ node, reader, nowMs }) => {
+      if (reader === undefined || !(await search.mayFindActive(reader, node, nowMs))) return [];
+      const { items } = await findRecalls(reader, nowMs);
+      return items.flatMap((recall) => deadlineFinding(recall, nowMs) ?? []);
+    },
+  });
+}
 
 function deadlineFinding(
   { id, atMs, revokeMs, waiting, isOver }: RecallItem,

@@ -9,12 +9,7 @@ export const revocationFeature: Feature = {
     (await import('./recall-job.ts')).recallTask(reader),
     (await import('./import/job.ts')).importedRevocationsTask(reader),
   ],
-  checks: async () => [
-    (await import('./checks.ts')).RECALL_CHECK,
-    (await import('./refused-crls.ts')).CRL_CHECK,
-    (await import('./import/check.ts')).COVERAGE_CHECK,
-    (await import('./import/unapplied-lines.ts')).INDEX_CHECK,
-  ],
+  checks: async () => (await import('./checks.ts')).revocationChecks(),
   commands: REVOCATION_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
   routes: async () => [

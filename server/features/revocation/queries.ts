@@ -54,9 +54,6 @@ const SAMPLES = 10;
 const CACHED_FROM = 10;
 const BEYOND = `${TERMS.recall.slice(0, -1)};`;
 
-/** The last page that the search for an active recall has read. */
-const LAST_PAGE = new QueryCache<RecalledPage>([CERTIFICATE]);
-
 /** All recalls, the newest first. */
 export async function findRecalls(
   reader: Reader,
@@ -179,19 +176,20 @@ export async function recalledAfter(
   };
 }
 
-/** False if no valid certificate is recalled. It does not read the history of past recalls. */
-export async function mayHaveActiveRecall(
-  reader: Reader,
-  node: ChangeSource,
-  nowMs: number,
-): Promise<boolean> {
-  const { records, next } = await LAST_PAGE.read(node, { nowMs }, (previous) => {
-    if (previous?.records.length !== 0) return recalledAfter(reader, undefined, nowMs);
-    // Time alone recalls no certificate, so the search continues after an empty page.
-    return previous.next ? recalledAfter(reader, previous.next, nowMs) : previous;
-  });
-  // A page can be empty if it covered only recalls that have ended.
-  return records.length > 0 || next !== undefined;
+/** Looks for an active recall, without reading the history of past recalls again and again. */
+export class RecallSearch {
+  readonly #lastPage = new QueryCache<RecalledPage>([CERTIFICATE]);
+
+  /** False if no valid certificate is recalled. */
+  async mayFindActive(reader: Reader, node: ChangeSource, nowMs: number): Promise<boolean> {
+    const { records, next } = await this.#lastPage.read(node, { nowMs }, (previous) => {
+      if (previous?.records.length !== 0) return recalledAfter(reader, undefined, nowMs);
+      // Time alone recalls no certificate, so the search continues after an empty page.
+      return previous.next ? recalledAfter(reader, previous.next, nowMs) : previous;
+    });
+    // A page can be empty if it covered only recalls that have ended.
+    return records.length > 0 || next !== undefined;
+  }
 }
 
 /** By name, the serial numbers of its recalled certificates that have been replaced. */

@@ -7,7 +7,7 @@ import type { OperatorSide } from '../../node/engine.ts';
 import type { ClusterTask } from '../../node/jobs.ts';
 import {
   type Cursor,
-  mayHaveActiveRecall,
+  RecallSearch,
   type ReplacedByName,
   recalledAfter,
   replacedAmong,
@@ -19,9 +19,10 @@ const MIN_PAUSE_MS = 50;
 
 /** Tests set `aheadMs` to reach deadlines sooner. */
 export function recallTask(reader: Reader, aheadMs = 0): ClusterTask {
+  const search = new RecallSearch();
   return {
     what: 'process recalled certificates',
-    isWanted: (node) => mayHaveActiveRecall(reader, node, Date.now()),
+    isWanted: (node) => search.mayFindActive(reader, node, Date.now()),
     run: (node) => goThrough(node, reader, aheadMs),
   };
 }

@@ -4,14 +4,14 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { codesOf } from '../../testing/checks.ts';
 import { readConfig } from '../../testing/config.ts';
-import { VERIFICATION_CHECKS } from './checks.ts';
+import { verificationChecks } from './checks.ts';
 
 const PUBLIC = 'base_url = "https://ca.example.com"';
 
 function codesWith(text: string): Promise<readonly string[]> {
   const read = readConfig(text, 'akamu.toml');
   assert.ok(read.ok);
-  return codesOf(VERIFICATION_CHECKS, { config: read.config });
+  return codesOf(verificationChecks(), { config: read.config });
 }
 
 test('a CA without a CRL URL gets advice, unless it serves only this host', async () => {

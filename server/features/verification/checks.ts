@@ -28,6 +28,8 @@ declare module '../../health/check.ts' {
 
 /** What the runs since the last change have established. */
 interface Round {
+  /** The database connection, which a restart replaces. */
+  readonly records: OperatorSide['records'];
   readonly policy: Policy;
   readonly startedMs: number;
   dueMs: number;
@@ -51,50 +53,50 @@ const OUTCOMES = {
 
 type Code = (typeof OUTCOMES)[Problem['outcome']]['code'];
 
-/** By database connection, so that each node of a process has its own, until it restarts. */
-const ROUNDS = new WeakMap<OperatorSide['records'], Round>();
-
-const served = check<Code>({
-  finds: {
-    'certificates-rejected': {
-      severity: 'error',
-      scope: 'node',
-      canBeTransient: true,
-      doc: 'Clients would reject valid certificates, because those [do not verify](revocation.md#what-a-node-verifies) with the chains and CRLs that this node serves. Undo the change to the CA or the settings that caused this, or renew or revoke the certificates.',
+function servedCheck(): Check {
+  let round: Round | undefined;
+  return check<Code>({
+    finds: {
+      'certificates-rejected': {
+        severity: 'error',
+        scope: 'node',
+        canBeTransient: true,
+        doc: 'Clients would reject valid certificates, because those [do not verify](revocation.md#what-a-node-verifies) with the chains and CRLs that this node serves. Undo the change to the CA or the settings that caused this, or renew or revoke the certificates.',
+      },
+      'revocations-unlisted': {
+        severity: 'error',
+        scope: 'node',
+        doc: "A CRL is missing revoked certificates that it should list. Check that the CA's key can sign. If you changed the CA's `id` in the config file, change it back.",
+      },
+      'revocations-unpublished': {
+        severity: 'warning',
+        scope: 'node',
+        canBeTransient: true,
+        doc: 'Some revoked certificates point to a CRL that this node no longer serves, because their CA was removed or its URL has changed. Put the CA or the URL back until those certificates have expired.',
+      },
+      'chain-expiring': {
+        severity: 'warning',
+        scope: 'cluster',
+        doc: "A CA certificate or a root's CRL expires within 30 days, and clients will then reject certificates that are still valid. Replace that CA certificate or CRL.",
+      },
     },
-    'revocations-unlisted': {
-      severity: 'error',
-      scope: 'node',
-      doc: "A CRL is missing revoked certificates that it should list. Check that the CA's key can sign. If you changed the CA's `id` in the config file, change it back.",
+    isCostly: true,
+    needs: 'ready',
+    run: async (context, previous) => {
+      const { node, reader, caWatch, nowMs } = context;
+      if (reader === undefined) return [];
+      if (round?.records !== node.records) await completeGroupIndex(reader, node.addTerms, nowMs);
+      // A certificate may have arrived together with the key that signed it.
+      await caWatch.refresh();
+      round = currentRound(round, node, context.policy(), nowMs);
+      const changes = node.changeCount(CERTIFICATE.name);
+      if (round.changes === changes) return previous as readonly Finding<Code>[];
+      const findings = await verifyGroups(context, reader, round);
+      round.changes = changes;
+      return findings;
     },
-    'revocations-unpublished': {
-      severity: 'warning',
-      scope: 'node',
-      canBeTransient: true,
-      doc: 'Some revoked certificates point to a CRL that this node no longer serves, because their CA was removed or its URL has changed. Put the CA or the URL back until those certificates have expired.',
-    },
-    'chain-expiring': {
-      severity: 'warning',
-      scope: 'cluster',
-      doc: "A CA certificate or a root's CRL expires within 30 days, and clients will then reject certificates that are still valid. Replace that CA certificate or CRL.",
-    },
-  },
-  isCostly: true,
-  run: async (context, previous) => {
-    const { node, engine, reader, caWatch, nowMs } = context;
-    if (reader === undefined) return [];
-    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
-    if (!ROUNDS.has(node.records)) await completeGroupIndex(reader, node.addTerms, nowMs);
-    // A certificate may have arrived together with the key that signed it.
-    await caWatch.refresh();
-    const round = currentRound(node, context.policy(), nowMs);
-    const changes = node.changeCount(CERTIFICATE.name);
-    if (round.changes === changes) return previous as readonly Finding<Code>[];
-    const findings = await verifyGroups(context, reader, round);
-    round.changes = changes;
-    return findings;
-  },
-});
+  });
+}
 
 const unservedUrl = check({
   finds: {
@@ -136,14 +138,19 @@ const crlUrl = check({
   },
 });
 
-export const VERIFICATION_CHECKS: readonly Check[] = [served, unservedUrl, crlUrl];
+export function verificationChecks(): readonly Check[] {
+  return [servedCheck(), unservedUrl, crlUrl];
+}
 
-function currentRound({ records }: OperatorSide, policy: Policy, nowMs: number): Round {
-  const last = ROUNDS.get(records);
-  if (last?.policy === policy && last.startedMs <= nowMs && nowMs < last.dueMs) return last;
-  const round = { policy, startedMs: nowMs, dueMs: nowMs + HOUR_MS, verdicts: new Map() };
-  ROUNDS.set(records, round);
-  return round;
+function currentRound(
+  last: Round | undefined,
+  { records }: OperatorSide,
+  policy: Policy,
+  nowMs: number,
+): Round {
+  const isSame = last?.records === records && last.policy === policy;
+  if (isSame && last.startedMs <= nowMs && nowMs < last.dueMs) return last;
+  return { records, policy, startedMs: nowMs, dueMs: nowMs + HOUR_MS, verdicts: new Map() };
 }
 
 async function verifyGroups(

@@ -4,6 +4,6 @@ import type { Feature } from '../../feature.ts';
 
 export const verificationFeature: Feature = {
   name: 'verification',
-  checks: async () => (await import('./checks.ts')).VERIFICATION_CHECKS,
+  checks: async () => (await import('./checks.ts')).verificationChecks(),
   routes: async () => (await import('./routes.ts')).CA_PLAN_ROUTES,
 };

@@ -18,19 +18,20 @@ import {
   onEachDatabase,
   type Sample,
 } from '../queries/testing/databases.ts';
-import { CERTIFICATE_CHECK } from './certificates.ts';
+import { certificateCheck } from './certificates.ts';
 
+const check = certificateCheck();
 const OVERDUE = { from: -23, to: 1 };
 const EXPIRED = { from: -25, to: -1 };
 
 /** The first run on a new node. */
 async function run(reader: Reader | undefined, hours = 0, metrics = createMetrics()) {
   const node = { records: {}, changeCount: () => 0 };
-  return runChecks([CERTIFICATE_CHECK], { nowMs: NOW + hours * HOUR, node, reader, metrics });
+  return runChecks([certificateCheck()], { nowMs: NOW + hours * HOUR, node, reader, metrics });
 }
 
 function runAgain({ reader, node }: Database, hours: number) {
-  return runChecks([CERTIFICATE_CHECK], { nowMs: NOW + hours * HOUR, node, reader });
+  return runChecks([check], { nowMs: NOW + hours * HOUR, node, reader });
 }
 
 async function codesAt(reader: Reader, hours: number): Promise<string> {
@@ -69,7 +70,7 @@ function starOrder(id: string, endHours: number, more: StoredRecord['fields'] = 
 onEachDatabase('certificate check', {
   'a stopped node and a database in memory are not searched': async ({ reader }) => {
     const stopped = { node: 'stopped', reader } as CheckContext;
-    assert.is(await CERTIFICATE_CHECK.run(stopped, []), 'unknown');
+    assert.is(await check.run(stopped, []), 'unknown');
     assert.equal(await run(undefined), []);
   },
 

@@ -5,7 +5,7 @@ import { compareText } from '../../../../core/crdt/canonical.ts';
 import { ACCOUNT, CERTIFICATE, ORDER } from '../../../../core/features/acme/records/kinds.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, truncateList } from '../../../../io/printable.ts';
-import { check, type Finding } from '../../../health/check.ts';
+import { type Check, check, type Finding } from '../../../health/check.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
 import { type Named, shownNames } from '../queries/names.ts';
 import { MISSED_DAYS, type RenewalState } from '../queries/states.ts';
@@ -20,39 +20,40 @@ const HOUR_MS = 3_600_000;
 const MAX_LISTED = 50;
 const MAX_NAMES = 3;
 
-const SCAN = new QueryCache<UnrenewedScan>([CERTIFICATE, ACCOUNT, ORDER]);
-
-export const CERTIFICATE_CHECK = check({
-  finds: {
-    'certificates-overdue': {
-      severity: 'warning',
-      scope: 'cluster',
-      doc: 'A certificate is about to expire, and its client should have renewed it by now. This is reported in the last sixth of its lifetime, but at most 14 days ahead: 4 hours ahead for a 24-hour certificate. Check the client, or revoke the certificate if the host is retired.',
+export function certificateCheck(): Check {
+  const cache = new QueryCache<UnrenewedScan>([CERTIFICATE, ACCOUNT, ORDER]);
+  return check({
+    finds: {
+      'certificates-overdue': {
+        severity: 'warning',
+        scope: 'cluster',
+        doc: 'A certificate is about to expire, and its client should have renewed it by now. This is reported in the last sixth of its lifetime, but at most 14 days ahead: 4 hours ahead for a 24-hour certificate. Check the client, or revoke the certificate if the host is retired.',
+      },
+      'certificates-expired': {
+        severity: 'warning',
+        scope: 'cluster',
+        doc: `A certificate expired in the last ${MISSED_DAYS} days without being renewed. Renew it, or revoke it if the host is retired.`,
+      },
     },
-    'certificates-expired': {
-      severity: 'warning',
-      scope: 'cluster',
-      doc: `A certificate expired in the last ${MISSED_DAYS} days without being renewed. Renew it, or revoke it if the host is retired.`,
+    isCostly: true,
+    needs: 'running',
+    run: async ({ node, reader, metrics, nowMs }) => {
+      if (reader === undefined) return [];
+      const { found } = await cache.read(node, { nowMs }, (previous) =>
+        scanUnrenewed(reader, nowMs, previous),
+      );
+      // Unlike the finding, the gauge includes the certificates that need no renewal.
+      const gauge = found.filter(({ renewal }) => renewal === 'overdue').length;
+      metrics.set('akamu_certificates_renewal_overdue', gauge);
+      const overdue = needingRenewal(found, 'overdue');
+      const missed = needingRenewal(found, 'missed');
+      return [
+        ...(overdue.length > 0 ? [overdueFinding(overdue, nowMs)] : []),
+        ...(missed.length > 0 ? [expiredFinding(missed, nowMs)] : []),
+      ];
     },
-  },
-  isCostly: true,
-  run: async ({ node, reader, metrics, nowMs }) => {
-    if (node === 'stopped') return 'unknown';
-    if (reader === undefined) return [];
-    const { found } = await SCAN.read(node, { nowMs }, (previous) =>
-      scanUnrenewed(reader, nowMs, previous),
-    );
-    // Unlike the finding, the gauge includes the certificates that need no renewal.
-    const gauge = found.filter(({ renewal }) => renewal === 'overdue').length;
-    metrics.set('akamu_certificates_renewal_overdue', gauge);
-    const overdue = needingRenewal(found, 'overdue');
-    const missed = needingRenewal(found, 'missed');
-    return [
-      ...(overdue.length > 0 ? [overdueFinding(overdue, nowMs)] : []),
-      ...(missed.length > 0 ? [expiredFinding(missed, nowMs)] : []),
-    ];
-  },
-});
+  });
+}
 
 function overdueFinding(
   found: readonly Unrenewed[],

@@ -17,8 +17,9 @@ import {
   onEachDatabase,
   type Sample,
 } from '../queries/testing/databases.ts';
-import { CLIENT_AUTH_CHECK } from './client-auth.ts';
+import { clientAuthCheck } from './client-auth.ts';
 
+const check = clientAuthCheck();
 const [CA] = POLICY.cas;
 const PERSON = { commonNames: ['jdoe'], purposes: ['clientAuth'] } as const;
 
@@ -55,7 +56,7 @@ async function run({ reader, node }: Database, changes: Partial<Policy> = {}, no
     authorities: new Map(cas),
     policy: () => policy,
   };
-  return (await CLIENT_AUTH_CHECK.run(context as unknown as CheckContext, [])) as Finding[];
+  return (await check.run(context as unknown as CheckContext, [])) as Finding[];
 }
 
 onEachDatabase('open client certificates', {

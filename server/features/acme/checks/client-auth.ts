@@ -16,7 +16,7 @@ import { OID } from '../../../../io/pki/x509/oids.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { findDistinctTerms } from '../../../../io/store/sql/distinct-terms.ts';
 import { loadRecords } from '../../../api/find.ts';
-import { check, type Finding } from '../../../health/check.ts';
+import { type Check, check, type Finding } from '../../../health/check.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
 import { type Authorities, findAuthority } from '../../ca/issuers.ts';
 import { REVOKED } from '../queries/certificates.ts';
@@ -51,46 +51,47 @@ const MAX_KEYS = 1_000;
 /** If this many certificates of a key are untrusted, so are those that expire before them. */
 const MAX_EXAMINED = 1_000;
 
-/** By search term. A search has to skip every revoked certificate that expires later. */
-const EXAMPLES = new QueryCache<Map<string, Example | undefined>>([CERTIFICATE]);
-
-export const CLIENT_AUTH_CHECK = check({
-  finds: {
-    'client-auth-open': {
-      severity: 'warning',
-      scope: 'cluster',
-      doc: 'This CA seems to admit clients to a VPN or a similar server, because it has imported or manually issued certificates that are only for TLS clients. But any ACME client can also get a certificate that such a server accepts. [Prevent that](grants.md#keep-acme-clients-out-of-a-vpn). Then list the earlier ACME certificates with `akamu cert list --source acme --state valid`, and recall them.',
+export function clientAuthCheck(): Check {
+  // By search term. A search has to skip every revoked certificate that expires later.
+  const cache = new QueryCache<Map<string, Example | undefined>>([CERTIFICATE]);
+  return check({
+    finds: {
+      'client-auth-open': {
+        severity: 'warning',
+        scope: 'cluster',
+        doc: 'This CA seems to admit clients to a VPN or a similar server, because it has imported or manually issued certificates that are only for TLS clients. But any ACME client can also get a certificate that such a server accepts. [Prevent that](grants.md#keep-acme-clients-out-of-a-vpn). Then list the earlier ACME certificates with `akamu cert list --source acme --state valid`, and recall them.',
+      },
     },
-  },
-  isCostly: true,
-  neverPauses: true,
-  run: async (context) => {
-    const { node, engine, reader, authorities, nowMs } = context;
-    if (reader === undefined) return [];
-    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
-    await holderIndex(reader, node);
-    const policy = context.policy();
-    const openings = openingsOf(policy, authorities);
-    if (openings.length === 0) return [];
-    const findings = new Map<string, Finding<'client-auth-open'>>();
-    const inputs = { nowMs, key: brokenIssuers(policy.issuers ?? [], nowMs) };
-    const examples = await EXAMPLES.read(node, inputs, (previous) => previous ?? new Map());
-    const terms = await findDistinctTerms(reader, termPattern(TERMS.client, '*'), MAX_KEYS);
-    for (const term of terms.toSorted()) {
-      const key = term.slice(TERMS.client.length);
-      // After a key change, a dot and the key's tag follow the ID of the CA.
-      const ca = caById(policy, key) ?? caById(policy, key.split('.', 1)[0]!);
-      if (ca === undefined || findings.has(configuredId(ca))) continue;
-      const open = openings.filter((opening) => isTrustedAlike(opening.ca, ca));
-      if (open.length === 0) continue;
-      if (!examples.has(term)) examples.set(term, await findExample(reader, term, policy, nowMs));
-      const example = examples.get(term);
-      if (example === undefined || example.notAfterMs <= nowMs) continue;
-      findings.set(configuredId(ca), findingOf(configuredId(ca), open, example.line));
-    }
-    return [...findings.values()];
-  },
-});
+    isCostly: true,
+    neverPauses: true,
+    needs: 'ready',
+    run: async (context) => {
+      const { node, reader, authorities, nowMs } = context;
+      if (reader === undefined) return [];
+      await holderIndex(reader, node);
+      const policy = context.policy();
+      const openings = openingsOf(policy, authorities);
+      if (openings.length === 0) return [];
+      const findings = new Map<string, Finding<'client-auth-open'>>();
+      const inputs = { nowMs, key: brokenIssuers(policy.issuers ?? [], nowMs) };
+      const examples = await cache.read(node, inputs, (previous) => previous ?? new Map());
+      const terms = await findDistinctTerms(reader, termPattern(TERMS.client, '*'), MAX_KEYS);
+      for (const term of terms.toSorted()) {
+        const key = term.slice(TERMS.client.length);
+        // After a key change, a dot and the key's tag follow the ID of the CA.
+        const ca = caById(policy, key) ?? caById(policy, key.split('.', 1)[0]!);
+        if (ca === undefined || findings.has(configuredId(ca))) continue;
+        const open = openings.filter((opening) => isTrustedAlike(opening.ca, ca));
+        if (open.length === 0) continue;
+        if (!examples.has(term)) examples.set(term, await findExample(reader, term, policy, nowMs));
+        const example = examples.get(term);
+        if (example === undefined || example.notAfterMs <= nowMs) continue;
+        findings.set(configuredId(ca), findingOf(configuredId(ca), open, example.line));
+      }
+      return [...findings.values()];
+    },
+  });
+}
 
 /** What a newly registered account without an EAB key can order. */
 function openingsOf(policy: Policy, authorities: Authorities): readonly Opening[] {

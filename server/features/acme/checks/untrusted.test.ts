@@ -18,8 +18,9 @@ import {
   type Sample,
 } from '../queries/testing/databases.ts';
 import { countUntrusted } from '../queries/untrusted.ts';
-import { UNTRUSTED_CHECK } from './untrusted.ts';
+import { untrustedCheck } from './untrusted.ts';
 
+const check = untrustedCheck();
 const issuers = [
   { id: 'default', untrusted: [{ fromMs: 0 }] },
   {
@@ -40,7 +41,7 @@ function issued(seq: number, name: string, from: number, more: Partial<Sample> =
 function findingsAt({ reader, node }: Database, hours: number) {
   const history = { issuers: issuers.map((each) => ({ ...each, formerIds: [] })) };
   const authorities = new Map([['default', { history }]]);
-  return runChecks([UNTRUSTED_CHECK], { nowMs: NOW + hours * HOUR, node, reader, authorities });
+  return runChecks([check], { nowMs: NOW + hours * HOUR, node, reader, authorities });
 }
 
 onEachDatabase('untrusted certificates', {

@@ -7,51 +7,52 @@ import type { IssuerStanding } from '../../../../core/features/ca/standing.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { loadRecords } from '../../../api/find.ts';
-import { check } from '../../../health/check.ts';
+import { type Check, check } from '../../../health/check.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
 import { issuerStandings } from '../../ca/issuers.ts';
 import { countCertificates, type Total } from '../queries/certificate-total.ts';
 import { affectedByExpiries } from '../queries/renewals.ts';
 import { brokenIssuers } from '../queries/untrusted.ts';
 
-const TOTAL = new QueryCache<Total & { readonly asOfMs: number }>([CERTIFICATE]);
-
-export const UNTRUSTED_CHECK = check({
-  finds: {
-    'certificates-untrusted': {
-      severity: 'error',
-      scope: 'cluster',
-      doc: 'A CA certificate in the chain of some certificates is revoked, withdrawn or expired, so clients reject them. Renew those certificates. Clients that support ARI do that by themselves.',
+export function untrustedCheck(): Check {
+  const cache = new QueryCache<Total & { readonly asOfMs: number }>([CERTIFICATE]);
+  return check({
+    finds: {
+      'certificates-untrusted': {
+        severity: 'error',
+        scope: 'cluster',
+        doc: 'A CA certificate in the chain of some certificates is revoked, withdrawn or expired, so clients reject them. Renew those certificates. Clients that support ARI do that by themselves.',
+      },
     },
-  },
-  isCostly: true,
-  run: async ({ node, reader, authorities, nowMs }) => {
-    if (node === 'stopped') return 'unknown';
-    const issuers = brokenIssuers(issuerStandings(authorities), nowMs);
-    if (reader === undefined || issuers.length === 0) return [];
-    const search = { state: 'untrusted', notRenewed: true, issuers, limit: 1 } as const;
-    const { count, isCapped } = await TOTAL.read(
-      node,
-      { nowMs, key: issuers },
-      async (previous) => {
-        const isCurrent =
-          previous && !(await mayHaveChanged(reader, issuers, previous.asOfMs, nowMs));
-        const total = isCurrent ? previous : await countCertificates(reader, search, nowMs);
-        return { ...total, asOfMs: nowMs };
-      },
-    );
-    if (count === 0) return [];
-    return [
-      {
-        code: 'certificates-untrusted',
-        message: `The chain of ${isCapped ? 'over ' : ''}${pluralize(count, 'unrenewed certificate')} no longer verifies`,
-        fix: 'renew each one, or revoke it if its host is retired. List them',
-        command: 'akamu cert list --state untrusted --not-renewed',
-        page: '/certificates?state=untrusted&notRenewed=true',
-      },
-    ];
-  },
-});
+    isCostly: true,
+    needs: 'running',
+    run: async ({ node, reader, authorities, nowMs }) => {
+      const issuers = brokenIssuers(issuerStandings(authorities), nowMs);
+      if (reader === undefined || issuers.length === 0) return [];
+      const search = { state: 'untrusted', notRenewed: true, issuers, limit: 1 } as const;
+      const { count, isCapped } = await cache.read(
+        node,
+        { nowMs, key: issuers },
+        async (previous) => {
+          const isCurrent =
+            previous && !(await mayHaveChanged(reader, issuers, previous.asOfMs, nowMs));
+          const total = isCurrent ? previous : await countCertificates(reader, search, nowMs);
+          return { ...total, asOfMs: nowMs };
+        },
+      );
+      if (count === 0) return [];
+      return [
+        {
+          code: 'certificates-untrusted',
+          message: `The chain of ${isCapped ? 'over ' : ''}${pluralize(count, 'unrenewed certificate')} no longer verifies`,
+          fix: 'renew each one, or revoke it if its host is retired. List them',
+          command: 'akamu cert list --state untrusted --not-renewed',
+          page: '/certificates?state=untrusted&notRenewed=true',
+        },
+      ];
+    },
+  });
+}
 
 /** Whether a certificate of these issuers, or its replacement, may have expired since `sinceMs`. */
 async function mayHaveChanged(

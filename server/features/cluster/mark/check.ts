@@ -14,10 +14,10 @@ export const UNMARKED_CHECK: Check = check({
       doc: 'The config file has no `existing_cluster` or no `peers`, so without its data the node could create a second root, or not find its peers. [Mark the file](nodes.md#mark-a-node-as-a-member).',
     },
   },
-  run: ({ node, engine, config, self }) => {
+  // A node that is not ready may be one of a new cluster, which the setting would block.
+  needs: 'ready',
+  run: ({ node, config, self }) => {
     if (config.gossip === undefined) return [];
-    // A node that is not ready may be one of a new cluster, which the setting would block.
-    if (node === 'stopped' || engine.unreadyReason !== undefined) return 'unknown';
     const urls = node.cluster?.peerUrls().filter((url) => url !== node.cluster?.descriptor.url);
     if (!urls?.length) return [];
     // The next start goes by the file, whether or not it was reloaded.

@@ -22,8 +22,8 @@ const dataLoss = check({
       doc: 'The database has gone back to an older state, for example through a restore, or a node without peers has [lost rows](failures.md#when-a-database-has-lost-rows). See [What a restore loses](backup.md#what-a-restore-loses).',
     },
   },
-  run: async ({ journal, config, engine, node }) => {
-    if (node === 'stopped') return 'unknown';
+  needs: 'running',
+  run: async ({ journal, config, engine }) => {
     const loss = await journal.loss();
     if (loss === undefined) return [];
     // The first sync usually brings it all back.

@@ -18,9 +18,11 @@ import {
   onEachDatabase,
 } from '../../acme/queries/testing/databases.ts';
 import type { Authorities } from '../../ca/issuers.ts';
-import { COVERAGE_CHECK } from './check.ts';
+import { coverageCheck } from './check.ts';
+import { ImportChecksum } from './checksum.ts';
 import { findCoverage } from './queries.ts';
 
+const check = coverageCheck(new ImportChecksum());
 const key = generateCaKey('ec:P-256', randomBytes);
 const PLAN = {
   serial: Uint8Array.of(1),
@@ -47,7 +49,7 @@ const authorities = new Map([['default', { issuer: { key }, history: { issuers: 
 
 async function countAt({ reader, node }: Database, hours: number): Promise<number> {
   const context = { reader, node, authorities, nowMs: NOW + hours * HOUR };
-  const [finding] = await runChecks([COVERAGE_CHECK], context);
+  const [finding] = await runChecks([check], context);
   return finding ? Number(/has (\d+)/.exec(finding.message)![1]) : 0;
 }
 

@@ -11,8 +11,10 @@ import {
   NOW,
   onEachDatabase,
 } from '../../acme/queries/testing/databases.ts';
-import { INDEX_CHECK } from './unapplied-lines.ts';
+import { ImportChecksum } from './checksum.ts';
+import { indexCheck } from './unapplied-lines.ts';
 
+const check = indexCheck(new ImportChecksum());
 const IMPORTED = { names: ['a'], from: -1, to: 5, account: 'imported' };
 const SERIAL = certificateOf(1, IMPORTED).id;
 const issuers = ['default', 'other'].map((id) => ({ id, formerIds: [] }));
@@ -34,7 +36,7 @@ function entryOf(ca: string, atMs: number) {
 
 async function detailAt({ reader, node }: Database, hours = 0) {
   const context = { reader, node, authorities, nowMs: NOW + hours * HOUR };
-  const [finding] = await runChecks([INDEX_CHECK], context);
+  const [finding] = await runChecks([check], context);
   if (finding) assert.is(finding.code, 'index-lines-unapplied');
   return finding?.details?.join() ?? '';
 }

@@ -24,11 +24,11 @@ import {
   recordsWhere,
 } from '../../../api/find.ts';
 import type { Paging } from '../../../api/search.ts';
-import { check } from '../../../health/check.ts';
+import { type Check, check } from '../../../health/check.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
 import { findName } from '../../acme/queries/exact-name.ts';
 import type { Authorities } from '../../ca/issuers.ts';
-import { cachedImportChecksum } from './check.ts';
+import type { ImportChecksum } from './checksum.ts';
 import { lineProblem } from './contract.ts';
 import { subjectNames } from './index-file.ts';
 import { casByIssuer } from './issuers.ts';
@@ -36,28 +36,30 @@ import type { IndexLineItem } from './schemas.ts';
 
 const SCAN_PAGE = 1000;
 const MAX_DETAILS = 20;
-const UNAPPLIED = new QueryCache<readonly IndexLineItem[]>([INDEX_LINE, REVOKED_SERIAL]);
 
-export const INDEX_CHECK = check({
-  finds: {
-    'index-lines-unapplied': {
-      severity: 'warning',
-      scope: 'cluster',
-      doc: 'An imported `index.txt` lists unexpired certificates that Akamu does not have, or that it could not revoke. [Import, revoke or vouch for them](import.md#lines-that-were-not-applied).',
+export function indexCheck(imports: ImportChecksum): Check {
+  const cache = new QueryCache<readonly IndexLineItem[]>([INDEX_LINE, REVOKED_SERIAL]);
+  return check({
+    finds: {
+      'index-lines-unapplied': {
+        severity: 'warning',
+        scope: 'cluster',
+        doc: 'An imported `index.txt` lists unexpired certificates that Akamu does not have, or that it could not revoke. [Import, revoke or vouch for them](import.md#lines-that-were-not-applied).',
+      },
     },
-  },
-  isCostly: true,
-  run: async ({ node, reader, authorities, nowMs }) => {
-    if (node === 'stopped') return 'unknown';
-    if (reader === undefined) return [];
-    const key = [await cachedImportChecksum(node, reader), [...casByIssuer(authorities)]];
-    const lines = await UNAPPLIED.read(node, { nowMs, key }, (previous) => {
-      return previous ?? findAll(reader, authorities, nowMs);
-    });
-    const unexpired = lines.filter(({ notAfterMs }) => notAfterMs > nowMs);
-    return [...groupBy(unexpired, ({ ca }) => ca ?? '').values()].map(findingOf);
-  },
-});
+    isCostly: true,
+    needs: 'running',
+    run: async ({ node, reader, authorities, nowMs }) => {
+      if (reader === undefined) return [];
+      const key = [await imports.read(node, reader), [...casByIssuer(authorities)]];
+      const lines = await cache.read(node, { nowMs, key }, (previous) => {
+        return previous ?? findAll(reader, authorities, nowMs);
+      });
+      const unexpired = lines.filter(({ notAfterMs }) => notAfterMs > nowMs);
+      return [...groupBy(unexpired, ({ ca }) => ca ?? '').values()].map(findingOf);
+    },
+  });
+}
 
 /** By serial number. Only a search by name finds lines that were vouched for. A page can be empty. */
 export async function findUnappliedLines(
