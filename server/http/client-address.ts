@@ -31,13 +31,18 @@ const SOURCES = new WeakMap<Socket, Uint8Array>();
 /** Each value of `trusted_proxies`, parsed. */
 const NETWORKS = new WeakMap<readonly string[], readonly IpNetwork[]>();
 
+export interface ConnectionObserver {
+  /** Called for a sample of the connections that are served. */
+  onFirstBytes(socket: Socket, start: Buffer): void;
+  onRejectedHeader(socket: Socket, reason: string): void;
+}
+
 /** `trusted`: the networks of the trusted proxies. */
 export function clientAddress(
   { socket, headers }: IncomingMessage,
   trusted: readonly string[],
 ): string | undefined {
-  // Node.js has no public way to get from a TLS socket to the connection under it.
-  const source = SOURCES.get((socket as { _parent?: Socket })._parent ?? socket);
+  const source = SOURCES.get(connectionOf(socket));
   let client = source ?? bytesOf(socket.remoteAddress ?? '');
   if (source ? isTrusted(trusted, source) : isFromProxy(socket, trusted)) {
     const forwarded = [headers['x-forwarded-for'] ?? []].flat().join(',').split(',');
@@ -49,6 +54,13 @@ export function clientAddress(
     }
   }
   return client && bytesToIp(client);
+}
+
+/** The client's address, as far as it is known before a request. */
+export function connectionAddress(socket: Socket): string | undefined {
+  const connection = connectionOf(socket);
+  const bytes = SOURCES.get(connection) ?? bytesOf(connection.remoteAddress ?? '');
+  return bytes && bytesToIp(bytes);
 }
 
 /** What to record about the sender of a request. */
@@ -79,8 +91,13 @@ export function acceptProxyProtocol(
   server: Server,
   settings: () => Pick<Config['server'], 'proxyProtocol' | 'trustedProxies'>,
   log: Log,
+  observer?: ConnectionObserver,
 ): void {
-  const reject = rejectWithWarning(log);
+  const close = rejectWithWarning(log);
+  const reject = (socket: Socket, problem: string, fix: string): void => {
+    observer?.onRejectedHeader(socket, `${problem}; ${fix}`);
+    close(socket, problem, fix);
+  };
   const takeSample = sampler();
   intercept(server, ({ socket, serve, peek }) => {
     const { proxyProtocol, trustedProxies } = settings();
@@ -96,7 +113,10 @@ export function acceptProxyProtocol(
       parseProxyHeader(start) !== 'incomplete';
     peek(isEnough, (start) => {
       const header = parseProxyHeader(start);
-      if (header === 'absent') return serve(socket);
+      if (header === 'absent') {
+        observer?.onFirstBytes(socket, start);
+        return serve(socket);
+      }
       if (!proxyProtocol) {
         const fix = isProxy
           ? 'set [server] proxy_protocol = true, or stop the load balancer from sending the header'
@@ -111,6 +131,7 @@ export function acceptProxyProtocol(
         return reject(socket, 'invalid PROXY protocol header', 'send version 1 or 2');
       }
       if (header.source) SOURCES.set(socket, header.source);
+      observer?.onFirstBytes(socket, start.subarray(header.length));
       socket.read(header.length);
       serve(socket);
     });
@@ -129,10 +150,19 @@ function sampler(): () => boolean {
   };
 }
 
+/** Node.js has no public way to get from a TLS socket to the connection under it. */
+function connectionOf(socket: Socket): Socket {
+  return (socket as { _parent?: Socket })._parent ?? socket;
+}
+
 function isFromProxy({ remoteAddress, localPort }: Socket, trusted: readonly string[]): boolean {
   // A Unix socket peer is local and has passed the file permissions, so it is trusted.
   if (remoteAddress === undefined) return localPort === undefined;
-  const bytes = trusted.length === 0 ? undefined : bytesOf(remoteAddress);
+  return isTrustedProxy(remoteAddress, trusted);
+}
+
+export function isTrustedProxy(address: string, trusted: readonly string[]): boolean {
+  const bytes = trusted.length === 0 ? undefined : bytesOf(address);
   return bytes !== undefined && isTrusted(trusted, bytes);
 }
 

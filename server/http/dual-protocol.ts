@@ -11,7 +11,7 @@ import { closeToo, intercept, rejectWithWarning } from './intercept.ts';
 import { parseProxyHeader } from './proxy-header.ts';
 
 /** The TLS handshake record type (RFC 8446 §5.1). No HTTP method starts with this byte. */
-const HANDSHAKE = 0x16;
+export const TLS_HANDSHAKE = 0x16;
 
 /** `secure` creates the TLS server on first use; undefined while there is no certificate. */
 export function acceptTlsOnSamePort(
@@ -29,7 +29,7 @@ export function acceptTlsOnSamePort(
         const fix = 'stop the load balancer from sending the header to the admin port';
         return void reject(socket, 'unexpected PROXY protocol header', fix);
       }
-      if (start[0] !== HANDSHAKE) return void serve(socket);
+      if (start[0] !== TLS_HANDSHAKE) return void serve(socket);
       const tls = secure();
       if (tls === undefined) return void socket.destroy();
       if (!known.has(tls)) tls.on('secureConnection', serve);

@@ -19,6 +19,7 @@ import { admitClients, clientTrust } from '../features/acme/http/client-certific
 import { edge } from '../features/acme/http/edge.ts';
 import { answerReader } from '../features/acme/mail.ts';
 import { observeRequests } from '../features/acme/metrics.ts';
+import { HandshakeObserver } from '../features/acme/outcomes/handshakes.ts';
 import { AdminTls } from '../features/acme/own-certificates/admin-tls.ts';
 import { identitySource } from '../features/acme/own-certificates/server-identity.ts';
 import { certificateSource } from '../features/acme/queries/issued.ts';
@@ -79,9 +80,7 @@ export class NodeListeners {
       ca: caServer(config, engine, routes, log),
       gossip: peerServer(engine, admin, log, peerMetrics),
     };
-    for (const server of [acme, this.servers.ca]) {
-      acceptProxyProtocol(server, () => node.live.current.server, log);
-    }
+    acceptProxyProtocol(this.servers.ca, () => node.live.current.server, log);
     acceptTlsOnSamePort(this.servers.admin, this.#adminTls.server, log);
     this.#acmeTls?.keep(acme as TlsServer);
     node.onConfigure = ({ server }) => {
@@ -153,7 +152,7 @@ function publicRoutes(node: ServerNode): Routes {
   const count = observeRequests(node.metrics, log);
   const observe: Observer = (request, response, seconds) => {
     count(request, response, seconds);
-    node.requestOutcomes.noteResponse(request, response, Date.now());
+    node.outcomes.noteResponse(request, response, Date.now());
   };
   const ocsp = new OcspResponses({
     authorities,
@@ -182,12 +181,17 @@ function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefin
     log,
     tls?.options,
   );
+  const handshakes = new HandshakeObserver(server, config, (caller, failure) => {
+    node.outcomes.noteHandshakeFailure(caller, failure, Date.now());
+  });
+  acceptProxyProtocol(server, () => live.current.server, log, handshakes);
   admitClients(
     server,
     config,
     () => node.authorities.values(),
     (serial) => revokedBy(engine.operator(), serial),
     log,
+    (socket, reason) => handshakes.close(socket, reason),
   );
   server.keepAliveTimeout = config.server.keepAliveSecs * 1000;
   return server;

@@ -30,11 +30,9 @@ import {
   attestationPolicy,
   loadAttestation,
 } from '../features/acme/attestation.ts';
-import { clientKey } from '../features/acme/http/client.ts';
 import { RefusedClients } from '../features/acme/http/refused-clients.ts';
 import { createMailTransport } from '../features/acme/mail.ts';
-import { RequestOutcomes } from '../features/acme/outcomes/requests.ts';
-import { ValidationOutcomes } from '../features/acme/outcomes/validations.ts';
+import { ClientOutcomes } from '../features/acme/outcomes/outcomes.ts';
 import { OutboundTls } from '../features/acme/own-certificates/outbound-tls.ts';
 import { buildPolicy } from '../features/acme/policy.ts';
 import { hasIssued } from '../features/acme/queries/issued.ts';
@@ -129,11 +127,10 @@ export class ServerNode {
   readonly reader: Reader;
   readonly statistics: StatisticsService;
   readonly refusedClients: RefusedClients;
-  readonly requestOutcomes: RequestOutcomes = new RequestOutcomes(
+  readonly outcomes: ClientOutcomes = new ClientOutcomes(
+    () => this.live.current,
     () => this.engine.unreadyReason === undefined,
-    ({ message }) => clientKey(message, this.live.current),
   );
-  readonly validationOutcomes: ValidationOutcomes = new ValidationOutcomes();
   readonly slots: Slots = new Slots();
   readonly health: HealthMonitor;
   readonly rowCheck: NodeTask;
@@ -308,6 +305,7 @@ export class ServerNode {
     this.validator.sendBy(createMailTransport(config, this.#outbound.to('smtp'), this.log));
     this.#outbound.reload();
     this.#preloadRevocations(config);
+    this.outcomes.attempts.noteChange();
     this.onConfigure(config);
   }
 
@@ -389,8 +387,7 @@ export class ServerNode {
       authorities,
       caWatch,
       refusedClients,
-      requestOutcomes: this.requestOutcomes,
-      validationOutcomes: this.validationOutcomes,
+      outcomes: this.outcomes,
       journal,
       metrics,
     });
@@ -436,10 +433,7 @@ export class ServerNode {
         onCommit: (batch, self) => {
           this.#revocations.noteCommit(batch);
           this.#firstNode.noteCommit(batch);
-          for (const record of batch.records) {
-            this.requestOutcomes.noteRecord(record, self, Date.now());
-            this.validationOutcomes.noteRecord(record, self, Date.now());
-          }
+          for (const record of batch.records) this.outcomes.noteRecord(record, self, Date.now());
         },
         cluster: this.#clusterOptions(),
         recordDir: config.debug.recordDir,

@@ -4,11 +4,45 @@
 
 import { formatSecond } from '../../../../io/printable.ts';
 import { check, type Finding } from '../../../health/check.ts';
+import type { Stall, Step } from '../outcomes/attempts.ts';
+import { clientHistory } from '../outcomes/history.ts';
 import type { FailingService } from '../outcomes/requests.ts';
-import { type FailingRun, mostCommon, RECOVERY } from '../outcomes/tally.ts';
+import { type FailingRun, mostCommon } from '../outcomes/tally.ts';
 import type { FailingValidations } from '../outcomes/validations.ts';
+import { describeProblem } from '../queries/problems.ts';
 
-const ENDS = `The finding ends after ${RECOVERY} or more successes in a row, or an hour without failures.`;
+type Code = 'requests-failing' | 'validations-failing';
+
+const DENIED = { command: 'akamu audit list --type denied', page: '/audit?type=denied' };
+const ORDERS = { command: 'akamu order list', page: '/orders' };
+
+/** What to report when clients stop at each step. */
+const STALLS: { readonly [step in Step]: Omit<Finding<Code>, 'message'> } = {
+  handshake: {
+    code: 'requests-failing',
+    fix: 'check [tls] and the load balancer, and that clients trust the root',
+  },
+  account: {
+    code: 'requests-failing',
+    fix: "check base_url, the clients' directory URL and their EAB keys. List the denied requests",
+    ...DENIED,
+  },
+  order: {
+    code: 'requests-failing',
+    fix: 'check base_url, [policy] and the profiles. List the denied requests',
+    ...DENIED,
+  },
+  challenge: {
+    code: 'validations-failing',
+    fix: 'check that challenge_types has the type that clients use, and that the node can resolve and reach them. List their orders',
+    ...ORDERS,
+  },
+  certificate: {
+    code: 'requests-failing',
+    fix: "check that the policy and the CA allow the clients' keys and names. List their orders",
+    ...ORDERS,
+  },
+};
 
 export const FAILURE_CHECK = check({
   finds: {
@@ -16,20 +50,41 @@ export const FAILURE_CHECK = check({
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: `Several clients got a 5xx status from a ready node, or their orders failed with an internal error. Fix the error shown. ${ENDS}`,
+      doc: 'Clients keep trying but [none gets a certificate](#no-client-gets-a-certificate), or several got a 5xx status or an internal error from a ready node. Fix the error shown.',
     },
     'validations-failing': {
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: `Most clients fail validation on this node but pass on a peer, or nearly all fail. Check the node's resolver, firewall and proxy. ${ENDS}`,
+      doc: "[No client gets past its challenge](#no-client-gets-a-certificate), nearly all fail one challenge type, or most fail on this node but pass on a peer. Check `challenge_types`, and the node's resolver, firewall and proxy.",
     },
   },
-  run: ({ requestOutcomes, validationOutcomes, self, nowMs }) => [
-    ...requestFindings(self.name, requestOutcomes.failing(nowMs)),
-    ...validationFindings(self.name, validationOutcomes.failing(nowMs)),
-  ],
+  needs: 'running',
+  run: async ({ outcomes, reader, config, self, nowMs }) => {
+    const history = clientHistory(reader, config.server.trustedProxies);
+    const stall = await outcomes.attempts.stall(history, nowMs);
+    const findings = [
+      ...requestFindings(self.name, outcomes.requests.failing(nowMs)),
+      ...validationFindings(self.name, outcomes.validations.failing(nowMs)),
+    ];
+    return stall === undefined ? findings : withStall(findings, stall, self.name);
+  },
 });
+
+/** One outage is one finding, and a tally that knows its cause has the better advice. */
+function withStall(
+  findings: readonly Finding<Code>[],
+  { attempts, sinceMs, stop }: Stall,
+  name: string,
+): readonly Finding<Code>[] {
+  const message = `No client of ${name} gets a certificate: they stop at the ${stop.step} step`;
+  const detail = `${attempts} attempts have failed since ${formatSecond(sinceMs)}. Most common cause: ${stop.text}`;
+  const stalled = { ...STALLS[stop.step], message, details: [detail] };
+  const same = findings.find(({ code }) => code === stalled.code);
+  if (same === undefined) return [...findings, stalled];
+  const details = [...same.details!, `${message}. ${detail}`];
+  return findings.map((each) => (each === same ? { ...same, details } : each));
+}
 
 function requestFindings(
   name: string,
@@ -61,7 +116,7 @@ function validationFindings(
   return [
     {
       code: 'validations-failing',
-      message: `${summary} (${mostCommon(worst).cause})`,
+      message: `${summary} (${describeProblem(mostCommon(worst.failures).cause)})`,
       details: runs.map((run) => describe(validationsOf(run), run)),
       fix: `check that ${name} can resolve and reach these hosts: its dns_resolver_addr, validation_networks, proxy and firewall. List the failed orders`,
       command: 'akamu order list --state invalid',
@@ -76,5 +131,5 @@ function validationsOf({ type }: FailingValidations): string {
 
 function describe(what: string, run: FailingRun): string {
   const count = `${run.failures.length} of the last ${run.clients} clients`;
-  return `${what} failed for ${count}, last at ${formatSecond(run.lastMs)}. Most common error: ${mostCommon(run).text}`;
+  return `${what} failed for ${count}, last at ${formatSecond(run.lastMs)}. Most common error: ${mostCommon(run.failures).text}`;
 }

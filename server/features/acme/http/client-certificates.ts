@@ -50,6 +50,7 @@ export function admitClients(
   own: () => Iterable<OpenedCa>,
   revokedBy: RevokedBy,
   log: Log,
+  close: (socket: TLSSocket, reason: string) => void,
 ): void {
   const { clientAuth } = tls;
   if (clientAuth === undefined) return;
@@ -69,7 +70,7 @@ export function admitClients(
     }
     const from = socket.remoteAddress;
     notices.log('warn', 'client certificate rejected', undefined, { from, reason });
-    socket.destroy();
+    close(socket, reason);
   });
 }
 

@@ -4,14 +4,13 @@
 // requests cannot use up the entries of orders that policy has denied.
 
 import { clientEvent, defineEvents, type Report } from '../../../../core/lib/event.ts';
-import type { Json } from '../../../../core/lib/json.ts';
 import type { Sender } from '../../../../core/lib/sender.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import { type LogRate, RateLimitedLog } from '../../../../io/peer/rate-limited-log.ts';
 import { sanitizeLine } from '../../../../io/printable.ts';
 import type { RequestHandler } from '../../../node/engine.ts';
-import { jwsPart, member, problemDetail } from './unverified.ts';
+import { claimedAccount, claimedNames, MAX_CHARACTERS, problemDetail } from './unverified.ts';
 
 declare module '../../../health/check.ts' {
   interface CheckContext {
@@ -64,8 +63,6 @@ export const MAX_KEPT = 20;
 const AUDIT_RATE: LogRate = { burst: 200, pauseMs: 60_000, subjects: 2 };
 /** Clients that still need a certificate try at least daily. */
 const KEEP_MS = DAY_MS;
-const MAX_NAMES = 3;
-const MAX_CHARACTERS = 253;
 
 export class RefusedClients {
   readonly #report: Report;
@@ -155,26 +152,17 @@ function keyOf({ problem, account, from, names }: RefusedRequest): string {
 }
 
 function describe(web: WebRequest, { route, problem = '', body }: WebResponse): RefusedRequest {
-  const account = text(member(jwsPart(web.body, 'protected'), 'kid'))
-    ?.split('/')
-    .at(-1);
-  const payload = jwsPart(web.body, 'payload');
-  const identifiers = member(payload, 'identifiers');
-  const wanted = Array.isArray(identifiers) ? identifiers : [member(payload, 'identifier')];
+  const account = claimedAccount(web.body);
   const atMs = Date.now();
   return {
     route,
     problem,
-    detail: text(problemDetail(body)) ?? problem,
+    detail: sanitizeLine(problemDetail(body) ?? problem, MAX_CHARACTERS),
     account,
     isAuthenticated: account !== undefined && POLICY_PROBLEMS.has(problem),
-    names: wanted.slice(0, MAX_NAMES).flatMap((each) => text(member(each, 'value')) ?? []),
+    names: claimedNames(web.body),
     firstMs: atMs,
     atMs,
     ...web.sender,
   };
-}
-
-function text(value: Json | undefined): string | undefined {
-  return typeof value === 'string' ? sanitizeLine(value, MAX_CHARACTERS) : undefined;
 }

@@ -1,6 +1,7 @@
 // The latest outcome of each recent client, for one kind of request or validation.
 // Invariant: a client counts once however often it tries, and memory is bounded.
 
+import { sanitizeLine } from '../../../../io/printable.ts';
 import { groupBy } from '../../../api/find.ts';
 
 export interface Failure {
@@ -9,6 +10,10 @@ export interface Failure {
   readonly cause: string;
   /** The error as the client got it. It can contain text that the client chose. */
   readonly text: string;
+  /** The names that the client wanted, if they are known. */
+  readonly names?: string;
+  /** A 503, which asks the client to try again. */
+  readonly isTemporary?: boolean;
 }
 
 /** How many clients must have failed, and what share of the latest clients they must be. */
@@ -38,6 +43,7 @@ export const WINDOW_MS = 3_600_000;
 export const MAX_CLIENTS = 50;
 /** The successes in a row that end a total outage. A partial one takes proportionally more. */
 export const RECOVERY = 5;
+const MAX_CHARACTERS = 300;
 
 export class ClientTally {
   /** By client, the oldest first. */
@@ -53,13 +59,13 @@ export class ClientTally {
 
   pass(client: string, atMs: number): void {
     this.#streak++;
-    this.#put(client, { atMs });
+    putLatest(this.#outcomes, client, { atMs }, MAX_CLIENTS);
   }
 
   fail(client: string, failure: Failure): void {
     this.#streak = 0;
     this.#failingSinceMs ??= failure.atMs;
-    this.#put(client, { atMs: failure.atMs, failure });
+    putLatest(this.#outcomes, client, { atMs: failure.atMs, failure }, MAX_CLIENTS);
   }
 
   /** Like `fail`, but a client that keeps failing does not count as a new failure. */
@@ -87,8 +93,8 @@ export class ClientTally {
       if (failure === undefined) continue;
       failures.push(failure);
       const clients = index + 1;
-      if (failures.length < threshold.clients || failures.length < threshold.share * clients)
-        continue;
+      if (distinctClients(failures) < threshold.clients) continue;
+      if (failures.length < threshold.share * clients) continue;
       const times = failures.map(({ atMs }) => atMs);
       const firstMs = Math.min(...times);
       run = { clients, failures: [...failures], firstMs, lastMs: Math.max(...times) };
@@ -113,13 +119,22 @@ export class ClientTally {
       .filter(({ atMs, isSettled }) => !isSettled && isRecent(atMs, nowMs))
       .reverse();
   }
+}
 
-  #put(client: string, outcome: Outcome): void {
-    this.#outcomes.delete(client);
-    this.#outcomes.set(client, outcome);
-    if (this.#outcomes.size > MAX_CLIENTS)
-      this.#outcomes.delete(this.#outcomes.keys().next().value!);
-  }
+/** Moves an entry to the end of a map, and drops the oldest one if there are more than `max`. */
+export function putLatest<T>(map: Map<string, T>, key: string, value: T, max: number): void {
+  map.delete(key);
+  map.set(key, value);
+  if (map.size > max) map.delete(map.keys().next().value!);
+}
+
+/** A client that keeps no state registers a new account for each attempt, but wants the same names. */
+export function distinctClients(failures: readonly Failure[]): number {
+  return new Set(failures.map((failure) => failure.names ?? failure)).size;
+}
+
+export function shorten(text: string): string {
+  return sanitizeLine(text, MAX_CHARACTERS);
 }
 
 /** The clock may have been set back since. */
@@ -127,8 +142,8 @@ export function isRecent(atMs: number, nowMs: number): boolean {
   return Math.abs(nowMs - atMs) < WINDOW_MS;
 }
 
-/** The newest failure with the most common cause. */
-export function mostCommon({ failures }: FailingRun): Failure {
+/** The first failure with the most common cause. */
+export function mostCommon<T extends Failure>(failures: readonly T[]): T {
   const groups = [...groupBy(failures, ({ cause }) => cause).values()];
   return groups.sort((a, b) => b.length - a.length)[0]![0]!;
 }

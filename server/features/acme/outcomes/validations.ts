@@ -1,23 +1,14 @@
-// Counts passed and failed validations by node and challenge type. It reads the authorizations that
-// this node stores, including those from peers, whose timestamps name the node that validated.
-// Invariant: it sends nothing and reads no database, so it starts empty after a restart.
+// Counts passed and failed validations by node and challenge type.
 
-import { timestampMs, timestampNode } from '../../../../core/crdt/hlc.ts';
-import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { OFFERED_TYPES } from '../../../../core/features/acme/contract/validation.ts';
-import { AUTHORIZATION } from '../../../../core/features/acme/records/kinds.ts';
-import {
-  authorizationSpec,
-  challengeStatus,
-} from '../../../../core/features/acme/records/records.ts';
-import { sanitizeLine } from '../../../../io/printable.ts';
-import { parseFailure } from '../queries/problems.ts';
-import { ClientTally, type FailingRun, isRecent, type Threshold } from './tally.ts';
+import { ClientTally, type FailingRun, type Failure, putLatest, type Threshold } from './tally.ts';
 
-declare module '../../../health/check.ts' {
-  interface CheckContext {
-    readonly validationOutcomes: ValidationOutcomes;
-  }
+interface Validation {
+  readonly account: string;
+  readonly type: string;
+  readonly atMs: number;
+  /** Undefined if this node validated. */
+  readonly peer: string | undefined;
 }
 
 export interface FailingValidations extends FailingRun {
@@ -37,7 +28,6 @@ const ALONE: Threshold = { clients: 5, share: 0.9 };
 /** A failure is final only after its retries, so a success of the same moment is older. */
 const RETRIES_MS = 5 * 60_000;
 const MAX_PEERS = 64;
-const MAX_CHARACTERS = 300;
 
 export class ValidationOutcomes {
   readonly #own: Tallies = new Map();
@@ -45,24 +35,8 @@ export class ValidationOutcomes {
   /** By node ID, the least recently active first. */
   readonly #peers = new Map<string, Tallies>();
 
-  noteRecord(record: StoredRecord, self: string, nowMs: number): void {
-    if (record.kind !== AUTHORIZATION.name) return;
-    const status = AUTHORIZATION.read(record, 'status');
-    if (status !== 'valid' && status !== 'invalid') return;
-    const stamp = AUTHORIZATION.stored(record, status === 'valid' ? 'validated' : 'error')?.at;
-    const type = OFFERED_TYPES.find((each) => challengeStatus(record, each) === status);
-    if (stamp === undefined || type === undefined) return;
-    const atMs = timestampMs(stamp);
-    if (!isRecent(atMs, nowMs)) return;
-    const node = timestampNode(stamp);
-    const { account, identifier } = authorizationSpec(record);
-    const error = status === 'invalid' ? parseFailure(AUTHORIZATION.read(record, 'error')) : null;
-    const failure = error && {
-      atMs,
-      cause: error.words,
-      text: sanitizeLine(`${identifier.value}: ${error.detail}`, MAX_CHARACTERS),
-    };
-    for (const tallies of [node === self ? this.#own : this.#talliesOf(node), this.#cluster]) {
+  note({ account, type, atMs, peer }: Validation, failure?: Failure): void {
+    for (const tallies of [peer === undefined ? this.#own : this.#talliesOf(peer), this.#cluster]) {
       for (const key of [type, ALL_TYPES]) {
         const tally = tallies.get(key) ?? new ClientTally();
         tallies.set(key, tally);
@@ -104,9 +78,7 @@ export class ValidationOutcomes {
 
   #talliesOf(peer: string): Tallies {
     const tallies = this.#peers.get(peer) ?? new Map();
-    this.#peers.delete(peer);
-    this.#peers.set(peer, tallies);
-    if (this.#peers.size > MAX_PEERS) this.#peers.delete(this.#peers.keys().next().value!);
+    putLatest(this.#peers, peer, tallies, MAX_PEERS);
     return tallies;
   }
 }

@@ -1,0 +1,45 @@
+// Looks up the clients that have obtained certificates before.
+
+import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
+import { certificateSpec, storedSender } from '../../../../core/features/acme/records/records.ts';
+import { TERMS, termOf } from '../../../../core/features/acme/records/search-terms.ts';
+import { MANUAL, SERVER } from '../../../../core/features/acme/records/server-account.ts';
+import { IMPORTED } from '../../../../core/features/ca/imported.ts';
+import type { Reader } from '../../../../io/store/reader.ts';
+import { loadRecords } from '../../../api/find.ts';
+import { isTrustedProxy } from '../../../http/client-address.ts';
+import type { Caller, History } from './attempts.ts';
+
+const MAX_CERTIFICATES = 100;
+
+/** Without a reader, the database is in memory, and has no past. */
+export function clientHistory(reader: Reader | undefined, proxies: readonly string[]): History {
+  return {
+    hasIssued: async () => reader !== undefined && hasIssued(reader),
+    accountsAt: async (caller) => {
+      // Certificates record the addresses behind a trusted proxy, and not its own.
+      if (caller.agent === undefined && isTrustedProxy(caller.address, proxies)) return Infinity;
+      return reader === undefined ? 0 : accountsAt(reader, caller);
+    },
+  };
+}
+
+async function hasIssued(reader: Reader): Promise<boolean> {
+  const others = [SERVER, MANUAL, IMPORTED].map((account) => termOf(TERMS.account, account));
+  const rows = await reader.rows(
+    'SELECT id FROM search_terms WHERE term > ? AND term < ? AND term NOT IN (?, ?, ?) LIMIT 1',
+    [TERMS.account, `${TERMS.account}~`, ...others],
+  );
+  return rows.length > 0;
+}
+
+async function accountsAt(reader: Reader, { address, agent }: Caller): Promise<number> {
+  const rows = await reader.rows(
+    `SELECT id FROM search_terms WHERE term = ? ORDER BY at_ms DESC LIMIT ${MAX_CERTIFICATES}`,
+    [termOf(TERMS.address, address)],
+  );
+  const serials = rows.map(([id]) => String(id));
+  const records = [...(await loadRecords(reader, CERTIFICATE.name, serials)).values()];
+  const own = records.filter((each) => agent === undefined || storedSender(each)?.agent === agent);
+  return new Set(own.map((record) => certificateSpec(record).account)).size;
+}

@@ -1,0 +1,162 @@
+// Turns connections, responses and stored records into the outcomes that the tallies count. Records
+// include those from peers, whose timestamps name the node that wrote them.
+// Invariant: it sends and stores nothing, so it starts empty after a restart.
+
+import { timestampMs, timestampNode } from '../../../../core/crdt/hlc.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
+import { OFFERED_TYPES } from '../../../../core/features/acme/contract/validation.ts';
+import { AUTHORIZATION, ORDER } from '../../../../core/features/acme/records/kinds.ts';
+import {
+  activeChallenge,
+  authorizationSpec,
+  challengeStatus,
+  orderSpec,
+} from '../../../../core/features/acme/records/records.ts';
+import type { Config } from '../../../config/config.ts';
+import { clientAddress, describeSender } from '../../../http/client-address.ts';
+import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
+import { clientKey } from '../http/client.ts';
+import { claimedAccount, claimedNames } from '../http/unverified.ts';
+import { parseFailure } from '../queries/problems.ts';
+import { Attempts, type Caller, type Step, type Stop } from './attempts.ts';
+import type { HandshakeFailure } from './handshakes.ts';
+import { isSigned, mayUseBaseUrl, refusedStep } from './refusals.ts';
+import { errorText, RequestOutcomes } from './requests.ts';
+import { isRecent, shorten } from './tally.ts';
+import { ValidationOutcomes } from './validations.ts';
+
+declare module '../../../health/check.ts' {
+  interface CheckContext {
+    readonly outcomes: ClientOutcomes;
+  }
+}
+
+/** The stops that have no error, by cause. */
+const SILENT_STOPS = {
+  directory: ['account', 'the client read the directory, but did not follow it to base_url'],
+  ordered: ['challenge', 'the client placed an order, but tried none of the offered challenges'],
+  validating: ['challenge', 'the validation has not finished'],
+  deactivated: ['challenge', 'the client gave up without passing an offered challenge'],
+  validated: ['certificate', 'the client passed a challenge, but did not finalize its order'],
+  finalized: ['certificate', 'the order was finalized, but is still being processed'],
+} as const satisfies Record<string, readonly [Step, string]>;
+
+export class ClientOutcomes {
+  readonly attempts: Attempts = new Attempts();
+  readonly validations: ValidationOutcomes = new ValidationOutcomes();
+  readonly requests: RequestOutcomes;
+  readonly #config: () => Config;
+  readonly #isReady: () => boolean;
+  #hasBaseUrlWorked = false;
+
+  constructor(config: () => Config, isReady: () => boolean) {
+    this.#config = config;
+    this.#isReady = isReady;
+    this.requests = new RequestOutcomes(({ message }) => clientKey(message, config()));
+  }
+
+  noteHandshakeFailure(caller: Caller, { cause, text }: HandshakeFailure, atMs: number): void {
+    if (this.#isReady())
+      this.attempts.noteRefusal(caller, { step: 'handshake', atMs, cause, text });
+  }
+
+  noteResponse(request: ObservedRequest, response: ObservedResponse, atMs: number): void {
+    // A node that is not ready is expected to refuse clients, and has a finding of its own.
+    if (response.status >= 400 && !this.#isReady()) return;
+    this.requests.noteResponse(request, response, atMs);
+    if (response.status < 400 && !this.#hasBaseUrlWorked) this.#noteUrl(request, response, atMs);
+    const step = refusedStep(request, response);
+    if (step === undefined) return;
+    const { message, target, body } = request;
+    const from = claimedAccount(body) ?? {
+      address: clientAddress(message, this.#config().server.trustedProxies) ?? '',
+      kind: isSigned(message) ? 'acme-client' : 'unknown',
+    };
+    const names = shorten(claimedNames(body).join(' '));
+    const cause = `${response.route} ${response.status} ${response.problem}`;
+    const text = shorten(`${target}: ${errorText(response)}`);
+    this.attempts.noteRefusal(from, { step, atMs, cause, text, ...(names && { names }) });
+  }
+
+  noteRecord(record: StoredRecord, self: string, nowMs: number): void {
+    if (record.kind === ORDER.name) this.#noteOrder(record, self, nowMs);
+    else if (record.kind === AUTHORIZATION.name) this.#noteAuthorization(record, self, nowMs);
+  }
+
+  /** If `base_url` leads elsewhere, the request for the directory is all that arrives. */
+  #noteUrl({ message }: ObservedRequest, { route }: ObservedResponse, atMs: number): void {
+    if (isSigned(message) || mayUseBaseUrl(message, this.#config())) {
+      this.#hasBaseUrlWorked = true;
+      this.attempts.forget(({ cause }) => cause === 'directory');
+    } else if (route === 'directory') {
+      const { from: address, agent } = describeSender(message, this.#config()) ?? {};
+      if (address === undefined || agent === undefined) return;
+      this.attempts.noteRefusal({ address, agent, kind: 'unknown' }, silentStop('directory', atMs));
+    }
+  }
+
+  /** An order can fail after its request has ended, so its record is the only evidence. */
+  #noteOrder(order: StoredRecord, self: string, atMs: number): void {
+    const { account, identifiers, renewalOf } = orderSpec(order);
+    const createdAt = ORDER.stored(order, 'made')!.at;
+    const finalizedAt = ORDER.stored(order, 'csr')?.at;
+    if (!isRecent(timestampMs(finalizedAt ?? createdAt), atMs)) return;
+    const status = ORDER.read(order, 'status');
+    const error = status === 'invalid' ? parseFailure(ORDER.read(order, 'error')) : null;
+    // A single node takes no leases.
+    const signer = ORDER.read(order, 'owner')?.node ?? (finalizedAt && timestampNode(finalizedAt));
+    if (signer === self && status === 'valid') this.requests.noteOrder(account, undefined, atMs);
+    if (signer === self && error?.type === 'serverInternal')
+      this.requests.noteOrder(account, error.detail, atMs);
+
+    // STAR orders renew without their clients.
+    if (renewalOf !== undefined) return;
+    const isLocal = timestampNode(createdAt) === self;
+    if (status === 'valid') this.attempts.noteCertificate(account, isLocal, atMs);
+    else if (status === 'pending') {
+      const names = shorten(identifiers.map(({ value }) => value).join(' '));
+      this.attempts.noteOrder(account, { ...silentStop('ordered', atMs), names }, isLocal);
+    } else if (finalizedAt !== undefined) {
+      const failure = error && { cause: error.type, text: shorten(error.detail) };
+      const stop = { ...silentStop('finalized', atMs), ...failure };
+      this.attempts.noteProgress(account, stop, failure !== null);
+    }
+  }
+
+  #noteAuthorization(record: StoredRecord, self: string, nowMs: number): void {
+    const { account, identifier } = authorizationSpec(record);
+    const status = AUTHORIZATION.read(record, 'status');
+    if (activeChallenge(record) !== undefined)
+      this.attempts.noteProgress(account, silentStop('validating', nowMs), false);
+    // `certbot renew --dry-run` deactivates valid authorizations, and then orders again.
+    if (
+      status === 'deactivated' &&
+      !AUTHORIZATION.read(record, 'validated') &&
+      !AUTHORIZATION.read(record, 'error')
+    )
+      this.attempts.noteProgress(account, silentStop('deactivated', nowMs), true);
+    if (status !== 'valid' && status !== 'invalid') return;
+    const stamp = AUTHORIZATION.stored(record, status === 'valid' ? 'validated' : 'error')?.at;
+    const type = OFFERED_TYPES.find((each) => challengeStatus(record, each) === status);
+    if (stamp === undefined || type === undefined) return;
+    const atMs = timestampMs(stamp);
+    if (!isRecent(atMs, nowMs)) return;
+    const node = timestampNode(stamp);
+    const validation = { account, type, atMs, peer: node === self ? undefined : node };
+    const error = status === 'invalid' ? parseFailure(AUTHORIZATION.read(record, 'error')) : null;
+    if (error === null) {
+      this.validations.note(validation);
+      this.attempts.noteProgress(account, silentStop('validated', nowMs), false);
+      return;
+    }
+    const text = shorten(`${identifier.value}: ${error.detail}`);
+    const failure = { atMs, cause: error.type, text };
+    this.validations.note(validation, { ...failure, names: identifier.value });
+    this.attempts.noteProgress(account, { ...failure, step: 'challenge' }, true);
+  }
+}
+
+function silentStop(cause: keyof typeof SILENT_STOPS, atMs: number): Stop {
+  const [step, text] = SILENT_STOPS[cause];
+  return { step, atMs, cause, text };
+}

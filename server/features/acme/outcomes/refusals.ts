@@ -1,0 +1,49 @@
+// Tells which responses stop a client on its way to a certificate, and at which step.
+// Invariant: no request that a health check, a scan or an idle client sends is such an attempt.
+
+import type { IncomingMessage } from 'node:http';
+import { TLSSocket } from 'node:tls';
+import type { Config } from '../../../config/config.ts';
+import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
+import type { Step } from './attempts.ts';
+
+const STEP_BY_ROUTE: ReadonlyMap<string, Step> = new Map([
+  ['new-account', 'account'],
+  ['account', 'account'],
+  ['new-order', 'order'],
+  ['new-authz', 'order'],
+  ['authz', 'challenge'],
+  ['challenge', 'challenge'],
+  ['order', 'certificate'],
+  ['finalize', 'certificate'],
+  // A proxy may have changed the path.
+  ['none', 'account'],
+]);
+/** Clients retry at once after these. */
+const ROUTINE_PROBLEMS = new Set(['badNonce', 'alreadyReplaced']);
+const FIRST_REQUEST = /\/(?:directory|new-nonce)$/;
+
+export function refusedStep(
+  { message, target }: ObservedRequest,
+  { status, route, problem = '' }: ObservedResponse,
+): Step | undefined {
+  // A 503 asks the client to try again. If it lasts, requests.ts reports it.
+  if (status < 400 || status === 503 || ROUTINE_PROBLEMS.has(problem)) return undefined;
+  // Many clients look for an existing account before they register.
+  if (problem === 'accountDoesNotExist') return route === 'new-account' ? undefined : 'account';
+  if (isSigned(message)) return STEP_BY_ROUTE.get(route);
+  return FIRST_REQUEST.test(target) ? 'account' : undefined;
+}
+
+export function isSigned({ method, headers }: IncomingMessage): boolean {
+  return method === 'POST' && /^application\/jose\+json/i.test(headers['content-type'] ?? '');
+}
+
+/** Whether a request shows that `base_url` leads here, or came through a proxy that may hide that. */
+export function mayUseBaseUrl({ headers, socket }: IncomingMessage, { baseUrl }: Config): boolean {
+  const { host, protocol } = new URL(baseUrl);
+  const isProxied =
+    headers['x-forwarded-for'] !== undefined ||
+    socket instanceof TLSSocket !== (protocol === 'https:');
+  return isProxied || headers.host?.toLowerCase() === host;
+}
