@@ -42,6 +42,8 @@ export interface MemberOptions {
   readonly port?: number;
   /** TOML that continues the `[[ca]]` section. */
   readonly settings?: string;
+  /** Default: false, because the ACME listener's own certificate would be in every search. */
+  readonly servesTls?: boolean;
   readonly auditFile?: string;
   /** Default: 127.0.0.1. */
   readonly host?: string;
@@ -227,8 +229,7 @@ function loadedConfig(options: Options): LoadedConfig {
   const config: Config = {
     ...shared,
     listenAddr: `${host}:0`,
-    // Otherwise the ACME listener's own certificate would be in every search.
-    tls: { ...shared.tls, enabled: false },
+    tls: { ...shared.tls, enabled: options.servesTls ?? false },
     admin: { ...shared.admin, listenAddr: `${host}:${port}` },
     server: {
       ...shared.server,

@@ -19,6 +19,7 @@ test('each problem of the cluster is one finding with a next step', () => {
     'peer-unconfirmed': withPeer({ syncOverdue: true }),
     'one-way-link': withPeer({ blocked: 'incoming' }),
     'own-url-broken': { reasons: { [NODE_A.url]: 'another node responds' } },
+    'strict-without-peer': { members: [], needsPeer: true },
     'data-differs': withPeer({ digest: 'different' }),
     'clock-skew': withPeer({ clockSkewSecs: 60 }),
     'settings-differ': { settingsDrift: [{ setting: 'base_url', nodes: [{ node: 'B' }] }] },

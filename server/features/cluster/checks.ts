@@ -37,6 +37,10 @@ const cluster = check<Code>({
       'node',
       'Another node responds at the URL that this node advertises. Set `[gossip] advertise_url` to an address of this node, and restart.',
     ),
+    'strict-without-peer': error(
+      'node',
+      'The node refuses every change, because its [durability](cluster.md#durability) is `strict` and it is the only member. Add a node, or change the setting.',
+    ),
     'data-differs': error(
       'cluster',
       'Two nodes have different data, and are [repairing that](failures.md#when-a-database-has-lost-rows). Check their disks.',

@@ -98,6 +98,7 @@ export const CLUSTER_STATUS = s.object('ClusterStatus', 'The cluster as seen fro
   awaitsData: s.addedLater(s.flag("True if this node is new, and waits for its cluster's data.")),
   source: s.addedLater(s.nullable(s.text('ID of the node that it is downloading from, if any.'))),
   missingPeers: s.addedLater(MISSING_PEERS),
+  needsPeer: s.addedLater(s.flag('True if this node has strict durability, and no other member.')),
   position: s.integer('Number of events that this node has written in its current run.'),
   vectorSize: s.integer("Number of entries in this node's version vector."),
   digest: s.object('Digest', "Checksum of this node's replicated data.", {

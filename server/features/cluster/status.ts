@@ -30,5 +30,12 @@ export function withReasons(
   const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
   const copied = away.filter(({ node }) => hasCopy(node)).map(({ url }) => [url, DUPLICATE_REASON]);
   const readiness = unreadyReason === undefined ? {} : { ready: false, reason: unreadyReason };
-  return { ...status, ...readiness, members, reasons: Object.fromEntries([...known, ...copied]) };
+  const needsPeer = gossip?.durability === 'strict' && members.length === 0;
+  return {
+    ...status,
+    ...readiness,
+    members,
+    needsPeer,
+    reasons: Object.fromEntries([...known, ...copied]),
+  };
 }

@@ -79,4 +79,20 @@ test('the public listener counts its responses', () =>
     assert.is(await failureOf(member), undefined);
   }));
 
+test('a strict node says that it cannot serve until a second node joins', () =>
+  withMembers(async (start) => {
+    const a = await start('a', { gossip: { durability: 'strict' } });
+    const isReported = async () => {
+      await a.health.refresh();
+      return a.health.findings.some(({ code }) => code === 'strict-without-peer');
+    };
+    assert.equal([await issue(a, 1), await isReported()], [0, true]);
+    await start('b', { gossip: { durability: 'strict', peers: [a.url] } });
+    await until(
+      async () => (await issue(a, 1)) === 1,
+      () => 'a must issue',
+    );
+    assert.not(await isReported());
+  }));
+
 test.run();

@@ -2,73 +2,10 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { timestampBound } from '../../../../core/crdt/hlc.ts';
-import type { StoredRecord } from '../../../../core/crdt/record.ts';
-import type { ObservedRequest } from '../../../http/server.ts';
-import { runChecks } from '../../../testing/checks.ts';
-import { RequestOutcomes, UNAVAILABLE_MS } from '../outcomes/requests.ts';
+import { UNAVAILABLE_MS } from '../outcomes/requests.ts';
 import { MAX_CLIENTS, RECOVERY, WINDOW_MS } from '../outcomes/tally.ts';
-import { ValidationOutcomes } from '../outcomes/validations.ts';
+import { clients, fixture, SELF } from '../outcomes/testing/fixture.ts';
 import { FAILURE_CHECK } from './failures.ts';
-
-const SELF = 'self';
-
-function fixture() {
-  const state = { nowMs: Date.UTC(2027, 0, 31, 12), isReady: true, target: '/' };
-  const requestOutcomes = new RequestOutcomes(
-    () => state.isReady,
-    () => 'one address',
-  );
-  const validationOutcomes = new ValidationOutcomes();
-  const register = (node: string, value: object) => {
-    return { at: `${timestampBound(state.nowMs)}-${node}`, value };
-  };
-  const problem = (node: string, type: string, detail: string) =>
-    register(node, { type: `urn:ietf:params:acme:error:${type}`, detail });
-  const store = (kind: string, fields: object): void => {
-    const record = { kind, id: 'id', fields } as StoredRecord;
-    requestOutcomes.noteRecord(record, SELF, state.nowMs);
-    validationOutcomes.noteRecord(record, SELF, state.nowMs);
-  };
-  const respond = (kids: readonly string[], status: number, route = 'new-order', detail = 'no') => {
-    for (const kid of kids) {
-      const header = Buffer.from(JSON.stringify({ kid })).toString('base64url');
-      const body = JSON.stringify({ protected: header });
-      const request = { target: state.target, body } as ObservedRequest;
-      const response = { status, route, headers: [], body: JSON.stringify({ detail }) };
-      requestOutcomes.noteResponse(request, response, state.nowMs);
-    }
-  };
-  const finalize = (accounts: readonly string[], node: string, error?: string): void => {
-    for (const account of accounts) {
-      store('order', {
-        made: register(node, { account }),
-        csr: register(node, {}),
-        status: error ? 'invalid' : 'valid',
-        ...(error && { error: problem(node, error, 'lint failed') }),
-      });
-    }
-  };
-  const validate = (accounts: readonly string[], node: string, error = '', type = 'http-01') => {
-    const status = error ? 'invalid' : 'valid';
-    for (const account of accounts) {
-      store('authorization', {
-        made: register('creator', { account, identifier: { value: `${account}.test` } }),
-        status,
-        [type]: status,
-        ...(error ? { error: problem(node, error, 'a\nb') } : { validated: register(node, {}) }),
-      });
-    }
-  };
-  const findings = () =>
-    runChecks([FAILURE_CHECK], { requestOutcomes, validationOutcomes, nowMs: state.nowMs });
-  const message = async () => (await findings())[0]?.message;
-  return { state, respond, finalize, validate, findings, message };
-}
-
-function clients(count: number, prefix = 'c'): readonly string[] {
-  return Array.from({ length: count }, (_, at) => `${prefix}${at}`);
-}
 
 function repeated(count: number): readonly string[] {
   return Array.from({ length: count }, () => 'one');

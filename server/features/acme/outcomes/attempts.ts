@@ -4,8 +4,7 @@
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { distinctClients, type Failure, MAX_CLIENTS, mostCommon, putLatest } from './tally.ts';
 
-const STEPS = ['handshake', 'account', 'order', 'challenge', 'certificate'] as const;
-export type Step = (typeof STEPS)[number];
+export type Step = 'handshake' | 'account' | 'order' | 'challenge' | 'certificate';
 
 /** Where a client has stopped, for now. */
 export interface Stop extends Failure {
@@ -30,18 +29,17 @@ export interface History {
 
 export interface Stall {
   readonly attempts: number;
-  readonly sinceMs: number;
   /** The latest stop with the most common cause. */
   readonly stop: Stop;
 }
 
 interface Client {
   readonly caller: Caller | undefined;
-  readonly firstMs: number;
   /** It arrived after a start or reload, and before the node had proved that it still issues. */
   readonly followsChange: boolean;
   /** False if only a peer has seen it. */
   isLocal: boolean;
+  /** Since the last certificate. */
   attempts: number;
   stop: Stop;
   /** From then on, `stop` counts as a failure. */
@@ -92,12 +90,16 @@ export class Attempts {
     wait(client, stop, mayHaveGivenUp ? REORDER_MS : STEP_MS);
   }
 
-  /** An order has moved on or failed, on any node. */
-  noteProgress(account: string, stop: Stop, hasFailed: boolean): void {
+  /** An order has moved on, on any node. */
+  noteProgress(account: string, stop: Stop, timeoutMs: number = STEP_MS): void {
     const client = this.#clients.get(account);
-    if (client === undefined) return;
-    if (hasFailed) fail(client, stop);
-    else wait(client, stop, STEP_MS);
+    if (client !== undefined) wait(client, stop, timeoutMs);
+  }
+
+  /** An order has failed, on any node. */
+  noteFailure(account: string, stop: Stop): void {
+    const client = this.#clients.get(account);
+    if (client !== undefined) fail(client, stop);
   }
 
   /** A peer's certificate does not show that clients can place their orders here. */
@@ -106,10 +108,10 @@ export class Attempts {
     this.#hasIssuedSinceChange ||= isLocal;
     this.#clients.delete(account);
     for (const client of this.#clients.values()) {
-      const { stop, deadlineMs } = client;
-      if (deadlineMs <= nowMs && (isLocal || hasOrder(stop))) client.ownCause = stop.cause;
-      // What remains of an open order counts only if its client starts over.
-      else if (hasOrder(stop)) Object.assign(client, { attempts: 0, deadlineMs: Infinity });
+      if (!isLocal && !hasOrder(client.stop)) continue;
+      client.attempts = 0;
+      if (client.deadlineMs <= nowMs) client.ownCause = client.stop.cause;
+      else client.deadlineMs = Infinity;
     }
   }
 
@@ -140,7 +142,6 @@ export class Attempts {
     const key = typeof from === 'string' ? from : JSON.stringify([from, stop.cause]);
     const client = this.#clients.get(key) ?? {
       caller,
-      firstMs: stop.atMs,
       followsChange: !this.#hasIssuedSinceChange,
       isLocal: false,
       attempts: 0,
@@ -157,10 +158,9 @@ function fail(client: Client, stop: Stop): void {
   client.deadlineMs = -Infinity;
 }
 
-/** A client's failure stands until it gets further, so that its retries do not end the finding. */
 function wait(client: Client, stop: Stop, timeoutMs: number): void {
-  const isFurther = STEPS.indexOf(stop.step) > STEPS.indexOf(client.stop.step);
-  if (client.deadlineMs <= stop.atMs && !isFurther) {
+  // A failed order stands while its client tries again, so that the finding does not flap.
+  if (client.deadlineMs <= stop.atMs && hasOrder(client.stop)) {
     client.stop = { ...client.stop, atMs: stop.atMs };
     return;
   }
@@ -182,9 +182,8 @@ function judge(failed: readonly Client[]): Stall | undefined {
   const attempts = sumAttempts(failed);
   if (clients < THRESHOLD.clients || attempts < THRESHOLD.attempts) return undefined;
   if (!failed.some(({ isLocal }) => isLocal)) return undefined;
-  const sinceMs = Math.min(...failed.map(({ firstMs }) => firstMs));
   const stops = failed.flatMap((client) => Array<Stop>(weight(client)).fill(client.stop));
-  return { attempts, sinceMs, stop: mostCommon(stops) };
+  return { attempts, stop: mostCommon(stops) };
 }
 
 /**

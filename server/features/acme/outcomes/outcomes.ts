@@ -116,10 +116,11 @@ export class ClientOutcomes {
     else if (status === 'pending') {
       const names = shorten(identifiers.map(({ value }) => value).join(' '));
       this.attempts.noteOrder(account, { ...silentStop('ordered', atMs), names }, isLocal);
-    } else if (finalizedAt !== undefined) {
-      const failure = error && { cause: error.type, text: shorten(error.detail) };
-      const stop = { ...silentStop('finalized', atMs), ...failure };
-      this.attempts.noteProgress(account, stop, failure !== null);
+    } else if (status === 'processing') {
+      this.attempts.noteProgress(account, silentStop('finalized', atMs));
+    } else if (error !== null && finalizedAt !== undefined) {
+      const text = shorten(error.detail);
+      this.attempts.noteFailure(account, { step: 'certificate', atMs, cause: error.type, text });
     }
   }
 
@@ -127,14 +128,10 @@ export class ClientOutcomes {
     const { account, identifier } = authorizationSpec(record);
     const status = AUTHORIZATION.read(record, 'status');
     if (activeChallenge(record) !== undefined)
-      this.attempts.noteProgress(account, silentStop('validating', nowMs), false);
+      this.attempts.noteProgress(account, silentStop('validating', nowMs));
     // `certbot renew --dry-run` deactivates valid authorizations, and then orders again.
-    if (
-      status === 'deactivated' &&
-      !AUTHORIZATION.read(record, 'validated') &&
-      !AUTHORIZATION.read(record, 'error')
-    )
-      this.attempts.noteProgress(account, silentStop('deactivated', nowMs), true);
+    if (status === 'deactivated' && !AUTHORIZATION.read(record, 'validated'))
+      this.attempts.noteProgress(account, silentStop('deactivated', nowMs), 0);
     if (status !== 'valid' && status !== 'invalid') return;
     const stamp = AUTHORIZATION.stored(record, status === 'valid' ? 'validated' : 'error')?.at;
     const type = OFFERED_TYPES.find((each) => challengeStatus(record, each) === status);
@@ -146,13 +143,13 @@ export class ClientOutcomes {
     const error = status === 'invalid' ? parseFailure(AUTHORIZATION.read(record, 'error')) : null;
     if (error === null) {
       this.validations.note(validation);
-      this.attempts.noteProgress(account, silentStop('validated', nowMs), false);
+      this.attempts.noteProgress(account, silentStop('validated', nowMs));
       return;
     }
     const text = shorten(`${identifier.value}: ${error.detail}`);
     const failure = { atMs, cause: error.type, text };
     this.validations.note(validation, { ...failure, names: identifier.value });
-    this.attempts.noteProgress(account, { ...failure, step: 'challenge' }, true);
+    this.attempts.noteFailure(account, { ...failure, step: 'challenge' });
   }
 }
 

@@ -19,6 +19,7 @@ export type ProblemCode =
   | 'data-differs'
   | 'peer-unconfirmed'
   | 'own-url-broken'
+  | 'strict-without-peer'
   | 'clock-skew'
   | 'settings-differ';
 
@@ -221,7 +222,14 @@ function setupProblems(status: ClusterStatus): readonly Problem[] {
     text: `this node's URL ${url} does not work${urlError}`,
     fix: 'set [gossip] advertise_url to an address of this node, and restart it',
   };
+  const alone: Problem = {
+    code: 'strict-without-peer',
+    subject: status.node,
+    text: 'this node cannot issue or revoke, because strict durability needs a second node',
+    fix: 'add a node (see docs/cluster.md), or set [gossip] durability = "replicated" and restart',
+  };
   return [
+    ...(status.ready && status.needsPeer ? [alone] : []),
     ...(urlError === '' ? [] : [brokenUrl]),
     ...members.filter(isSkewed).map(
       ({ node, clockSkewSecs }): Problem => ({

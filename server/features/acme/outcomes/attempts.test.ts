@@ -1,0 +1,150 @@
+// When clients that get no certificate become a warning, and when they do not.
+
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { Attempts, type Caller, KEEP_MS, REORDER_MS, STEP_MS } from './attempts.ts';
+import { clients, fixture, SELF } from './testing/fixture.ts';
+
+const FIVE = clients(5);
+const THREE_TWICE = [...clients(3), ...clients(3)];
+
+/** A node that has just issued a certificate. */
+function workingNode() {
+  const node = fixture();
+  node.finalize(['earlier'], SELF);
+  const step = async () => /stop at the (\w+) step/.exec((await node.message()) ?? '')?.[1];
+  return { ...node, step };
+}
+
+test('the warning names the step of the refusals, and the next certificate ends it', async () => {
+  const steps = { account: 'account', 'new-order': 'order', authz: 'challenge' };
+  for (const [route, expected] of Object.entries({ ...steps, finalize: 'certificate' })) {
+    const { respond, finalize, findings, step } = workingNode();
+    respond(FIVE, 400, route, 'some\ncause');
+    assert.is(await step(), expected);
+    assert.match((await findings())[0]!.details![0]!, /^5 attempts .* 400 some\?cause$/);
+    finalize(['c0'], SELF);
+    assert.equal(await findings(), []);
+  }
+});
+
+test('routine refusals, a node that is not ready and a new CA raise nothing', async () => {
+  const { state, respond, findings } = workingNode();
+  respond(FIVE, 400, 'new-order', 'badNonce');
+  respond(FIVE, 400, 'new-account', 'accountDoesNotExist');
+  respond(FIVE, 400, 'revoke-cert');
+  state.isReady = false;
+  respond(FIVE, 400);
+  const unused = fixture();
+  unused.respond(FIVE, 400);
+  assert.equal([await findings(), await unused.findings()], [[], []]);
+});
+
+test('one broken client raises nothing, even with a new account for each attempt', async () => {
+  const { state, order, validate, findings } = workingNode();
+  state.nameOf = () => 'broken.test';
+  for (const account of [...clients(500), ...Array(500).fill('one')]) {
+    order([account]);
+    validate([account], SELF, 'connection');
+  }
+  assert.equal(await findings(), []);
+});
+
+test('slow clients raise nothing until they have abandoned their orders', async () => {
+  const { state, order, validate, step } = workingNode();
+  for (const name of ['a', 'b', 'c']) {
+    state.nameOf = (account) => `${name}.${account}.test`;
+    order(FIVE);
+  }
+  state.nowMs += STEP_MS - 1;
+  assert.is(await step(), undefined);
+  validate(FIVE, 'peer');
+  state.nowMs += STEP_MS - 1;
+  assert.is(await step(), undefined);
+  state.nowMs += 1;
+  assert.is(await step(), 'certificate');
+  state.nowMs += KEEP_MS;
+  assert.is(await step(), undefined);
+});
+
+test('clients that start over are reported sooner, unless they are being validated', async () => {
+  for (const isValidating of [false, true]) {
+    const { state, order, authorize, step } = workingNode();
+    order(THREE_TWICE);
+    assert.is(await step(), undefined);
+    if (isValidating) authorize(FIVE, { status: 'pending', 'dns-01': 'processing' });
+    state.nowMs += REORDER_MS;
+    assert.is(await step(), isValidating ? undefined : 'challenge');
+  }
+});
+
+test('an error stands while its clients give up, try again and pass for other names', async () => {
+  const { order, validate, authorize, findings } = workingNode();
+  order(THREE_TWICE);
+  validate(clients(3), SELF, 'dns');
+  authorize(clients(3), { status: 'deactivated' });
+  order(clients(3));
+  validate(clients(3), SELF);
+  assert.match((await findings())[0]!.details![0]!, /^9 attempts .*: c2\.test: a\?b$/);
+});
+
+test('an outage that two tallies notice is one finding', async () => {
+  const { order, validate, findings } = workingNode();
+  order(FIVE);
+  validate(FIVE, SELF, 'dns');
+  const [finding, ...others] = await findings();
+  assert.equal([finding?.code, others], ['validations-failing', []]);
+  assert.match(finding!.details![1]!, 'they stop at the challenge step');
+});
+
+test('hosts that fail while others succeed count again only for a new cause', async () => {
+  const { respond, finalize, step } = workingNode();
+  respond(FIVE, 400);
+  finalize(['good'], SELF);
+  respond(FIVE, 400);
+  assert.is(await step(), undefined);
+  respond(FIVE, 429);
+  assert.is(await step(), 'order');
+});
+
+test("a peer's certificate ends a stall of orders, but not one of this node's listener", async () => {
+  const { state, order, respond, finalize, step } = workingNode();
+  order(FIVE, 'peer');
+  state.nowMs += STEP_MS;
+  assert.is(await step(), undefined);
+  order(['c0']);
+  assert.is(await step(), 'challenge');
+  finalize(['good'], 'peer');
+  assert.is(await step(), undefined);
+  respond(FIVE, 400);
+  finalize(['good'], 'peer');
+  assert.is(await step(), 'order');
+});
+
+test('callers without an account count for the clients known at their addresses', async () => {
+  const cases: [Caller['kind'], number, number, boolean, boolean][] = [
+    // kind, addresses, accounts at each, after a change, reported
+    ['unknown', 30, 0, true, false],
+    ['unknown', 3, 1, false, true],
+    ['unknown', 1, 1, true, false],
+    ['unknown', 1, 10, false, false],
+    ['unknown', 1, 10, true, true],
+    ['acme-client', 1, 0, true, false],
+    ['acme-client', 3, 0, false, true],
+    ['load-balancer', 1, 0, false, true],
+  ];
+  for (const row of cases) {
+    const [kind, addresses, accounts, followsChange, isReported] = row;
+    const attempts = new Attempts();
+    attempts.noteCertificate('earlier', true, 0);
+    if (followsChange) attempts.noteChange();
+    for (let at = 0; at < 90; at++) {
+      const stop = { step: 'handshake', atMs: 0, cause: `cause ${at % 4}`, text: '' } as const;
+      attempts.noteRefusal({ address: `10.0.0.${at % addresses}`, kind }, stop);
+    }
+    const history = { hasIssued: async () => true, accountsAt: async () => accounts };
+    assert.is((await attempts.stall(history, 0)) !== undefined, isReported, String(row));
+  }
+});
+
+test.run();

@@ -1,0 +1,76 @@
+// Feeds made-up responses and records to the tallies, on a clock that the test moves.
+
+import { timestampBound } from '../../../../../core/crdt/hlc.ts';
+import type { StoredRecord } from '../../../../../core/crdt/record.ts';
+import type { Config } from '../../../../config/config.ts';
+import type { ObservedRequest } from '../../../../http/server.ts';
+import { runChecks } from '../../../../testing/checks.ts';
+import { FAILURE_CHECK } from '../../checks/failures.ts';
+import { ClientOutcomes } from '../outcomes.ts';
+
+export const SELF = 'self';
+const CONFIG = { server: { trustedProxies: [] } } as unknown as Config;
+const POST = { method: 'POST', headers: { 'content-type': 'application/jose+json' } };
+
+type Accounts = readonly string[];
+
+export function clients(count: number, prefix = 'c'): Accounts {
+  return Array.from({ length: count }, (_, at) => `${prefix}${at}`);
+}
+
+export function fixture() {
+  const state = {
+    nowMs: Date.UTC(2027, 0, 31, 12),
+    isReady: true,
+    target: '/',
+    nameOf: (account: string) => `${account}.test`,
+  };
+  const outcomes = new ClientOutcomes(
+    () => CONFIG,
+    () => state.isReady,
+  );
+  const register = (node: string, value: object) => {
+    return { at: `${timestampBound(state.nowMs)}-${node}`, value };
+  };
+  const problem = (node: string, type: string, detail: string) =>
+    register(node, { type: `urn:ietf:params:acme:error:${type}`, detail });
+  const store = (kind: string, accounts: Accounts, creator: string, fields: object): void => {
+    for (const account of accounts) {
+      const identifier = { value: state.nameOf(account) };
+      const made = register(creator, { account, identifier, identifiers: [identifier] });
+      const record: object = { kind, id: 'id', fields: { made, ...fields } };
+      outcomes.noteRecord(record as StoredRecord, SELF, state.nowMs);
+    }
+  };
+  /** `detail` is also the problem type. */
+  const respond = (kids: Accounts, status: number, route = 'new-order', detail = 'no') => {
+    for (const kid of kids) {
+      const header = Buffer.from(JSON.stringify({ kid })).toString('base64url');
+      const body = JSON.stringify({ protected: header });
+      const request = { message: POST, target: state.target, body } as ObservedRequest;
+      const response = { status, route, headers: [], body: JSON.stringify({ detail }) };
+      outcomes.noteResponse(request, { ...response, problem: detail }, state.nowMs);
+    }
+  };
+  const order = (accounts: Accounts, node = SELF) =>
+    store('order', accounts, node, { status: 'pending' });
+  const finalize = (accounts: Accounts, node: string, error?: string) =>
+    store('order', accounts, node, {
+      csr: register(node, {}),
+      status: error ? 'invalid' : 'valid',
+      ...(error && { error: problem(node, error, 'lint failed') }),
+    });
+  const authorize = (accounts: Accounts, fields: object) =>
+    store('authorization', accounts, 'creator', fields);
+  const validate = (accounts: Accounts, node: string, error = '', type = 'http-01') => {
+    const status = error ? 'invalid' : 'valid';
+    const result = error
+      ? { error: problem(node, error, 'a\nb') }
+      : { validated: register(node, {}) };
+    authorize(accounts, { status, [type]: status, ...result });
+  };
+  const findings = () =>
+    runChecks([FAILURE_CHECK], { outcomes, config: CONFIG, nowMs: state.nowMs });
+  const message = async () => (await findings())[0]?.message;
+  return { state, outcomes, respond, order, finalize, authorize, validate, findings, message };
+}
