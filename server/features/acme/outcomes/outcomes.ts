@@ -68,7 +68,7 @@ export class ClientOutcomes {
     const step = refusedStep(request, response);
     if (step === undefined) return;
     const { message, target, body } = request;
-    const from = claimedAccount(body) ?? {
+    const from: string | Caller = claimedAccount(body) ?? {
       address: clientAddress(message, this.#config().server.trustedProxies) ?? '',
       kind: isSigned(message) ? 'acme-client' : 'unknown',
     };

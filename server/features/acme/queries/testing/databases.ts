@@ -159,6 +159,7 @@ export interface Sample {
   readonly account?: string;
   readonly operator?: string;
   readonly der?: string;
+  readonly sender?: { readonly from: string; readonly agent?: string };
   /** In place of `names`, which are DNS names. */
   readonly identifiers?: readonly { readonly type: string; readonly value: string }[];
   /** Without it, the certificate is from before 0.7. */
@@ -181,6 +182,7 @@ export function certificateOf(seq: number, sample: Sample): StoredRecord {
     ...(sample.operator !== undefined && { operator: sample.operator }),
     ...(sample.renewalOf !== undefined && { renewalOf: sample.renewalOf }),
     ...(sample.renews && { renews: sample.renews }),
+    ...(sample.sender && { sender: sample.sender }),
     identifiers: sample.identifiers ?? names.map((name) => ({ type: 'dns', value: name })),
     notBeforeMs: NOW + Math.round(from * HOUR),
     notAfterMs: NOW + Math.round(to * HOUR),
