@@ -105,6 +105,10 @@ export class RuntimeDriver<A extends App, Command extends { readonly kind: strin
     return this.#changeCounts.get(kind) ?? 0;
   }
 
+  countChange(kind: string): void {
+    this.#changeCounts.set(kind, this.changeCount(kind) + 1);
+  }
+
   /** Answers a peer's request. Rejects with an ExchangeError. */
   serve(request: PeerRequest): Promise<Json> {
     return new Promise((resolve, reject) => {
@@ -158,7 +162,7 @@ export class RuntimeDriver<A extends App, Command extends { readonly kind: strin
         const batch = joinBatches(changes.map(batchOf));
         store.commit(batch).then(() => {
           for (const { kind } of [...batch.records, ...batch.forget]) {
-            this.#changeCounts.set(kind, this.changeCount(kind) + 1);
+            this.countChange(kind);
           }
           ports.onCommit?.(batch);
           watch.commit((performance.now() - startMs) / 1000);

@@ -96,6 +96,7 @@ export const STORE_ERRORS = {
   failed: 'the database reported an error',
   refused: 'the data cannot be stored in any supported database',
   overloaded: 'too many requests are waiting for the database',
+  indexing: 'this node is still indexing the certificates that an earlier release stored',
   locked: 'another process has the database open',
   newer: 'the database was written by a newer version',
   foreign: 'the file is not an Akamu database',

@@ -71,6 +71,8 @@ export async function found(
     return thing === undefined ? notFound(missing) : done(thing);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
+    if (error.fault === 'indexing')
+      return refusal('unavailable', error.message, 'retry in a minute, or search by serial number');
     const fix = error.fault === 'overloaded' ? 'retry in a moment' : "check the node's log";
     return refusal('unavailable', `database query failed: ${error.message}`, fix);
   }

@@ -10,8 +10,8 @@ export interface OperatorSide {
   readonly records: Pick<Store, 'load' | 'select'>;
   /** Grows whenever a record of this kind changes in `records`. A restart replaces both. */
   readonly changeCount: (kind: string) => number;
-  /** Adds entries to the search index. */
-  readonly addTerms: (terms: readonly TermRow[]) => Promise<void>;
+  /** Adds entries to the search index, which counts as a change to the records of this kind. */
+  readonly addTerms: (kind: string, terms: readonly TermRow[]) => Promise<void>;
 }
 
 export type OperatorView = OperatorSide | 'stopped';

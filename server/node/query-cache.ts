@@ -15,6 +15,8 @@ interface Inputs {
 }
 
 interface Cached<T> {
+  /** The database connection, which a restart replaces. */
+  readonly records: ChangeSource['records'];
   readonly version: string;
   readonly asOfMs: number;
   readonly result: T;
@@ -22,8 +24,7 @@ interface Cached<T> {
 
 export class QueryCache<T> {
   readonly #kinds: readonly { readonly name: string }[];
-  /** By database connection, so that each node of a process has its own, until it restarts. */
-  readonly #cached = new WeakMap<ChangeSource['records'], Cached<T>>();
+  #cached: Cached<T> | undefined;
 
   constructor(kinds: readonly { readonly name: string }[]) {
     this.#kinds = kinds;
@@ -37,15 +38,11 @@ export class QueryCache<T> {
   ): Promise<T> {
     // Counted first, so that a commit during the query invalidates its result.
     const version = JSON.stringify([this.#kinds.map(({ name }) => changeCount(name)), key]);
-    const cached = this.#cached.get(records);
-    const isCurrent = cached?.version === version && cached.asOfMs <= nowMs;
+    const cached = this.#cached;
+    const isCurrent =
+      cached?.records === records && cached.version === version && cached.asOfMs <= nowMs;
     const result = await query(isCurrent ? cached.result : undefined);
-    this.#cached.set(records, { version, asOfMs: nowMs, result });
+    this.#cached = { records, version, asOfMs: nowMs, result };
     return result;
-  }
-
-  /** For a change that is not a commit of records. */
-  discard(records: ChangeSource['records']): void {
-    this.#cached.delete(records);
   }
 }

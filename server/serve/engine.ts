@@ -216,7 +216,10 @@ export class ServerEngine implements Engine {
       command: (command, by) => driver.command(command, caller ?? by, sender),
       records: store,
       changeCount: (kind) => driver.changeCount(kind),
-      addTerms: (terms) => store.commit({ records: [], forget: [], meta: new Map(), terms }),
+      addTerms: async (kind, terms) => {
+        await store.commit({ records: [], forget: [], meta: new Map(), terms });
+        driver.countChange(kind);
+      },
       cluster: membership && {
         descriptor: membership.descriptor,
         calls: membership.calls,

@@ -223,7 +223,7 @@ function adminTls(node: ServerNode, names: readonly string[]): AdminTls {
 }
 
 function serverSide(node: ServerNode): ServerSide {
-  const { live, audit, reader, statistics, authorities, store, issuanceLog, log } = node;
+  const { live, audit, apiReader: reader, statistics, authorities, store, issuanceLog, log } = node;
   const config = () => live.current;
   return {
     unreadyReason: () => node.engine.unreadyReason,

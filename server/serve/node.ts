@@ -35,6 +35,7 @@ import { createMailTransport } from '../features/acme/mail.ts';
 import { ClientOutcomes } from '../features/acme/outcomes/outcomes.ts';
 import { OutboundTls } from '../features/acme/own-certificates/outbound-tls.ts';
 import { buildPolicy } from '../features/acme/policy.ts';
+import { Backfill } from '../features/acme/queries/backfill.ts';
 import { hasIssued } from '../features/acme/queries/issued.ts';
 import { StatisticsService } from '../features/acme/queries/statistics.ts';
 import { unenforceableProfiles } from '../features/acme/settings/policy.ts';
@@ -108,6 +109,9 @@ type OpenedCas = Awaited<ReturnType<typeof openAuthorities>> & {
   readonly journal: Journal;
 };
 
+/** Less than a command waits for its response. */
+const INDEX_WAIT_MS = 10_000;
+
 export class ServerNode {
   /** The configuration at startup. `live.current` follows reloads. */
   readonly config: Config;
@@ -125,6 +129,8 @@ export class ServerNode {
   readonly engine: ServerEngine;
   readonly serviceManager: ServiceManager;
   readonly reader: Reader;
+  /** The same connection, with a limit on the wait for the search index. */
+  readonly apiReader: Reader;
   readonly statistics: StatisticsService;
   readonly refusedClients: RefusedClients;
   readonly outcomes: ClientOutcomes = new ClientOutcomes(
@@ -134,12 +140,15 @@ export class ServerNode {
   readonly slots: Slots = new Slots();
   readonly health: HealthMonitor;
   readonly rowCheck: NodeTask;
+  /** Undefined if the database is in memory. */
+  readonly backfill: NodeTask | undefined;
   /** Their failures are findings. The listeners and the jobs add themselves. */
   readonly components: Fallible[];
   /** Called after the node has applied a configuration. */
   onConfigure: (config: Config) => void = () => {};
   /** Set once the ACME listener has TLS. */
   listenerTls: ListenerTls | undefined;
+  readonly #isInMemory: boolean;
   readonly #revocations: RevocationCache;
   readonly #outbound: OutboundTls;
   readonly #attestation: Attestation | undefined;
@@ -179,6 +188,7 @@ export class ServerNode {
       return gossip && nodeNames(gossip.membership);
     });
     this.config = config;
+    this.#isInMemory = parseDatabaseUrl(config.database.url)?.kind === 'memory';
     this.store = store;
     this.log = log;
     this.authorities = authorities;
@@ -220,7 +230,10 @@ export class ServerNode {
     this.#firstNode = this.#createFirstNodeMarker();
     this.caWatch = this.#watchCas(source);
     this.serviceManager = new ServiceManager(process.env, log);
-    this.reader = openReader(config.database);
+    const backfill = new Backfill(openReader(config.database), this.engine.operator);
+    this.reader = backfill.waitingReader();
+    this.apiReader = backfill.waitingReader(INDEX_WAIT_MS);
+    this.backfill = this.#isInMemory ? undefined : backfill.task;
     audit.read = (chain, page) => auditChain(this.reader, chain, page);
     this.statistics = new StatisticsService(openReader(config.database));
     this.refusedClients = new RefusedClients(audit.report);
@@ -366,7 +379,6 @@ export class ServerNode {
   #createMonitor(checks: readonly Check[]): HealthMonitor {
     const { config, engine, authorities, caWatch, refusedClients, journal, metrics, log } = this;
     const { host } = new URL(config.gossip ? advertisedUrl(config, hostname()) : config.baseUrl);
-    const isInMemory = parseDatabaseUrl(config.database.url)?.kind === 'memory';
     const context = (): CheckContext => ({
       self: { name: this.#policy.label?.name ?? host, host },
       nowMs: Date.now(),
@@ -375,7 +387,7 @@ export class ServerNode {
       engine,
       answer: engine.answer,
       node: engine.operator(),
-      reader: isInMemory ? undefined : this.reader,
+      reader: this.#isInMemory ? undefined : this.reader,
       listenerCertificate: this.listenerTls?.certificate,
       tlsFor: this.tlsFor,
       slots: this.slots,

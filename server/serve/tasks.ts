@@ -29,11 +29,11 @@ export class BackgroundTasks {
       const fields = { reason: errorMessage(error) };
       log.warn('node', 'cannot audit commands that ran while the node was stopped', fields);
     });
-    const { reader, tlsFor, slots, health, secret, rowCheck } = this.#node;
+    const { reader, tlsFor, slots, health, secret, rowCheck, backfill } = this.#node;
     const context = { config, reader, tlsFor, slots, health, log };
     const jobs = await Promise.all(FEATURES.map((feature) => feature.jobs?.(context) ?? []));
     // The checks start first, so that the other jobs can wait for their result.
-    const tasks = [health.task, secret.task, rowCheck, ...jobs.flat()];
+    const tasks = [health.task, secret.task, rowCheck, backfill ?? [], ...jobs].flat();
     const running = runSingletonJobs(engine.operator, holdsJobsLease, tasks, log);
     this.#node.components.push(running);
     this.#stops.push(running.stop);

@@ -14,7 +14,6 @@ import { findCertificates } from '../acme/queries/certificates.ts';
 import { caAddresses } from '../ca/addresses.ts';
 import { isRetired } from '../ca/settings/profiles.ts';
 import { crlWarnings } from '../revocation/settings.ts';
-import { completeGroupIndex } from './group-index.ts';
 import { findSamples } from './groups.ts';
 import { servedOffer } from './offer.ts';
 import { findProblem, type Problem, warningTimeMs } from './problems.ts';
@@ -85,7 +84,6 @@ function servedCheck(): Check {
     run: async (context, previous) => {
       const { node, reader, caWatch, nowMs } = context;
       if (reader === undefined) return [];
-      if (round?.records !== node.records) await completeGroupIndex(reader, node.addTerms, nowMs);
       // A certificate may have arrived together with the key that signed it.
       await caWatch.refresh();
       round = currentRound(round, node, context.policy(), nowMs);

@@ -4,7 +4,6 @@ import type { MissingCrl } from '../../../../core/features/acme/certificates/mis
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
 import { done, type Refusal, refusal } from '../../../../core/runtime/result.ts';
-import { within } from '../../../../io/timeout.ts';
 import { loadRecords } from '../../../api/find.ts';
 import { OutOfScope, route } from '../../../api/route.ts';
 import { found, notFound, PAGING, parsePaging, parseTimeParameter } from '../../../api/search.ts';
@@ -13,8 +12,7 @@ import type { OperatorSide } from '../../../node/engine.ts';
 import { findAuthority, issuerStandings } from '../../ca/issuers.ts';
 import { showCertificate } from '../queries/certificates.ts';
 import { addressFilter } from '../queries/clients.ts';
-import { hitCacheOf } from '../queries/hit-cache.ts';
-import { holderIndex } from '../queries/holder-index.ts';
+import { SharedHitCache } from '../queries/hit-cache.ts';
 import { namedAs } from '../queries/renewals.ts';
 import { withRequester } from '../queries/requesters.ts';
 import { findSameHolder } from '../queries/same-holder.ts';
@@ -30,14 +28,7 @@ import {
 
 const UNKNOWN = 'certificate not found';
 const MISSING = ['not_found', 'peers_unreachable'];
-/** Less than a command waits for its answer. */
-const INDEX_WAIT_MS = 10_000;
 const SERIAL = /^[0-9a-f]{1,40}$/;
-const STILL_INDEXING = refusal(
-  'unavailable',
-  'this node is still indexing the common names of imported certificates',
-  'retry in a minute, or search by serial number',
-);
 
 export const REVOCATION_BODY = {
   serial: {
@@ -105,12 +96,8 @@ export const CERTIFICATE_ROUTES = [
         ...addressFilter(query),
         ...parsePaging(query),
       };
-      if ((query.name ?? query.exactName) !== undefined) {
-        const indexing = found(holderIndex(server.reader, node).then(() => ({})));
-        const indexed = await within(INDEX_WAIT_MS, indexing);
-        if (!indexed?.ok) return indexed ?? STILL_INDEXING;
-      }
-      return listCertificates(server.reader, { ...search, hitCache: await hitCacheOf(node) });
+      const hitCache = await server.slots.get(SharedHitCache).current(node);
+      return listCertificates(server.reader, { ...search, hitCache });
     },
   }),
   route({

@@ -20,7 +20,6 @@ import { type Check, check, type Finding } from '../../../health/check.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
 import { type Authorities, findAuthority } from '../../ca/issuers.ts';
 import { REVOKED } from '../queries/certificates.ts';
-import { holderIndex } from '../queries/holder-index.ts';
 import { termPattern } from '../queries/patterns.ts';
 import { namedAs } from '../queries/renewals.ts';
 import { brokenIssuers, hasUntrustedChain } from '../queries/untrusted.ts';
@@ -68,7 +67,6 @@ export function clientAuthCheck(): Check {
     run: async (context) => {
       const { node, reader, authorities, nowMs } = context;
       if (reader === undefined) return [];
-      await holderIndex(reader, node);
       const policy = context.policy();
       const openings = openingsOf(policy, authorities);
       if (openings.length === 0) return [];

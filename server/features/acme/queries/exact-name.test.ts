@@ -6,15 +6,13 @@ import * as assert from 'uvu/assert';
 import { wholeNamesOf } from '../../../../core/features/acme/records/records.ts';
 import { certificateTerms } from '../../../../core/features/acme/records/search-terms.ts';
 import { type HolderSample, holderDer } from '../../../../core/testing/holder-der.ts';
-import type { TermRow } from '../../../../io/store/store.ts';
 import { findAudit } from '../../audit/queries.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import { certificateNames } from '../../revocation/revoked-names.ts';
+import { Backfill } from './backfill.ts';
 import { countCertificates } from './certificate-total.ts';
 import { type CertificateSearch, findCertificates } from './certificates.ts';
 import { candidatesFor, matchedName } from './exact-name.ts';
-import { hitCacheOf } from './hit-cache.ts';
-import { holderIndex } from './holder-index.ts';
 import { shownNames } from './names.ts';
 import { similarNames } from './similar-names.ts';
 import { certificateOf, type Database, NOW, onEachDatabase } from './testing/databases.ts';
@@ -141,15 +139,10 @@ onEachDatabase('exact names', {
   },
 
   'certificates that 0.6 has indexed gain their aliases': async (database) => {
-    const { reader, store } = database;
     await database.write(imported(0, { commonNames: [twiceEncoded('Jürgen')], email: EMAIL }));
     await database.exec("DELETE FROM search_terms WHERE term LIKE 'alias:%' OR term = 'holder-2'");
-    const addTerms = (terms: readonly TermRow[]) =>
-      store.commit({ records: [], forget: [], meta: new Map(), terms });
-    const cache = await hitCacheOf(database.node);
-    await holderIndex(reader, { records: store, addTerms });
-    assert.is.not(await hitCacheOf(database.node), cache, 'earlier lookups lack the new terms');
-    await assertSelects(database, [['Jürgen', EMAIL]]);
+    const reader = new Backfill(database.reader, () => database.node).waitingReader();
+    await assertSelects({ ...database, reader }, [['Jürgen', EMAIL]]);
   },
 
   "suggestions are similar names from the caller's CAs": async (database) => {

@@ -21,15 +21,14 @@ interface Entry {
 
 /** A lookup's entries are discarded once it has this many. */
 const MAX_TERMS = 20_000;
-const BY_NODE = new QueryCache<HitCache>([CERTIFICATE]);
 
-/** Call it for each request. */
-export function hitCacheOf(node: ChangeSource): Promise<HitCache> {
-  return BY_NODE.read(node, {}, (previous) => previous ?? new HitCache());
-}
+/** Holds a node's cache between requests. */
+export class SharedHitCache {
+  readonly #cache = new QueryCache<HitCache>([CERTIFICATE]);
 
-export function discardHitCache(records: ChangeSource['records']): void {
-  BY_NODE.discard(records);
+  current(node: ChangeSource): Promise<HitCache> {
+    return this.#cache.read(node, {}, (previous) => previous ?? new HitCache());
+  }
 }
 
 export class HitCache {

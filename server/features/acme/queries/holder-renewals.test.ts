@@ -6,7 +6,7 @@ import { CAROL, WEB } from '../../../../core/testing/holder-spec.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { replacedAmong } from '../../revocation/queries.ts';
 import { type CertificateSearch, findCertificates } from './certificates.ts';
-import { hitCacheOf } from './hit-cache.ts';
+import { SharedHitCache } from './hit-cache.ts';
 import { countAll } from './statistics.ts';
 import {
   counting,
@@ -18,6 +18,7 @@ import {
 } from './testing/databases.ts';
 import { scanUnrenewed } from './unrenewed.ts';
 
+const shared = new SharedHitCache();
 function numbers(items: readonly { readonly serial: string }[]): readonly number[] {
   return items.map(({ serial }) => Number(serial)).sort((a, b) => a - b);
 }
@@ -37,7 +38,7 @@ async function assertUnrenewed(reader: Reader, expected: readonly number[]): Pro
 
 /** Searches as the API does, with the node's cache. */
 async function renewedIn({ reader, node }: Database, search: Partial<CertificateSearch> = {}) {
-  const hitCache = await hitCacheOf(node);
+  const hitCache = await shared.current(node);
   const { items } = await findCertificates(reader, { limit: 50, hitCache, ...search }, NOW);
   return numbers(items.filter(({ renewed }) => renewed));
 }

@@ -20,8 +20,9 @@ import {
 import type { Authorities } from '../../ca/issuers.ts';
 import { coverageCheck } from './check.ts';
 import { ImportChecksum } from './checksum.ts';
-import { findCoverage } from './queries.ts';
+import { CoverageSearch } from './queries.ts';
 
+const search = new CoverageSearch();
 const check = coverageCheck(new ImportChecksum());
 const key = generateCaKey('ec:P-256', randomBytes);
 const PLAN = {
@@ -105,7 +106,7 @@ onEachDatabase('coverage check', {
     const readPage = async () => {
       const reader = counting(database.reader);
       const cas = authorities as unknown as Authorities;
-      const { items } = await findCoverage(database.node, reader, cas, { limit: 9 }, NOW);
+      const { items } = await search.find(database.node, reader, cas, { limit: 9 }, NOW);
       return { gap: items[0]!.gap, queries: reader.queries };
     };
     await database.write(certificateOf(1, { ...IMPORTED, to: 5 }));

@@ -45,28 +45,32 @@ export interface Uncovered {
 type Evidence = Awaited<ReturnType<typeof evidenceByIssuer>>;
 
 const SCAN_PAGE = 1000;
-const EVIDENCE = new QueryCache<Evidence>([IMPORT_EVIDENCE]);
 
-/** The valid imported certificates, each with its coverage. A page can be empty. */
-export async function findCoverage(
-  node: ChangeSource,
-  reader: Reader,
-  authorities: Authorities,
-  paging: Paging,
-  nowMs: number,
-): Promise<Page<CoverageItem>> {
-  const { records, next } = await findImported(reader, authorities, paging, nowMs);
-  const key = knownIssuers(authorities).map(({ ids }) => ids);
-  const evidence = await EVIDENCE.read(node, { key }, (previous) => {
-    return previous ?? evidenceByIssuer(reader, authorities);
-  });
-  const items = records.flatMap((record): CoverageItem[] => {
-    const coverage = coverageOf(record, evidence);
-    if (coverage === undefined) return [];
-    const names = shownNames(namedAs(record));
-    return [{ serial: record.id, names, importedAt: importedAtOf(record), ...coverage }];
-  });
-  return { items, next: next ? formatCursor(next) : null };
+/** Keeps the evidence between the pages of a list. */
+export class CoverageSearch {
+  readonly #evidence = new QueryCache<Evidence>([IMPORT_EVIDENCE]);
+
+  /** The valid imported certificates, each with its coverage. A page can be empty. */
+  async find(
+    node: ChangeSource,
+    reader: Reader,
+    authorities: Authorities,
+    paging: Paging,
+    nowMs: number,
+  ): Promise<Page<CoverageItem>> {
+    const { records, next } = await findImported(reader, authorities, paging, nowMs);
+    const key = knownIssuers(authorities).map(({ ids }) => ids);
+    const evidence = await this.#evidence.read(node, { key }, (previous) => {
+      return previous ?? evidenceByIssuer(reader, authorities);
+    });
+    const items = records.flatMap((record): CoverageItem[] => {
+      const coverage = coverageOf(record, evidence);
+      if (coverage === undefined) return [];
+      const names = shownNames(namedAs(record));
+      return [{ serial: record.id, names, importedAt: importedAtOf(record), ...coverage }];
+    });
+    return { items, next: next ? formatCursor(next) : null };
+  }
 }
 
 /** All valid imported certificates that no CRL covers. */

@@ -15,7 +15,7 @@ import { importParentCrl, type ParentCrlImport } from '../../ca/parent-crls.ts';
 import { MAX_ITEM_LENGTH, MAX_LINE_LENGTH, MAX_TEXT_LENGTH } from './contract.ts';
 import { knownIssuers } from './issuers.ts';
 import { matchIndex } from './match-index.ts';
-import { findCoverage, findRevokedSerials } from './queries.ts';
+import { CoverageSearch, findRevokedSerials } from './queries.ts';
 import {
   COVERAGE_ITEM,
   IMPORTED_CERTIFICATES,
@@ -172,8 +172,9 @@ export const IMPORT_ROUTES = [
     description: 'List the valid imported certificates, and whether a CRL covers each one.',
     returns: s.page(COVERAGE_ITEM),
     query: PAGING,
-    run: async ({ node, server: { reader, authorities }, query }) => {
-      return found(findCoverage(node, reader, authorities, parsePaging(query), Date.now()));
+    run: async ({ node, server: { slots, reader, authorities }, query }) => {
+      const search = slots.get(CoverageSearch);
+      return found(search.find(node, reader, authorities, parsePaging(query), Date.now()));
     },
   }),
   route({

@@ -14,7 +14,7 @@ import type { Store } from '../../../../../io/store/store.ts';
 import { readSqliteInProcess } from '../../../../../io/store/testing/in-process-reader.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../../../io/store/testing/test-database.ts';
 import { tempDir } from '../../../../../io/testing/temp-dir.ts';
-import type { ChangeSource } from '../../../../node/query-cache.ts';
+import type { OperatorSide } from '../../../../node/engine.ts';
 import { openReader, openStore } from '../../../../node/store.ts';
 
 export interface Database {
@@ -22,7 +22,7 @@ export interface Database {
   readonly store: Store;
   readonly reader: Reader;
   /** Counts the changes that `write` and `clear` make, as a running node would. */
-  readonly node: ChangeSource;
+  readonly node: Pick<OperatorSide, 'records' | 'changeCount' | 'addTerms'>;
   /** Commits records through the store, in one batch. */
   write(...records: readonly StoredRecord[]): Promise<void>;
   /** Runs a statement behind the store's back. */
@@ -82,11 +82,15 @@ export async function open({ url, sql, dispose }: Location, read = readSqlite) {
   const reader = openReader(config);
   const changes = new Map<string, number>();
   const changeCount = (kind: string): number => changes.get(kind) ?? 0;
+  const addTerms: OperatorSide['addTerms'] = async (kind, terms) => {
+    await store.commit({ records: [], forget: [], meta: new Map(), terms });
+    changes.set(kind, changeCount(kind) + 1);
+  };
   return {
     url,
     store,
     reader,
-    node: { records: store, changeCount },
+    node: { records: store, changeCount, addTerms },
     write: async (...records: readonly StoredRecord[]) => {
       await store.commit({ records, forget: [], meta: new Map() });
       for (const { kind } of records) changes.set(kind, changeCount(kind) + 1);

@@ -1,22 +1,11 @@
-// Searches by common name, also in what an earlier release has stored, on each database.
+// Searches by common name, on each database.
 
 import * as assert from 'uvu/assert';
 import { type HolderSample, holderDer } from '../../../../core/testing/holder-der.ts';
-import type { TermRow } from '../../../../io/store/store.ts';
 import { countCertificates } from './certificate-total.ts';
 import { type CertificateSearch, findCertificates } from './certificates.ts';
-import { holderIndex } from './holder-index.ts';
 import { shownNames } from './names.ts';
-import {
-  certificateOf,
-  counting,
-  type Database,
-  NOW,
-  onEachDatabase,
-} from './testing/databases.ts';
-
-const HOLDER_TERMS = `FROM search_terms
-  WHERE term = 'holder-2' OR term LIKE 'cn:%' OR term LIKE 'client:%'`;
+import { certificateOf, type Database, NOW, onEachDatabase } from './testing/databases.ts';
 
 function imported(seq: number, holder: HolderSample, names = [`host${seq}.test`], to = 9) {
   return certificateOf(seq, { names, from: -9, to, account: 'imported', der: holderDer(holder) });
@@ -25,15 +14,6 @@ function imported(seq: number, holder: HolderSample, names = [`host${seq}.test`]
 async function find({ reader }: Database, search: Partial<CertificateSearch>) {
   const { items } = await findCertificates(reader, { limit: 50, ...search }, NOW);
   return items.map(({ serial }) => Number(serial)).sort();
-}
-
-/** A node that has just opened the database. */
-function opened({ store }: Database) {
-  return {
-    records: { load: store.load, select: store.select },
-    addTerms: (terms: readonly TermRow[]) =>
-      store.commit({ records: [], forget: [], meta: new Map(), terms }),
-  };
 }
 
 onEachDatabase('common names', {
@@ -112,27 +92,5 @@ onEachDatabase('common names', {
     await exec("UPDATE search_terms SET term = 'holder' WHERE term = 'holder-2'");
     await store.commit({ records: [], forget: [record], meta: new Map() });
     assert.equal(await reader.rows('SELECT term FROM search_terms'), []);
-  },
-
-  'what an earlier release stored is indexed, even if it has expired': async (database) => {
-    const holder = { commonNames: ['jdoe'], purposes: ['clientAuth'] } as const;
-    const manual = { names: ['a.test'], from: -1, to: 1, account: 'manual', operator: 'ann' };
-    await database.write(
-      ...Array.from({ length: 1100 }, (_, at) => imported(at, holder, [], (at % 3) - 1)),
-      certificateOf(2000, { ...manual, der: holderDer(holder) }),
-    );
-    const terms = () => database.reader.rows(`SELECT * ${HOLDER_TERMS} ORDER BY term, at_ms, id`);
-    const complete = await terms();
-    assert.is(complete.length, 3 * 1100 + 2);
-    await database.exec(`DELETE ${HOLDER_TERMS}`);
-    const node = opened(database);
-    const failing = { ...node, addTerms: () => Promise.reject(new Error('full')) };
-    assert.is(await holderIndex(database.reader, failing).catch(({ message }) => message), 'full');
-    await holderIndex(database.reader, node);
-    assert.equal(await terms(), complete);
-
-    const reader = counting(database.reader);
-    await holderIndex(reader, opened(database));
-    assert.is(reader.count, 0, 'after a restart, no record is read');
   },
 }).run();
