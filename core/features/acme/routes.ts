@@ -193,15 +193,20 @@ export function rejectRequest(node: Context, isPost: boolean, error: Answer): We
 
 /** Serves the CA's certificates while the node is down. Undefined for any other request. */
 export function respondWithoutNode(policy: Policy, web: WebRequest): WebResponse | undefined {
-  const [path] = splitOnce(web.target, '?');
-  const match = findRoute(path);
-  if (match === undefined || !['GET', 'HEAD'].includes(web.method)) return undefined;
+  const found = ['GET', 'HEAD'].includes(web.method) && caCertificatesAt(policy, web.target);
+  if (!found) return undefined;
+  return renderAnswer(policy, found, { route: routeName(web.target)!, indexLink: false });
+}
+
+/** The response to a GET of a CA's certificates. Undefined for any other target. */
+export function caCertificatesAt(policy: CaCall['policy'], target: string): Answer | undefined {
+  const match = findRoute(splitOnce(target, '?')[0]);
+  if (match === undefined) return undefined;
   const { route, ids } = match;
   // An unknown ID may belong to a new key that this node could not load.
   if (ids.some((id) => caById(policy, id) === undefined)) return undefined;
   const outcome = route.runWithoutNode?.({ policy, ids });
-  if (outcome === undefined || outcome.kind === 'wait') return undefined;
-  return renderAnswer(policy, outcome.answer, { route: route.name, indexLink: false });
+  return outcome?.kind === 'answer' ? outcome.answer : undefined;
 }
 
 /** The name of the route that a request is for, even if it never reached it. */

@@ -60,7 +60,11 @@ export function withOcsp(
 
 /** OCSP is the only resource under /ca/ that accepts POST. */
 export function isOcspPost({ method, url = '' }: IncomingMessage): boolean {
-  return method === 'POST' && requestIn(url) === 'body';
+  return method === 'POST' && isOcspPath(url);
+}
+
+export function isOcspPath(target: string): boolean {
+  return target === PATH || target === `${PATH}/`;
 }
 
 async function posted(
@@ -78,7 +82,7 @@ async function posted(
  * sequence starts with M in base64, which no resource of a CA named "ocsp" does.
  */
 function requestIn(target: string): Uint8Array | 'body' | undefined {
-  if (target === PATH || target === `${PATH}/`) return 'body';
+  if (isOcspPath(target)) return 'body';
   const [, text] =
     /^\/+(M.*)$/.exec(target.startsWith(PATH) ? target.slice(PATH.length) : '') ?? [];
   if (text === undefined) return undefined;

@@ -68,7 +68,7 @@ function portProblem(
 }
 
 /** Checks OCSP URLs on this host. A URL on another host may be an external responder. */
-function ocspWarnings(config: Config): readonly Violation[] {
+export function ocspWarnings(config: Config): readonly Violation[] {
   return config.ca.flatMap(({ id, ocspUrl }, index) => {
     if (ocspUrl === undefined) return [];
     const url = new URL(ocspUrl);

@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { errorMessage } from '../../../core/lib/errors.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { AkamuProcess } from '../../../tools/rig/akamu-process.ts';
 import { OpensslPki } from '../../../tools/rig/openssl-pki.ts';
@@ -16,12 +17,15 @@ const testbed = await openTestbed();
 /** Each test has its own. */
 let node: AkamuProcess;
 let pki: OpensslPki;
+/** The URL of the node's plain HTTP listener. */
+let plain: string;
 let created = 0;
 
 test.before.each(async () => {
   const directory = `${testbed.directory}/node-${created++}`;
   const { validation } = testbed;
   const plainPort = await freeStablePort();
+  plain = `http://127.0.0.1:${plainPort}`;
   node = await AkamuProcess.create({ directory, validation, tls: false, plainPort });
   pki = new OpensslPki(node.caDirectory);
 });
@@ -64,6 +68,30 @@ async function listedBy({ command }: ShownFinding): Promise<readonly string[]> {
   return items.map(({ serial }: { serial: string }) => serial);
 }
 
+function labSection(): string {
+  const files = `key_file = "${pki.path('lab/key.pem')}"\ncert_file = "${pki.path('lab/cert.pem')}"`;
+  return `[[ca]]\nid = "lab"\nrequire_profile = false\n${files}\n`;
+}
+
+const setOcspUrl = (url: string) =>
+  edit(/\[\[ca\]\](\nocsp_url.*)?/, `[[ca]]\nocsp_url = "${url}"`);
+
+/** What `openssl ocsp` prints about a certificate, after following both of its URLs. */
+async function ocspStatus(file: string): Promise<string> {
+  const { infoAccess = '' } = new X509Certificate(read(file));
+  const urlOf = (method: string) => new RegExp(`${method} - URI:(.*)`).exec(infoAccess)![1]!;
+  const downloads = { 'issuer.der': urlOf('CA Issuers'), 'roots.pem': `${node.origin}/ca/roots` };
+  for (const [name, url] of Object.entries(downloads)) {
+    writeFileSync(pki.path(name), Buffer.from(await (await fetch(url)).arrayBuffer()));
+  }
+  const line = `ocsp -issuer issuer.der -CAfile roots.pem -cert ${file} -url ${urlOf('OCSP')}`;
+  try {
+    return pki.run(...line.split(' '));
+  } catch (error) {
+    return errorMessage(error);
+  }
+}
+
 /** Starts under a self-signed CA, and imports a certificate without a SAN that pins its serial. */
 async function moveFromEasyRsa(): Promise<void> {
   writeFileSync(node.issuerFile, pki.certify('vpn'));
@@ -81,6 +109,7 @@ async function moveFromEasyRsa(): Promise<void> {
 }
 
 test('a healthy node has no finding or warning through a renewal, a rollover and a new root', async () => {
+  setOcspUrl(`${plain}/ca/ocsp`);
   await node.start();
   const steps = [
     'ca renew --renew-root',
@@ -99,6 +128,78 @@ test('a healthy node has no finding or warning through a renewal, a rollover and
     assert.not.match(await run(step), /would reject|no CRL|cannot check/, step);
     assert.equal(await codes(), [], step);
   }
+  // The responder does not depend on the setting.
+  edit(/^ocsp_url.*/m, '');
+  await restart();
+  assert.equal(await codes(), []);
+  for (const at of steps.keys()) assert.match(await ocspStatus(`valid${at}.crt`), ': good');
+});
+
+test('a wrong OCSP URL is a warning until its certificates are renewed, also after an upgrade', async () => {
+  setOcspUrl(`${plain}/ocsp`);
+  await node.start();
+  await issue('old', ' --days 30');
+  assert.match(await ocspStatus('old.crt'), /Error querying OCSP/);
+  assert.equal(await codes(), ['certificate-url-broken']);
+  const downgrade = async () => {
+    await node.stop();
+    const database = connectSqlite(node.databaseFile);
+    database.exec("DELETE FROM search_terms WHERE term LIKE 'subgroup:%'");
+    database.close();
+  };
+  await downgrade();
+  setOcspUrl(`${plain}/ca/ocsp`);
+  assert.match(await run('config check'), /some clients would reject 1 .* has no responder/);
+  await node.start();
+  await issue('new');
+  await downgrade();
+  await node.start();
+  assert.equal(await Promise.all((await findings()).map(listedBy)), [[serialIn('old.crt')]]);
+  assert.not.match(await run('ca renew --renew-root --dry-run'), 'would reject');
+  await run('cert renew @old.crt --force');
+  assert.match(await ocspStatus('old.crt'), ': good');
+  assert.equal(await codes(), []);
+});
+
+test('an imported issuer URL is a warning while it serves another CA', async () => {
+  await moveFromEasyRsa();
+  const urls = `OCSP;URI:${plain}/ca/ocsp,caIssuers;URI:${plain}/ca/issuer.cer`;
+  const extensions = [
+    'basicConstraints=CA:FALSE',
+    'keyUsage=digitalSignature',
+    `authorityInfoAccess=${urls}`,
+  ];
+  pki.certify('bob', { by: 'vpn', days: 300, extensions });
+  await run('cert import @bob.pem');
+  await run('cert vouch --yes');
+  assert.match(await ocspStatus('bob.pem'), ': good');
+  assert.equal(await codes(), []);
+  edit('[[ca]]', `${labSection()}is_default = true\n[[ca]]`);
+  await restart();
+  assert.match(await ocspStatus('bob.pem'), 'unauthorized');
+  const [finding] = await findings();
+  assert.match(finding?.message ?? '', /issuer.cer serves another issuer/);
+  assert.equal(await listedBy(finding!), [serialIn('bob.pem')]);
+  edit('is_default = true\n[[ca]]', '[[ca]]\nis_default = true');
+  await restart();
+  assert.equal(await codes(), []);
+});
+
+test("an intermediate's OCSP URL is a warning while the node has no root key", async () => {
+  const root = pki.certify('company', { days: 3000 });
+  const extensions = [
+    `authorityInfoAccess=OCSP;URI:${plain}/ca/ocsp,caIssuers;URI:${plain}/ca/root.cer`,
+  ];
+  writeFileSync(node.issuerFile, pki.certify('issuing', { by: 'company', extensions }) + root);
+  cpSync(pki.path('issuing.key'), pki.path('key.pem'));
+  await node.start();
+  await issue('host');
+  assert.match(await ocspStatus('issuing.pem'), 'unauthorized');
+  assert.match((await findings())[0]?.message ?? '', /CN=issuing", the OCSP URL .* "unauthorized"/);
+  cpSync(pki.path('company.key'), pki.path('root-key.pem'));
+  await restart();
+  assert.match(await ocspStatus('issuing.pem'), ': good');
+  assert.equal(await codes(), []);
 });
 
 test('a renewal warns of the certificates that pin the CA certificate, which then are a finding', async () => {
@@ -151,8 +252,7 @@ test('a CRL listener that is removed is a warning before the restart, and a find
 });
 
 test('the certificates of a removed CA are found in a database that has no index of groups', async () => {
-  const files = `key_file = "${pki.path('lab/key.pem')}"\ncert_file = "${pki.path('lab/cert.pem')}"`;
-  const lab = `[[ca]]\nid = "lab"\nrequire_profile = false\n${files}\n`;
+  const lab = labSection();
   edit('[[ca]]', `${lab}[[ca]]\nis_default = true`);
   await node.start();
   await issue('bench', ' --ca lab');

@@ -1,4 +1,4 @@
-// The advice about certificates that name no CRL.
+// The advice about the CRL and OCSP URLs of new certificates.
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -27,6 +27,12 @@ test('a crl_url on this host that no listener serves gets advice', async () => {
   assert.equal(await codesWith(`${PUBLIC}\n${listener}\n${ca}`), ['crl-url-unserved']);
   const plain = 'ca_listen_addr = "0.0.0.0:8080"';
   assert.equal(await codesWith(`${PUBLIC}\n${listener}\n${plain}\n${ca}`), []);
+});
+
+test('an ocsp_url on this host with a wrong path gets advice', async () => {
+  const ca = `${PUBLIC}\nca_listen_addr = "0.0.0.0:80"\n[[ca]]\nocsp_url =`;
+  assert.equal(await codesWith(`${ca} "http://ca.example.com/ocsp"`), ['ocsp-url-unserved']);
+  assert.equal(await codesWith(`${ca} "http://ca.example.com/ca/ocsp"`), []);
 });
 
 test.run();

@@ -13,7 +13,7 @@ import { certificateLine } from '../acme/checks/certificates.ts';
 import { findCertificates } from '../acme/queries/certificates.ts';
 import { caAddresses } from '../ca/addresses.ts';
 import { isRetired } from '../ca/settings/profiles.ts';
-import { crlWarnings } from '../revocation/settings.ts';
+import { crlWarnings, ocspWarnings } from '../revocation/settings.ts';
 import { findSamples } from './groups.ts';
 import { servedOffer } from './offer.ts';
 import { findProblem, type Problem, warningTimeMs } from './problems.ts';
@@ -47,6 +47,7 @@ const OUTCOMES = {
   rejected: { code: 'certificates-rejected', effect: 'Clients reject' },
   unlisted: { code: 'revocations-unlisted', effect: 'The CRL does not list' },
   unpublished: { code: 'revocations-unpublished', effect: 'Clients find no CRL for' },
+  'broken-url': { code: 'certificate-url-broken', effect: 'Some clients reject' },
   expiring: { code: 'chain-expiring', effect: 'Clients will soon reject' },
 } as const;
 
@@ -73,6 +74,12 @@ function servedCheck(): Check {
         canBeTransient: true,
         doc: 'Some revoked certificates point to a CRL that this node no longer serves, because their CA was removed or its URL has changed. Put the CA or the URL back until those certificates have expired.',
       },
+      'certificate-url-broken': {
+        severity: 'warning',
+        scope: 'node',
+        canBeTransient: true,
+        doc: 'An OCSP or issuer URL in valid certificates points to this node, but does not work. Clients that require OCSP, or that download the issuer, reject them. Serve that URL again, or correct the settings, restart, and renew the certificates.',
+      },
       'chain-expiring': {
         severity: 'warning',
         scope: 'cluster',
@@ -96,6 +103,11 @@ function servedCheck(): Check {
   });
 }
 
+const URL_SETTINGS = [
+  { code: 'crl-url-unserved', effect: 'Clients may find no CRL', warnings: crlWarnings },
+  { code: 'ocsp-url-unserved', effect: 'OCSP requests may fail', warnings: ocspWarnings },
+] as const;
+
 const unservedUrl = check({
   finds: {
     // Only advice, because the node cannot tell whether a proxy serves the URL.
@@ -104,14 +116,18 @@ const unservedUrl = check({
       scope: 'node',
       doc: 'This node does not serve the port or path in `crl_url`, so clients may find no CRL. Correct the URL, unless a proxy serves it.',
     },
+    'ocsp-url-unserved': {
+      severity: 'advice',
+      scope: 'node',
+      doc: 'This node does not serve the port or path in `ocsp_url`, so clients may get no OCSP response. Correct the URL, unless a proxy serves it.',
+    },
   },
   run: ({ config }) =>
-    crlWarnings(config).map(({ message, fix }) => ({
-      code: 'crl-url-unserved',
-      subject: message,
-      message: `Clients may find no CRL: ${message}`,
-      fix,
-    })),
+    URL_SETTINGS.flatMap(({ code, effect, warnings }) =>
+      warnings(config).map(({ message, fix }) => {
+        return { code, subject: message, message: `${effect}: ${message}`, fix };
+      }),
+    ),
 });
 
 const crlUrl = check({
@@ -157,9 +173,10 @@ async function verifyGroups(
   round: Round,
 ): Promise<readonly Finding<Code>[]> {
   const { policy, verdicts } = round;
-  const offer = servedOffer(config, policy.cas, answer);
+  const samples = await findSamples(reader, nowMs);
+  const offer = servedOffer(config, policy.cas, samples, answer);
   const findings: Finding<Code>[] = [];
-  for (const sample of await findSamples(reader, nowMs)) {
+  for (const sample of samples) {
     const { group, isRevoked, certificate } = sample;
     const key = `${group} ${isRevoked}`;
     const verdict = verdicts.get(key) ?? (await verify(certificate, isRevoked, offer, nowMs));

@@ -2,6 +2,7 @@
 // Invariant: the groups come from what is stored, not from what is configured, and finding them
 // costs a few index lookups each, however many certificates there are.
 
+import { parentGroup } from '../../../core/features/acme/records/certificate-group.ts';
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { TERMS } from '../../../core/features/acme/records/search-terms.ts';
 import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
@@ -9,12 +10,13 @@ import { type Certificate, parseCertificate } from '../../../io/pki/x509/certifi
 import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { findDistinctTerms } from '../../../io/store/sql/distinct-terms.ts';
-import { all, loadRecords } from '../../api/find.ts';
+import { all, groupBy, loadRecords } from '../../api/find.ts';
 import { filtersOf } from '../acme/queries/certificates.ts';
 import { termPattern } from '../acme/queries/patterns.ts';
 
 /** Of a group's valid or its revoked certificates, the one that expires last. */
 export interface Sample {
+  /** For valid certificates, the subgroup, because their OCSP and issuer URLs matter too. */
   readonly group: string;
   readonly isRevoked: boolean;
   /** The ID of the CA key that issued it. */
@@ -27,19 +29,31 @@ const MAX_GROUPS = 10_000;
 
 /** Leaves out expired certificates, and Akamu's own, which it replaces by itself. */
 export async function findSamples(reader: Reader, nowMs: number): Promise<readonly Sample[]> {
-  const terms = await findDistinctTerms(reader, termPattern(TERMS.group, '*'), MAX_GROUPS + 1);
-  if (terms.length > MAX_GROUPS) {
+  const groups = await findIds(reader, TERMS.group);
+  if (groups === undefined) {
     throw new Error(`the certificates have over ${MAX_GROUPS} different issuers and CRL URLs`);
   }
-  const samples: Sample[] = [];
-  for (const term of terms.toSorted()) {
-    for (const isRevoked of [false, true]) {
-      const sample = await findSample(reader, term.slice(TERMS.group.length), isRevoked, nowMs);
-      // The issuance log's certificates have a proof in place of a chain.
-      if (sample !== undefined && sample.ca !== LOG_CA) samples.push(sample);
+  const subgroups = groupBy(
+    (await findIds(reader, TERMS.subgroup)) ?? [],
+    (id) => parentGroup(id)!,
+  );
+  const samples: (Sample | undefined)[] = [];
+  for (const group of groups) {
+    // An earlier release's database has no subgroups until a node has started on it.
+    for (const id of subgroups.get(group) ?? [group]) {
+      samples.push(await findSample(reader, id, false, nowMs));
     }
+    samples.push(await findSample(reader, group, true, nowMs));
   }
-  return samples;
+  // The issuance log's certificates have a proof in place of a chain.
+  return samples.filter((each) => each !== undefined).filter(({ ca }) => ca !== LOG_CA);
+}
+
+/** The values of a field in the index; undefined if there are too many. */
+async function findIds(reader: Reader, field: string): Promise<readonly string[] | undefined> {
+  const terms = await findDistinctTerms(reader, termPattern(field, '*'), MAX_GROUPS + 1);
+  if (terms.length > MAX_GROUPS) return undefined;
+  return terms.map((term) => term.slice(field.length)).sort();
 }
 
 async function findSample(

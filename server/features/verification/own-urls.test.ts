@@ -6,6 +6,7 @@ import { destinationOf } from './own-urls.ts';
 const CONFIG = {
   listenAddr: '0.0.0.0:8443',
   caListenAddr: '0.0.0.0:8080',
+  tls: { enabled: true },
   baseUrl: 'https://ca.example.com/pki',
   formerBaseUrls: ['https://old.example.com'],
   ca: [
@@ -42,6 +43,32 @@ test('a port that was given up is unserved, unless another node may have it', ()
   const url = 'http://ca.example.com:8080/ca/crl';
   assert.is(at(url, { caListenAddr: undefined }), 'unserved');
   assert.equal(at(url, { caListenAddr: undefined, gossip: {} }), { path: '/ca/crl' });
+});
+
+test('a listener that clients reach directly serves only its own scheme and base path', () => {
+  const direct = { baseUrl: 'https://ca.example.com:8443/pki' };
+  assert.equal(at('http://ca.example.com:8080/pki/ca/ocsp', direct), { path: '/ca/ocsp' });
+  assert.equal(at('http://ca.example.com:8080/x/ca/ocsp', direct), { path: '/x/ca/ocsp' });
+  for (const url of ['https://ca.example.com:8080/ca/ocsp', 'http://ca.example.com:8443/ca/ocsp']) {
+    assert.is(at(url, direct), 'unserved', url);
+    assert.equal(at(url), { path: '/ca/ocsp' }, url);
+  }
+});
+
+test('a proxy may forward ocsp_url, which says nothing about other URLs on its port', () => {
+  const ocspUrl = 'http://ca.example.com/ca/ocsp';
+  assert.is(at(ocspUrl), 'unserved');
+  assert.equal(at(ocspUrl, { ca: [{ ocspUrl }] }), { path: '/ca/ocsp' });
+  assert.is(at('http://ca.example.com/ca/issuer.cer', { ca: [{ ocspUrl }] }), 'unserved');
+});
+
+test('without a sign of a proxy, an ocsp_url on a port that has no listener is unserved', () => {
+  const ocspUrl = 'http://ca.example.com:8000/ca/ocsp';
+  const baseUrl = 'https://ca.example.com:8443';
+  assert.is(at(ocspUrl, { baseUrl, ca: [{ ocspUrl }] }), 'unserved');
+  const crlUrl = 'http://ca.example.com:8000/ca/crl';
+  assert.equal(at(ocspUrl, { baseUrl, ca: [{ ocspUrl, crlUrl }] }), { path: '/ca/ocsp' });
+  assert.equal(at(ocspUrl, { ca: [{ ocspUrl }] }), { path: '/ca/ocsp' });
 });
 
 test.run();

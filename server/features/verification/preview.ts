@@ -11,7 +11,7 @@ import { peek } from '../ca/stored.ts';
 import { findSamples, type Sample } from './groups.ts';
 import { plannedOffer } from './offer.ts';
 import { findProblem, type Problem } from './problems.ts';
-import { verify } from './verify.ts';
+import { type Verdict, verify } from './verify.ts';
 
 export interface Change {
   readonly config: Config;
@@ -81,15 +81,24 @@ async function newProblems(
   const problems: Problem[] = [];
   for (const sample of samples) {
     const verdict = await judgeAfter(sample);
-    if (verdict.outcome === 'ok') continue;
-    if (judgeBefore && (await judgeBefore(sample)).outcome !== 'ok') continue;
-    const problem = await findProblem(reader, sample, verdict, issuerStandings(after), nowMs);
+    if (harmOf(verdict) === 0) continue;
+    if (judgeBefore && harmOf(await judgeBefore(sample)) >= harmOf(verdict)) continue;
+    // An expiry is not the change's doing.
+    const effect = verdict.outcome === 'ok' ? { ...verdict, expiries: [] } : verdict;
+    const problem = await findProblem(reader, sample, effect, issuerStandings(after), nowMs);
     if (problem !== undefined) problems.push(problem);
   }
   return problems;
 }
 
-function describe({ sample, affected, reason, fix }: Problem): Breakage {
-  const effect = sample.isRevoked ? 'no CRL would list' : 'clients would reject';
+/** Ranks verdicts from 0, which is harmless. */
+function harmOf(verdict: Verdict): number {
+  if (verdict.outcome !== 'ok') return 2;
+  return verdict.brokenUrl ? 1 : 0;
+}
+
+function describe({ outcome, sample, affected, reason, fix }: Problem): Breakage {
+  const clients = outcome === 'broken-url' ? 'some clients' : 'clients';
+  const effect = sample.isRevoked ? 'no CRL would list' : `${clients} would reject`;
   return { ca: sample.ca, message: `${effect} ${affected}: ${reason}`, fix };
 }

@@ -8,10 +8,10 @@ import type { Reader } from '../../../io/store/reader.ts';
 import { countCertificates, type Total } from '../acme/queries/certificate-total.ts';
 import type { CertificateSearch } from '../acme/queries/certificates.ts';
 import type { Sample } from './groups.ts';
-import type { Expiry, Explanation, Failure, Verdict } from './verify.ts';
+import type { Expiry, Explanation, Failure, Success, Verdict } from './verify.ts';
 
 export interface Problem extends Explanation {
-  readonly outcome: Failure['outcome'] | 'expiring';
+  readonly outcome: Failure['outcome'] | 'expiring' | 'broken-url';
   readonly sample: Sample;
   readonly search: CertificateSearch;
   readonly total: Total;
@@ -28,7 +28,10 @@ export async function findProblem(
   issuers: readonly IssuerStanding[],
   nowMs: number,
 ): Promise<Problem | undefined> {
-  const found = verdict.outcome === 'ok' ? nearExpiry(verdict.expiries, sample, nowMs) : verdict;
+  const found =
+    verdict.outcome === 'ok'
+      ? (nearExpiry(verdict.expiries, sample, nowMs) ?? brokenUrlOf(verdict))
+      : verdict;
   if (found === undefined || isMoot(sample, issuers, nowMs)) return undefined;
   const { group, isRevoked, ca } = sample;
   const search: CertificateSearch = {
@@ -59,6 +62,10 @@ function nearExpiry(expiries: readonly Expiry[], { certificate }: Sample, nowMs:
     .filter((each) => each.untilMs < certificate.notAfterMs && warningTimeMs(each) <= nowMs)
     .sort((a, b) => a.untilMs - b.untilMs);
   return first && { ...first, outcome: 'expiring' as const };
+}
+
+function brokenUrlOf({ brokenUrl }: Success) {
+  return brokenUrl && { ...brokenUrl, outcome: 'broken-url' as const };
 }
 
 /** Whether its key was revoked or withdrawn, which ends the trust in all of its certificates. */

@@ -78,6 +78,8 @@ function judge(changes: Partial<typeof HEALTHY>, isRevoked = false) {
     intermediates: parse(...intermediates),
     isOwn: (url) => url.startsWith('http://ca.test/'),
     crlAt: (url) => crlNamed(new URL(url).pathname.slice(1)),
+    certificateAt: () => undefined,
+    responderAt: () => undefined,
     crlOf: ({ subject }) => crlNamed(/int$|root$|other$/.exec(Buffer.from(subject).toString())![0]),
   };
   const nowMs = Date.now() + days * DAY_MS;
@@ -123,7 +125,7 @@ test("a root's CRL that is missing has another next step than one that has moved
   assert.match(missing, 'akamu ca root-list');
   assert.not.match(missing, 'crl_url');
   const moved = await fix({ intermediates: ['moved'] });
-  assert.match(moved, 'crl_url');
+  assert.match(moved, /crl_url.* akamu ca renew/);
   assert.not.match(moved, 'akamu ca root-list');
 });
 

@@ -1,12 +1,13 @@
 // Judges a certificate as a relying party would (RFC 5280 §6): builds its chain to a root that the
-// node offers, and checks the dates and the CRLs along it.
+// node offers, and checks the dates, the CRLs and the OCSP and issuer URLs along it.
 // Invariant: it sees only the certificate and the `Offer`, so the same code judges a running node
 // and a plan. Never here: the network, the database, or our records of what should be valid.
 
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { type Certificate, formatIssuer, formatSubject } from '../../../io/pki/x509/certificate.ts';
 import { crlUrlsOf } from '../../../io/pki/x509/distribution-point.ts';
-import { attempt } from '../../../io/pki/x509/refusal.ts';
+import { accessUrlsOf } from '../../../io/pki/x509/extension-reader.ts';
+import { attempt, unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import { formatDate } from '../../../io/printable.ts';
 import { isSignedBy } from '../ca/authority/chain/chain.ts';
 import { chainErrors, matchesAuthorityKeyId } from '../ca/authority/chain/warnings.ts';
@@ -21,7 +22,17 @@ export interface Offer {
   crlAt(url: string): Promise<Crl | undefined>;
   /** The CRL that the node publishes for this CA, which is also in `/ca/crl.pem`. */
   crlOf(issuer: Certificate): Promise<Crl | undefined>;
+  /** The DER certificate at one of the node's own URLs. */
+  certificateAt(url: string): Certificate | undefined;
+  /** The OCSP responder at one of the node's own URLs. */
+  responderAt(url: string): Responder | undefined;
 }
+
+/** `known`: it responds with `good` or `revoked` (RFC 6960 §2.2). */
+export type Responder = (
+  certificate: Certificate,
+  issuer: Certificate,
+) => 'known' | 'unknown' | 'unauthorized';
 
 export interface Crl {
   readonly thisUpdateMs: number;
@@ -49,13 +60,23 @@ export interface Expiry extends Explanation {
  * `unpublished`: there is no CRL that could list it.
  */
 export type Failure = Explanation & { readonly outcome: 'rejected' | 'unlisted' | 'unpublished' };
-export type Verdict = Failure | { readonly outcome: 'ok'; readonly expiries: readonly Expiry[] };
+export type Verdict = Failure | Success;
+
+export interface Success {
+  readonly outcome: 'ok';
+  readonly expiries: readonly Expiry[];
+  /** An OCSP or issuer URL that does not work. Most clients do without them. */
+  readonly brokenUrl?: Explanation | undefined;
+}
 
 /** More than any client builds. */
 const MAX_PARENTS = 8;
 const REPLACE = 'renew or revoke each certificate';
+const REPLACE_CA = 'replace that CA certificate with akamu ca renew or akamu ca import';
 const RESTORE_CA = "restore that CA's settings and files";
-const RESTORE_URL = 'serve the CRL there (check id, is_default, crl_url and ca_listen_addr)';
+const URL_SETTINGS = 'id, is_default, crl_url and ca_listen_addr';
+const RESTORE_URL = `serve the CRL there (check ${URL_SETTINGS})`;
+const RESTORE_ISSUER = `serve the issuer there (check ${URL_SETTINGS})`;
 const NEW_ROOT_CRL =
   "sign the root's CRL with akamu ca root-list, or append its current one to the chain and run akamu ca import";
 
@@ -77,6 +98,8 @@ export async function verify(
   const lasts = (verdict: Verdict): number =>
     verdict.outcome === 'ok' ? Math.min(...verdict.expiries.map(({ untilMs }) => untilMs)) : 0;
   const [best] = verdicts.sort((a, b) => lasts(b) - lasts(a));
+  const hasWorkingUrls = verdicts.some((each) => each.outcome === 'ok' && !each.brokenUrl);
+  if (best?.outcome === 'ok' && hasWorkingUrls) return { outcome: 'ok', expiries: best.expiries };
   const reason = `no chain leads from ${formatIssuer(certificate)} to a root that this node offers`;
   return best ?? rejected(reason, RESTORE_CA);
 }
@@ -119,7 +142,7 @@ async function verifyChain(
       const hasMoved = at === 0 || (await offer.crlOf(issuer)) !== undefined;
       // A renewed certificate would need the same CRL.
       if (!hasMoved) return { outcome: 'rejected', reason: crl.reason, fix: NEW_ROOT_CRL };
-      return rejected(crl.reason, RESTORE_URL);
+      return rejected(crl.reason, RESTORE_URL, at === 0 ? REPLACE : REPLACE_CA);
     }
     const name = `the CRL of ${formatSubject(issuer)}`;
     const failure = dateFailure(name, crl, nowMs);
@@ -131,7 +154,63 @@ async function verifyChain(
     }
     if (!crl.isAutomatic) expiries.push(crlExpiry(name, crl));
   }
-  return { outcome: 'ok', expiries };
+  return { outcome: 'ok', expiries, brokenUrl: findBrokenUrl(leaf, parents, offer) };
+}
+
+/** Follows the URLs in each authorityInfoAccess of a chain (RFC 5280 §4.2.2.1). */
+function findBrokenUrl(
+  leaf: Certificate,
+  parents: readonly Certificate[],
+  offer: Offer,
+): Explanation | undefined {
+  for (const [at, issuer] of parents.entries()) {
+    const certificate = parents[at - 1] ?? leaf;
+    const found = ocspError(certificate, issuer, offer) ?? issuerUrlError(certificate, offer);
+    if (found === undefined) continue;
+    if (at === 0)
+      return { ...found, fix: `${found.fix}, or correct the settings, restart, and ${REPLACE}` };
+    const reason = `in the certificate of ${formatSubject(certificate)}, ${found.reason}`;
+    return { reason, fix: `${found.fix}, or ${REPLACE_CA}` };
+  }
+  return undefined;
+}
+
+function ocspError(
+  certificate: Certificate,
+  issuer: Certificate,
+  offer: Offer,
+): Explanation | undefined {
+  const url = ownAccessUrl(certificate, 'accessOcsp', offer);
+  if (url === undefined) return undefined;
+  const response = offer.responderAt(url)?.(certificate, issuer);
+  if (response === 'known') return undefined;
+  if (response === undefined) {
+    const fix = 'serve OCSP there (check ocsp_url and ca_listen_addr)';
+    return { reason: `the OCSP URL ${url} has no responder`, fix };
+  }
+  const fix =
+    response === 'unknown'
+      ? "restore the CA's id if that was edited"
+      : `check that this node has the key of ${formatSubject(issuer)}`;
+  return { reason: `the OCSP URL ${url} responds with "${response}"`, fix };
+}
+
+function issuerUrlError(certificate: Certificate, offer: Offer): Explanation | undefined {
+  const url = ownAccessUrl(certificate, 'accessCaIssuers', offer);
+  if (url === undefined) return undefined;
+  const served = offer.certificateAt(url);
+  if (served !== undefined && isSignedBy(certificate, served)) return undefined;
+  const content = served ? `another issuer, ${formatSubject(served)}` : 'no DER certificate';
+  return { reason: `the issuer URL ${url} serves ${content}`, fix: RESTORE_ISSUER };
+}
+
+/** A malformed authorityInfoAccess has no URL to follow. */
+function ownAccessUrl(
+  { extensions }: Certificate,
+  method: Parameters<typeof accessUrlsOf>[1],
+  offer: Offer,
+): string | undefined {
+  return unlessMalformed(() => accessUrlsOf(extensions, method))?.find(offer.isOwn);
 }
 
 /** The chain may be broken: a client that has an earlier one must still learn of the revocation. */
@@ -200,6 +279,6 @@ function crlExpiry(name: string, { thisUpdateMs: fromMs, nextUpdateMs: untilMs }
   };
 }
 
-function rejected(reason: string, repair: string): Failure {
-  return { outcome: 'rejected', reason, fix: `${repair}, or ${REPLACE}` };
+function rejected(reason: string, repair: string, replace: string = REPLACE): Failure {
+  return { outcome: 'rejected', reason, fix: `${repair}, or ${replace}` };
 }

@@ -12,7 +12,7 @@ import type { Call } from '../request.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { problem } from '../web/problem.ts';
 
-export type CaCall = Pick<Call, 'policy' | 'ids'>;
+export type CaCall = Pick<Call, 'ids'> & { readonly policy: Pick<Policy, 'cas'> };
 
 /** The CA that the path names, or the default one. */
 export function requestedCa({ policy, ids }: CaCall): CaPolicy {

@@ -4,19 +4,15 @@
 import type { RequestListener } from 'node:http';
 import type { Config } from '../../../config/config.ts';
 
+type BaseUrls = Pick<Config, 'baseUrl' | 'formerBaseUrls'>;
+
 /** The first segments of our own routes. */
 const OWN_ROOT = /^\/(?:acme|ca)(?:\/|$)/;
 const OWN_ROUTE = /^(?:\/(?:acme\/|ca\/|healthz|readyz)|\/?(?:\?|$))/;
 
 /** Removes the path of a current or former base URL from each request before `next` sees it. */
-export function underBasePath(
-  { baseUrl, formerBaseUrls }: Pick<Config, 'baseUrl' | 'formerBaseUrls'>,
-  next: RequestListener,
-): RequestListener {
-  const paths = [baseUrl, ...formerBaseUrls]
-    .map((url) => new URL(url).pathname)
-    .filter((path) => path !== '/')
-    .sort((a, b) => b.length - a.length);
+export function underBasePath(config: BaseUrls, next: RequestListener): RequestListener {
+  const paths = basePaths(config);
   if (paths.length === 0) return next;
   return (message, reply) => {
     const { url = '' } = message;
@@ -30,6 +26,19 @@ export function underBasePath(
     message.url = rest;
     next(message, reply);
   };
+}
+
+/** A request's target as the routes see it. */
+export function withoutBasePath(config: BaseUrls, target: string): string {
+  return target.slice(basePaths(config).find((path) => isUnder(path, target))?.length);
+}
+
+/** Longest first. */
+function basePaths({ baseUrl, formerBaseUrls }: BaseUrls): readonly string[] {
+  return [baseUrl, ...formerBaseUrls]
+    .map((url) => new URL(url).pathname)
+    .filter((path) => path !== '/')
+    .sort((a, b) => b.length - a.length);
 }
 
 function isUnder(path: string, url: string): boolean {
