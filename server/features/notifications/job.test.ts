@@ -274,6 +274,24 @@ test('Alertmanager is sent a problem on every run, until the problem is gone', a
   assert.equal(await sent(100), []);
 });
 
+test('Alertmanager can tell an error from a warning by the label finding_severity', async () => {
+  const notices = { ...byHook.notices, webhookFormat: 'alertmanager' as const };
+  const broken: Check = {
+    finds: { broken: { severity: 'error', scope: 'node', doc: '' } },
+    run: () => [{ code: 'broken', message: 'It is broken', fix: 'repair it' }],
+  };
+  const space = { ...DISK_SPACE, freeBytes: 1e9 };
+  await node({ ...byHook, notices }, space, undefined, {}, [broken])(Date.now());
+  const alerts = hooked.at(-1) as unknown as { labels: Record<string, string> }[];
+  assert.equal(
+    alerts.map(({ labels }) => [labels.alertname, labels.severity, labels.finding_severity]),
+    [
+      ['AkamuFinding', 'warning', 'error'],
+      ['AkamuDatabaseDiskLow', 'warning', 'warning'],
+    ],
+  );
+});
+
 test('a notification leaves out the details that need a role', async () => {
   const restricted: Check = {
     finds: { hidden: { severity: 'error', scope: 'node', doc: '', detailsRole: 'ca_operations' } },
@@ -295,7 +313,9 @@ test('untrusted text in an email cannot inject a header, a recipient or markup',
   await fc.assert(
     fc.asyncProperty(any, fc.array(any, { maxLength: 3 }), async (title, lines) => {
       const before = post.mails.length;
-      await channel!.send(buildMessage('https://ca.test', [{ id: 'x', title, lines }]));
+      await channel!.send(
+        buildMessage('https://ca.test', [{ id: 'x', severity: 'error', title, lines }]),
+      );
       assert.is(post.mails.length, before + 1);
       const [head = ''] = post.mails.at(-1)!.text.split('\r\n\r\n');
       const names = head.split('\r\n').flatMap((line) => /^([\w-]+):/.exec(line)?.[1] ?? []);

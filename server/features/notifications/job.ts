@@ -147,7 +147,7 @@ export class Notifier {
   }
 
   #alert(finding: OpenFinding): Alert {
-    const { code, scope, subject, alertId, message } = finding;
+    const { code, severity, scope, subject, alertId, message } = finding;
     // The readers of a chat channel or a mailing list have no role.
     const details = finding.detailsRole === undefined ? (finding.details ?? []) : [];
     const { host, name } = this.#options.health.self;
@@ -157,6 +157,7 @@ export class Notifier {
     const date = isOld ? [`As of ${formatSecond(finding.asOfMs)}.`] : [];
     return {
       id: alertId ?? parts.filter((part) => part !== undefined).join('/'),
+      severity,
       title: message,
       lines: [...details, ...date, `To fix: ${nextStep(finding)}`, ...source],
     };

@@ -3,11 +3,13 @@
 
 import { hash } from 'node:crypto';
 import { printable } from '../../../io/printable.ts';
+import type { Severity } from '../../health/check.ts';
 
 /** A finding as receivers get it. */
 export interface Alert {
   /** Identifies the problem, and is the same on every node. */
   readonly id: string;
+  readonly severity: Severity;
   readonly title: string;
   readonly lines: readonly string[];
 }
@@ -32,7 +34,9 @@ export function buildMessage(
 /** Includes the time, so that receivers do not drop a second test as a duplicate. */
 export function testMessage(server: string, by: string, nowMs: number): Message {
   const lines = [`Requested by ${by} at ${new Date(nowMs).toISOString()}. No action is needed.`];
-  return buildMessage(server, [{ id: `test/${nowMs}`, title: 'Test notification', lines }]);
+  return buildMessage(server, [
+    { id: `test/${nowMs}`, severity: 'warning', title: 'Test notification', lines },
+  ]);
 }
 
 export function subjectOf({ findings, server }: Message): string {

@@ -9,7 +9,9 @@ import { webhookBodies } from './webhook-formats.ts';
 const NAMES = Array.from({ length: 200 }, (_, n) => `${'é'.repeat(60)}.host${n}.example.com`);
 
 function bodies<T>(format: WebhookFormat, ...lines: string[]): T[] {
-  const message = buildMessage('https://ca.test', [{ id: 'disk/a', title: 'Title', lines }]);
+  const message = buildMessage('https://ca.test', [
+    { id: 'disk/a', severity: 'warning', title: 'Title', lines },
+  ]);
   return webhookBodies(format, message, 0) as T[];
 }
 
@@ -63,6 +65,7 @@ test('Alertmanager gets one alert for each finding, which expires unless it is r
       severity: 'warning',
       instance: 'ca.test',
       finding: 'disk/a',
+      finding_severity: 'warning',
     },
     annotations: { summary: 'Title', description: 'a\nb' },
     startsAt: '1970-01-01T00:00:00.000Z',

@@ -75,12 +75,14 @@ function teams(message: Message): readonly Json[] {
 
 /** The body of POST /api/v2/alerts. The labels identify an alert, and are the same on all nodes. */
 function alertmanager({ server, findings }: Message, nowMs: number): readonly Json[] {
-  const alerts = findings.map(({ id, title, lines }) => ({
+  const alerts = findings.map(({ id, severity, title, lines }) => ({
     labels: {
       alertname: ALERT_NAMES.get(id.split('/', 1)[0]!) ?? 'AkamuFinding',
+      // Existing routes and silences match this value, so errors have it too.
       severity: 'warning',
       instance: new URL(server).host,
       finding: id,
+      finding_severity: severity,
     },
     annotations: {
       summary: printable(title),
