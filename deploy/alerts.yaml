@@ -3,12 +3,12 @@ groups:
   - name: akamu
     rules:
       - alert: AkamuDown
-        expr: 'up{job="akamu"} == 0'
+        expr: 'up{job="akamu"} == 0 or group by (job) (count_over_time(up{job="akamu"}[1d])) unless on (job) up{job="akamu"}'
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: 'Akamu node {{ $labels.instance }} is down'
+          summary: '{{ with $labels.instance }}Akamu node {{ . }}{{ else }}Every Akamu node{{ end }} is down'
           description: 'Prometheus cannot scrape the node. Check that it is running, and read its log.'
       - alert: AkamuNotReady
         expr: 'akamu_ready == 0'
@@ -19,7 +19,15 @@ groups:
           summary: 'Akamu node {{ $labels.instance }} is running but cannot serve clients'
           description: 'Run `akamu ready` on the node to see why.'
       - alert: AkamuFinding
-        expr: 'akamu_findings{severity!="advice"} > 0'
+        expr: 'akamu_findings{severity="error"} > 0'
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.instance }} reports {{ $labels.code }}'
+          description: 'Run `akamu status` on the node for the details and the next step.'
+      - alert: AkamuFinding
+        expr: 'akamu_findings{severity="warning"} > 0'
         for: 10m
         labels:
           severity: warning
@@ -30,7 +38,7 @@ groups:
         expr: 'akamu_ca_expiry_timestamp_seconds - time() < 30 * 86400'
         for: 1h
         labels:
-          severity: critical
+          severity: warning
         annotations:
           summary: 'The {{ $labels.certificate }} certificate of CA {{ $labels.ca }} expires within 30 days'
           description: 'Renew it with `akamu ca renew`.'
@@ -51,7 +59,7 @@ groups:
           summary: '{{ $labels.instance }} is returning server errors to ACME clients'
           description: 'Run `akamu ready` on the node, and read its log.'
       - alert: AkamuValidationsFail
-        expr: 'sum without (type, outcome) (rate(akamu_validations_total{outcome="invalid"}[1h])) > sum without (type, outcome) (rate(akamu_validations_total{outcome!="retry"}[1h])) / 2'
+        expr: 'sum without (type, outcome) (rate(akamu_validations_total{outcome="invalid"}[1h])) > sum without (type, outcome) (rate(akamu_validations_total{outcome!="retry"}[1h])) / 2 unless on (job, instance) akamu_findings{code="validations-failing"} == 0'
         for: 1h
         labels:
           severity: warning
@@ -78,7 +86,7 @@ groups:
         expr: 'akamu_gossip_peer_reachable == 0'
         for: 10m
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: '{{ $labels.instance }} cannot reach node {{ with printf "akamu_gossip_peer_info{peer=%q}" $labels.peer | query }}{{ . | first | label "name" }}{{ else }}{{ $labels.peer }}{{ end }}'
           description: 'Run `akamu cluster status`. If the node is running, check for a firewall between the two. If it is permanently gone, remove it with `akamu node remove`.'
@@ -118,7 +126,7 @@ groups:
         expr: 'akamu_gossip_peer_setting_differs == 1'
         for: 10m
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: '{{ $labels.setting }} differs between {{ $labels.instance }} and node {{ with printf "akamu_gossip_peer_info{peer=%q}" $labels.peer | query }}{{ . | first | label "name" }}{{ else }}{{ $labels.peer }}{{ end }}'
           description: 'Use the same value on every node, then reload or restart the changed nodes.'
@@ -134,7 +142,7 @@ groups:
         expr: 'akamu_log_stands_still == 1'
         for: 10m
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: 'The issuance log is stalled on {{ $labels.instance }}'
           description: 'The issuance log page in the web console shows why, and which nodes are missing.'
@@ -150,7 +158,7 @@ groups:
         expr: 'abs(akamu_gossip_peer_clock_skew_seconds) > 10'
         for: 10m
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: 'The clocks of {{ $labels.instance }} and node {{ with printf "akamu_gossip_peer_info{peer=%q}" $labels.peer | query }}{{ . | first | label "name" }}{{ else }}{{ $labels.peer }}{{ end }} are over 10 seconds apart'
           description: 'Check NTP on both hosts. Nodes stop replicating if their clocks are too far apart.'

@@ -7,7 +7,10 @@ interface Alert {
   readonly expr: string;
   /** How long the condition must hold. */
   readonly for: string;
+  /** `critical` pages, and is for errors: clients or a guarantee are affected now. */
   readonly severity: 'critical' | 'warning';
+  /** The code of the finding for the same problem. A test checks that their severities agree. */
+  readonly finding?: string;
   /** Describes the problem. Prometheus expands `{{ $labels.… }}`. */
   readonly summary: string;
   readonly fix: string;
@@ -18,13 +21,23 @@ const PEER_NAME =
   '{{ with printf "akamu_gossip_peer_info{peer=%q}" $labels.peer | query }}' +
   '{{ . | first | label "name" }}{{ else }}{{ $labels.peer }}{{ end }}';
 
+const FINDING = {
+  alert: 'AkamuFinding',
+  summary: '{{ $labels.instance }} reports {{ $labels.code }}',
+  fix: 'Run `akamu status` on the node for the details and the next step.',
+};
+
 export const ALERTS: readonly Alert[] = [
   {
     alert: 'AkamuDown',
-    expr: 'up{job="akamu"} == 0',
+    // Service discovery drops the targets that have stopped, and with them the series `up`.
+    expr:
+      'up{job="akamu"} == 0 or ' +
+      'group by (job) (count_over_time(up{job="akamu"}[1d])) unless on (job) up{job="akamu"}',
     for: '5m',
     severity: 'critical',
-    summary: 'Akamu node {{ $labels.instance }} is down',
+    summary:
+      '{{ with $labels.instance }}Akamu node {{ . }}{{ else }}Every Akamu node{{ end }} is down',
     fix: 'Prometheus cannot scrape the node. Check that it is running, and read its log.',
   },
   {
@@ -32,22 +45,18 @@ export const ALERTS: readonly Alert[] = [
     expr: 'akamu_ready == 0',
     for: '5m',
     severity: 'critical',
+    finding: 'not-ready',
     summary: 'Akamu node {{ $labels.instance }} is running but cannot serve clients',
     fix: 'Run `akamu ready` on the node to see why.',
   },
-  {
-    alert: 'AkamuFinding',
-    expr: 'akamu_findings{severity!="advice"} > 0',
-    for: '10m',
-    severity: 'warning',
-    summary: '{{ $labels.instance }} reports {{ $labels.code }}',
-    fix: 'Run `akamu status` on the node for the details and the next step.',
-  },
+  { ...FINDING, expr: 'akamu_findings{severity="error"} > 0', for: '5m', severity: 'critical' },
+  { ...FINDING, expr: 'akamu_findings{severity="warning"} > 0', for: '10m', severity: 'warning' },
   {
     alert: 'AkamuCaEnds',
     expr: 'akamu_ca_expiry_timestamp_seconds - time() < 30 * 86400',
     for: '1h',
-    severity: 'critical',
+    severity: 'warning',
+    finding: 'ca-expiring',
     summary:
       'The {{ $labels.certificate }} certificate of CA {{ $labels.ca }} expires within 30 days',
     fix: 'Renew it with `akamu ca renew`.',
@@ -58,6 +67,7 @@ export const ALERTS: readonly Alert[] = [
     expr: 'max without (instance) (akamu_certificates_renewal_overdue) > 0',
     for: '5m',
     severity: 'warning',
+    finding: 'certificates-overdue',
     summary: 'Certificates that expire soon and have not been renewed: {{ $value }}',
     fix: 'Run `akamu cert list --renewal overdue`, and check the ACME clients on those hosts. If it lists none, the certificates need no renewal.',
   },
@@ -66,17 +76,21 @@ export const ALERTS: readonly Alert[] = [
     expr: 'rate(akamu_acme_problems_total{type="serverInternal"}[10m]) > 0.1',
     for: '10m',
     severity: 'warning',
+    finding: 'requests-failing',
     summary: '{{ $labels.instance }} is returning server errors to ACME clients',
     fix: 'Run `akamu ready` on the node, and read its log.',
   },
   {
     alert: 'AkamuValidationsFail',
     // A node that has never had a successful validation has no series with outcome="valid".
+    // On a quiet CA, one broken client can cause most validations. Only the node can tell.
     expr:
       'sum without (type, outcome) (rate(akamu_validations_total{outcome="invalid"}[1h])) > ' +
-      'sum without (type, outcome) (rate(akamu_validations_total{outcome!="retry"}[1h])) / 2',
+      'sum without (type, outcome) (rate(akamu_validations_total{outcome!="retry"}[1h])) / 2 ' +
+      'unless on (job, instance) akamu_findings{code="validations-failing"} == 0',
     for: '1h',
     severity: 'warning',
+    finding: 'validations-failing',
     summary: 'Most challenge validations on {{ $labels.instance }} are failing',
     fix: 'Run `akamu stats` to see why. The usual causes are DNS and firewalls.',
   },
@@ -88,6 +102,7 @@ export const ALERTS: readonly Alert[] = [
       'max_over_time(akamu_store_free_bytes[6h]) > 0',
     for: '1h',
     severity: 'warning',
+    finding: 'disk-low',
     summary: 'The database disk on {{ $labels.instance }} is full, or will be within three days',
     fix: 'Free up space or enlarge the disk. A node with a full disk stops serving.',
   },
@@ -103,7 +118,8 @@ export const ALERTS: readonly Alert[] = [
     alert: 'AkamuNodeAway',
     expr: 'akamu_gossip_peer_reachable == 0',
     for: '10m',
-    severity: 'warning',
+    severity: 'critical',
+    finding: 'node-unreachable',
     summary: `{{ $labels.instance }} cannot reach node ${PEER_NAME}`,
     fix: 'Run `akamu cluster status`. If the node is running, check for a firewall between the two. If it is permanently gone, remove it with `akamu node remove`.',
   },
@@ -143,7 +159,8 @@ export const ALERTS: readonly Alert[] = [
     alert: 'AkamuSettingsDiffer',
     expr: 'akamu_gossip_peer_setting_differs == 1',
     for: '10m',
-    severity: 'warning',
+    severity: 'critical',
+    finding: 'settings-differ',
     summary: `{{ $labels.setting }} differs between {{ $labels.instance }} and node ${PEER_NAME}`,
     fix: 'Use the same value on every node, then reload or restart the changed nodes.',
   },
@@ -159,7 +176,8 @@ export const ALERTS: readonly Alert[] = [
     alert: 'AkamuLogStandsStill',
     expr: 'akamu_log_stands_still == 1',
     for: '10m',
-    severity: 'warning',
+    severity: 'critical',
+    finding: 'log-stalled',
     summary: 'The issuance log is stalled on {{ $labels.instance }}',
     fix: 'The issuance log page in the web console shows why, and which nodes are missing.',
   },
@@ -168,6 +186,7 @@ export const ALERTS: readonly Alert[] = [
     expr: 'akamu_pruning_pending == 1',
     for: '24h',
     severity: 'warning',
+    finding: 'pruning-stalled',
     summary: 'Expired certificates are not being pruned on {{ $labels.instance }}',
     fix: 'To see why, run: akamu cert prune --dry-run',
   },
@@ -175,7 +194,8 @@ export const ALERTS: readonly Alert[] = [
     alert: 'AkamuClocksDiffer',
     expr: 'abs(akamu_gossip_peer_clock_skew_seconds) > 10',
     for: '10m',
-    severity: 'warning',
+    severity: 'critical',
+    finding: 'clock-skew',
     summary: `The clocks of {{ $labels.instance }} and node ${PEER_NAME} are over 10 seconds apart`,
     fix: 'Check NTP on both hosts. Nodes stop replicating if their clocks are too far apart.',
   },

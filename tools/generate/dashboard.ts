@@ -1,8 +1,11 @@
-// The Grafana dashboard in deploy/dashboard.json, with a panel for every metric.
-// Invariant: panels are generated from the metrics table, so every metric has one.
+// The Grafana dashboard in deploy/dashboard.json: an overview, then collapsed rows with a panel for
+// every metric.
+// Invariant: the rows are generated from the metrics table, so no metric is left out.
 
 import { assert } from '../../core/lib/assert.ts';
 import { ALL_METRICS } from '../../server/metrics.ts';
+import { OVERVIEW } from './overview.ts';
+import { graph, type Panel, type Query, rate, SOURCE, series, table } from './panels.ts';
 
 interface Metric {
   readonly type: 'counter' | 'gauge' | 'histogram';
@@ -67,40 +70,10 @@ const PANEL_TITLES: { readonly [metric: string]: string } = {
   process_cpu_seconds_total: 'CPU',
   process_start_time_seconds: 'Process start, relative to now',
 };
-const WIDTH = 8;
-const HEIGHT = 7;
-const COLUMNS = 24;
-const FILTER = 'job="akamu",instance=~"$instance"';
-const SOURCE = { type: 'prometheus', uid: '$datasource' } as const;
+const GRID_COLUMNS = 24;
 
 /** The complete dashboard, as Grafana imports it. */
 export function dashboardJson(): string {
-  const left = new Map(Object.entries<Metric>(ALL_METRICS));
-  const panels: object[] = [];
-  let y = 0;
-  for (const [title, prefix] of ROWS) {
-    const own = [...left].filter(([name]) => prefix.test(name));
-    for (const [name] of own) left.delete(name);
-    if (own.length === 0) continue;
-    panels.push({
-      type: 'row',
-      title,
-      id: panels.length + 1,
-      gridPos: { x: 0, y, w: COLUMNS, h: 1 },
-    });
-    y += 1;
-    for (const [at, [name, metric]] of own.entries()) {
-      const x = (at * WIDTH) % COLUMNS;
-      const position = {
-        x,
-        y: y + HEIGHT * Math.floor((at * WIDTH) / COLUMNS),
-        w: WIDTH,
-        h: HEIGHT,
-      };
-      panels.push({ ...panelOf(name, metric), id: panels.length + 1, gridPos: position });
-    }
-    y += HEIGHT * Math.ceil((own.length * WIDTH) / COLUMNS);
-  }
   const dashboard = {
     title: 'Akamu',
     uid: 'akamu',
@@ -111,7 +84,7 @@ export function dashboardJson(): string {
     refresh: '30s',
     time: { from: 'now-6h', to: 'now' },
     templating: { list: VARIABLES },
-    panels,
+    panels: layOut(),
   };
   return `${JSON.stringify(dashboard, null, 2)}\n`;
 }
@@ -132,34 +105,72 @@ const VARIABLES = [
   },
 ] as const;
 
-function panelOf(name: string, { type, help, labels }: Metric): object {
-  assert(name in PANEL_TITLES, `the metric ${name} must have a panel title`);
-  const legend = ['instance', ...Object.keys(labels)].map((label) => `{{${label}}}`).join(' ');
-  const isTime = name.endsWith('_timestamp_seconds') || name === 'process_start_time_seconds';
-  const series = `${name}{${FILTER}}`;
-  const targets = {
-    counter: [[`rate(${series}[$__rate_interval])`, legend]],
-    gauge: [[isTime ? `${series} - time()` : series, legend]],
-    histogram: [0.5, 0.99].map((part) => [
-      `histogram_quantile(${part}, rate(${name}_bucket{${FILTER}}[$__rate_interval]))`,
-      `{{instance}} p${100 * part}`,
-    ]),
-  }[type];
-  return {
-    type: 'timeseries',
-    title: PANEL_TITLES[name],
-    description: `${help} (${name})`,
-    datasource: SOURCE,
-    fieldConfig: { defaults: { unit: unitOf(name, type), min: isTime ? null : 0 }, overrides: [] },
-    targets: targets.map(([expr, legendFormat], at) => {
-      return { refId: 'AB'[at], datasource: SOURCE, expr, legendFormat };
-    }),
+function layOut(): readonly object[] {
+  let id = 0;
+  // Fills the grid from left to right. The panels of one line have the same height.
+  const arrange = (panels: readonly Panel[], top: number) => {
+    let x = 0;
+    let y = top;
+    return panels.map(({ size, ...panel }) => {
+      const gridPos = { x, y, ...size };
+      x = (x + size.w) % GRID_COLUMNS;
+      if (x === 0) y += size.h;
+      return { ...panel, id: ++id, gridPos };
+    });
   };
+  const overview = arrange(OVERVIEW, 0);
+  const bottom = Math.max(...overview.map(({ gridPos }) => gridPos.y + gridPos.h));
+  const rows = ROWS.map(([title], index) => {
+    const panels = Object.entries<Metric>(ALL_METRICS)
+      .filter(([name]) => ROWS.findIndex(([, prefix]) => prefix.test(name)) === index)
+      .map(([name, metric]) => panelOf(name, metric));
+    const gridPos = { x: 0, y: bottom + index, w: GRID_COLUMNS, h: 1 };
+    return {
+      type: 'row',
+      title,
+      id: ++id,
+      gridPos,
+      collapsed: true,
+      panels: arrange(panels, gridPos.y + 1),
+    };
+  });
+  return [...overview, ...rows];
+}
+
+function panelOf(name: string, metric: Metric): Panel {
+  const title = PANEL_TITLES[name];
+  assert(title !== undefined, `the metric ${name} must have a panel title`);
+  const caption = { title, description: `${metric.help} (${name})` };
+  const labels = ['instance', ...Object.keys(metric.labels)];
+  if (name.endsWith('_info')) return table({ ...caption, expr: series(name), labels });
+  const legend = labels.map((label) => `{{${label}}}`).join(' ');
+  return graph({
+    ...caption,
+    unit: unitOf(name, metric.type),
+    queries: queriesOf(name, metric.type, legend),
+  });
+}
+
+function queriesOf(name: string, type: Metric['type'], legend: string): readonly Query[] {
+  if (type === 'histogram') {
+    return [0.5, 0.99].map((quantile) => ({
+      expr: `histogram_quantile(${quantile}, ${rate(`${name}_bucket`)})`,
+      legendFormat: `${legend} p${100 * quantile}`,
+    }));
+  }
+  return [{ expr: type === 'counter' ? rate(name) : gaugeQuery(name), legendFormat: legend }];
+}
+
+function gaugeQuery(name: string): string {
+  // A time of 0 means never.
+  if (/_time(?:stamp)?_seconds$/.test(name)) return `(${series(name)} > 0) - time()`;
+  // Every code has a series, even if it has no finding.
+  return name === 'akamu_findings' ? `${series(name)} > 0` : series(name);
 }
 
 /** Grafana's unit names. */
 function unitOf(name: string, type: Metric['type']): string {
-  if (name === 'process_cpu_seconds_total') return 'percentunit';
+  if (name === 'process_cpu_seconds_total' || name.endsWith('_ratio')) return 'percentunit';
   if (name.includes('_bytes')) return type === 'counter' ? 'Bps' : 'bytes';
   if (name.includes('_seconds')) return 's';
   return type === 'counter' ? 'cps' : 'short';
