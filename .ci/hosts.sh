@@ -10,6 +10,7 @@ node=$(realpath "$(command -v node)")
 scratch=/mnt
 declare -A holder=() address=()
 wait_limit_secs=60
+overlaid=(/etc /usr/local /var/lib)
 
 create_network() {
   # The checkout or Node.js may be below the directory that becomes the scratch space.
@@ -30,7 +31,7 @@ create_host() {
   disown
   eventually grep -qx sleep "/proc/$!/comm"
   local enter=(nsenter --target "$!" --net --mount --uts)
-  for path in /etc /usr/local /var/lib; do overlay "$host" "$path" "$path"; done
+  for path in "${overlaid[@]}"; do overlay "$host" "$path" "$path"; done
   for path in /home /media /run /var/log; do "${enter[@]}" mount -t tmpfs -o mode=755 tmpfs "$path"; done
   "${enter[@]}" mkdir -p /home/admin/bin /media/safe /var/log/nginx
   on "$host" hostname "$host"
@@ -46,7 +47,7 @@ create_single_host() {
   address[$1]=10.0.0.1
   create_host "$1"
   on "$1" tee /etc/hosts >/dev/null <<<"127.0.0.1 localhost $1
-${address[$1]} ca.example.com www.example.com"
+${address[$1]} ca.example.com logs.example.com www.example.com"
   install_akamu "$1"
 }
 
@@ -103,6 +104,23 @@ on() {
 # here COMMAND…: runs it on $host.
 here() {
   on "$host" "$@"
+}
+
+# start_server PORT COMMAND…: runs it on $host, and waits until it listens on this TCP port.
+start_server() {
+  here "${@:2}" >>"$scratch/$(basename "$2").log" 2>&1 &
+  eventually is_listening "$1"
+}
+
+is_listening() {
+  [[ -n $(here ss -Hltn "sport = $1") ]]
+}
+
+# start_service: creates a CA on $host, runs it as a service, and copies its root to root.pem.
+start_service() {
+  here akamu init --host ca.example.com --networks none --yes
+  here sh -ec 'akamu service install; systemctl start akamu; cp /var/lib/akamu/data/ca/root.pem .'
+  eventually here akamu ready
 }
 
 copy() {

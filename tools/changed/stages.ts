@@ -132,8 +132,34 @@ export const RULES: readonly Rule[] = [
     stages: ['renewal'],
   },
   {
-    paths: ['.ci/hosts', '.ci/blocks', '.ci/checks'],
-    stages: ['pages', 'vpn', 'renewal', 'verifiers'],
+    paths: [
+      'docs/metrics.md',
+      'docs/start.md',
+      'deploy/alerts',
+      'deploy/dashboard',
+      'io/metrics',
+      'server/health/',
+      'server/serve/metrics',
+      'server/features/notifications/',
+      '.ci/monitoring',
+    ],
+    stages: ['monitoring'],
+  },
+  { paths: ['docs/audit.md', 'server/features/audit/', '.ci/syslog'], stages: ['syslog'] },
+  {
+    paths: [
+      'docs/extras/mail.md',
+      'server/features/acme/mail',
+      'server/features/acme/validate/',
+      'server/features/notifications/',
+      'tools/rig/acme-client',
+      '.ci/mail',
+    ],
+    stages: ['mail'],
+  },
+  {
+    paths: ['.ci/host', '.ci/blocks', '.ci/checks'],
+    stages: ['pages', 'vpn', 'renewal', 'verifiers', 'monitoring', 'syslog', 'mail'],
   },
   {
     paths: [
