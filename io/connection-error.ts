@@ -1,6 +1,12 @@
 // Explains why an outgoing connection failed, in the same words for every kind of server.
 
 import { errorCode, errorMessage } from '../core/lib/errors.ts';
+import {
+  ExplainedError,
+  type Explanation,
+  explanationText,
+  toExplanation,
+} from '../core/lib/explanation.ts';
 import { ownValue } from '../core/lib/json.ts';
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -38,12 +44,17 @@ const TLS_FIXES: readonly (readonly [symptom: RegExp, fix: string])[] = [
 
 /** The reason, followed by the fix if it is a known TLS problem. */
 export function connectionError(error: unknown): string {
+  return explanationText(explainConnectionError(error));
+}
+
+export function explainConnectionError(error: unknown): Explanation {
+  if (error instanceof ExplainedError) return toExplanation(error);
   const known = ownValue(REASONS, errorCode(error) ?? '');
-  if (known !== undefined) return known;
+  if (known !== undefined) return { problem: known };
   const reason = withoutOpenSslPrefix(errorMessage(error));
   const [, fix] = TLS_FIXES.find(([symptom]) => symptom.test(reason)) ?? [];
   // Newer versions of Node.js append advice about their own flags.
-  return fix === undefined ? reason : `${reason.split(';', 1)[0]}; ${fix}`;
+  return fix === undefined ? { problem: reason } : { problem: reason.split(';', 1)[0]!, fix };
 }
 
 /** Shortens "…:error:0A000460:SSL routines:ssl3_read_bytes:tlsv1 alert …:../deps/…". */

@@ -1,16 +1,24 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { type Explained, toExplanation } from '../core/lib/explanation.ts';
 import { problemText } from './problem-text.ts';
 
-function shown(message: string, width?: number): string {
-  return problemText({ severity: 'error', where: 'akamu x', message }, width);
+function shown(error: Explained, width?: number): string {
+  return problemText({ severity: 'error', where: 'akamu x', ...toExplanation(error) }, width);
 }
 
 test('a terminal gets the fix on a line of its own, and a pipe gets one line', () => {
-  const message = 'certificate not found; check the serial number with: akamu cert list';
-  assert.is(shown(message), `akamu x: error: ${message}\n`);
+  const error = {
+    problem: 'certificate not found',
+    fix: 'check the serial number with',
+    command: 'akamu cert list',
+  };
   assert.is(
-    shown(message, 40),
+    shown(error),
+    'akamu x: error: certificate not found; check the serial number with: akamu cert list\n',
+  );
+  assert.is(
+    shown(error, 40),
     `akamu x: error: certificate not found
   fix: check the serial number with:
     akamu cert list
@@ -18,14 +26,20 @@ test('a terminal gets the fix on a line of its own, and a pipe gets one line', (
   );
 });
 
-test('a clause that is no advice is not called a fix', () => {
+test('the wording does not decide where the fix starts', () => {
+  const problem = 'cannot read "a; use b"';
+  assert.is(shown(problem, 80), `akamu x: error: ${problem}\n`);
   assert.is(
-    shown('failed; nothing was changed', 80),
-    'akamu x: error: failed; nothing was changed\n',
+    shown({ problem, fix: 'chmod it' }, 80),
+    `akamu x: error: ${problem}\n  fix: chmod it\n`,
   );
+});
+
+test('the command stays on one line, whatever its program and punctuation', () => {
+  const command = 'setfacl -m u:akamu:r key.pem; getfacl key.pem';
   assert.is(
-    shown('failed; it is lost; try again', 80),
-    'akamu x: error: failed; it is lost\n  fix: try again\n',
+    shown({ problem: 'denied', fix: 'grant access', command }, 30),
+    `akamu x: error: denied\n  fix: grant access:\n    ${command}\n`,
   );
 });
 
@@ -37,7 +51,10 @@ test('no width breaks a command, and only a command is wider than the terminal',
     ['generate one with:', "openssl rand -base64 32 | tr '+/' '-_' | tr -d '='", ''],
   ] as const) {
     for (let width = 20; width <= 120; width++) {
-      const text = shown(`the node's key is not the CA's; ${before} ${command}${after}`, width);
+      const text = shown(
+        { problem: "the node's key is not the CA's", fix: `${before} ${command}${after}` },
+        width,
+      );
       assert.match(text, command);
       const others = text.split('\n').filter((line) => !line.includes(command));
       assert.ok(

@@ -7,51 +7,57 @@
 // A pipe gets the problem and its fix on one line, for grep.
 // Invariant: no line is broken inside a command or a quoted word, so both can be pasted.
 
+import { type Advice, type Explanation, explanationText } from '../core/lib/explanation.ts';
 import { wrap } from './printable.ts';
 
-export interface ProblemReport {
+export interface ProblemReport extends Explanation {
   readonly severity: 'error' | 'warning';
   /** The command, or a position in a file. */
   readonly where?: string | undefined;
-  /** It may end in "; " and the fix, as OperatorErrors do. Further lines are details. */
-  readonly message: string;
+
   /** Lines that are printed as they are, between the problem and its fix. */
   readonly excerpt?: readonly string[];
-  readonly fix?: string | undefined;
 }
 
-/** The words that start a fix. Any other clause, such as "nothing was changed", is part of the problem. */
-const FIX_STARTS: ReadonlySet<string> = new Set(
-  `add apply ask authenticate back cancel change check choose clear close combine compare connect
-  convert copy correct create decode decrypt define delete did disable do download enable encrypt
-  enter export find finish first fix for free generate get give have if import install issue join
-  keep leave list log look make mount move narrow omit on once or pass percent-encode put raise
-  re-encode recall recreate register reinstall reissue remove rename renew repair repeat replace
-  resolve restart restore restrict retry review revoke run save search see send set sign specify
-  split start stop take tell to try type undo unless unpack unset update upgrade use verify wait
-  write`.split(/\s+/),
-);
-/** The programs that messages tell the operator to run. */
+/** The programs that prose may mention. Their arguments are kept on one line. */
 const PROGRAM = /^[(`"]?(?:akamu|npx|sudo|systemctl|openssl|base64|chown|chmod|GRANT)$/;
 const PLAIN_WORD = /^[a-z]+[,;.:)`"]*$/;
 const ENDS_CLAUSE = /[,;.:)`"]$/;
 
 /** Ends with a newline. `width` is that of the terminal, and undefined for a pipe or a file. */
 export function problemText(report: ProblemReport, width: number | undefined): string {
-  const { severity, where, message, excerpt = [], fix } = report;
+  const { severity, where, problem, excerpt = [], details = [] } = report;
   const label = where === undefined ? `${severity}: ` : `${where}: ${severity}: `;
-  const [first = '', ...details] = message.trimEnd().split('\n');
   if (width === undefined && excerpt.length === 0) {
-    return `${[label + first + (fix ? `; ${fix}` : ''), ...details].join('\n')}\n`;
+    return `${label}${explanationText(report).trimEnd()}\n`;
   }
-  const [problem, remedy] = fix === undefined ? splitFix(first) : [first, fix];
   const lines = [
-    ...wrapProse(label + problem, width),
+    ...wrapLines(label + problem, width),
     ...excerpt,
-    ...(remedy ? wrapProse(`fix: ${remedy}`, width, '  ') : []),
-    ...details.flatMap((line) => (line.startsWith(' ') ? line : wrapProse(line, width, '  '))),
+    ...fixLines(report, width),
+    ...details.flatMap((text) => wrapLines(text, width, '  ')),
   ];
   return `${lines.join('\n')}\n`;
+}
+
+/** The command gets a line of its own, unless everything fits on one. */
+function fixLines({ fix, command }: Advice, width = Infinity): readonly string[] {
+  if (!fix) return [];
+  if (command === undefined) return wrapLines(`fix: ${fix}`, width, '  ');
+  const line = `  fix: ${fix}: ${command}`;
+  return line.length <= width
+    ? [line]
+    : [...wrapLines(`fix: ${fix}:`, width, '  '), `    ${command}`];
+}
+
+/** Lines after the first are indented. Those that are indented already stay as they are. */
+function wrapLines(text: string, width: number | undefined, indent = ''): readonly string[] {
+  return text
+    .trimEnd()
+    .split('\n')
+    .flatMap((line, index) => {
+      return line.startsWith(' ') ? line : wrapProse(line, width, index === 0 ? indent : '  ');
+    });
 }
 
 /** Wraps with a hanging indent. If the text must wrap, a command at its end gets its own line. */
@@ -64,13 +70,6 @@ export function wrapProse(text: string, width = Infinity, indent = ''): readonly
     ? [...wrap(phrases.slice(0, -1), width - indent.length - 2), last]
     : wrap(phrases, width - indent.length - 2);
   return lines.map((line, index) => (index === 0 ? indent + line : `${indent}  ${line}`));
-}
-
-function splitFix(message: string): readonly [problem: string, fix?: string] {
-  const words = wordsOf(message);
-  const at = words.findIndex((word, i) => words[i - 1]?.endsWith(';') && FIX_STARTS.has(word));
-  if (at === -1) return [message];
-  return [words.slice(0, at).join(' ').slice(0, -1), words.slice(at).join(' ')];
 }
 
 /** The words, with each command joined into one. */

@@ -15,22 +15,29 @@ export interface Explanation extends Advice {
   readonly problem: string;
   /** Further lines. Those that are indented are never wrapped. */
   readonly details?: readonly string[] | undefined;
+  /** In text, the fix starts a new sentence instead of following a semicolon. */
+  readonly isFixSentence?: boolean | undefined;
 }
 
-/** An error whose `message` is its explanation as text. A string is a problem without a fix. */
+/** A string is a problem without a fix. */
+export type Explained = string | Explanation;
+
+/** An error whose `message` is its explanation as text. */
 export class ExplainedError extends Error implements Explanation {
   readonly problem: string;
   readonly fix: string | undefined;
   readonly command: string | undefined;
   readonly details: readonly string[] | undefined;
+  readonly isFixSentence: boolean | undefined;
 
-  constructor(explanation: string | Explanation, options?: ErrorOptions) {
+  constructor(explanation: Explained, options?: ErrorOptions) {
     super(explanationText(explanation), options);
-    const { problem, fix, command, details } = toExplanation(explanation);
+    const { problem, fix, command, details, isFixSentence } = toExplanation(explanation);
     this.problem = problem;
     this.fix = fix;
     this.command = command;
     this.details = details;
+    this.isFixSentence = isFixSentence;
   }
 }
 
@@ -40,24 +47,60 @@ export function explainError(error: unknown): Explanation {
 }
 
 /** Plain data with no other members. */
-export function toExplanation(source: string | Explanation): Explanation {
+export function toExplanation(source: Explained): Explanation {
   if (typeof source === 'string') return { problem: source };
-  const { problem, fix, command, details } = source;
-  return { problem, ...(fix && { fix }), ...(command && { command }), ...(details && { details }) };
+  const { problem, fix, command, details, isFixSentence } = source;
+  return {
+    problem,
+    ...(fix && { fix }),
+    ...(command && { command }),
+    ...(details && { details }),
+    ...(isFixSentence && { isFixSentence }),
+  };
 }
 
 /** Puts `context` and a colon before the problem, and keeps the advice. */
-export function withContext(context: string, source: string | Explanation): Explanation {
+export function withContext(context: string, source: Explained): Explanation {
+  return withPrefix(`${context}: `, source);
+}
+
+export function withPrefix(prefix: string, source: Explained): Explanation {
   const explanation = toExplanation(source);
-  return { ...explanation, problem: `${context}: ${explanation.problem}` };
+  return { ...explanation, problem: prefix + explanation.problem };
+}
+
+/** Appends to the fix, or to the problem if there is none. A command becomes part of the fix's text. */
+export function withSuffix(source: Explained, suffix: string): Explanation {
+  const explanation = toExplanation(source);
+  return explanation.fix === undefined
+    ? { ...explanation, problem: explanation.problem + suffix }
+    : { ...explanation, fix: adviceText(explanation) + suffix, command: undefined };
+}
+
+/** Adds a next step, after any that `source` has already. */
+export function withAdvice(source: Explained, advice: Advice): Explanation {
+  const explanation = toExplanation(source);
+  if (explanation.fix === undefined) return { ...explanation, ...advice };
+  return { ...withSuffix(explanation, `; ${advice.fix}`), command: advice.command };
+}
+
+export function withDetails(source: Explained, ...lines: readonly string[]): Explanation {
+  const explanation = toExplanation(source);
+  return { ...explanation, details: [...(explanation.details ?? []), ...lines] };
 }
 
 /** "PROBLEM; FIX: COMMAND" and then the details, for pipes, logs and JSON. */
-export function explanationText(source: string | Explanation): string {
-  const { problem, details = [], ...advice } = toExplanation(source);
-  return [advice.fix ? `${problem}; ${adviceText(advice)}` : problem, ...details].join('\n');
+export function explanationText(source: Explained): string {
+  const { problem, details = [], isFixSentence, ...advice } = toExplanation(source);
+  const separator = isFixSentence ? '. ' : '; ';
+  return [advice.fix ? problem + separator + adviceText(advice) : problem, ...details].join('\n');
 }
 
 export function adviceText({ fix = '', command }: Advice): string {
   return command === undefined ? fix : `${fix}: ${command}`;
+}
+
+/** Leaves out those that repeat an earlier one. */
+export function distinctExplanations(sources: readonly Explained[]): readonly Explained[] {
+  return [...new Map(sources.map((each) => [explanationText(each), each])).values()];
 }

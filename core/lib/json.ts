@@ -3,9 +3,17 @@
 // Invariant: every database and peer can store the result unchanged. It has no duplicate names,
 // infinite numbers, NULs or lone surrogates, and stays within the depth limit.
 
+import type { Explanation } from './explanation.ts';
+
 /** A parsed value, or the error message for the client. */
-export type Reading<T> =
-  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly reason: string };
+export type Reading<T> = { readonly ok: true; readonly value: T } | FailedReading;
+
+export interface FailedReading {
+  readonly ok: false;
+  readonly reason: string;
+  /** The parts of `reason`, if it includes a fix. */
+  readonly explanation?: Explanation;
+}
 
 /** Plain JSON data. Binary content is represented as base64 text. */
 export type Json =

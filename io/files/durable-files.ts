@@ -16,6 +16,7 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorCode } from '../../core/lib/errors.ts';
+import { explainError, withContext } from '../../core/lib/explanation.ts';
 import { OperatorError } from '../operator-error.ts';
 
 export interface NewFile {
@@ -56,7 +57,7 @@ export function writePending(file: NewFile): void {
   } catch (error) {
     // We created it, and a partial file left by a full disk would block the next start.
     dropPending(file.path);
-    throw new OperatorError(`cannot write ${file.path}: ${(error as Error).message}`, {
+    throw new OperatorError(withContext(`cannot write ${file.path}`, explainError(error)), {
       cause: error,
     });
   } finally {

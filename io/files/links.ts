@@ -23,7 +23,10 @@ export function followLinks(path: string): string {
       requireNotPlanted(current, stats.uid);
       const target = walk(dirname(current), readlinkSync(current));
       if (![0, process.geteuid?.(), ownerOf(target)].includes(stats.uid)) {
-        const fix = `if that is intended, run: chown -h root ${shellWord(current)}`;
+        const fix = {
+          fix: 'if that is intended, run',
+          command: `chown -h root ${shellWord(current)}`,
+        };
         throw new FileError(current, `is a link to ${target}, which has another owner`, fix);
       }
       current = target;

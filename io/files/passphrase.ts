@@ -14,13 +14,17 @@ export const PADDED_FIX = 'remove the white space, unless the secret is already 
 export function readPassphrase(file: string): string {
   const passphrase = readTextFile(file).split(/\r?\n/, 1)[0]!;
   if (passphrase !== '') return passphrase;
-  throw new OperatorError(`the first line of ${file} is empty; put the passphrase there`);
+  throw new OperatorError({
+    problem: `the first line of ${file} is empty`,
+    fix: 'put the passphrase there',
+  });
 }
 
 export function requireLength(passphrase: string): void {
   if ([...passphrase.normalize('NFC').trim()].length >= MIN_PASSPHRASE_LENGTH) return;
-  throw new OperatorError(
-    `the passphrase is too short to protect CA keys; use at least ${MIN_PASSPHRASE_LENGTH} ` +
-      'characters, for example from: openssl rand -base64 24',
-  );
+  throw new OperatorError({
+    problem: 'the passphrase is too short to protect CA keys',
+    fix: `use at least ${MIN_PASSPHRASE_LENGTH} characters, for example from`,
+    command: 'openssl rand -base64 24',
+  });
 }

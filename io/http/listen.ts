@@ -5,14 +5,26 @@
 import { chmodSync, lstatSync, unlinkSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';
 import { type AddressInfo, connect, type ListenOptions } from 'node:net';
+import {
+  type Explained,
+  ExplainedError,
+  explainError,
+  withContext,
+} from '../../core/lib/explanation.ts';
 import { InFlight } from '../../core/lib/in-flight.ts';
 import { ownValue } from '../../core/lib/json.ts';
 import { parseListenAddress } from '../address.ts';
 import { OperatorError } from '../operator-error.ts';
 
-const FIXES: { readonly [code: string]: string } = {
-  EADDRINUSE: 'another process is using this address; stop it or choose a different address',
-  EACCES: 'ports below 1024 need CAP_NET_BIND_SERVICE; choose another port or grant it',
+const LISTEN_ERRORS: { readonly [code: string]: Explained } = {
+  EADDRINUSE: {
+    problem: 'another process is using this address',
+    fix: 'stop it or choose a different address',
+  },
+  EACCES: {
+    problem: 'ports below 1024 need CAP_NET_BIND_SERVICE',
+    fix: 'choose another port or grant it',
+  },
   EADDRNOTAVAIL: 'this address is not assigned to this host',
 };
 
@@ -40,8 +52,9 @@ export async function listen(
     if (address.kind === 'unix') await removeStaleSocket(address.path);
     await bind(server, everywhere && address.kind === 'tcp' ? { port: address.port } : address);
   } catch (error) {
-    const { code = '', message } = error as NodeJS.ErrnoException;
-    throw new OperatorError(`${key} = "${text}": ${ownValue(FIXES, code) ?? message}`);
+    const { code = '' } = error as NodeJS.ErrnoException;
+    const reason = ownValue(LISTEN_ERRORS, code) ?? explainError(error);
+    throw new OperatorError(withContext(`${key} = "${text}"`, reason));
   }
   if (address.kind === 'unix') {
     chmodSync(address.path, 0o660);
@@ -112,7 +125,10 @@ async function removeStaleSocket(path: string): Promise<void> {
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (found === undefined) return;
   if (!found.isSocket())
-    throw new Error('the path exists and is not a socket; choose another path');
+    throw new ExplainedError({
+      problem: 'the path exists and is not a socket',
+      fix: 'choose another path',
+    });
   const isStale = await new Promise<boolean>((resolve) => {
     const probe = connect(path);
     probe.once('connect', () => {

@@ -204,7 +204,7 @@ function withoutWanted(
   }
   if (text.trim() === '') return new FileError(file, 'is empty', `put the ${wanted} in it`);
   if (text.startsWith('LS0tLS1CRUdJTi')) {
-    const fix = `decode it with: base64 -d ${shellWord(file)} > ${target}`;
+    const fix = { fix: 'decode it with', command: `base64 -d ${shellWord(file)} > ${target}` };
     return new FileError(file, 'is base64-encoded PEM', fix);
   }
   const fix = 'use PEM, which starts with "-----BEGIN", or DER';

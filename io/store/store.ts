@@ -6,6 +6,7 @@
 import type { Selection } from '../../core/crdt/columns.ts';
 import type { RecordKey, StoredRecord } from '../../core/crdt/record.ts';
 import { assert } from '../../core/lib/assert.ts';
+import { type Explained, withContext } from '../../core/lib/explanation.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Load, Loaded } from '../../core/runtime/contract.ts';
 import { OperatorError } from '../operator-error.ts';
@@ -109,10 +110,10 @@ export type StoreErrorKind = keyof typeof STORE_ERRORS;
 export class StoreError extends OperatorError {
   override readonly name = 'StoreError';
   readonly fault: StoreErrorKind;
-  readonly detail: string;
+  readonly detail: Explained;
 
-  constructor(kind: StoreErrorKind, detail = '') {
-    super(detail === '' ? STORE_ERRORS[kind] : `${STORE_ERRORS[kind]}: ${detail}`);
+  constructor(kind: StoreErrorKind, detail: Explained = '') {
+    super(detail === '' ? STORE_ERRORS[kind] : withContext(STORE_ERRORS[kind], detail));
     this.fault = kind;
     this.detail = detail;
   }

@@ -6,6 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import { notReady } from '../../core/admin/errors.ts';
 import { httpStatus } from '../../core/admin/response.ts';
 import { assert } from '../../core/lib/assert.ts';
+import { type Explanation, explanationText } from '../../core/lib/explanation.ts';
 import { type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import { Intake } from '../../io/peer/intake.ts';
 import { describeCaller, describeSender } from '../http/client-address.ts';
@@ -13,6 +14,7 @@ import type { Engine } from '../node/engine.ts';
 import { type Answer, rendered, withCookie, withHeader } from './answer.ts';
 import { isEncrypted, isForged, isLocalConnection, queryString } from './caller.ts';
 import { ALLOWED, DRY_RUN } from './dry-run.ts';
+import { EXPLANATION_HEADER, encodeExplanation } from './explanation.ts';
 import { UNREACHABLE_HEADER, WARNING_HEADER } from './headers.ts';
 import type { Refusals } from './refusals.ts';
 import {
@@ -121,8 +123,10 @@ export class OperatorRoutes {
         response = withHeader(response, UNREACHABLE_HEADER, [...unreachable].join(' '));
       if (message.method !== 'GET') await this.#server.audit.settled();
       const warning = await this.#warning(found.route);
-      if (warning !== undefined && rendered(response).status === 200)
-        response = withHeader(response, WARNING_HEADER, warning);
+      if (warning !== undefined && rendered(response).status === 200) {
+        response = withHeader(response, WARNING_HEADER, explanationText(warning));
+        response = withHeader(response, EXPLANATION_HEADER, encodeExplanation(warning));
+      }
       return cookie === undefined ? response : withCookie(response, cookie);
     });
     if (typeof answer !== 'string') return answer;
@@ -161,7 +165,7 @@ export class OperatorRoutes {
   }
 
   /** What to tell the caller if the request has succeeded. */
-  async #warning({ method, minRole, warning }: Route): Promise<string | undefined> {
+  async #warning({ method, minRole, warning }: Route): Promise<Explanation | undefined> {
     if (method === 'GET') return warning?.(this.#server);
     return minRole === 'nobody' ? undefined : this.#server.writeWarning?.();
   }

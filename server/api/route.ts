@@ -3,6 +3,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { Report } from '../../core/lib/event.ts';
+import type { Explanation } from '../../core/lib/explanation.ts';
 import { mayAct, type Role } from '../../core/lib/role.ts';
 import { type Refusal, refusal } from '../../core/runtime/result.ts';
 import type { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
@@ -63,7 +64,7 @@ export interface ServerSide {
   /** Why the node is not ready, as /readyz tells any caller. */
   readonly unreadyReason: () => string | undefined;
   /** What to tell the caller of a route that has changed something, if anything. */
-  readonly writeWarning?: () => string | undefined;
+  readonly writeWarning?: () => Explanation | undefined;
   /** The active configuration. */
   readonly config: () => Config;
   /** Reads the node's database directly, bypassing the core. */
@@ -110,7 +111,7 @@ export interface Route {
    */
   readonly syncsFirst?: boolean;
   /** What to tell the caller of a successful GET request, if anything. */
-  readonly warning?: (server: ServerSide) => Promise<string | undefined>;
+  readonly warning?: (server: ServerSide) => Promise<Explanation | undefined>;
   /** What it does, in one sentence. */
   readonly description: string;
   /** The body of a 200 response. */

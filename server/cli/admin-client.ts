@@ -4,11 +4,13 @@
 import { type IncomingHttpHeaders, request } from 'node:http';
 import { type RequestOptions, request as requestTls } from 'node:https';
 import type { Explanation } from '../../core/lib/explanation.ts';
+import { type Explained, withContext } from '../../core/lib/explanation.ts';
 import { isJsonObject, ownValue, parseJson } from '../../core/lib/json.ts';
 import { parseListenAddress } from '../../io/address.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printable, printableData } from '../../io/printable.ts';
 import { DRY_RUN } from '../api/dry-run.ts';
+import { decodeExplanation, EXPLANATION_HEADER } from '../api/explanation.ts';
 import { UNREACHABLE_HEADER, WARNING_HEADER } from '../api/headers.ts';
 import type { Api, Method } from '../api/route.ts';
 import type { Config } from '../config/config.ts';
@@ -21,10 +23,12 @@ const TIMEOUT_MS = 15_000;
 const MAX_BYTES = 16 * 1024 * 1024;
 const DOWN = ['ECONNREFUSED', 'ENOENT'];
 const TRANSIENT = [...DOWN, 'ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAGAIN', 'EAI_AGAIN'];
-const UNKNOWN =
-  "the server does not support this command; check that this is the admin listener's address, and that the node is not an older akamu";
+const UNKNOWN = {
+  problem: 'the server does not support this command',
+  fix: "check that this is the admin listener's address, and that the node is not an older akamu",
+};
 
-/** A failed admin request. The message names the fix. */
+/** A failed admin request. */
 export class AdminFailure extends OperatorError {
   override readonly name = 'AdminFailure';
   /** True if nothing is listening, which means that the server is not running. */
@@ -36,7 +40,7 @@ export class AdminFailure extends OperatorError {
   readonly status: number | undefined;
 
   constructor(
-    explanation: string | Explanation,
+    explanation: Explained,
     how: { readonly code?: string; readonly answer?: unknown; readonly status?: number } = {},
   ) {
     super(explanation);
@@ -52,7 +56,7 @@ export interface AdminServer extends Config, Pick<Context, 'hostProof'> {
   readonly remote?: Remote;
   /** Is given the URLs of the nodes whose records a successful response may be missing. */
   readonly onUnreachable?: (urls: readonly string[]) => void;
-  readonly onWarning?: (message: string) => void;
+  readonly onWarning?: (warning: Explained) => void;
 }
 
 /**
@@ -105,7 +109,10 @@ export async function requestAdmin(
     const urls = response.headers[UNREACHABLE_HEADER.toLowerCase()];
     if (typeof urls === 'string') server.onUnreachable?.(printableData(urls.split(' ')));
     const warning = response.headers[WARNING_HEADER.toLowerCase()];
-    if (typeof warning === 'string') server.onWarning?.(printableData(warning));
+    if (typeof warning === 'string') {
+      const explanation = decodeExplanation(response.headers[EXPLANATION_HEADER.toLowerCase()]);
+      server.onWarning?.(explanation ?? printable(warning));
+    }
     return json;
   }
   const isUnauthenticated = isJsonObject(json) && json['code'] === 'unauthenticated';
@@ -116,7 +123,7 @@ export async function requestAdmin(
     });
   }
   const reason = reasonIn(json) ?? (status === 404 ? UNKNOWN : `unexpected HTTP status ${status}`);
-  throw new AdminFailure(`${nameOf(server)}: ${reason}`, { answer: json, status });
+  throw new AdminFailure(withContext(nameOf(server), reason), { answer: json, status });
 }
 
 /** Checks authorization without acting. Rejects with the server's reason if it is denied. */
@@ -198,15 +205,18 @@ async function credentials(server: AdminServer, request: SignedRequest): Promise
 }
 
 /** The server cannot know why a command on its host had no valid proof of the cluster secret. */
-function explainUnauthenticated(hasProof: boolean): string {
+function explainUnauthenticated(hasProof: boolean): Explanation {
   const cause = hasProof
     ? 'the server does not accept the cluster secret that this command found'
     : 'this command cannot read the cluster secret';
-  return (
-    `authentication required: ${cause} (relative paths in the config start at ` +
-    `${printable(process.cwd())}); run it in the server's directory, as a user who can read ` +
-    'cluster-secret.pem, or pass an operator token with --token-file FILE'
-  );
+  return {
+    problem:
+      `authentication required: ${cause} (relative paths in the config start at ` +
+      `${printable(process.cwd())})`,
+    fix:
+      "run it in the server's directory, as a user who can read cluster-secret.pem, or " +
+      'pass an operator token with --token-file FILE',
+  };
 }
 
 function nameOf({ remote, admin }: AdminServer): string {
@@ -223,14 +233,16 @@ function connectionOptions(url: URL, root: string | undefined): RequestOptions {
 function explainUnreachable(url: URL, { code = '', message }: NodeJS.ErrnoException): AdminFailure {
   const isUnknown = /^(?:UNABLE_TO|SELF_SIGNED|DEPTH_ZERO)/.test(code);
   const fix = 'pass the root CA certificate with --root-file FILE (download it from /ca/root)';
-  const known = `the server's certificate is not trusted; ${fix}`;
+  const known = { problem: "the server's certificate is not trusted", fix };
   const reason = isUnknown ? known : (ownValue(REMOTE_ERRORS, code) ?? message);
-  return new AdminFailure(`${url.origin}: ${reason}`, { code });
+  return new AdminFailure(withContext(url.origin, reason), { code });
 }
 
-const REMOTE_ERRORS: { readonly [code: string]: string } = {
-  ECONNREFUSED:
-    'connection refused; check that the node is running and that this is its [admin] listen_addr',
+const REMOTE_ERRORS: { readonly [code: string]: Explained } = {
+  ECONNREFUSED: {
+    problem: 'connection refused',
+    fix: 'check that the node is running and that this is its [admin] listen_addr',
+  },
   ENOTFOUND: 'host not found',
   EAI_AGAIN: 'temporary DNS failure',
 };
@@ -252,27 +264,30 @@ function explain(listenAddr: string, error: NodeJS.ErrnoException): AdminFailure
     const fix =
       'start it with akamu serve, or pass its config file with --config FILE (a changed ' +
       'address takes effect only after a restart)';
-    return new AdminFailure(`no server is listening on ${setting}; ${fix}`, { code });
+    return new AdminFailure({ problem: `no server is listening on ${setting}`, fix }, { code });
   }
   const reason = code.startsWith('HPE_')
     ? 'the response is not plain HTTP'
     : ownValue(LOCAL_ERRORS, code);
-  return new AdminFailure(`${setting}: ${reason ?? message}`, { code });
+  return new AdminFailure(withContext(setting, reason ?? message), { code });
 }
 
-const LOCAL_ERRORS: { readonly [code: string]: string } = {
-  EACCES: "permission denied; run this as the server's user or group",
-  ENOTFOUND: 'host not found; use an address of this host',
-  EAI_AGAIN: 'temporary DNS failure; use an address of this host',
+const LOCAL_ERRORS: { readonly [code: string]: Explained } = {
+  EACCES: { problem: 'permission denied', fix: "run this as the server's user or group" },
+  ENOTFOUND: { problem: 'host not found', fix: 'use an address of this host' },
+  EAI_AGAIN: { problem: 'temporary DNS failure', fix: 'use an address of this host' },
   EADDRNOTAVAIL: 'this address does not belong to this host',
-  ECONNRESET: 'connection reset; check whether another program is using this address',
+  ECONNRESET: {
+    problem: 'connection reset',
+    fix: 'check whether another program is using this address',
+  },
 };
 
 /** The problem and the suggested fix in an error response. */
-function reasonIn(json: unknown): string | undefined {
+function reasonIn(json: unknown): Explanation | undefined {
   if (typeof json !== 'object' || json === null || !('error' in json)) return undefined;
   // The server's advice is about URLs. The caller explains this one in terms of commands.
   if ('code' in json && json.code === 'unknown_route') return undefined;
   const { error, fix } = printableData(json) as { readonly error: unknown; readonly fix?: unknown };
-  return fix === undefined ? String(error) : `${error}; ${fix}`;
+  return { problem: String(error), fix: fix === undefined ? undefined : String(fix) };
 }

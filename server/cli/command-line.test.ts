@@ -9,7 +9,9 @@ const parse = (...args: string[]): CommandLine => parseCommandLine(args, COMMAND
 /** The error for a command line, and the help that it points to. */
 function usageError(...args: string[]): string {
   const parsed = parse(...args);
-  return parsed.kind === 'mistake' ? `${parsed.message} [${parsed.words.join(' ')}]` : parsed.kind;
+  return parsed.kind === 'mistake'
+    ? `${parsed.error.message} [${parsed.words.join(' ')}]`
+    : parsed.kind;
 }
 
 function run(...args: string[]): readonly unknown[] {

@@ -4,6 +4,7 @@
 // Invariant: pure; every argument is accounted for, and an error names the argument, the closest
 // valid one, and the help to read.
 
+import { ExplainedError } from '../../core/lib/explanation.ts';
 import { ownValue } from '../../core/lib/json.ts';
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/printable.ts';
@@ -22,10 +23,8 @@ export type CommandLine =
   | { readonly kind: 'version' }
   | {
       readonly kind: 'mistake';
-      readonly message: string;
+      readonly error: ExplainedError;
       readonly words: readonly string[];
-      /** Whether the message includes a suggestion. */
-      readonly isGuessed: boolean;
     };
 
 const HELP: Option = { name: 'help', short: 'h', doc: 'Show this help.' };
@@ -51,8 +50,8 @@ export function parseCommandLine(
     return reader.read(args);
   } catch (error) {
     if (!(error instanceof Misuse)) throw error;
-    const { message, isGuessed } = error;
-    return { kind: 'mistake', message, words: reader.words, isGuessed };
+
+    return { kind: 'mistake', error, words: reader.words };
   }
 }
 
@@ -75,13 +74,10 @@ export function findCommand(
   return commands.find((each) => each.words.join(' ') === words.join(' '));
 }
 
-class Misuse extends Error {
-  readonly isGuessed: boolean;
-
+class Misuse extends ExplainedError {
   /** `close`: the suggested correction, if any. */
-  constructor(message: string, close?: string) {
-    super(close === undefined ? message : `${message}; did you mean ${quote(close)}?`);
-    this.isGuessed = close !== undefined;
+  constructor(problem: string, close?: string) {
+    super({ problem, fix: close && `did you mean ${quote(close)}?` });
   }
 }
 

@@ -14,9 +14,13 @@ export function printCompletion(commands: () => readonly Command[]): Command['ru
     const name = String(values.get('SHELL'));
     if (!Object.hasOwn(SHELLS, name)) {
       const close = nearest(name, Object.keys(SHELLS));
-      const suggestion = close === undefined ? '.' : `; did you mean ${close}?`;
-      const known = Object.keys(SHELLS).join(', ');
-      throw new UsageError(`unknown shell ${quote(name)}${suggestion} Supported shells: ${known}`);
+      const problem = `unknown shell ${quote(name)}`;
+      const known = `Supported shells: ${Object.keys(SHELLS).join(', ')}`;
+      throw new UsageError(
+        close === undefined
+          ? `${problem}. ${known}`
+          : { problem, fix: `did you mean ${close}? ${known}` },
+      );
     }
     const { options } = await context.simulator();
     const full = commands().map((each) => (each.readsItself ? { ...each, options } : each));

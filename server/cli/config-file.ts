@@ -46,7 +46,10 @@ export class ConfigFile {
 
   #error(code = 'unknown error'): OperatorError {
     return code === 'EEXIST'
-      ? new OperatorError(`${this.path}: file already exists; use --force to overwrite it`)
+      ? new OperatorError({
+          problem: `${this.path}: file already exists`,
+          fix: 'use --force to overwrite it',
+        })
       : new OperatorError(`${this.path}: cannot write the file (${code})`);
   }
 }

@@ -3,6 +3,7 @@
 
 import { existsSync, statSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
+import type { Advice } from '../../core/lib/explanation.ts';
 import { isSameInode } from '../../io/files/links.ts';
 import { FileError } from '../../io/files/operator-file.ts';
 import { requireReplaceable } from '../../io/files/replace.ts';
@@ -48,8 +49,9 @@ export function requireWritable(path: string, values: OptionValues): void {
 }
 
 /** Throws if standard output was closed or full. `fix` says how to get what was printed. */
-export async function requirePrinted(context: Context, fix: string): Promise<void> {
+export async function requirePrinted(context: Context, advice: Advice): Promise<void> {
   // A stream reports a failed write asynchronously.
   await setImmediate();
-  if (!context.isRead()) throw new OperatorError(`cannot write to standard output; ${fix}`);
+  if (!context.isRead())
+    throw new OperatorError({ problem: 'cannot write to standard output', ...advice });
 }

@@ -52,8 +52,8 @@ test('every command in the docs is valid', () => {
   const wrong = shown.flatMap(([page, line]) => {
     const parsed = parseCommandLine(argumentsOf(line!).slice(1), COMMANDS);
     // A command mentioned in a sentence may omit its argument.
-    const isWrong = parsed.kind === 'mistake' && !/ needs /.test(parsed.message);
-    return isWrong ? [`${page}: ${line}: ${parsed.message}`] : [];
+    const isWrong = parsed.kind === 'mistake' && !/ needs /.test(parsed.error.message);
+    return isWrong ? [`${page}: ${line}: ${parsed.error.message}`] : [];
   });
   assert.equal(wrong, []);
 });

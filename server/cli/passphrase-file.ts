@@ -8,10 +8,10 @@ import { warn } from './server-command.ts';
 export function readPassphraseFile(file: string, context: Context): string {
   const passphrase = readPassphrase(file);
   if (passphrase !== passphrase.trimEnd()) {
-    warn(
-      context,
-      `the passphrase in ${file} ends in white space, which counts as part of it; ${PADDED_FIX}`,
-    );
+    warn(context, {
+      problem: `the passphrase in ${file} ends in white space, which counts as part of it`,
+      fix: PADDED_FIX,
+    });
   }
   return passphrase;
 }

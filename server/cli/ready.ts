@@ -3,8 +3,10 @@
 // Invariant: exit code 0 only when the server itself reports that it is ready.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Explanation } from '../../core/lib/explanation.ts';
 import { printable } from '../../io/printable.ts';
 import { wrapProse } from '../../io/problem-text.ts';
+import { decodeExplanation, EXPLANATION_HEADER } from '../api/explanation.ts';
 import { MAINTENANCE_HEALTH } from '../http/health.ts';
 import { AdminFailure, type AdminServer, callAdmin } from './admin-client.ts';
 import type { Context, OptionValues } from './command.ts';
@@ -20,11 +22,13 @@ const MAX_COLUMNS = 79;
 interface Readiness {
   readonly state: 'ready' | 'downloading' | 'unready';
   readonly text: string;
+  /** The parts of the error or warning in `text`, if they are known. */
+  readonly explanation?: Explanation | undefined;
 }
 
 export async function showReadiness(values: OptionValues, context: Context): Promise<void> {
   const server = await findServer(values, context);
-  const { state, text } = await (values.has('wait')
+  const { state, text, explanation } = await (values.has('wait')
     ? withStatusLine(context, (draw) => pollReadiness(server, draw))
     : fetchReadiness(server, '/readyz'));
   const [verdict = '', ...details] = text.split('\n').map((line) => line.trim());
@@ -34,9 +38,9 @@ export async function showReadiness(values: OptionValues, context: Context): Pro
   );
   if (!isReady) {
     const lines = details.flatMap((line) => wrapProse(line, context.widths?.stderr, '  '));
-    throw new AdminFailure([verdict, ...lines].join('\n'));
+    throw new AdminFailure(explanation ?? { problem: verdict, details: lines });
   }
-  for (const warning of details) warn(context, warning);
+  for (const warning of explanation ? [explanation] : details) warn(context, warning);
 }
 
 export async function pollReadiness(
@@ -62,12 +66,19 @@ async function fetchReadiness(server: AdminServer, path: string): Promise<Readin
       .split('\n')
       .map((line) => printable(line))
       .join('\n  ');
-    if (status === 200 || headers['akamu-degraded'] === 'true') return { state: 'ready', text };
+    if (status === 200 || headers['akamu-degraded'] === 'true') {
+      const explanation = decodeExplanation(headers[EXPLANATION_HEADER.toLowerCase()]);
+      return { state: 'ready', text, ...(explanation && { explanation }) };
+    }
     if (status < 500)
-      throw new AdminFailure(`HTTP status ${status}; check [admin] listen_addr\n  ${text}`);
+      throw new AdminFailure({
+        problem: `HTTP status ${status}`,
+        fix: 'check [admin] listen_addr',
+        details: [`  ${text}`],
+      });
     return { state: headers['akamu-downloading'] === 'true' ? 'downloading' : 'unready', text };
   } catch (error) {
     if (!(error instanceof AdminFailure && error.isTransient)) throw error;
-    return { state: 'unready', text: error.message };
+    return { state: 'unready', text: error.message, explanation: error };
   }
 }

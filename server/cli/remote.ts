@@ -25,9 +25,11 @@ export function readRemoteOptions(values: OptionValues, env: Context['env']): Re
   const root = textOption(values, 'root-file') ?? env['AKAMU_ROOT_FILE'];
   const url = server === undefined ? undefined : urlOf(server);
   if (url !== undefined && token === undefined) {
-    const how =
-      'pass --token-file FILE or set AKAMU_TOKEN (get a token with: akamu operator create)';
-    throw new OperatorError(`${url.origin} requires an operator token; ${how}`);
+    throw new OperatorError({
+      problem: `${url.origin} requires an operator token`,
+      fix: 'pass --token-file FILE or set AKAMU_TOKEN (get a token with',
+      command: 'akamu operator create)',
+    });
   }
   return {
     ...(url !== undefined && { url }),
@@ -47,10 +49,10 @@ export function requireThisHost(values: OptionValues, env: Context['env']): void
   const { hostname: host } = urlOf(server);
   if (isThisHost(host)) return;
   const otherwise = option === undefined ? 'unset AKAMU_SERVER' : 'omit --server';
-  throw new OperatorError(
-    `this command needs the node's database and keys; run it on ${host}, or ${otherwise} ` +
-      'to use the local node',
-  );
+  throw new OperatorError({
+    problem: "this command needs the node's database and keys",
+    fix: `run it on ${host}, or ${otherwise} to use the local node`,
+  });
 }
 
 function isThisHost(host: string): boolean {
@@ -65,6 +67,7 @@ function urlOf(text: string): URL {
   if (url?.protocol === 'https:') return url;
   if (url?.protocol === 'http:' && isLoopbackHost(url.hostname)) return url;
   const fix = 'use the https:// URL of the admin listener, such as https://node1:8081';
-  if (url?.protocol !== 'http:') throw new OperatorError(`--server is not a valid URL; ${fix}`);
-  throw new OperatorError(`--server would send your token unencrypted; ${fix}`);
+  if (url?.protocol !== 'http:')
+    throw new OperatorError({ problem: '--server is not a valid URL', fix });
+  throw new OperatorError({ problem: '--server would send your token unencrypted', fix });
 }

@@ -21,7 +21,7 @@ export function readRouteOptions<S extends Shape>(shape: S, values: OptionValues
     const { name, choices, isList } = option;
     const value = isList ? listOption(values, name) : values.get(name);
     if (typeof value === 'string' && isBlank(value)) {
-      throw new UsageError(`--${name} is blank; give it a value`);
+      throw new UsageError({ problem: `--${name} is blank`, fix: 'give it a value' });
     }
     if (choices === undefined || choices.includes(String(value))) return [[key, value]];
     throw new UsageError(`--${name} must be one of ${choices.join(', ')}`);

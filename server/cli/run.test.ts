@@ -141,6 +141,18 @@ test('an expected failure of serve keeps its stack for debugging', async () => {
   assert.match(err, `${line}<7>DEBUG node: stack trace stack="OperatorError: port 8443 is taken`);
 });
 
+test('a fatal error of serve has the usual layout on a terminal, unless the log is JSON', async () => {
+  const serve = async (): Promise<never> => {
+    throw new OperatorError({ problem: 'port 8443 is taken', fix: 'choose another' });
+  };
+  const { code, err } = await runCommand(['serve'], { isTerminal: true, serve });
+  assert.is(code, 1);
+  assert.ok(err.endsWith('\nakamu serve: error: port 8443 is taken\n  fix: choose another\n'), err);
+  writeFileSync('akamu.toml', '[log]\nformat = "json"\n');
+  const logged = await runCommand(['serve'], { isTerminal: true, serve });
+  assert.match(logged.err, '"error":"port 8443 is taken; choose another"');
+});
+
 test('a command that throws returns 1 without crashing the process', async () => {
   const run = async (): Promise<never> => {
     throw new Error('broken');

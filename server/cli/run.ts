@@ -3,6 +3,7 @@
 // prints a reason.
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { ExplainedError, toExplanation } from '../../core/lib/explanation.ts';
 import { describeError, OperatorError } from '../../io/operator-error.ts';
 import { problemText } from '../../io/problem-text.ts';
 import { renderErrors } from '../config/error.ts';
@@ -48,21 +49,22 @@ export async function runCommandLine(
 
 /** The error comes last, where the user looks first. Any list of commands goes above it. */
 function usageErrorText(
-  { words, message, isGuessed }: CommandLine & { readonly kind: 'mistake' },
+  { words, error }: CommandLine & { readonly kind: 'mistake' },
   commands: readonly Command[],
   context: Context,
 ): string {
   const paint = painter(context.hasColors.stderr);
-  const isLost = !isGuessed && findCommand(words, commands) === undefined;
+  const isLost = error.fix === undefined && findCommand(words, commands) === undefined;
   const help = isLost
     ? helpText(words, commands, paint)
     : `Usage: ${usageOf(words, commands)}\nHelp:  ${['akamu', ...words, '--help'].join(' ')}\n`;
-  return `${help}\n${errorText(words, message, context)}`;
+  return `${help}\n${errorText(words, error, context)}`;
 }
 
-function errorText(words: readonly string[], message: string, context: Context): string {
+function errorText(words: readonly string[], error: unknown, context: Context): string {
+  const explanation = toExplanation(error instanceof ExplainedError ? error : describeError(error));
   const where = ['akamu', ...words].join(' ');
-  const text = problemText({ severity: 'error', where, message }, context.widths?.stderr);
+  const text = problemText({ severity: 'error', where, ...explanation }, context.widths?.stderr);
   return text.replace('error:', painter(context.hasColors.stderr)('trouble', 'error:'));
 }
 
@@ -91,9 +93,10 @@ function refuseStreams({ argument, options }: Command, values: OptionValues): vo
     // A file that exists is only read with `if-missing`, so it may be a pipe.
     if (file !== '-' && (writes === 'if-missing' || !isStream(file))) continue;
     const label = name === argument?.name ? name : `--${name}`;
-    throw new OperatorError(
-      `"${file}" is not a regular file, and ${label} cannot be a pipe or device; specify a file name`,
-    );
+    throw new OperatorError({
+      problem: `"${file}" is not a regular file, and ${label} cannot be a pipe or device`,
+      fix: 'specify a file name',
+    });
   }
 }
 
@@ -108,7 +111,7 @@ export function reportFailure(words: readonly string[], error: unknown, context:
   context.stderr(
     error instanceof InvalidConfig
       ? renderErrors(error.errors, 'error', context.widths?.stderr)
-      : errorText(words, describeError(error), context),
+      : errorText(words, error, context),
   );
 }
 

@@ -3,6 +3,7 @@
 // Invariant: a response is printed as plain text, whatever control characters it contains.
 // Never here: individual commands, or HTTP (admin-client.ts).
 
+import { type Explained, explanationText, toExplanation } from '../../core/lib/explanation.ts';
 import { unreachableText } from '../../core/runtime/result.ts';
 import { plainJson, printableData, wrap } from '../../io/printable.ts';
 import { problemText } from '../../io/problem-text.ts';
@@ -25,12 +26,13 @@ export async function findServer(
   const onUnreachable = (urls: readonly string[]): void => {
     const fix = 'run this command again when all nodes are up';
     if (!hasWarned)
-      warn(context, `this result may be incomplete: ${unreachableText(urls)}; ${fix}`);
+      warn(context, { problem: `this result may be incomplete: ${unreachableText(urls)}`, fix });
     hasWarned = true;
   };
   const warnings = new Set<string>();
-  const onWarning = (message: string): void => {
-    if (!warnings.has(message)) warn(context, message);
+  const onWarning = (warning: Explained): void => {
+    const message = explanationText(warning);
+    if (!warnings.has(message)) warn(context, warning);
     warnings.add(message);
   };
   return { ...config, remote: readRemoteOptions(values, env), hostProof, onUnreachable, onWarning };
@@ -72,13 +74,13 @@ export function note({ stderr, widths }: Stderr, message: string): void {
   stderr(messageText(message, widths?.stderr));
 }
 
-export function warn({ stderr, widths }: Stderr, message: string): void {
-  stderr(problemText({ severity: 'warning', message }, widths?.stderr));
+export function warn({ stderr, widths }: Stderr, warning: Explained): void {
+  stderr(problemText({ severity: 'warning', ...toExplanation(warning) }, widths?.stderr));
 }
 
 /** Prints an error after which the command goes on. Any other error is thrown. */
-export function printError({ stderr, widths }: Stderr, message: string): void {
-  stderr(problemText({ severity: 'error', message }, widths?.stderr));
+export function printError({ stderr, widths }: Stderr, error: Explained): void {
+  stderr(problemText({ severity: 'error', ...toExplanation(error) }, widths?.stderr));
 }
 
 /** The suffix of the result message. */
@@ -95,7 +97,7 @@ export async function confirm(
 ): Promise<boolean> {
   if (values.has('yes')) return true;
   if (context.prompt === undefined) {
-    printError(context, `${otherwise}: no terminal to confirm on; pass --yes`);
+    printError(context, { problem: `${otherwise}: no terminal to confirm on`, fix: 'pass --yes' });
     return false;
   }
   const answer = await context.prompt(wrap(question, WIDTH).join('\n'));

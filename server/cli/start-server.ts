@@ -8,6 +8,7 @@ import { renderErrors } from '../config/error.ts';
 import { type LoadedConfig, type LoadResult, loadConfig } from '../config/load.ts';
 import { collectWarnings } from '../config/warnings.ts';
 import { type Context, EXIT, type ExitCode, type OptionValues, textOption } from './command.ts';
+import { reportFailure } from './run.ts';
 
 export async function startServer(values: OptionValues, context: Context): Promise<ExitCode> {
   const schema = await context.schema();
@@ -35,13 +36,17 @@ export async function startServer(values: OptionValues, context: Context): Promi
       return again;
     });
   } catch (error) {
-    const reason = errorMessage(error);
     const stack = error instanceof Error ? error.stack : undefined;
     const isUnexpected = !isExpectedError(error);
-    log.error('node', 'exiting after a fatal error', {
-      error: reason,
-      ...(isUnexpected && { stack }),
-    });
+    // A container may have a terminal although a program reads its JSON log.
+    if (context.widths?.stderr !== undefined && config.log.format !== 'json') {
+      reportFailure(['serve'], error, context);
+    } else {
+      log.error('node', 'exiting after a fatal error', {
+        error: errorMessage(error),
+        ...(isUnexpected && { stack }),
+      });
+    }
     if (!isUnexpected) log.debug('node', 'stack trace', { stack });
     return EXIT.failure;
   }

@@ -68,7 +68,7 @@ export function renderError(error: ConfigError, severity: Kind = 'error', width?
   const where = line === 0 ? file : `${file}:${line}:${column}`;
   const gutter = ' '.repeat(String(line).length);
   const excerpt = error.excerpt.map((text, index) => ` ${index === 0 ? line : gutter} | ${text}`);
-  return problemText({ severity, where, message, excerpt, fix }, width);
+  return problemText({ severity, where, problem: message, excerpt, fix }, width);
 }
 
 /** The line as an array of characters, each as wide as a caret. */

@@ -1,7 +1,9 @@
 // The health checks, which every listener serves, and other plain-text pages.
 
 import type { RequestListener } from 'node:http';
+import { type Explanation, explanationText } from '../../core/lib/explanation.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
+import { EXPLANATION_HEADER, encodeExplanation } from '../api/explanation.ts';
 import type { Engine } from '../node/engine.ts';
 import { send } from './server.ts';
 
@@ -61,9 +63,17 @@ export function notReadyPage(reason: string, isDownloading: boolean): Page {
 }
 
 /** The node serves, but others must not be taken down. Waiting would not change that. */
-export function degradedPage(problem: string): Page {
-  const headers = [['Akamu-Degraded', 'true']] as const;
-  return { status: 503, type: TEXT, body: `${READY_PAGE.body}${problem}\n`, headers };
+export function degradedPage(warning: Explanation): Page {
+  const headers = [
+    ['Akamu-Degraded', 'true'],
+    [EXPLANATION_HEADER, encodeExplanation(warning)],
+  ] as const;
+  return {
+    status: 503,
+    type: TEXT,
+    body: `${READY_PAGE.body}${explanationText(warning)}\n`,
+    headers,
+  };
 }
 
 export function renderPage(

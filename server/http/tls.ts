@@ -227,7 +227,10 @@ export function requireUsable(identity: TlsIdentity, what: string, fix: string):
   try {
     createSecureContext(identity);
   } catch (error) {
-    throw new OperatorError(`${what} cannot be used (${(error as Error).message}); ${fix}`);
+    throw new OperatorError({
+      problem: `${what} cannot be used (${(error as Error).message})`,
+      fix,
+    });
   }
   return identity;
 }

@@ -108,9 +108,10 @@ async function requireComplete(store: Store, config: DatabaseConfig): Promise<St
   try {
     if (!(await store.meta()).has(UNFINISHED)) return store;
     const name = databaseName(config);
-    throw new OperatorError(
-      `${name} is incomplete because akamu restore was interrupted; run it again`,
-    );
+    throw new OperatorError({
+      problem: `${name} is incomplete because akamu restore was interrupted`,
+      fix: 'run it again',
+    });
   } catch (error) {
     // Its thread would keep the process alive after a failed start.
     await store.close().catch(() => {});
@@ -142,7 +143,10 @@ export function openReader(config: DatabaseConfig): Reader {
   const dialect = target === undefined || target.kind === 'memory' ? 'sqlite' : target.kind;
   return new ReaderOnDemand(dialect, async () => {
     if (target === undefined || target.kind === 'memory') {
-      throw new StoreError('failed', 'an in-memory database cannot be searched; use a file');
+      throw new StoreError('failed', {
+        problem: 'an in-memory database cannot be searched',
+        fix: 'use a file',
+      });
     }
     if (target.kind === 'sqlite') return (config.readSqlite ?? readSqlite)(target.path);
     return withDeadline(() => openSession(target));
@@ -165,7 +169,7 @@ export async function openStopped(
     return await openStore(schema, config, { mustExist: true });
   } catch (error) {
     if (!(error instanceof StoreError) || error.fault !== 'locked') throw error;
-    throw new OperatorError(`the node is running; ${fix}`);
+    throw new OperatorError({ problem: 'the node is running', fix });
   }
 }
 

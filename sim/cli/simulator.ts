@@ -1,7 +1,8 @@
 // The simulator as a command: `npm run sim --` in a checkout, or `akamu sim` when installed. A run
 // sees nothing of the host but the arguments. The host's clock only measures its speed.
 
-import { printable } from '../../io/printable.ts';
+import { type Explained, toExplanation } from '../../core/lib/explanation.ts';
+import { printableData } from '../../io/printable.ts';
 import { problemText } from '../../io/problem-text.ts';
 import type { Simulator } from '../../server/cli/command.ts';
 import { widthOf } from '../../server/cli/layout.ts';
@@ -22,15 +23,15 @@ export function simulator(called: string): Simulator {
 
 async function simulate(args: readonly string[], called: string): Promise<number> {
   const parsed = readArguments(args);
-  if (typeof parsed === 'string') return usageError(called, parsed);
+  if ('problem' in parsed) return usageError(called, parsed);
   if (!parsed.flags.has('help')) return start(parsed, called);
   printLine(usageText(called));
   return 0;
 }
 
-function usageError(called: string, cause: string): number {
+function usageError(called: string, cause: Explained): number {
   const where = called.replace(/ --$/, '');
-  const report = { severity: 'error', where, message: printable(cause) } as const;
+  const report = { severity: 'error', where, ...printableData(toExplanation(cause)) } as const;
   process.stderr.write(
     `Help:  ${called} --help\n\n${problemText(report, widthOf(process.stderr))}`,
   );
@@ -40,8 +41,8 @@ function usageError(called: string, cause: string): number {
 /** Catches errors, so that a crash does not exit with the code for a usage error. */
 async function start(parsed: Arguments, called: string): Promise<number> {
   for (const flag of ignoredFlags(parsed)) {
-    const message = `${flag} has no effect here; see ${called} --help`;
-    process.stderr.write(problemText({ severity: 'warning', message }, widthOf(process.stderr)));
+    const warning = { problem: `${flag} has no effect here`, fix: `see ${called} --help` };
+    process.stderr.write(problemText({ severity: 'warning', ...warning }, widthOf(process.stderr)));
   }
   const command = isInterruptible(parsed) ? runInterruptibly : commandFor(parsed);
   const output = terminal(printLine, process.stderr, process.env['TERM']);
@@ -51,7 +52,7 @@ async function start(parsed: Arguments, called: string): Promise<number> {
     return code;
   } catch (error) {
     output.progress('');
-    if (error instanceof UsageError) return usageError(called, error.message);
+    if (error instanceof UsageError) return usageError(called, error);
     process.stderr.write(`${error instanceof Error ? error.stack : String(error)}\n`);
     return CRASH_CODE;
   }

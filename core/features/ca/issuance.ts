@@ -2,6 +2,12 @@
 // on the request and the CA, so all nodes issue the same one for an order. The serial is a PRF of
 // the order and the CSR under a CA-derived secret, and the validity comes from the order.
 
+import {
+  type Explained,
+  type Explanation,
+  explanationText,
+  toExplanation,
+} from '../../lib/explanation.ts';
 import type { Identifier } from '../../lib/names/identifier.ts';
 import type { DottedOid, SubjectPart } from '../../lib/x509.ts';
 
@@ -111,7 +117,19 @@ export function issueProblemOf(type: string): IssueProblem {
 
 export type IssueResult =
   | { readonly ok: true; readonly certificate: IssuedCertificate }
-  | { readonly ok: false; readonly problem: IssueProblem; readonly detail: string };
+  | ({ readonly ok: false } & IssueError);
+
+export interface IssueError {
+  readonly problem: IssueProblem;
+  readonly detail: string;
+  /** The parts of `detail`, if it includes a fix. */
+  readonly explanation?: Explanation;
+}
+
+export function issueError(problem: IssueProblem, reason: Explained): IssueError {
+  const explanation = toExplanation(reason);
+  return { problem, detail: explanationText(reason), ...(explanation.fix && { explanation }) };
+}
 
 /** A result, or the base64 entry that must be in the issuance log before there is a certificate. */
 export type IssueAnswer = IssueResult | { readonly ok: true; readonly entry: string };

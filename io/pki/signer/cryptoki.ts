@@ -2,6 +2,7 @@
 // Invariant: only the token process (token-process.ts) loads this, because every call blocks and a
 // faulty module can crash its process. Handles are passed back exactly as they came.
 
+import { ExplainedError } from '../../../core/lib/explanation.ts';
 import { trimEnd } from '../../../core/lib/text.ts';
 import { block } from '../../block.ts';
 import { CKA, CKF, CKR, CKU } from './cryptoki-constants.ts';
@@ -14,7 +15,7 @@ export type Template = readonly (readonly [number, boolean | number | string | U
 /** The token rejected the PIN. Trying it again could lock the token. */
 export class PinRejected extends Error {}
 
-class TokenNotFound extends Error {}
+class TokenNotFound extends ExplainedError {}
 
 type ErrorName = keyof typeof CKR;
 
@@ -118,7 +119,10 @@ export class Session {
     this.#c.FindObjectsInit(this.#handle, attributes(template), template.length);
     do {
       if (found.length > MAX_OBJECTS)
-        throw new Error(`the token has over ${MAX_OBJECTS} objects; give Akamu a token of its own`);
+        throw new ExplainedError({
+          problem: `the token has over ${MAX_OBJECTS} objects`,
+          fix: 'give Akamu a token of its own',
+        });
       this.#c.FindObjects(this.#handle, batch, OBJECTS_PER_CALL, count);
       found.push(...wordsIn(batch, count));
     } while (wordAt(count) > 0);
@@ -208,11 +212,15 @@ export class Session {
     });
     if (matching.length === 1) return matching[0]!;
     if (matching.length > 1)
-      throw new Error('several tokens match; add token= or serial= to the URI');
+      throw new ExplainedError({
+        problem: 'several tokens match',
+        fix: 'add token= or serial= to the URI',
+      });
     const labels = present.map(({ text }) => JSON.stringify(text('token'))).join(', ');
-    throw new TokenNotFound(
-      `the token was not found (present: ${labels || 'none'}); connect it, or correct the URI`,
-    );
+    throw new TokenNotFound({
+      problem: `the token was not found (present: ${labels || 'none'})`,
+      fix: 'connect it, or correct the URI',
+    });
   }
 
   #logIn(userType: number): void {
@@ -240,12 +248,16 @@ function mayBeBusy({ modulePath }: TokenUri, error: unknown): boolean {
 
 function checkLogin(pin: string | undefined, flags: number): void {
   if (pin === undefined && !(flags & CKF.pinPad)) {
-    throw new Error('the token needs a PIN; add pin-source=/PATH/PIN to the URI');
+    throw new ExplainedError({
+      problem: 'the token needs a PIN',
+      fix: 'add pin-source=/PATH/PIN to the URI',
+    });
   }
   if (flags & (CKF.pinFinalTry | CKF.pinLocked)) {
-    throw new Error(
-      "the PIN is locked or has one attempt left; log in with the token's own tools to reset it",
-    );
+    throw new ExplainedError({
+      problem: 'the PIN is locked or has one attempt left',
+      fix: "log in with the token's own tools to reset it",
+    });
   }
 }
 
@@ -257,9 +269,10 @@ function bind(modulePath: string) {
     const library = loadLibrary(koffi, modulePath);
     library.func('C_GetFunctionList', ULONG, [koffi.inout(koffi.pointer(POINTER))])(list);
   } catch (error) {
-    throw new Error(
-      `cannot load the PKCS#11 module ${modulePath} (${(error as Error).message}); check module-path`,
-    );
+    throw new ExplainedError({
+      problem: `cannot load the PKCS#11 module ${modulePath} (${(error as Error).message})`,
+      fix: 'check module-path',
+    });
   }
   const table = koffi.decode(list[0], 8, koffi.array(POINTER, 60)) as unknown[];
   const template = koffi.pointer(koffi.struct({ type: ULONG, value: POINTER, length: ULONG }));

@@ -3,6 +3,7 @@
 
 import { createPrivateKey } from 'node:crypto';
 import { errorCode } from '../../../core/lib/errors.ts';
+import { withContext, withSuffix } from '../../../core/lib/explanation.ts';
 import { scanPem } from '../../../core/lib/pem.ts';
 import { FileError } from '../../files/operator-file.ts';
 import { requireLength } from '../../files/passphrase.ts';
@@ -13,6 +14,7 @@ import { knownDer, splitDerValues } from '../der-kind.ts';
 import { decryptWithPassword, encryptWithPassword } from '../pbes2.ts';
 import { fromPem, toPem } from '../pem.ts';
 import { type CaKey, readCaKey } from '../x509/keys.ts';
+import { explainReading } from '../x509/refusal.ts';
 import { type KeyAccess, passwordFileOf, readPassword, SET_PASSWORD } from './password.ts';
 
 const ENCRYPTED = 'ENCRYPTED PRIVATE KEY';
@@ -29,11 +31,11 @@ export function loadKeyFile(file: string, access: KeyAccess, bytes?: Uint8Array)
   const { pem, isEncrypted } = readAnyPrivateKey(file, bytes);
   if (!isEncrypted && access.requireEncryptedKey) {
     const problem = 'is not encrypted, but require_encrypted_key is set';
-    throw new FileError(file, problem, 'run: akamu ca encrypt');
+    throw new FileError(file, problem, { fix: 'run', command: 'akamu ca encrypt' });
   }
   const reading = readCaKey(isEncrypted ? decryptKey(file, pem, access) : pem);
   if (reading.ok) return reading.value;
-  throw new OperatorError(`${file}: ${reading.reason}`);
+  throw new OperatorError(withContext(file, explainReading(reading)));
 }
 
 /** The content of a key file: PKCS#8, encrypted if there is a password. */
@@ -41,9 +43,10 @@ export function keyFileText(key: CaKey, access: KeyAccess): string {
   const password = access.password ?? passwordInFile(access, 'the new key');
   if (password === undefined) {
     if (!access.requireEncryptedKey) return key.toPem();
-    throw new OperatorError(
-      `require_encrypted_key is set, but there is no password; ${SET_PASSWORD}`,
-    );
+    throw new OperatorError({
+      problem: 'require_encrypted_key is set, but there is no password',
+      fix: SET_PASSWORD,
+    });
   }
   withSource(access, 'the new key', () => requireLength(password));
   return toPem(ENCRYPTED, encryptWithPassword(fromPem(key.toPem())[0]!.der, password));
@@ -124,7 +127,9 @@ function withSource<T>({ passwordOption }: KeyAccess, key: string, action: () =>
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
     const source = passwordOption ?? 'key_password_file';
-    throw new OperatorError(`${key}: ${error.message} (see ${source})`, { cause: error.cause });
+    throw new OperatorError(withSuffix(withContext(key, error), ` (see ${source})`), {
+      cause: error.cause,
+    });
   }
 }
 

@@ -1,5 +1,6 @@
 // Names the key that an error is about. Invariant: the name never includes a PIN.
 
+import { withContext } from '../../../core/lib/explanation.ts';
 import { OperatorError } from '../../operator-error.ts';
 import { isTokenUri } from './token-uri.ts';
 
@@ -15,6 +16,6 @@ export function withKeyName<T>(location: string, action: () => T): T {
     return action();
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
-    throw new OperatorError(`${keyName(location)}: ${error.message}`, { cause: error.cause });
+    throw new OperatorError(withContext(keyName(location), error), { cause: error.cause });
   }
 }

@@ -3,6 +3,7 @@
 
 import { createRequire } from 'node:module';
 import { endianness } from 'node:os';
+import { ExplainedError } from '../../../core/lib/explanation.ts';
 
 export type NativeFunction = (...values: unknown[]) => unknown;
 
@@ -37,14 +38,18 @@ const libraries: Library[] = [];
 export function loadKoffi(): Koffi {
   // The structures in cryptoki.ts assume 8-byte little-endian words without packing.
   if (process.platform === 'win32' || !process.arch.includes('64') || endianness() !== 'LE') {
-    throw new Error('PKCS#11 needs a 64-bit little-endian Unix system; use an encrypted key file');
+    throw new ExplainedError({
+      problem: 'PKCS#11 needs a 64-bit little-endian Unix system',
+      fix: 'use an encrypted key file',
+    });
   }
   try {
     return createRequire(import.meta.url)('koffi');
   } catch {
-    throw new Error(
-      'PKCS#11 needs the optional package koffi; reinstall Akamu without --omit=optional',
-    );
+    throw new ExplainedError({
+      problem: 'PKCS#11 needs the optional package koffi',
+      fix: 'reinstall Akamu without --omit=optional',
+    });
   }
 }
 

@@ -4,6 +4,7 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { explainError, withContext } from '../../../core/lib/explanation.ts';
 import { readPassphrase } from '../../files/passphrase.ts';
 import { OperatorError } from '../../operator-error.ts';
 
@@ -40,7 +41,7 @@ export function readPassword(file: string): string {
   } catch (error) {
     // Not a FileError, which callers would take for a problem with the key file itself.
     if (!remembered.has(file)) {
-      throw new OperatorError(`cannot read the password or PIN: ${(error as Error).message}`, {
+      throw new OperatorError(withContext('cannot read the password or PIN', explainError(error)), {
         cause: error,
       });
     }

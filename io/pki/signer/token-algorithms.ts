@@ -1,6 +1,7 @@
 // The key types that a token can hold, and how each one signs. Runs in the token process.
 
 import { hash } from 'node:crypto';
+import { ExplainedError } from '../../../core/lib/explanation.ts';
 import { nullValue, objectIdentifier, octetString, sequence, unsignedInteger } from '../der.ts';
 import type { KeyType } from '../x509/key-type.ts';
 import { CryptokiError, type Session } from './cryptoki.ts';
@@ -48,8 +49,10 @@ export const CURVES: { readonly [curve in Curve]: CurveInfo } = {
     hashAndSign: 0x1046,
   },
 };
-export const UNSUPPORTED =
-  'this key type is not supported in a token; use P-256, P-384, P-521, RSA or Ed25519';
+export const UNSUPPORTED = {
+  problem: 'this key type is not supported in a token',
+  fix: 'use P-256, P-384, P-521, RSA or Ed25519',
+};
 const SHA256 = sequence(objectIdentifier('2.16.840.1.101.3.4.2.1'), nullValue());
 const CKM_SHA256_RSA_PKCS = 0x40;
 
@@ -58,7 +61,7 @@ export function keyKind(type: KeyType): KeyKind {
   if (family === 'ec') return { kty: 'EC', crv: size as Curve };
   if (family === 'rsa') return { kty: 'RSA', bits: Number(size) };
   if (family === 'ed25519') return { kty: 'OKP' };
-  throw new Error(UNSUPPORTED);
+  throw new ExplainedError(UNSUPPORTED);
 }
 
 export function digestName({ kty, crv }: KeyKind): string | undefined {

@@ -7,9 +7,15 @@
 
 import { createPrivateKey, createPublicKey, randomBytes } from 'node:crypto';
 import { toBase64Url, toUtf8 } from '../../../core/lib/bytes.ts';
+import {
+  type Explanation,
+  explainError,
+  explanationText,
+  withContext,
+} from '../../../core/lib/explanation.ts';
 import { OperatorError } from '../../operator-error.ts';
 import { type CaKey, type CaKeyType, caVerifier } from '../x509/keys.ts';
-import { attempt } from '../x509/refusal.ts';
+import { attempt, explainReading } from '../x509/refusal.ts';
 import { SignatureRefused, type Signer, SignerUnavailable, type Verifier } from '../x509/signer.ts';
 import { keyName } from './key-name.ts';
 import { Token } from './token.ts';
@@ -49,7 +55,7 @@ export function hasStableSeed(key: Signer): boolean {
 /** Throws an OperatorError if the URI is invalid. */
 export function tokenAt(location: string): Token {
   const uri = parseTokenUri(location);
-  if ('message' in uri) throw new OperatorError(`${uri.message}; ${uri.fix}`);
+  if ('message' in uri) throw new OperatorError({ problem: uri.message, fix: uri.fix });
   return new Token(uri);
 }
 
@@ -63,7 +69,7 @@ export function openTokenKey(
   if (spki === null) return undefined;
   const key = createPublicKey({ key: Buffer.from(spki, 'base64url'), format: 'der', type: 'spki' });
   const reading = attempt('the key', () => caVerifier(key));
-  if (!reading.ok) throw new OperatorError(reading.reason);
+  if (!reading.ok) throw new OperatorError(explainReading(reading));
   opened.set(location, tokenKey(token, reading.value, keyName(location)));
   return opened.get(location);
 }
@@ -89,17 +95,19 @@ export function importTokenKey(location: string, key: CaKey): TokenKey {
 
 function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
   const label = `akamu seed ${verifier.publicKey.spkiHash.slice(0, 20)}`;
-  let failure: string | undefined;
+  let failure: Explanation | undefined;
   /** Undefined until the token has been asked, and null if it only signs. */
   let seed: string | null | undefined;
   const temporarySeed = randomBytes(32);
   const readSeed = (): string | null => {
     const stored = token.callSync('readSecret', label);
     if (stored !== null || !token.storesSecrets()) return stored;
-    throw new OperatorError(
-      `${name} has not been prepared for Akamu; run "akamu ca token --import FILE" if this key ` +
-        'was ever used as a key file, or else "akamu ca token --adopt"',
-    );
+    throw new OperatorError({
+      problem: `${name} has not been prepared for Akamu`,
+      fix:
+        'run "akamu ca token --import FILE" if this key was ever used as a key file, or ' +
+        'else "akamu ca token --adopt"',
+    });
   };
   const storedSeed = (): Uint8Array | undefined => {
     if (seed === undefined) seed = readSeed();
@@ -114,9 +122,10 @@ function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
     }
     const signature = Buffer.from(result.signature, 'base64url');
     if (verifier.verify(message, signature)) return signature;
-    throw new SignerUnavailable(
-      'the token returned an invalid signature; check that its key was not replaced',
-    );
+    throw new SignerUnavailable({
+      problem: 'the token returned an invalid signature',
+      fix: 'check that its key was not replaced',
+    });
   };
   const signAsync = async (message: Uint8Array): Promise<Uint8Array> => {
     const result = await token.call('sign', verifier.type, toBase64Url(message));
@@ -125,7 +134,7 @@ function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
     return signature;
   };
   const noteFailure = (error: unknown): void => {
-    failure = `${name}: ${(error as Error).message}`;
+    failure = withContext(name, explainError(error));
   };
   const requireAvailable = (): void => {
     if (failure !== undefined) throw new SignerUnavailable(failure);
@@ -133,7 +142,7 @@ function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
   };
   return {
     ...verifier,
-    lastError: () => failure,
+    lastError: () => failure && explanationText(failure),
     probe: () => signAsync(PROBE).then(() => {}, noteFailure),
     ping: () => token.call('ping').then(() => {}, noteFailure),
     signAsync: async (message) => {

@@ -5,6 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { type JsonWebKey, randomBytes } from 'node:crypto';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
+import { ExplainedError } from '../../../core/lib/explanation.ts';
 import { objectIdentifier, octetString } from '../der.ts';
 import type { KeyType } from '../x509/key-type.ts';
 import { CryptokiError, type Session, type Template, unlessRefused } from './cryptoki.ts';
@@ -144,14 +145,19 @@ export class TokenObjects {
 
   #requireKey(): bigint {
     const key = this.#privateKey();
-    if (key === undefined) throw new Error('the key is no longer in the token; restore it');
+    if (key === undefined)
+      throw new ExplainedError({ problem: 'the key is no longer in the token', fix: 'restore it' });
     return key;
   }
 
   #privateKey(): bigint | undefined {
     if (this.#key !== undefined) return this.#key;
     const found = this.#session.find([[CKA.class, CKO.privateKey], ...this.#name]);
-    if (found.length > 1) throw new Error('several keys match; add id= or object= to the URI');
+    if (found.length > 1)
+      throw new ExplainedError({
+        problem: 'several keys match',
+        fix: 'add id= or object= to the URI',
+      });
     this.#key = found[0];
     return this.#key;
   }
@@ -166,14 +172,18 @@ export class TokenObjects {
       created = add();
     } catch (error) {
       if (!(error instanceof CryptokiError)) throw error;
-      throw new Error(
-        `the token has no such key, and cannot ${verb} it (${error.message}); ${fix}`,
-      );
+      throw new ExplainedError({
+        problem: `the token has no such key, and cannot ${verb} it (${error.message})`,
+        fix,
+      });
     }
     if (this.#privateKey() !== undefined) return null;
     // Otherwise every start would add another key.
     for (const object of created) this.#session.destroy(object);
-    throw new Error(`the token did not keep the label or ID of the new key; ${fix}`);
+    throw new ExplainedError({
+      problem: 'the token did not keep the label or ID of the new key',
+      fix,
+    });
   }
 
   /** A URI that almost matches a key is more likely a mistake than a request for a second key. */
@@ -184,10 +194,10 @@ export class TokenObjects {
       const id = this.#session.read(key, CKA.id);
       if (![label, id].flatMap(spellings).some((name) => wanted.includes(name))) continue;
       const name = `object=${encodeURIComponent(label.toString())};id=${id.toString('hex').replace(/../g, '%$&')}`;
-      throw new Error(
-        `the token has no such key, but has the similar ${name}; ` +
-          'put that in the URI, or choose a different label and ID for a new key',
-      );
+      throw new ExplainedError({
+        problem: `the token has no such key, but has the similar ${name}`,
+        fix: 'put that in the URI, or choose a different label and ID for a new key',
+      });
     }
   }
 

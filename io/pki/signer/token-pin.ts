@@ -7,6 +7,7 @@ import { hash } from 'node:crypto';
 import { lstatSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
+import type { Explanation } from '../../../core/lib/explanation.ts';
 import { SignerUnavailable } from '../x509/signer.ts';
 import { readPassword } from './password.ts';
 import { loginId, type TokenUri } from './token-uri.ts';
@@ -14,7 +15,7 @@ import { loginId, type TokenUri } from './token-uri.ts';
 export interface Pin {
   readonly value: string;
   /** Records that the token rejected it, and returns the message for the operator. */
-  reject(reason: string): string;
+  reject(reason: string): Explanation;
 }
 
 interface Rejection {
@@ -34,10 +35,13 @@ export function readPin(uri: TokenUri): Pin | undefined {
   const name = `akamu-rejected-pin-${id}`;
   const modifiedMs = modificationTime(pinFile);
   const value = readPassword(pinFile);
-  const explain = (reason: string, marker: string | undefined): string => {
+  const explain = (reason: string, marker: string | undefined): Explanation => {
     const reset = marker === undefined ? 'restart' : `delete ${marker}`;
     const fix = modifiedMs === undefined ? `the PIN, then ${reset}` : `${pinFile}, or ${reset}`;
-    return `the token rejected the PIN (${reason}); to try again, correct ${fix}`;
+    return {
+      problem: `the token rejected the PIN (${reason})`,
+      fix: `to try again, correct ${fix}`,
+    };
   };
   const isCurrent = (rejection: Rejection): boolean =>
     [modifiedMs, rejection.modifiedMs].includes(undefined) || rejection.modifiedMs === modifiedMs;
@@ -53,7 +57,7 @@ export function readPin(uri: TokenUri): Pin | undefined {
     if (isCurrent(saved)) throw new SignerUnavailable(explain(saved.reason, marker));
     succeeds(() => rmSync(marker));
   }
-  const reject = (reason: string): string => {
+  const reject = (reason: string): Explanation => {
     const marker = markers.find((each) => writeMarker(each, { modifiedMs, reason }));
     if (marker === undefined) unsaved.set(name, { modifiedMs, reason });
     return explain(reason, marker);

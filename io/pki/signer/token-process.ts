@@ -5,6 +5,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { type Explanation, explainError } from '../../../core/lib/explanation.ts';
 import { PinRejected, Session } from './cryptoki.ts';
 import { TokenObjects } from './token-objects.ts';
 import type { TokenUri } from './token-uri.ts';
@@ -24,7 +25,7 @@ export type Result<R extends Request> = Awaited<ReturnType<TokenObjects[R[0]]>>;
 
 export type Reply =
   | { readonly value: Result<Request> }
-  | { readonly error: string; readonly isPinRejected?: boolean };
+  | { readonly error: Explanation; readonly isPinRejected?: boolean };
 
 function reply(message: Reply): void {
   writeFileSync(3, `${JSON.stringify(message)}\n`);
@@ -44,7 +45,7 @@ try {
     }
   }
 } catch (error) {
-  reply({ error: (error as Error).message, isPinRejected: error instanceof PinRejected });
+  reply({ error: explainError(error), isPinRejected: error instanceof PinRejected });
 }
 session?.close();
 process.exit();

@@ -11,6 +11,7 @@ import {
   X509Certificate,
 } from 'node:crypto';
 import { equalBytes, toBase64Url } from '../../../core/lib/bytes.ts';
+import { ExplainedError } from '../../../core/lib/explanation.ts';
 import { type Session, unlessRefused } from './cryptoki.ts';
 import { CKA, CKO } from './cryptoki-constants.ts';
 import {
@@ -40,9 +41,10 @@ export async function findPublicKey(session: Session, key: bigint): Promise<KeyO
   }
   const recovered = kind.crv && (await recoverPublicKeys(session, key, kind.crv)).find(verifies);
   if (recovered) return recovered;
-  throw new Error(
-    'the token has no public key for this key; add it, or its certificate, with the same ID',
-  );
+  throw new ExplainedError({
+    problem: 'the token has no public key for this key',
+    fix: 'add it, or its certificate, with the same ID',
+  });
 }
 
 /** The public keys and certificates that have the key's ID or its label. */
@@ -71,7 +73,7 @@ function readKind(session: Session, key: bigint, related: readonly bigint[]): Ke
     .find(({ length }) => length > 0);
   const curves = Object.keys(CURVES) as Curve[];
   const crv = parameters && curves.find((name) => equalBytes(CURVES[name].oid, parameters));
-  if (crv === undefined) throw new Error(UNSUPPORTED);
+  if (crv === undefined) throw new ExplainedError(UNSUPPORTED);
   return { kty: 'EC', crv };
 }
 

@@ -7,6 +7,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { type Explanation, withSuffix } from '../../../core/lib/explanation.ts';
 import { sanitizeLine } from '../../printable.ts';
 import { SignerUnavailable } from '../x509/signer.ts';
 import { type Pin, readPin } from './token-pin.ts';
@@ -113,7 +114,7 @@ export class Token {
     } catch (error) {
       throw new SignerUnavailable(crashed((error as Error).message));
     }
-    const fail = (reason: string): void => {
+    const fail = (reason: Explanation): void => {
       // The module's last output may be waiting in another pipe.
       setImmediate(() => this.#child === child && this.#fail(reason));
     };
@@ -155,7 +156,7 @@ export class Token {
     }, this.#timeoutMs);
   }
 
-  #fail(reason: string): void {
+  #fail(reason: Explanation): void {
     clearTimeout(this.#timer);
     if (this.#child !== undefined) stop(this.#child);
     this.#child = undefined;
@@ -178,10 +179,10 @@ function stop(child: ChildProcess): void {
   child.once('exit', () => clearTimeout(timer));
 }
 
-function withOutput(reason: string, output: string): string {
+function withOutput(reason: Explanation, output: string): Explanation {
   const lines = output.split('\n').map((line) => sanitizeLine(line, SHOWN_CHARACTERS));
   const text = lines.filter((line) => line !== '').join(' | ');
-  return text === '' ? reason : reason + OUTPUT_PREFIX + text;
+  return text === '' ? reason : withSuffix(reason, OUTPUT_PREFIX + text);
 }
 
 /** A module that logs its calls may print the PIN. */
@@ -194,7 +195,7 @@ function parseReply(line: string, pin: Pin | undefined): Reply {
   try {
     const reply = JSON.parse(line) as Reply;
     return 'error' in reply && reply.isPinRejected && pin
-      ? { error: pin.reject(reply.error) }
+      ? { error: pin.reject(reply.error.problem) }
       : reply;
   } catch {
     return { error: crashed('unreadable reply') };
@@ -205,10 +206,16 @@ function lineOf(message: Login | Request): string {
   return `${JSON.stringify(message)}\n`;
 }
 
-function timedOut(ms: number): string {
-  return `the token did not respond within ${ms / 1000} s; check its connection`;
+function timedOut(ms: number): Explanation {
+  return {
+    problem: `the token did not respond within ${ms / 1000} s`,
+    fix: 'check its connection',
+  };
 }
 
-function crashed(cause: string | number | null): string {
-  return `the process that runs the PKCS#11 module ended (${cause}); check the module's own log`;
+function crashed(cause: string | number | null): Explanation {
+  return {
+    problem: `the process that runs the PKCS#11 module ended (${cause})`,
+    fix: "check the module's own log",
+  };
 }

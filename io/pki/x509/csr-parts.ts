@@ -98,7 +98,8 @@ function readField(member: DerValue): Field {
 
 function bounded(fields: readonly DerValue[]): readonly DerValue[] {
   if (fields.length <= MAX_FIELDS) return fields;
-  return refuse(
-    `the CSR has over ${MAX_FIELDS} subject fields, attributes or extensions; use fewer`,
-  );
+  return refuse({
+    problem: `the CSR has over ${MAX_FIELDS} subject fields, attributes or extensions`,
+    fix: 'use fewer',
+  });
 }

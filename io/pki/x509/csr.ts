@@ -91,10 +91,10 @@ export function provenKey(
   // Java 11 and Mbed TLS 2 write NULL parameters for ECDSA.
   const scheme = legacy ?? readSignatureAlgorithm(algorithm, 'the CSR', { allowsNull: true });
   if (!verifySignature(scheme, publicKey, info, signature)) {
-    refuse(
-      "the CSR signature does not verify with the CSR's public key; " +
-        'sign it with the matching private key',
-    );
+    refuse({
+      problem: "the CSR signature does not verify with the CSR's public key",
+      fix: 'sign it with the matching private key',
+    });
   }
   const { spkiHash } = publicKey;
   return {
@@ -116,7 +116,8 @@ function parseCsr(der: Uint8Array, devices: readonly DeviceName[]): Csr {
     .filter((text) => (devices.length === 0 ? text !== '' : isOfOtherHost(text ?? '', devices)))
     .map(readCommonName);
   const names = sortIdentifiers([...commonNames, ...requested, ...devices]);
-  if (names.length === 0) refuse('the CSR contains no names; add them to its subjectAltName');
+  if (names.length === 0)
+    refuse({ problem: 'the CSR contains no names', fix: 'add them to its subjectAltName' });
   const commonName = commonNames[0]?.value;
   return { names, ...provenKey(parts), commonName, keyUsages };
 }
@@ -132,11 +133,17 @@ function isOfOtherHost(text: string, devices: readonly DeviceName[]): boolean {
 
 function readCommonName(text: string | undefined): Identifier {
   if (text === undefined) {
-    refuse('the common name in the subject of the CSR is not readable text; use UTF8String');
+    refuse({
+      problem: 'the common name in the subject of the CSR is not readable text',
+      fix: 'use UTF8String',
+    });
   }
   const reading = canonicalIp(text) === undefined ? readDnsName(text) : readIpAddress(text);
   if (reading.ok) return reading.value;
-  return refuse(`the CSR's CN is not a DNS name or an IP address: ${reading.reason}; omit the CN`);
+  return refuse({
+    problem: `the CSR's CN is not a DNS name or an IP address: ${reading.reason}`,
+    fix: 'omit the CN',
+  });
 }
 
 /** The subjectAltName names and keyUsage in the extensionRequest attribute (RFC 2985 §5.4.2). */
@@ -148,13 +155,14 @@ function readRequested(attributes: readonly Field[]): {
     .filter(({ oid }) => oid === OID.extensionRequest)
     .flatMap(({ value }) => readMembers(value));
   if (requests.length > 1)
-    refuse('the CSR has more than one extensionRequest; combine them into one');
+    refuse({ problem: 'the CSR has more than one extensionRequest', fix: 'combine them into one' });
   const extensions = readFields(requests);
   const altName = singleExtension(extensions, OID.subjectAltName);
   if (altName === undefined && extensions.some(({ oid }) => oid === undefined)) {
-    refuse(
-      'the extensions of the CSR are not valid DER, so its names cannot be read; create a new CSR',
-    );
+    refuse({
+      problem: 'the extensions of the CSR are not valid DER, so its names cannot be read',
+      fix: 'create a new CSR',
+    });
   }
   const names = altName === undefined ? [] : readAltNames(altName, 'the CSR', ACME_TYPES);
   // Only S/MIME uses the requested keyUsage.
@@ -165,6 +173,7 @@ function readRequested(attributes: readonly Field[]): {
 
 function singleExtension(extensions: readonly Field[], type: string): Uint8Array | undefined {
   const found = extensions.filter(({ oid }) => oid === type);
-  if (found.length > 1) refuse(`the CSR has extension ${type} twice; combine them into one`);
+  if (found.length > 1)
+    refuse({ problem: `the CSR has extension ${type} twice`, fix: 'combine them into one' });
   return found[0]?.value.content;
 }

@@ -51,7 +51,8 @@ export function readAltNames(
   types?: readonly IdentifierType[],
 ): Identifier[] {
   const names = readChildren(readDer(value, TAG.sequence, 'subjectAltName'), 'subjectAltName');
-  if (names.length === 0) refuse(`the subjectAltName of ${what} is empty; add the names to it`);
+  if (names.length === 0)
+    refuse({ problem: `the subjectAltName of ${what} is empty`, fix: 'add the names to it' });
   return names.map((name) => readGeneralName(name, what, types));
 }
 

@@ -61,7 +61,10 @@ export function readGeneralName(
     const supported = types.includes('uri')
       ? 'remove it, because Akamu supports only DNS names, IP addresses, email addresses, URIs, UPNs and device identifiers'
       : 'only dNSName, iPAddress and rfc822Name are supported';
-    return refuse(`the subjectAltName of ${what} has a name of type ${type}; ${supported}`);
+    return refuse({
+      problem: `the subjectAltName of ${what} has a name of type ${type}`,
+      fix: supported,
+    });
   }
   const { read, encoding } = NAME_TYPES[raw.type];
   const reading = read(raw.text);

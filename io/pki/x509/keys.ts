@@ -134,7 +134,11 @@ function typeOf(key: KeyObject): CaKeyType {
   const name = names[key.asymmetricKeyType ?? ''] ?? String(key.asymmetricKeyType);
   const type = CA_KEY_TYPES.find((candidate) => candidate === name);
   return (
-    type ?? refuse(`a CA key cannot be of type ${name}; use one of ${CA_KEY_TYPES.join(', ')}`)
+    type ??
+    refuse({
+      problem: `a CA key cannot be of type ${name}`,
+      fix: `use one of ${CA_KEY_TYPES.join(', ')}`,
+    })
   );
 }
 

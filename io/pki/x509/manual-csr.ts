@@ -138,7 +138,8 @@ function csrIn(bytes: Uint8Array, depth: number): Uint8Array {
   const blocks = isPem ? pem : bareBlocks(text);
   const kinds = blocks.map((der) => knownDer(der)?.kind);
   const requests = blocks.filter((_, at) => kinds[at] === 'request');
-  if (requests.length > 1) refuse(`found ${requests.length} CSRs; sign one at a time`);
+  if (requests.length > 1)
+    refuse({ problem: `found ${requests.length} CSRs`, fix: 'sign one at a time' });
   if (requests.length === 1) return csrIn(requests[0]!, 0);
   const other = binary ?? kinds.find((kind) => kind !== undefined);
   if (other !== undefined) refuse(`expected a CSR, but found this instead: ${other}`);

@@ -111,5 +111,8 @@ function commonNameOf(attribute: Uint8Array, what: string): string[] {
   fields.end();
   if (type !== OID.commonName) return [];
   const text = readString(value);
-  return [text ?? refuse(`the common name in ${what} is not readable text; use UTF8String`)];
+  return [
+    text ??
+      refuse({ problem: `the common name in ${what} is not readable text`, fix: 'use UTF8String' }),
+  ];
 }

@@ -5,6 +5,7 @@
 
 import { createPublicKey, hash, type KeyObject } from 'node:crypto';
 import { toHex } from '../../../core/lib/bytes.ts';
+import type { Explanation } from '../../../core/lib/explanation.ts';
 import type { Reading } from '../../../core/lib/json.ts';
 import { isValidEd25519 } from '../crypto/jwk.ts';
 import { nullValue, sequence, TAG } from '../der.ts';
@@ -91,27 +92,43 @@ function parsePublicKey(spki: Uint8Array): PublicKey {
   const spkiHash = hash('sha256', spki, 'base64url');
   const source = findPublishedKey(spkiHash);
   if (source !== undefined) {
-    refuse(`this key's private key is published in ${source}; generate a new key`);
+    refuse({
+      problem: `this key's private key is published in ${source}`,
+      fix: 'generate a new key',
+    });
   }
   return { kind: row.kind, spki, spkiHash, bits, keyObject: checkedKey(row, spki, bits) };
 }
 
 /** A key can be RSA or P-256 to its owner, and still have an encoding that TLS clients reject. */
-function whyUnsupported(algorithmDer: Uint8Array): string {
+function whyUnsupported(algorithmDer: Uint8Array): Explanation {
   const what = 'its algorithm';
   const fields = readSequence(algorithmDer, what);
   const oid = readObjectIdentifier(fields.next(TAG.objectIdentifier, what), what);
   if (oid === OID.rsaPss) {
-    return 'keys that are restricted to RSA-PSS are not supported; generate a plain RSA key';
+    return {
+      problem: 'keys that are restricted to RSA-PSS are not supported',
+      fix: 'generate a plain RSA key',
+    };
   }
   if (oid === OID.rsaEncryption) {
-    return 'RSA keys whose parameters are not NULL are not supported; re-encode the key with openssl pkey';
+    return {
+      problem: 'RSA keys whose parameters are not NULL are not supported',
+      fix: 're-encode the key with openssl pkey',
+    };
   }
-  if (oid !== OID.ecPublicKey) return `the key's algorithm is not supported; ${SUPPORTED}`;
+  if (oid !== OID.ecPublicKey)
+    return { problem: "the key's algorithm is not supported", fix: SUPPORTED };
   const curve = fields.optional(TAG.objectIdentifier, what);
   return curve === undefined
-    ? 'EC keys with explicit curve parameters are not supported; convert the key with openssl ec -param_enc named_curve'
-    : `the key's curve (${readObjectIdentifier(curve, what)}) is not supported; use P-256, P-384 or P-521`;
+    ? {
+        problem: 'EC keys with explicit curve parameters are not supported',
+        fix: 'convert the key with openssl ec -param_enc named_curve',
+      }
+    : {
+        problem: `the key's curve (${readObjectIdentifier(curve, what)}) is not supported`,
+        fix: 'use P-256, P-384 or P-521',
+      };
 }
 
 function checkedKey(row: KindRow, spki: Uint8Array, bits: Uint8Array): KeyObject | undefined {
@@ -122,10 +139,11 @@ function checkedKey(row: KindRow, spki: Uint8Array, bits: Uint8Array): KeyObject
   }
   if (row.kind !== 'ed25519') return undefined;
   if (!isValidEd25519(bits)) {
-    refuse(
-      'the Ed25519 key is not a usable point (off the curve, ' +
-        'not canonical, or of small order); generate a new key',
-    );
+    refuse({
+      problem:
+        'the Ed25519 key is not a usable point (off the curve, not canonical, or of small order)',
+      fix: 'generate a new key',
+    });
   }
   return importSpki(spki);
 }
@@ -133,9 +151,10 @@ function checkedKey(row: KindRow, spki: Uint8Array, bits: Uint8Array): KeyObject
 /** Importing as a JWK checks that the point is on the curve, and costs less than as DER. */
 function checkedEcKey(row: KindRow, bits: Uint8Array): KeyObject {
   if (bits[0] !== 4 || bits.length !== row.length) {
-    refuse(
-      `the ${row.kind} key is not an uncompressed point of ${row.length} bytes; export it without point compression`,
-    );
+    refuse({
+      problem: `the ${row.kind} key is not an uncompressed point of ${row.length} bytes`,
+      fix: 'export it without point compression',
+    });
   }
   const middle = (row.length + 1) / 2;
   const coordinate = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url');
@@ -144,7 +163,10 @@ function checkedEcKey(row: KindRow, bits: Uint8Array): KeyObject {
   try {
     return createPublicKey({ key: { kty: 'EC', crv: row.kind.slice(3), x, y }, format: 'jwk' });
   } catch {
-    return refuse(`the ${row.kind} key is not a point on the curve; generate a new key`);
+    return refuse({
+      problem: `the ${row.kind} key is not a point on the curve`,
+      fix: 'generate a new key',
+    });
   }
 }
 
@@ -155,14 +177,18 @@ function checkedRsaKey(spki: Uint8Array, bits: Uint8Array): KeyObject {
   fields.end();
   const size = modulus.length * 8 - Math.clz32(modulus[0]!) + 24;
   if (size < 2048 || size > 8192 || size % 8 !== 0) {
-    refuse(`the RSA key has ${size} bits; use 2048 to 8192, a multiple of 8`);
+    refuse({ problem: `the RSA key has ${size} bits`, fix: 'use 2048 to 8192, a multiple of 8' });
   }
   const value = BigInt(`0x${toHex(exponent)}`);
   if (value < 65_537n || value % 2n === 0n || exponent.length > 32) {
-    refuse('the RSA exponent is not an odd number from 65537 to 2^256; use 65537');
+    refuse({
+      problem: 'the RSA exponent is not an odd number from 65537 to 2^256',
+      fix: 'use 65537',
+    });
   }
   const weakness = rsaWeakness(BigInt(`0x${toHex(modulus)}`));
-  if (weakness !== undefined) refuse(`the RSA key is weak: it ${weakness}; generate a new key`);
+  if (weakness !== undefined)
+    refuse({ problem: `the RSA key is weak: it ${weakness}`, fix: 'generate a new key' });
   return importSpki(spki);
 }
 
@@ -171,7 +197,7 @@ function importSpki(spki: Uint8Array): KeyObject {
   try {
     return createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' });
   } catch {
-    return refuse('the key cannot be used; generate a new key');
+    return refuse({ problem: 'the key cannot be used', fix: 'generate a new key' });
   }
 }
 

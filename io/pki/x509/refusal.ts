@@ -3,22 +3,32 @@
 // Invariant: an entry point returns a Reading for any input; only our own bugs escape as
 // exceptions.
 
-import type { Reading } from '../../../core/lib/json.ts';
+import {
+  type Explained,
+  ExplainedError,
+  type Explanation,
+  toExplanation,
+} from '../../../core/lib/explanation.ts';
+import type { FailedReading, Reading } from '../../../core/lib/json.ts';
 import { DerError } from '../der-reader.ts';
 
 /** Bytes that parse but that we do not accept. The message is the sentence a client sees. */
-export class Refusal extends Error {
+export class Refusal extends ExplainedError {
   override readonly name = 'Refusal';
 }
 
 /** Throws a Refusal. The reason should name the error and the fix. */
-export function refuse(reason: string): never {
+export function refuse(reason: Explained): never {
   throw new Refusal(reason);
 }
 
 /** Unwraps a Reading, or throws a Refusal with its reason. */
 export function unwrapOrRefuse<T>(reading: Reading<T>): T {
-  return reading.ok ? reading.value : refuse(reading.reason);
+  return reading.ok ? reading.value : refuse(explainReading(reading));
+}
+
+export function explainReading({ reason, explanation }: FailedReading): Explanation {
+  return explanation ?? { problem: reason };
 }
 
 /** Runs a parser. `what` names the input in errors about malformed DER, such as "the CSR". */
@@ -26,7 +36,13 @@ export function attempt<T>(what: string, read: () => T): Reading<T> {
   try {
     return { ok: true, value: read() };
   } catch (error) {
-    if (error instanceof Refusal) return { ok: false, reason: error.message };
+    if (error instanceof Refusal) {
+      return {
+        ok: false,
+        reason: error.message,
+        ...(error.fix && { explanation: toExplanation(error) }),
+      };
+    }
     if (error instanceof DerError) {
       return { ok: false, reason: `${what} is not valid DER: ${error.message}` };
     }

@@ -95,8 +95,8 @@ export function readSignatureAlgorithm(
     const broken = BROKEN.get(oid);
     const fix = `sign ${what} with SHA-256`;
     if (broken !== undefined)
-      return refuse(`${what} is signed with ${broken}, which is insecure; ${fix}`);
-    return refuse(`${what} is signed with an unsupported algorithm (${oid}); ${fix}`);
+      return refuse({ problem: `${what} is signed with ${broken}, which is insecure`, fix });
+    return refuse({ problem: `${what} is signed with an unsupported algorithm (${oid})`, fix });
   }
   // RFC 4055 §5: RSA's NULL parameters may be left out; all others have none at all.
   if (algorithm.family === 'rsa' || allowsNull) fields.optional(TAG.null, name);
@@ -141,7 +141,10 @@ function readPss(algorithm: DerReader, what: string): SignatureAlgorithm {
     return refuse(`${what} is signed with RSA-PSS whose trailer field is not 1`);
   }
   if (hashField === undefined || maskField === undefined) {
-    return refuse(`${what} is signed with RSA-PSS and SHA-1; use SHA-256 for hash and mask`);
+    return refuse({
+      problem: `${what} is signed with RSA-PSS and SHA-1`,
+      fix: 'use SHA-256 for hash and mask',
+    });
   }
   const hash = readHash(hashField.content, what);
   const mask = readSequence(maskField.content, 'the mask');
@@ -163,5 +166,8 @@ function readHash(der: Uint8Array, what: string): SignatureHash {
   const oid = readObjectIdentifier(fields.next(TAG.objectIdentifier, 'the hash'), 'the hash');
   fields.optional(TAG.null, 'the hash parameters');
   fields.end();
-  return HASHES.get(oid) ?? refuse(`${what} is signed with RSA-PSS over hash ${oid}; use SHA-256`);
+  return (
+    HASHES.get(oid) ??
+    refuse({ problem: `${what} is signed with RSA-PSS over hash ${oid}`, fix: 'use SHA-256' })
+  );
 }

@@ -25,7 +25,10 @@ export function withDeadline(
   /** Rejects the query in flight, if there is one. */
   let abort: (() => void) | undefined;
   const timedOut = () =>
-    new StoreError('failed', `timed out after ${answerMs / 1000} s; narrow the query`);
+    new StoreError('failed', {
+      problem: `timed out after ${answerMs / 1000} s`,
+      fix: 'narrow the query',
+    });
   const destroy = (): void => {
     opened?.then((each) => each.destroy()).catch(() => {});
     opened = undefined;

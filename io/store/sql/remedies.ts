@@ -56,19 +56,19 @@ export function explain(
 ): StoreError {
   const remedy = ownValue(remedies, code) ?? ownValue(REMEDIES, code);
   const text = joinLines(message, ' ') || code;
-  const detail = `${labelOf(server)}: ${text}${remedy === undefined ? '' : `; ${remedy}`}`;
+  const detail = { problem: `${labelOf(server)}: ${text}`, fix: remedy };
   if (IS_AWAY.test(code)) return new ServerUnavailable(detail);
   return isLost ? new ConnectionLost(detail) : new StoreError('failed', detail);
 }
 
 /** The error for a server whose configuration is unsuitable. */
 export function unsuitableServer(server: DatabaseServer, why: string, remedy: string): StoreError {
-  return new StoreError('failed', `${labelOf(server)}: ${why}; ${remedy}`);
+  return new StoreError('failed', { problem: `${labelOf(server)}: ${why}`, fix: remedy });
 }
 
 export function lockedBy(server: DatabaseServer, holder: string): StoreError {
   const remedy = 'stop that process, or give this node its own [database] url';
-  return new StoreError('locked', `${labelOf(server)} (${holder}); ${remedy}`);
+  return new StoreError('locked', { problem: `${labelOf(server)} (${holder})`, fix: remedy });
 }
 
 /** The migrations that a schema at version `current` still needs. Throws if it cannot be used. */
@@ -82,7 +82,7 @@ export function pendingMigrations(
   if (current > newest) {
     const remedy = 'run the newer version, or restore a backup from before the upgrade';
     const versions = `schema version ${current}, but this Akamu supports up to ${newest}`;
-    throw new StoreError('newer', `${labelOf(server)} has ${versions}; ${remedy}`);
+    throw new StoreError('newer', { problem: `${labelOf(server)} has ${versions}`, fix: remedy });
   }
   if (current === 0 && mustExist) {
     throw new StoreError('failed', `${labelOf(server)} is unexpectedly empty`);
@@ -92,7 +92,10 @@ export function pendingMigrations(
 
 export function foreignTables(server: DatabaseServer, names: readonly string[]): StoreError {
   const remedy = 'give Akamu its own database';
-  const detail = `${labelOf(server)} contains ${names.join(', ')} from another program; ${remedy}`;
+  const detail = {
+    problem: `${labelOf(server)} contains ${names.join(', ')} from another program`,
+    fix: remedy,
+  };
   return new StoreError('foreign', detail);
 }
 

@@ -5,6 +5,7 @@
 // because the outcome of its request is unknown and the lock is lost. Never here: SQL.
 
 import type { Schema } from '../../../core/crdt/schema.ts';
+import { explainError } from '../../../core/lib/explanation.ts';
 import { BaseStore } from '../base-store.ts';
 import { type Changes, changesOf, withStaleTerms } from '../changes.ts';
 import { type FoundRows, isSatisfiable, isStorable, keyText } from '../row.ts';
@@ -80,7 +81,7 @@ class ServerStore extends BaseStore implements Store {
     try {
       changes = changesOf(this.schema, batch);
     } catch (error) {
-      this.#refusal = new StoreError('stopped', (error as Error).message);
+      this.#refusal = new StoreError('stopped', explainError(error));
       throw error;
     }
     const records = batch.records.length;
@@ -188,7 +189,7 @@ class ServerStore extends BaseStore implements Store {
     if (error instanceof ConnectionLost) this.#lose(session, error);
     else {
       job.reject(error);
-      if (job.isWrite) this.#stop(new StoreError('stopped', error.message), error);
+      if (job.isWrite) this.#stop(new StoreError('stopped', explainError(error)), error);
     }
   }
 

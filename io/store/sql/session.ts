@@ -4,6 +4,7 @@
 
 import type { Selection } from '../../../core/crdt/columns.ts';
 import type { RecordKey } from '../../../core/crdt/record.ts';
+import type { Explained } from '../../../core/lib/explanation.ts';
 import type { Changes } from '../changes.ts';
 import type { Cell, FoundRow, Row } from '../row.ts';
 import { StoreError } from '../store.ts';
@@ -63,7 +64,7 @@ const STATEMENT_BYTES = 4_194_304;
 
 /** The connection broke. The request in flight may or may not have taken effect. */
 export class ConnectionLost extends StoreError {
-  constructor(detail: string) {
+  constructor(detail: Explained) {
     super('failed', detail);
   }
 }

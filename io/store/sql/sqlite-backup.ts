@@ -89,7 +89,10 @@ function claim(file: string, lockFile: string): () => void {
   } catch (error) {
     holder?.close();
     if (!/locked/.test(String(error))) throw explainSqlite(file, error);
-    throw new OperatorError(`another backup is being written to ${file}; wait for it to finish`);
+    throw new OperatorError({
+      problem: `another backup is being written to ${file}`,
+      fix: 'wait for it to finish',
+    });
   }
   const claimed = holder;
   return () => {
@@ -102,9 +105,10 @@ function claim(file: string, lockFile: string): () => void {
 export async function copySqlite(from: string, to: string, progress?: Progress): Promise<void> {
   if (!existsSync(from)) {
     const fix = "run this as the server's user, in the server's working directory";
-    throw new OperatorError(
-      `${resolve(from)} does not exist or is not accessible to this user; ${fix}`,
-    );
+    throw new OperatorError({
+      problem: `${resolve(from)} does not exist or is not accessible to this user`,
+      fix,
+    });
   }
   const sizeOf = (file: string) => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
   const timer = setInterval(() => progress?.(sizeOf(to), sizeOf(from)), PROGRESS_MS);
@@ -122,14 +126,17 @@ export async function readBackup<T>(file: string, use: (backup: Backup) => Promi
   const existing = statSync(file, { throwIfNoEntry: false });
   // SQLite needs random access.
   if (file === '-' || existing?.isFIFO() || existing?.isSocket()) {
-    throw new OperatorError('a backup cannot be read from a pipe; save it to a file first');
+    throw new OperatorError({
+      problem: 'a backup cannot be read from a pipe',
+      fix: 'save it to a file first',
+    });
   }
   if (existing === undefined) throw new OperatorError(`${file} does not exist`);
   if (!existing.isFile() || fileType(file) === 'other') {
     throw new StoreError('foreign', `${file} is not an Akamu backup`);
   }
   const corrupted = (reason: string) =>
-    new OperatorError(`${file} is corrupted (${reason}); use another backup`);
+    new OperatorError({ problem: `${file} is corrupted (${reason})`, fix: 'use another backup' });
   if (hasChecksum(file) && !(await matchesChecksum(file))) throw corrupted('wrong checksum');
   withConnection(file, (database) => {
     const damage = findDamage(database);
@@ -180,9 +187,10 @@ function finish(
   database.exec('PRAGMA journal_mode = DELETE');
   const damage = findDamage(database);
   if (damage !== undefined) {
-    throw new OperatorError(
-      `the database is corrupted (${damage}), so no backup was made; back up another node, or restore this one`,
-    );
+    throw new OperatorError({
+      problem: `the database is corrupted (${damage}), so no backup was made`,
+      fix: 'back up another node, or restore this one',
+    });
   }
   // The database may have begun as a copy of a backup.
   database.exec('DROP TABLE IF EXISTS sealed_files');
@@ -220,9 +228,10 @@ function requireKnownVersion(database: SqliteConnection, file: string): void {
   const version = Number(database.prepare('SELECT max(version) FROM migrations').get()?.[0]);
   const known = MIGRATIONS.at(-1)!.version;
   if (version <= known) return;
-  const detail =
-    `${file} has schema version ${version}, but this Akamu supports up to ${known}; ` +
-    'restore it with the version that wrote it';
+  const detail = {
+    problem: `${file} has schema version ${version}, but this Akamu supports up to ${known}`,
+    fix: 'restore it with the version that wrote it',
+  };
   throw new StoreError('newer', detail);
 }
 

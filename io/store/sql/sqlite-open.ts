@@ -99,10 +99,10 @@ export function migrate(
   const current = versionOf(database);
   if (current > newest) {
     const remedy = 'run the newer version, or restore a backup from before the upgrade';
-    throw new StoreError(
-      'newer',
-      `${file} has schema version ${current}, but this Akamu supports up to ${newest}; ${remedy}`,
-    );
+    throw new StoreError('newer', {
+      problem: `${file} has schema version ${current}, but this Akamu supports up to ${newest}`,
+      fix: remedy,
+    });
   }
   if (current === newest) return;
   database.exec('BEGIN IMMEDIATE');
@@ -141,7 +141,7 @@ function prepareFile(file: string): string {
   } catch (error) {
     const remedy = 'start Akamu in a writable directory, or set [database] url';
     const { message } = error as Error;
-    throw new StoreError('failed', `cannot create ${file}: ${message}; ${remedy}`);
+    throw new StoreError('failed', { problem: `cannot create ${file}: ${message}`, fix: remedy });
   }
 }
 
@@ -187,7 +187,7 @@ function lock(path: string, connect: (file: string) => SqliteConnection): () => 
     holder.close();
     if (!/locked/.test(String(error))) throw error;
     const remedy = 'stop that process, or give this node its own [database] url';
-    throw new StoreError('locked', `${path} (lock: ${lockFile}); ${remedy}`);
+    throw new StoreError('locked', { problem: `${path} (lock: ${lockFile})`, fix: remedy });
   }
   return () => {
     holder.close();
@@ -212,7 +212,10 @@ function readPragma(database: SqliteConnection, name: string, path: string): unk
 }
 
 function foreign(path: string): StoreError {
-  return new StoreError('foreign', `${path}; move it away or choose another [database] url`);
+  return new StoreError('foreign', {
+    problem: path,
+    fix: 'move it away or choose another [database] url',
+  });
 }
 
 function configure(database: SqliteConnection, { maxPages }: SqliteOptions): void {

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { explanationText } from '../../../core/lib/explanation.ts';
 import { tempDir } from '../../testing/temp-dir.ts';
 import { StoreError } from '../store.ts';
 import { explainSqlite } from './sqlite-remedies.ts';
@@ -25,8 +26,8 @@ test('an error names the file, what happened, and what to do', () => {
   for (const [message, remedy] of cases) {
     const { fault, detail } = explainSqlite(path, new Error(message));
     assert.is(fault, 'failed');
-    assert.ok(detail.startsWith(`${path}: ${message}; `), detail);
-    assert.match(detail, remedy);
+    assert.ok(explanationText(detail).startsWith(`${path}: ${message}; `), explanationText(detail));
+    assert.match(explanationText(detail), remedy);
   }
 });
 

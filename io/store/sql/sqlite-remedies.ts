@@ -19,7 +19,7 @@ export function explainSqlite(path: string, error: unknown): StoreError {
   if (error instanceof StoreError) return error;
   const detail = errorMessage(error);
   const remedy = REMEDIES.find(([pattern]) => pattern.test(detail))?.[1](path);
-  return new StoreError('failed', `${path}: ${detail}${remedy === undefined ? '' : `; ${remedy}`}`);
+  return new StoreError('failed', { problem: `${path}: ${detail}`, fix: remedy });
 }
 
 /** Names the file's owner and the current user. The usual cause is a command run as root. */

@@ -2,6 +2,7 @@
 // Invariant: one response per request, in request order, so messages need no ids.
 
 import { parentPort, workerData } from 'node:worker_threads';
+import type { Explained } from '../../../core/lib/explanation.ts';
 import type { StoreErrorKind } from '../store.ts';
 import { SqliteDatabase } from './sqlite-database.ts';
 import type { SqliteOptions } from './sqlite-open.ts';
@@ -21,7 +22,7 @@ export type Request = { [M in Method]: readonly [M, ...Parameters<SqliteDatabase
 /** The response to a failed request. Any other response is the bare value, or null for none. */
 export interface Failure {
   readonly fault: StoreErrorKind;
-  readonly detail: string;
+  readonly detail: Explained;
 }
 
 /** The first message is the `SqliteInfo` of the opened database, or a `Failure`. */

@@ -6,6 +6,7 @@
 import { Worker } from 'node:worker_threads';
 import type { RecordKey } from '../../../core/crdt/record.ts';
 import type { Schema } from '../../../core/crdt/schema.ts';
+import { explainError } from '../../../core/lib/explanation.ts';
 import { BaseStore } from '../base-store.ts';
 import { type Changes, changesOf, withStaleTerms } from '../changes.ts';
 import { type Cell, type FoundRows, isSatisfiable, isStorable } from '../row.ts';
@@ -77,7 +78,7 @@ class SqliteStore extends BaseStore implements Store {
         changes.revised.length === 0 ? ['commit', pack(changes)] : this.#revise(changes),
       );
     } catch (error) {
-      this.#refusal ??= new StoreError('stopped', (error as Error).message);
+      this.#refusal ??= new StoreError('stopped', explainError(error));
       throw error;
     }
     this.countCommit(batch.records.length);

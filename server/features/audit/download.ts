@@ -23,7 +23,10 @@ export async function resolveNodeId(server: AdminServer, beginning: string): Pro
   const [first = beginning] = begun;
   // Client events have a separate chain, whose name starts with the same id.
   if (begun.every((node) => node.startsWith(first))) return first;
-  throw new AdminFailure(`more than one node ID starts with "${beginning}"; give more of the ID`);
+  throw new AdminFailure({
+    problem: `more than one node ID starts with "${beginning}"`,
+    fix: 'give more of the ID',
+  });
 }
 
 /** Empty if the server has none to give, as in single-node mode. */

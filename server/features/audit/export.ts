@@ -27,9 +27,11 @@ export async function exportAudit(values: OptionValues, context: Context): Promi
   const stored = await listChains(server);
   const chains = stored.chains.filter((name) => isSelected(name, { node }));
   if (node && ![...chains, ...stored.headless].some((name) => name.startsWith(node))) {
-    throw new AdminFailure(
-      `node ${quote(node)} has no audit log; to see the nodes, run: akamu cluster status`,
-    );
+    throw new AdminFailure({
+      problem: `node ${quote(node)} has no audit log`,
+      fix: 'to see the nodes, run',
+      command: 'akamu cluster status',
+    });
   }
   let count = 0;
   async function* chunks(): AsyncGenerator<string> {
@@ -50,6 +52,10 @@ export async function exportAudit(values: OptionValues, context: Context): Promi
   const verdicts = await verifyChains(chains, (chain) => downloadChain(server, chain));
   if (stored.headless.length === 0 && verdicts.every(({ faults }) => faults.length === 0))
     return EXIT.ok;
-  printError(context, 'some stored entries are changed or missing; run: akamu audit verify');
+  printError(context, {
+    problem: 'some stored entries are changed or missing',
+    fix: 'run',
+    command: 'akamu audit verify',
+  });
   return EXIT.failure;
 }

@@ -13,8 +13,13 @@ import { hostname } from 'node:os';
 import { addAbortSignal, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
+import { type Explanation, explanationText } from '../../../core/lib/explanation.ts';
 import { parseSyslogAddress, type SyslogAddress } from '../../../io/address.ts';
-import { CLIENT_CERTIFICATE_FIX, connectionError } from '../../../io/connection-error.ts';
+import {
+  CLIENT_CERTIFICATE_FIX,
+  connectionError,
+  explainConnectionError,
+} from '../../../io/connection-error.ts';
 import type { Failure } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
 import { type ClientTls, type ClientTlsOptions, hostTls } from '../../../io/pki/client-tls.ts';
@@ -230,16 +235,16 @@ export async function sendOnce(
 }
 
 function onClose(stream: Writable, closed: (reason: string) => void): void {
-  let reason = 'the connection was closed';
-  let advice = '';
+  let reason: Explanation = { problem: 'the connection was closed' };
+  let fix: string | undefined;
   stream.on('error', (error) => {
-    reason = connectionError(error);
+    reason = explainConnectionError(error);
   });
   // rsyslog rejects a sender by closing the connection after the handshake, without an alert.
   stream.once('secureConnect', () => {
-    advice = `; if the server requires a client certificate, ${CLIENT_CERTIFICATE_FIX}`;
+    fix = `if the server requires a client certificate, ${CLIENT_CERTIFICATE_FIX}`;
   });
-  stream.once('close', () => closed(reason.includes(';') ? reason : reason + advice));
+  stream.once('close', () => closed(explanationText({ fix, ...reason })));
 }
 
 /** A line as it goes over the wire. */

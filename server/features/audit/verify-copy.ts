@@ -134,10 +134,10 @@ export class CopyVerifier {
   readonly #reserve = (bytes: number): void => {
     this.#freeBytes -= bytes;
     if (this.#freeBytes >= 0) return;
-    throw new OperatorError(
-      `not enough memory to verify the file beyond line ${this.#rows}; ` +
-        'put the oldest entries first, or split it into parts that overlap',
-    );
+    throw new OperatorError({
+      problem: `not enough memory to verify the file beyond line ${this.#rows}`,
+      fix: 'put the oldest entries first, or split it into parts that overlap',
+    });
   };
 
   /** The hashes of all versions of a line, in any branch. */

@@ -188,7 +188,10 @@ export function refuseByClock({ id, keyFile, certFile }: CaConfig, nowMs: number
   if (existsSync(keyFile) || existsSync(certFile)) return;
   const reason = implausibleClockError(nowMs);
   if (reason === undefined) return;
-  throw new CaError(`cannot create CA "${id}": ${reason}; set the clock, then start again`);
+  throw new CaError({
+    problem: `cannot create CA "${id}": ${reason}`,
+    fix: 'set the clock, then start again',
+  });
 }
 
 function random(length: number): Uint8Array {

@@ -21,10 +21,13 @@ export function refuseSecondCa(
   metadata: Metadata,
 ): void {
   if (!awaitsClusterData(config, metadata) || readCertFile('cert_file', certFile)) return;
-  throw new CaError(
-    `${certFile} is missing, and a node with existing_cluster and an empty database does not ` +
-      `create CA "${id}"; mount the node's data volume, or start it in its own directory. If the ` +
-      'volume is lost, copy the CA files and the cluster secret from another node, or restore a ' +
+  throw new CaError({
+    problem:
+      `${certFile} is missing, and a node with existing_cluster and an empty database does ` +
+      `not create CA "${id}"`,
+    fix:
+      "mount the node's data volume, or start it in its own directory. If the volume is " +
+      'lost, copy the CA files and the cluster secret from another node, or restore a ' +
       'backup. Remove [gossip] existing_cluster only to start a new cluster with a new root',
-  );
+  });
 }

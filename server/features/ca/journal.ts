@@ -13,7 +13,7 @@ import {
   mergeRecords,
   readCaRecords,
 } from '../../../core/features/ca/records.ts';
-import { errorMessage } from '../../../core/lib/errors.ts';
+import { type Explained, explainError, withContext } from '../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { isolate } from '../../../io/files/volume.ts';
@@ -82,10 +82,10 @@ function certificatesIn(file: string): readonly Certificate[] {
 export async function withJournal(
   config: Config,
   database: CaDatabase,
-  warn: (message: string) => void,
+  warn: (warning: Explained) => void,
 ): Promise<CaDatabase> {
   const entries = await readCaEntries(config, database, warn).catch((error: unknown) => {
-    warn(`cannot check the journal for revoked CA keys: ${errorMessage(error)}`);
+    warn(withContext('cannot check the journal for revoked CA keys', explainError(error)));
     return [];
   });
   const journaled = entries.filter(({ kind }) => kind === CA_FILE.name);
@@ -102,7 +102,7 @@ export async function withJournal(
 async function readCaEntries(
   config: Config,
   { metadata, lineage = NO_LINEAGE }: CaDatabase,
-  warn: (message: string) => void,
+  warn: (warning: Explained) => void,
 ): Promise<readonly Draft[]> {
   const location = journalLocation(config);
   if (location === undefined) return [];

@@ -129,8 +129,11 @@ function refuseReplacedKey(
     (config.server.forbidKeyReplication && 'forbid_key_replication is set') ||
     (weaker?.isPlain && weaker.message);
   if (!obstacle) return;
-  throw new CaError(
-    `${certFile} has a new key, and ${obstacle}. Put the previous files back, ` +
+  throw new CaError({
+    problem: `${certFile} has a new key, and ${obstacle}`,
+    fix:
+      'Put the previous files back, ' +
       'add the new key to next_key_files, and install its certificate with akamu ca import',
-  );
+    isFixSentence: true,
+  });
 }

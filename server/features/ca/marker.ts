@@ -19,7 +19,7 @@ import {
 } from '../../../core/crdt/shape.ts';
 import { CA_FILE, caFileId } from '../../../core/features/ca/files.ts';
 import { CA_REVOCATION, revocationId } from '../../../core/features/ca/records.ts';
-import { errorMessage } from '../../../core/lib/errors.ts';
+import { type Explained, explainError, withContext } from '../../../core/lib/explanation.ts';
 import { type Json, parseJson } from '../../../core/lib/json.ts';
 import type { Config } from '../../config/config.ts';
 import { isOfSameCa, unboundedList } from '../../node/journal/lines.ts';
@@ -53,7 +53,7 @@ export interface Marker extends TypeOf<typeof isSaved> {
   readonly fingerprint: string;
 }
 
-export type Warn = (message: string) => void;
+export type Warn = (warning: Explained) => void;
 
 /** The marker itself, and the CRLs that were saved next to it. */
 export const MARKER_FILE_NAME = /^marker-[0-9a-f]{8}\..*(?:json|crl)$/;
@@ -80,7 +80,9 @@ export function readMarker(
     const fingerprint = `marker/${hash('sha256', text, 'base64url')}`;
     return isOfSameCa(saved.caKeyIds, caKeyIds) ? { ...saved, file, fingerprint } : undefined;
   } catch (error) {
-    warn(`cannot check the database for lost revocations: ${file}: ${errorMessage(error)}`);
+    warn(
+      withContext(`cannot check the database for lost revocations: ${file}`, explainError(error)),
+    );
     return undefined;
   }
 }

@@ -68,7 +68,7 @@ export class NextKeys implements Fallible {
     if (before?.version === version && (before.isOpen || !(isToken && retriesTokens)))
       return before;
     let failure: Failure | undefined;
-    const key = tryNextKey(location, ca, (reason) => {
+    const key = tryNextKey(location, ca, ({ message: reason }) => {
       this.#log.error('ca', 'cannot open a key', { id: ca.id, reason });
       const action = `open the key ${keyName(location)} of CA "${ca.id}"`;
       failure = { action, reason, fix: FIX };
@@ -82,7 +82,7 @@ export class NextKeys implements Fallible {
 export function tryNextKey(
   location: string,
   access: KeyAccess,
-  report: (reason: string) => void,
+  report: (error: OperatorError) => void,
 ): Signer | undefined {
   try {
     const key = openKey('next_key_files', location, access);
@@ -91,7 +91,7 @@ export function tryNextKey(
     return key;
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
-    report(error.message);
+    report(error);
     return undefined;
   }
 }

@@ -5,6 +5,7 @@
 import type { CaFile } from '../../../core/features/ca/files.ts';
 import { unlistedSerials } from '../../../core/features/ca/hierarchy.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
+import { explanationText } from '../../../core/lib/explanation.ts';
 import { CRL_LABEL } from '../../../core/lib/pem.ts';
 import { done, type Result } from '../../../core/runtime/result.ts';
 import { toPem } from '../../../io/pki/pem.ts';
@@ -120,7 +121,7 @@ export async function shareCrls(
 function importError(crl: ParentCrl, authorities: Authorities): string | undefined {
   const name = `the CRL of ${formatSubject(crl.signer)}`;
   const tooLarge = sizeError(crl);
-  if (tooLarge !== undefined) return `${name} ${tooLarge}`;
+  if (tooLarge !== undefined) return `${name} ${explanationText(tooLarge)}`;
   for (const { id, history } of authorities.values()) {
     const [revoked] = history ? newRevocations(revocationsOf(crl), history) : [];
     if (revoked === undefined) continue;

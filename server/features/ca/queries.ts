@@ -4,15 +4,16 @@
 import { caUrl } from '../../../core/features/ca/paths.ts';
 import { directoryPrefix } from '../../../core/features/ca/profile.ts';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import type { Explanation } from '../../../core/lib/explanation.ts';
 import { isWithin } from '../../../core/lib/role.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { fromPem, toPem } from '../../../io/pki/pem.ts';
 import { commonNamesOf } from '../../../io/pki/x509/name.ts';
 import { attempt } from '../../../io/pki/x509/refusal.ts';
 import { summarize } from '../../../io/pki/x509/summary.ts';
+import { warningMembers } from '../../api/explanation.ts';
 import type { Infer } from '../../api/schema.ts';
 import type { Config } from '../../config/config.ts';
-import { nextStep } from '../../health/check.ts';
 import { caAddresses, successorAddresses } from './addresses.ts';
 import type { CA } from './api/schemas.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
@@ -86,12 +87,16 @@ function describe(source: CaView, opened: OpenedCa, nowMs: number): CaDetails {
     rootCrlUrl: issuing.rootList === undefined ? null : rootCrlUrl,
     otherKeys: otherKeysOf(source, settings, opened, issuing),
     subordinates: describeSubordinates(opened, nowMs),
-    warnings: warningsOf(source, opened),
+    ...warningMembers(warningsOf(source, opened)),
   };
 }
 
-function warningsOf({ waitsFor }: CaView, opened: OpenedCa): readonly string[] {
-  return unfinishedChanges(opened, waitsFor).map((each) => `${each.message}; ${nextStep(each)}`);
+function warningsOf({ waitsFor }: CaView, opened: OpenedCa): readonly Explanation[] {
+  return unfinishedChanges(opened, waitsFor).map(({ message, fix, command }) => ({
+    problem: message,
+    fix,
+    command,
+  }));
 }
 
 function profilesFor({ config, authorities }: CaView, id: string, nowMs: number): string[] {

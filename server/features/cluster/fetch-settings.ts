@@ -2,6 +2,7 @@
 // failure if something else responds. The request changes nothing on that node, and the response is
 // used only if it comes from a holder of the cluster secret.
 
+import { type Explained, withContext } from '../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
 import { concludeJoinRequest, makeJoinRequest } from '../../../io/peer/channel/join-config.ts';
@@ -13,14 +14,17 @@ import { stableAddress } from '../../../io/stable-address.ts';
 import { checkFormat } from '../../config/setting/format.ts';
 import type { JoinRoute, JoinSettings } from './joined-config.ts';
 
-const NO_NODE =
-  'no Akamu node found; use the URL of its admin listener, as in [gossip] peers, not its ACME URL';
+const NO_NODE = {
+  problem: 'no Akamu node found',
+  fix: 'use the URL of its admin listener, as in [gossip] peers, not its ACME URL',
+};
 const UNREACHED =
   'check that the node is running and that this machine can reach its [gossip] or [admin] ' +
   'listen_addr';
-const SAME_MACHINE =
-  'that node is on this machine, and two nodes cannot share ports; ' +
-  'run this command on the new machine';
+const SAME_MACHINE = {
+  problem: 'that node is on this machine, and two nodes cannot share ports',
+  fix: 'run this command on the new machine',
+};
 
 /** Every version serves this path, and returns 405 for a POST without logging it. */
 const KNOWN_PATH = '/admin/gossip/status';
@@ -41,7 +45,7 @@ export async function fetchJoinConfig(
     const { type, maxBytes, timeoutMs } = GOSSIP_PATHS.settings;
     const headers = { 'Content-Type': type };
     return client.post({ url, path, headers, body, timeoutMs, maxBytes }).catch((error) => {
-      throw new OperatorError(`${url}: ${(error as Error).message}; ${UNREACHED}`);
+      throw new OperatorError({ problem: `${url}: ${(error as Error).message}`, fix: UNREACHED });
     });
   };
   try {
@@ -50,7 +54,7 @@ export async function fetchJoinConfig(
     const { own = '', peer } = client.addresses;
     const ownAddress = stableAddress(own);
     const reason = refusalIn(answer) ?? (own === peer ? SAME_MACHINE : undefined);
-    if (reason !== undefined) throw new OperatorError(`${url}: ${reason}`);
+    if (reason !== undefined) throw new OperatorError(withContext(url, reason));
     if (answer.status === 200) {
       const settings = readJoinSettings(url, () =>
         concludeJoinRequest(clusterSecret, joinRequest, answer.body),
@@ -59,23 +63,23 @@ export async function fetchJoinConfig(
     }
     const known = await post(KNOWN_PATH, new Uint8Array());
     if (known.status === 405) return { url, ownAddress, settings: undefined };
-    throw new OperatorError(`${url}: ${NO_NODE}`);
+    throw new OperatorError(withContext(url, NO_NODE));
   } finally {
     client.close();
   }
 }
 
 /** Explains an error response. Undefined if it did not clearly come from an Akamu node. */
-function refusalIn({ status, headers, body }: PeerResponse): string | undefined {
+function refusalIn({ status, headers, body }: PeerResponse): Explained | undefined {
   if (status === 200) return undefined;
   const words = printable(body.toString('utf8', 0, 200).split('\n', 1)[0]!);
   if (words.startsWith('this node')) return `it responded: ${words}`;
   if (headers[NODE_ID_HEADER.toLowerCase()] === undefined) return undefined;
   if (status !== 404) return `it returned HTTP ${status}: ${words}`;
-  return (
-    'its CA key or cluster secret differs from the one on this machine; copy the CA files from ' +
-    'that node, including cluster-secret.pem'
-  );
+  return {
+    problem: 'its CA key or cluster secret differs from the one on this machine',
+    fix: 'copy the CA files from that node, including cluster-secret.pem',
+  };
 }
 
 function readJoinSettings(url: string, read: () => unknown): JoinSettings {

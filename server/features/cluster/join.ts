@@ -176,9 +176,10 @@ async function refuseCopy(calls: Calls, urls: readonly string[]): Promise<void> 
     (each) => each !== undefined,
   );
   if (url === undefined) return;
-  throw new OperatorError(
-    `this node is already running at ${url}, so this database is a copy; keep this database, ` +
-      'which may have writes that no peer has; to replicate them, stop the other copy and start ' +
-      'this one; then run only one',
-  );
+  throw new OperatorError({
+    problem: `this node is already running at ${url}, so this database is a copy`,
+    fix:
+      'keep this database, which may have writes that no peer has; to replicate them, stop ' +
+      'the other copy and start this one; then run only one',
+  });
 }

@@ -163,10 +163,10 @@ export async function openSecret(
   if (saved !== undefined) setAside(file, saved.secret, log);
   const { key } = source.issuer;
   if (!hasStableSeed(key) && awaitsClusterData(config, metadata)) {
-    throw new OperatorError(
-      `${file} is missing, and a node with existing_cluster does not generate a cluster secret; ` +
-        'copy that file from another node, or restore a backup',
-    );
+    throw new OperatorError({
+      problem: `${file} is missing, and a node with existing_cluster does not generate a cluster secret`,
+      fix: 'copy that file from another node, or restore a backup',
+    });
   }
   const secret = new NodeSecret(target, { secret: firstSecret(key), caKeyIds }, config.ca);
   if (!hasStableSeed(key)) saveGenerated(secret, log);
@@ -191,9 +191,10 @@ function saveGenerated(secret: NodeSecret, log: Log): void {
     secret.save();
   } catch (error) {
     if (error instanceof OperatorError) throw error;
-    throw new OperatorError(
-      `cannot save the new cluster secret as ${file} (${(error as Error).message}); ${MAKE_WRITABLE}`,
-    );
+    throw new OperatorError({
+      problem: `cannot save the new cluster secret as ${file} (${(error as Error).message})`,
+      fix: MAKE_WRITABLE,
+    });
   }
   const fix = 'back up this file; every node of a cluster needs the same one';
   log.warn('ca', 'generated a cluster secret, which the token cannot store', { file, fix });
@@ -208,15 +209,18 @@ function setAside(file: string, { fingerprint }: ClusterSecret, log: Log): void 
 
 function mismatch(config: Config, file: string, fingerprint: string | undefined): OperatorError {
   if (fingerprint === undefined) {
-    return new OperatorError(
-      `${file} is the cluster secret of a different CA; copy the file from a node of this ` +
-        'cluster, or move it away if this is the first node',
-    );
+    return new OperatorError({
+      problem: `${file} is the cluster secret of a different CA`,
+      fix: 'copy the file from a node of this cluster, or move it away if this is the first node',
+    });
   }
-  return new OperatorError(
-    `the database ${databaseName(config.database)} was used with a cluster secret that is not ` +
-      `in ${file}; copy that file from another node, or move it away and restore it from a ` +
-      "backup. If this is a new node that was started before it had the cluster's files, keep " +
-      'this database, and point [database] url at a new one',
-  );
+  return new OperatorError({
+    problem:
+      `the database ${databaseName(config.database)} was used with a cluster secret that ` +
+      `is not in ${file}`,
+    fix:
+      'copy that file from another node, or move it away and restore it from a backup. If ' +
+      "this is a new node that was started before it had the cluster's files, keep this " +
+      'database, and point [database] url at a new one',
+  });
 }

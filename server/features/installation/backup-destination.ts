@@ -4,6 +4,7 @@
 import { existsSync, lstatSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorMessage } from '../../../core/lib/errors.ts';
+import type { Explained } from '../../../core/lib/explanation.ts';
 import { followLinks, realPathOf, requireNotPlanted } from '../../../io/files/links.ts';
 import { requireRenamable } from '../../../io/files/replace.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
@@ -18,31 +19,45 @@ import { hasLostData, type Loss } from './journal/loss.ts';
 /** Returns the path to write to: that of its target, if `file` is a symbolic link. */
 export function resolveDestination(config: Config, file: string, isForced: boolean): string {
   if (!existsSync(dirname(file))) {
-    throw new OperatorError(`the directory for ${file} does not exist; create it first`);
+    throw new OperatorError({
+      problem: `the directory for ${file} does not exist`,
+      fix: 'create it first',
+    });
   }
   const path = followLinks(file);
   if (nodePaths(config).includes(path)) {
-    throw new OperatorError(`${file} is one of this node's own files; choose another name`);
+    throw new OperatorError({
+      problem: `${file} is one of this node's own files`,
+      fix: 'choose another name',
+    });
   }
   if (lstatSync(file, { throwIfNoEntry: false }) === undefined) return path;
   if (!existsSync(file)) {
-    throw new OperatorError(
-      `${file} is a link to a missing file; check that its disk is mounted, or name the target itself`,
-    );
+    throw new OperatorError({
+      problem: `${file} is a link to a missing file`,
+      fix: 'check that its disk is mounted, or name the target itself',
+    });
   }
   const existing = statSync(path);
   if (!existing.isFile()) {
-    throw new OperatorError(`${file} is not a regular file; choose another name`);
+    throw new OperatorError({
+      problem: `${file} is not a regular file`,
+      fix: 'choose another name',
+    });
   }
   if (existing.size > 0 && fileType(path) !== 'backup') {
-    throw new OperatorError(`${file} already exists and is not a backup; choose another name`);
+    throw new OperatorError({
+      problem: `${file} already exists and is not a backup`,
+      fix: 'choose another name',
+    });
   }
   requireNotPlanted(path, existing.uid);
   requireRenamable(file, path);
   if (isForced) return path;
-  throw new OperatorError(
-    `${file} already exists; choose another name, or overwrite it with --force`,
-  );
+  throw new OperatorError({
+    problem: `${file} already exists`,
+    fix: 'choose another name, or overwrite it with --force',
+  });
 }
 
 /** After a node has lost its data, the nightly backup must not destroy the copy that still has it. */
@@ -50,7 +65,7 @@ export async function checkReplacement(
   file: string,
   next: Backup,
   loss: Loss | undefined,
-  warn: (message: string) => void,
+  warn: (warning: Explained) => void,
 ): Promise<void> {
   if (!statSync(file, { throwIfNoEntry: false })?.size) return;
   const earlier = await peekBackup(file, async (backup) => ({
@@ -58,21 +73,29 @@ export async function checkReplacement(
     keyIds: await caKeyIdsIn(backup),
     hasLostData: loss !== undefined && (await hasLostData(loss, next, backup)),
   })).catch((error: unknown) => {
-    throw new OperatorError(
-      `cannot read the earlier backup ${file} (${errorMessage(error)}); move it away, or choose another name`,
-    );
+    throw new OperatorError({
+      problem: `cannot read the earlier backup ${file} (${errorMessage(error)})`,
+      fix: 'move it away, or choose another name',
+    });
   });
   const keyIds = await caKeyIdsIn(next);
   if (earlier.keyIds.length > 0 && !earlier.keyIds.some((id) => keyIds.includes(id))) {
-    throw new OperatorError(`${file} is the backup of a different CA; choose another name`);
+    throw new OperatorError({
+      problem: `${file} is the backup of a different CA`,
+      fix: 'choose another name',
+    });
   }
   if (earlier.hasLostData) {
-    throw new OperatorError(
-      `${file} has changes that the database has lost; restore it, or choose another name`,
-    );
+    throw new OperatorError({
+      problem: `${file} has changes that the database has lost`,
+      fix: 'restore it, or choose another name',
+    });
   }
   if (earlier.hasFiles && next.sealed === undefined) {
-    warn('the replaced backup had the CA keys; to include them again, use --ca-files');
+    warn({
+      problem: 'the replaced backup had the CA keys',
+      fix: 'to include them again, use --ca-files',
+    });
   }
 }
 

@@ -13,6 +13,7 @@ import {
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { explanationText } from '../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { createProcessLog } from '../../../io/log.ts';
 import { copyAll } from '../../../io/store/copy.ts';
@@ -129,7 +130,9 @@ test('a short passphrase is refused for a new backup, but still opens an old one
     await backUp(
       loaded.config.database,
       path('b'),
-      sealFiles(thisSystem(), loaded, 'elevenchars   ', assert.unreachable),
+      sealFiles(thisSystem(), loaded, 'elevenchars   ', (warning) =>
+        assert.unreachable(explanationText(warning)),
+      ),
     );
     for (const name of ['key.pem', 'akamu.db']) rmSync(path(name));
     const restored = await akamu('restore', path('b'), '--ca-files', path('short'));

@@ -52,20 +52,29 @@ export async function emptyStore(
   const target = parseDatabaseUrl(database.url);
   const name = databaseLocation(database);
   if (target?.kind !== 'sqlite') {
-    throw new OperatorError(
-      `${name} is not empty; rename or dump it, and create an empty one in its place`,
-    );
+    throw new OperatorError({
+      problem: `${name} is not empty`,
+      fix: 'rename or dump it, and create an empty one in its place',
+    });
   }
   const before = `${name}.before-restore`;
   if (!isForced || existsSync(before)) {
-    const remedy = isForced
-      ? `${before} from an earlier restore is in the way; move it away first`
-      : `use --force to replace it and keep the old one as ${before}`;
-    throw new OperatorError(`${name} is not empty; ${remedy}`);
+    const problem = `${name} is not empty`;
+    throw new OperatorError(
+      isForced
+        ? {
+            problem: `${problem}; ${before} from an earlier restore is in the way`,
+            fix: 'move it away first',
+          }
+        : { problem, fix: `use --force to replace it and keep the old one as ${before}` },
+    );
   }
   // A remaining WAL means that the file is still open. That program would delete the new WAL.
   if (existsSync(`${target.path}-wal`)) {
-    throw new OperatorError(`${name} is in use by another program; stop that program first`);
+    throw new OperatorError({
+      problem: `${name} is in use by another program`,
+      fix: 'stop that program first',
+    });
   }
   renameSync(target.path, before);
   return { store: await openForServer(database, () => statSync(before)), before };

@@ -90,10 +90,12 @@ async function recordsIn(backup: Backup, kind: string) {
 function requireSameCa(ca: CaConfig, chain: readonly Certificate[], ids: readonly string[]): void {
   const own = keyIdsOf(chain);
   if (ids.some((id) => own.has(id))) return;
-  throw new OperatorError(
-    `the backup's database belongs to a different CA than ${ca.certFile}; check the file names ` +
-      'and --config. If these CA files are the wrong ones, move them away and restore the right ones',
-  );
+  throw new OperatorError({
+    problem: `the backup's database belongs to a different CA than ${ca.certFile}`,
+    fix:
+      'check the file names and --config. If these CA files are the wrong ones, move them ' +
+      'away and restore the right ones',
+  });
 }
 
 /** `cert_file` also has the root's certificate, but a CA that has an intermediate cannot use its key. */
@@ -115,7 +117,10 @@ function readChain(file: string, read: ReadFile): readonly Certificate[] | undef
   const pem = readCertificates(file, Buffer.from(content, 'latin1'));
   const chain = attempt('the certificate', () => parseCertificates(pem));
   if (chain.ok) return chain.value;
-  throw new OperatorError(`${file}: ${chain.reason}; replace it with an intact copy`);
+  throw new OperatorError({
+    problem: `${file}: ${chain.reason}`,
+    fix: 'replace it with an intact copy',
+  });
 }
 
 function readKey(location: string, ca: CaConfig, read: ReadFile): Key {
@@ -159,10 +164,10 @@ function hasSecret(
   if (block.protection === 'token') return true;
   if (block.protection === 'password' && !config.ca.some(hasPassword)) return true;
   if (parseSecret(file, block, config.ca).secret.includes(fingerprint)) return true;
-  throw new OperatorError(
-    `the backup's database was used with a cluster secret that is not in ${file}; copy that ` +
-      'file from another node, or move it away and restore with --ca-files',
-  );
+  throw new OperatorError({
+    problem: `the backup's database was used with a cluster secret that is not in ${file}`,
+    fix: 'copy that file from another node, or move it away and restore with --ca-files',
+  });
 }
 
 /** A systemd credential exists only for the running service. */

@@ -2,7 +2,7 @@
 // Never here: the contents of a backup (backup-file.ts, node-files.ts).
 
 import { existsSync, statSync } from 'node:fs';
-import { errorMessage } from '../../../core/lib/errors.ts';
+import { type Explained, explainError, withContext } from '../../../core/lib/explanation.ts';
 import { readIfPresent } from '../../../io/files/durable-files.ts';
 import { requireLength } from '../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
@@ -51,7 +51,7 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
     warn(context, 'without --ca-files, this backup has neither the CA keys nor the config file');
   }
   // These wait until the line of progress is gone.
-  const warnings: string[] = [];
+  const warnings: Explained[] = [];
   const lossIn = await prepareLossCheck(config, (message) => warnings.push(message));
   const check = async (backup: Backup): Promise<void> => {
     if (sealed !== undefined) await requireKeys(backup, config);
@@ -76,7 +76,7 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
   try {
     saveBackupTime(config, sealed === undefined ? 'data' : 'keys', startedMs);
   } catch (error) {
-    warn(context, `akamu status will not know of this backup: ${errorMessage(error)}`);
+    warn(context, withContext('akamu status will not know of this backup', explainError(error)));
   }
   const what =
     sealed === undefined ? '' : `${loaded.file ? ', the config file' : ''} and the CA files`;
@@ -90,10 +90,10 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
 async function requireKeys(backup: Backup, config: Config): Promise<void> {
   const { missing } = await checkKeys(backup, config, readIfPresent);
   if (missing.length === 0) return;
-  throw new OperatorError(
-    `no backup was made, because this node lacks ${missing.join(', ')}; ` +
-      'copy that from another node, or restore it from an earlier backup',
-  );
+  throw new OperatorError({
+    problem: `no backup was made, because this node lacks ${missing.join(', ')}`,
+    fix: 'copy that from another node, or restore it from an earlier backup',
+  });
 }
 
 export function passphraseOption(values: OptionValues, context: Context): string | undefined {

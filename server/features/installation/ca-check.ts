@@ -212,7 +212,9 @@ function openNextKeys(config: Config, ca: CaConfig, report: CheckReport): readon
     if (isTokenUri(file)) return [];
     const path = ['ca', config.ca.indexOf(ca), 'next_key_files', index];
     const fix = 'replace the file, or remove it from the list';
-    return tryNextKey(file, ca, (message) => report.add([[path, file]], { message, fix })) ?? [];
+    return (
+      tryNextKey(file, ca, ({ message }) => report.add([[path, file]], { message, fix })) ?? []
+    );
   });
 }
 

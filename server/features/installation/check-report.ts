@@ -1,5 +1,6 @@
 // Collects what `akamu config check` finds, and decides which of it is an error.
 
+import { adviceText } from '../../../core/lib/explanation.ts';
 import { FileError } from '../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { FileCheck, FileWarning } from '../../config/file-settings.ts';
@@ -39,8 +40,7 @@ export class CheckReport {
       return step();
     } catch (error) {
       if (!(error instanceof OperatorError)) throw error;
-      const [message = ''] = error.message.split(/; |\. (?=[A-Z])/);
-      const found = blame(settings, { message, fix: error.message.slice(message.length + 2) });
+      const found = blame(settings, { message: error.problem, fix: adviceText(error) });
       const { hasCredentials } = this.#options;
       if (!needsCredential(error) || hasCredentials === false) this.errors.push(found);
       else if (hasCredentials === undefined) this.warnings.push(found);

@@ -69,10 +69,10 @@ async function besideConfig(invocation: Invocation, file: string): Promise<Invoc
   if (existsSync(certFile)) {
     if (!isSameFile(certFile, beside)) {
       const fix = `to use the CA beside that file, run the command in ${directory}`;
-      warn(
-        invocation.context,
-        `relative paths in ${file} lead to the CA in the current directory; ${fix}`,
-      );
+      warn(invocation.context, {
+        problem: `relative paths in ${file} lead to the CA in the current directory`,
+        fix,
+      });
     }
     return invocation;
   }

@@ -69,12 +69,18 @@ export async function interview(
   const isNew = origin.kind === 'new';
   const caName = isNew ? await answer(nameQuestion(host), 'ca-name') : (existing?.caName ?? '');
   if (existing && values.has('name-constraints')) {
-    throw new OperatorError('--name-constraints only applies to a new CA; use another directory');
+    throw new OperatorError({
+      problem: '--name-constraints only applies to a new CA',
+      fix: 'use another directory',
+    });
   }
   const nameConstraints = isNew ? await answer(constraintsQuestion(host), 'name-constraints') : [];
   const networks = await answer(networksQuestion(host, machine), 'networks');
   if (existing && values.has('key-password-file')) {
-    throw new OperatorError('--key-password-file only applies to a new CA; use akamu ca encrypt');
+    throw new OperatorError({
+      problem: '--key-password-file only applies to a new CA',
+      fix: 'use akamu ca encrypt',
+    });
   }
   const proposal =
     (origin.kind === 'taken over' && origin.passwordFile) || PASSWORD_QUESTION.proposal;
@@ -135,7 +141,10 @@ export function providePassword(file: string, context: Context): void {
     const content = `${randomBytes(24).toString('base64url')}\n`;
     replaceFiles({ path: file, content, becomesPrivate: true });
   } catch (error) {
-    throw new OperatorError(`cannot create ${file} (${errorMessage(error)}); choose another path`);
+    throw new OperatorError({
+      problem: `cannot create ${file} (${errorMessage(error)})`,
+      fix: 'choose another path',
+    });
   }
   context.stderr(`wrote a new password to ${file}\nkeep a copy: the CA keys are lost without it\n`);
 }
@@ -151,7 +160,12 @@ async function answerTo<T>(
     if (answer === undefined) throw new OperatorError('cancelled; no file was written');
     const result = read(answer.trim() || proposal);
     if ('value' in result) return result.value;
-    context.stderr(problemText({ severity: 'error', ...result }, context.widths?.stderr ?? WIDTH));
+    context.stderr(
+      problemText(
+        { severity: 'error', problem: result.message, fix: result.fix },
+        context.widths?.stderr ?? WIDTH,
+      ),
+    );
   }
 }
 

@@ -5,7 +5,7 @@
 import { randomBytes, scryptSync } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { errorMessage } from '../../../core/lib/errors.ts';
+import { type Explained, explainError, withContext } from '../../../core/lib/explanation.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
@@ -66,15 +66,16 @@ export function sealFiles(
   system: System,
   { config, file, text }: LoadedConfig,
   passphrase: string,
-  warn: (message: string) => void,
+  warn: (warning: Explained) => void,
 ): Uint8Array {
   const read = (path: string): string | undefined => {
     const content = readIfPresent(path);
     const copy = content && contentToCopy(config, path, content);
     if (copy !== content)
-      warn(
-        `the backup has only the certificates in ${path}; keep a separate copy of any key in it`,
-      );
+      warn({
+        problem: `the backup has only the certificates in ${path}`,
+        fix: 'keep a separate copy of any key in it',
+      });
     return copy;
   };
   const entries = caFiles(config).map(({ name, path }) => {
@@ -84,7 +85,7 @@ export function sealFiles(
     try {
       if (statSync(path).isFile()) entries.push([name, read(path)]);
     } catch (error) {
-      warn(`${path} is not in the backup: ${errorMessage(error)}`);
+      warn(withContext(`${path} is not in the backup`, explainError(error)));
     }
   }
   if (config.mtc.enabled && !existsSync(logKeyFile(config))) {
@@ -112,9 +113,10 @@ export function unsealFiles(sealed: Uint8Array | undefined, passphrase: string):
   const key = keyOf(passphrase, sealed.subarray(0, SALT_BYTES));
   const content = unseal(key, CONTEXT, sealed.subarray(SALT_BYTES));
   if (content === undefined)
-    throw new OperatorError(
-      'wrong passphrase for this backup; use the one given to akamu backup --ca-files',
-    );
+    throw new OperatorError({
+      problem: 'wrong passphrase for this backup',
+      fix: 'use the one given to akamu backup --ca-files',
+    });
   const contents = new Map<string, string>(JSON.parse(Buffer.from(content).toString()));
   return { ...JSON.parse(contents.get(INSTALLATION) ?? '{}'), contents };
 }
@@ -164,7 +166,10 @@ function findMissing(
     const content = contentToCopy(config, path, saved);
     if (!existsSync(path)) return [{ path, content: encrypt?.(content) ?? content, mode }];
     if (mayDiffer || contentToCopy(config, path, readIfPresent(path)!) === content) return [];
-    throw new OperatorError(`${path} already exists with different contents; move it away`);
+    throw new OperatorError({
+      problem: `${path} already exists with different contents`,
+      fix: 'move it away',
+    });
   });
 }
 

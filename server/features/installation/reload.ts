@@ -76,9 +76,9 @@ function pageOf({ file, changed, needRestart, settingsDrift = [] }: Success): st
   const later = needRestart.map((key) => ['needs a restart', key]);
   const nothing = now.length + later.length === 0 ? [['applied', 'no changes']] : [];
   const drift = settingsDrift.map(({ setting: key, nodes }, index) => {
-    const message = `${key} differs between this node and ${nodes.map(({ url }) => url).join(', ')}`;
+    const problem = `${key} differs between this node and ${nodes.map(({ url }) => url).join(', ')}`;
     const fix = index === settingsDrift.length - 1 ? DRIFT_FIX : undefined;
-    return problemText({ severity: 'warning', message, fix }, WIDTH);
+    return problemText({ severity: 'warning', problem, fix }, WIDTH);
   });
   const loaded = ['loaded', file ?? 'the built-in defaults'];
   const rows = [loaded, ...now, ...later, ...nothing] as [string, string][];

@@ -6,6 +6,7 @@ import { isIP } from 'node:net';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { SERVER } from '../../../core/features/acme/records/server-account.ts';
+import type { Explained, Explanation } from '../../../core/lib/explanation.ts';
 import { isLoopback, isWildcard, parseListenAddress } from '../../../io/address.ts';
 import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
@@ -47,7 +48,7 @@ export interface RestorePlan extends JournalPreview {
   readonly newerCertificates: number;
   /** The current database has records. */
   readonly isOccupied: boolean;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Explained[];
 }
 
 interface PlanOptions {
@@ -78,9 +79,10 @@ export async function planRestore(backup: Backup, options: PlanOptions): Promise
     if (!backup.hasChecksum)
       warnings.push('this backup has no checksum, so damage may go unnoticed');
     if (target.file === undefined && backup.sealed !== undefined && passphrase === undefined) {
-      warnings.push(
-        "the backup also has the node's files; to restore them, repeat this with --ca-files and --force",
-      );
+      warnings.push({
+        problem: "the backup also has the node's files",
+        fix: 'to restore them, repeat this with --ca-files and --force',
+      });
     }
     return {
       backup,
@@ -146,9 +148,10 @@ async function inDirectory<T>(directory: string, action: () => Promise<T>): Prom
 function requirePasswords({ ca }: Config, directory: string): void {
   for (const { keyPasswordFile: file } of ca) {
     if (file === undefined || isCredential(file) || existsSync(file)) continue;
-    throw new OperatorError(
-      `a backup does not contain the password of the CA keys; put it in ${resolve(directory, file)}, then run this command again`,
-    );
+    throw new OperatorError({
+      problem: 'a backup does not contain the password of the CA keys',
+      fix: `put it in ${resolve(directory, file)}, then run this command again`,
+    });
   }
 }
 
@@ -157,15 +160,21 @@ async function keyWarnings(
   backup: Backup,
   config: Config,
   files: readonly NewFile[],
-): Promise<readonly string[]> {
+): Promise<readonly Explanation[]> {
   const planned = new Map(files.map(({ path, content }) => [path, content]));
   const read = (path: string) => planned.get(path) ?? readIfPresent(path);
   const { missing, locked } = await checkKeys(backup, config, read);
   return [
-    ...missing.map((file) => `the node needs ${file}; put it in place before you start the node`),
+    ...missing.map((file) => ({
+      problem: `the node needs ${file}`,
+      fix: 'put it in place before you start the node',
+    })),
     ...locked
       .filter((file) => planned.has(file))
-      .map((file) => `${file} is encrypted; before you start the node, ${SET_PASSWORD}`),
+      .map((file) => ({
+        problem: `${file} is encrypted`,
+        fix: `before you start the node, ${SET_PASSWORD}`,
+      })),
   ];
 }
 
@@ -198,10 +207,14 @@ function configWarnings(
   config: Config,
   { file, text, isNew }: Target,
   saved: SavedFiles,
-): readonly string[] {
+): readonly Explained[] {
   if (file === undefined) {
     return [
-      'there is no config file, so the node would start in trial mode, without your policy; if it had an akamu.toml, put that back first',
+      {
+        problem:
+          'there is no config file, so the node would start in trial mode, without your policy',
+        fix: 'if it had an akamu.toml, put that back first',
+      },
     ];
   }
   if (!isNew)
@@ -220,6 +233,9 @@ function configWarnings(
     const listener = parseListenAddress(address);
     const host = listener?.kind === 'tcp' ? listener.host : '';
     if (!isIP(host) || isWildcard(host) || isLoopback(host) || own.includes(host)) return [];
-    return `${host} is not an address of this host; change it in ${file} before you start the node`;
+    return {
+      problem: `${host} is not an address of this host`,
+      fix: `change it in ${file} before you start the node`,
+    };
   });
 }

@@ -5,7 +5,15 @@
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { summarize, withdrawalLines } from '../../../core/features/installation/withdrawals.ts';
-import { errorMessage } from '../../../core/lib/errors.ts';
+import {
+  distinctExplanations,
+  type Explained,
+  type Explanation,
+  explainError,
+  withContext,
+  withDetails,
+  withPrefix,
+} from '../../../core/lib/explanation.ts';
 import { pluralize } from '../../../core/lib/time.ts';
 import type { NewFile } from '../../../io/files/durable-files.ts';
 import {
@@ -51,8 +59,10 @@ import { type System, servicePaths, thisSystem } from './systemd/system.ts';
 const WHAT_RETURNS =
   'whatever was withdrawn after the backup works again, such as revoked certificates and CA keys, ' +
   'replaced tokens, EAB keys, deactivated accounts and removed nodes';
-const IMPORT_CRL =
-  'once the node runs, get the newest CRL from a client or a cache, and run: akamu cert import FILE';
+const IMPORT_CRL = {
+  fix: 'once the node runs, get the newest CRL from a client or a cache, and run',
+  command: 'akamu cert import FILE',
+};
 const MAX_LISTED = 20;
 const QUESTION = 'Restore this backup anyway? Type yes to confirm: ';
 
@@ -99,28 +109,34 @@ function describeBackup(
   return `${date}\nthe next start will reapply ${summarize(reapplied)} from the journal; ${forget}`;
 }
 
-function describeMissingJournal(plan: RestorePlan): string {
+function describeMissingJournal(plan: RestorePlan): Explanation {
   if (plan.journalError !== undefined) {
-    return `cannot read the journal: ${plan.journalError}; repair it before you start the node, or ${WHAT_RETURNS}`;
+    return {
+      problem: `cannot read the journal: ${plan.journalError}`,
+      fix: `repair it before you start the node, or ${WHAT_RETURNS}`,
+    };
   }
   const { journalDir } = plan.config.server;
   const where = journalDir === undefined ? '' : ` in ${journalDir} (is its volume mounted?)`;
-  return `this host has no journal of this database${where}, so ${WHAT_RETURNS}${unlessPeers(plan)}; ${IMPORT_CRL}`;
+  return {
+    problem: `this host has no journal of this database${where}, so ${WHAT_RETURNS}${unlessPeers(plan)}`,
+    ...IMPORT_CRL,
+  };
 }
 
-function describeHeld({ held }: RestorePlan): string {
+function describeHeld({ held }: RestorePlan): Explanation {
   const problem = `the next start will not apply ${summarize(held)} from a journal that may come from a rehearsal`;
-  return `${problem}; once the node runs, review them with: akamu journal held`;
+  return { problem, fix: 'once the node runs, review them with', command: 'akamu journal held' };
 }
 
 function unlessPeers({ config }: RestorePlan): string {
   return config.gossip ? ', unless a peer still has the data' : '';
 }
 
-function describeLosses(plan: RestorePlan): readonly string[] {
+function describeLosses(plan: RestorePlan): readonly Explained[] {
   const { loss, newerCertificates } = plan;
   const unless = unlessPeers(plan);
-  const losses: string[] = [];
+  const losses: Explained[] = [];
   if (newerCertificates > 0) {
     const count = pluralize(newerCertificates, 'unexpired certificate');
     losses.push(
@@ -133,9 +149,10 @@ function describeLosses(plan: RestorePlan): readonly string[] {
     );
   }
   if (plan.isJournalDamaged)
-    losses.push(
-      'the journal is damaged, so some revocations may be lost; check the CRL after the start',
-    );
+    losses.push({
+      problem: 'the journal is damaged, so some revocations may be lost',
+      fix: 'check the CRL after the start',
+    });
   return losses;
 }
 
@@ -177,7 +194,7 @@ function showPlan(plan: RestorePlan, values: OptionValues, context: Context): vo
   if (plan.isOccupied && !values.has('force')) {
     const fix =
       'stop the node, then add --force (SQLite), or set the database aside and create an empty one';
-    warn(context, `the database is not empty; to restore, ${fix}`);
+    warn(context, { problem: 'the database is not empty', fix: `to restore, ${fix}` });
   }
 }
 
@@ -187,16 +204,19 @@ async function applyPlan(
   values: OptionValues,
   context: Context,
 ): Promise<void> {
-  const warnings = new Set(plan.warnings);
+  const warnings = [...plan.warnings];
   const former = resolvePermissions(system, plan.saved.permissions ?? [], (name) => {
-    warnings.add(`this host has no user or group ${name}; check who owns the restored files`);
+    warnings.push({
+      problem: `this host has no user or group ${name}`,
+      fix: 'check who owns the restored files',
+    });
   });
   if (plan.target.needsService) enterService(system, former);
   const { database, ...restored } = await withProgress(context, 'restoring', (progress) =>
     writeNode(plan, former, values.has('force'), progress),
   );
   await noteRestoredBackup(plan, restored.files).catch((error: unknown) => {
-    warnings.add(`akamu status will not know of this backup: ${errorMessage(error)}`);
+    warnings.push(withContext('akamu status will not know of this backup', explainError(error)));
   });
   show(values, context, restored, ({ records, files, before }) => {
     const lines = [`restored ${records} records to ${databaseLocation(database)}`];
@@ -204,12 +224,15 @@ async function applyPlan(
     if (before !== undefined) lines.push(`the previous database was kept as ${before}`);
     return `${lines.join('\n')}\n`;
   });
-  for (const warning of warnings) warn(context, warning);
+  for (const warning of distinctExplanations(warnings)) warn(context, warning);
   if (!plan.target.needsService) return requireServiceAccess(system, plan, context);
   await installOn(system, new Map([['config', servicePaths(system).config]]), context).catch(
     (error) => {
       throw new OperatorError(
-        `${describeError(error)}\nthe data is restored, so the command to repeat is: akamu service install`,
+        withDetails(
+          error instanceof OperatorError ? error : describeError(error),
+          'the data is restored, so the command to repeat is: akamu service install',
+        ),
       );
     },
   );
@@ -231,7 +254,7 @@ function requireServiceAccess(
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
     throw new OperatorError(
-      `the data is restored, but ${error.message}\nthen run: akamu config check`,
+      withDetails(withPrefix('the data is restored, but ', error), 'then run: akamu config check'),
     );
   }
 }
@@ -263,9 +286,10 @@ async function writeNode(
 /** Creates the service's user and its working directory, where relative paths start. */
 function enterService(system: System, former: FormerPermissions): void {
   if (process.platform !== 'linux' || !thisMachine().isRoot) {
-    throw new OperatorError(
-      'this is the backup of a systemd service; restore it as root on Linux, or pass a config file of your own with --config',
-    );
+    throw new OperatorError({
+      problem: 'this is the backup of a systemd service',
+      fix: 'restore it as root on Linux, or pass a config file of your own with --config',
+    });
   }
   createUser(system);
   createNodeDirectory(servicePaths(system).state, former);

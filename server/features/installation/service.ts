@@ -14,7 +14,8 @@ import { type System, servicePaths, thisSystem } from './systemd/system.ts';
 
 export async function installAsService(values: OptionValues, context: Context): Promise<void> {
   if (process.platform !== 'linux') throw new OperatorError('this needs Linux with systemd');
-  if (!thisMachine().isRoot) throw new OperatorError('this needs root; run it with sudo');
+  if (!thisMachine().isRoot)
+    throw new OperatorError({ problem: 'this needs root', fix: 'run it with sudo' });
   return installOn(thisSystem(), values, context);
 }
 
@@ -27,9 +28,10 @@ export async function installOn(
   const usual = [DEFAULT_CONFIG_FILE, paths.config].find((path) => existsSync(path));
   const file = textOption(values, 'config') ?? usual;
   if (file === undefined) {
-    throw new OperatorError(
-      'there is no akamu.toml here; create one with akamu init or akamu cluster join first',
-    );
+    throw new OperatorError({
+      problem: 'there is no akamu.toml here',
+      fix: 'create one with akamu init or akamu cluster join first',
+    });
   }
   const loaded = requireConfig(await context.schema(), file, 'none');
   requireVisibleDatabase(loaded);
@@ -51,5 +53,8 @@ function requireVisibleDatabase({ config, file }: LoadedConfig): void {
   if (!config.externalSecrets.some(({ path }) => path.join('.') === 'database.url')) return;
   const read = loadConfig(config.schema, file, 'database');
   if (!read.ok || parseDatabaseUrl(read.config.database.url)?.kind !== 'sqlite') return;
-  throw new OperatorError(`an SQLite [database] url is no secret; write it directly in ${file}`);
+  throw new OperatorError({
+    problem: 'an SQLite [database] url is no secret',
+    fix: `write it directly in ${file}`,
+  });
 }

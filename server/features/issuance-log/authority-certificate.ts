@@ -85,7 +85,10 @@ export function readLogAuthority(der: Uint8Array): Reading<LogAuthority> {
     const { subject, spki, extensions } = parseCertificate(der);
     const authority = findExtension(extensions, MTC_OID.authority);
     if (authority === undefined) {
-      refuse('it is not an issuance log certificate; download that from /ca/log/anchor');
+      refuse({
+        problem: 'it is not an issuance log certificate',
+        fix: 'download that from /ca/log/anchor',
+      });
     }
     const publicKey = unwrapOrRefuse(readPublicKey(spki));
     if (publicKey.kind !== 'ml-dsa-44') refuse("an issuance log's key must be ML-DSA-44");

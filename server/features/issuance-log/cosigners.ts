@@ -3,12 +3,14 @@
 // served without the cosignatures that it does not have yet. Never here: the protocol messages
 // (server/features/issuance-log/witness.ts).
 
+import { withContext } from '../../../core/lib/explanation.ts';
 import { trimEnd } from '../../../core/lib/text.ts';
 import { decodeText, readFileBytes } from '../../../io/files/operator-file.ts';
 import type { Log } from '../../../io/log.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { PeerClient, type PeerResponse } from '../../../io/peer/https-client.ts';
 import type { ClientTls } from '../../../io/pki/client-tls.ts';
+import { explainReading } from '../../../io/pki/x509/refusal.ts';
 import { printable } from '../../../io/printable.ts';
 import type { Infer } from '../../api/schema.ts';
 import type { Config } from '../../config/config.ts';
@@ -163,7 +165,7 @@ export function loadCosigner(file: string, trustAnchorId: string | undefined): C
   const text = decodeText(readFileBytes(file)) ?? '';
   const reading = readCosigner(text, trustAnchorId && parseTrustAnchorId(trustAnchorId));
   if (reading.ok) return reading.value;
-  throw new OperatorError(`cosigner_id_cert_pem ${file}: ${reading.reason}`);
+  throw new OperatorError(withContext(`cosigner_id_cert_pem ${file}`, explainReading(reading)));
 }
 
 /** tlog-witness: the body of a 409 is the log size that the cosigner has seen. */

@@ -29,7 +29,7 @@ export function logChecks({ config }: LoadedConfig): FileCheck[] {
     if (readLogKey(file) !== undefined || isFirst || isAlone(gossip)) return [];
     const fix = 'copy it from another node, or create it on a running node with: akamu log create';
     const message = `the issuance log key is missing: ${file}`;
-    if (gossip?.existingCluster) throw new OperatorError(`${message}; ${fix}`);
+    if (gossip?.existingCluster) throw new OperatorError({ problem: message, fix });
     return [{ message, fix }];
   };
   const cosigners = mtc.cosigners.flatMap((each, index): FileCheck[] => {

@@ -2,7 +2,8 @@
 // disk. They stop only the log, and can be fixed while the server runs.
 // Invariant: invalid file contents are reported as a different error.
 
-import { errorCode, errorMessage } from '../../../core/lib/errors.ts';
+import { errorCode } from '../../../core/lib/errors.ts';
+import { explainError, withContext } from '../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 
 export class FolderError extends OperatorError {
@@ -20,7 +21,7 @@ export function inFolder<T>(what: string, act: () => T): T {
 
 export function folderError(what: string, error: unknown): FolderError {
   if (error instanceof FolderError) return error;
-  return new FolderError(`${what}: ${errorMessage(error)}`, { cause: error });
+  return new FolderError(withContext(what, explainError(error)), { cause: error });
 }
 
 /** Whether this error, or one of its causes, came from the operating system. */

@@ -4,6 +4,7 @@
 
 import type { LogStatus } from '../../../core/features/issuance-log/status.ts';
 import type { NodeNames } from '../../../core/gossip/contract.ts';
+import { type Explained, type Explanation, withPrefix } from '../../../core/lib/explanation.ts';
 import { removalCommand } from '../../health/check.ts';
 import { degradedPage, notReadyPage, type Page } from '../../http/health.ts';
 import type { Engine } from '../../node/engine.ts';
@@ -36,12 +37,12 @@ function describeDegraded(
   { stopped, voters }: LogStatus,
   self: string | undefined,
   names: NodeNames,
-): string {
+): Explanation {
   return stopped === null
-    ? 'would stall without one more node; see: akamu cluster status'
-    : `is stalled; ${stallFix(voters, self, names)}`;
+    ? { problem: 'would stall without one more node', fix: 'see', command: 'akamu cluster status' }
+    : { problem: 'is stalled', fix: stallFix(voters, self, names) };
 }
 
-function warn(problem: string): Page {
-  return degradedPage(`the issuance log ${problem}`);
+function warn(warning: Explained): Page {
+  return degradedPage(withPrefix('the issuance log ', warning));
 }

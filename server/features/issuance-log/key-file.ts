@@ -30,13 +30,16 @@ export function readLogKey(path: string): LogKey | undefined {
   const key = readKeyFile(SETTING, path);
   if (key === undefined) return undefined;
   if (key.type !== 'ml-dsa-44') {
-    const fix = 'move it away and create a new one with: akamu log create';
-    throw new OperatorError(`${SETTING} ${path} is ${key.type}, but must be ml-dsa-44; ${fix}`);
+    throw new OperatorError({
+      problem: `${SETTING} ${path} is ${key.type}, but must be ml-dsa-44`,
+      fix: 'move it away and create a new one with',
+      command: 'akamu log create',
+    });
   }
   const [, founder] = FOUNDER.exec(readIfPresent(path) ?? '') ?? [];
   if (founder === undefined) {
     const fix = 'copy the whole file from the node that created it';
-    throw new OperatorError(`${path} is missing its Founder line; ${fix}`);
+    throw new OperatorError({ problem: `${path} is missing its Founder line`, fix });
   }
   return { key, founder };
 }

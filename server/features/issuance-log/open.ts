@@ -41,10 +41,13 @@ export function requireLogKey(config: Config, authorities: Authorities): void {
   // The first node of a cluster creates the keys that the others copy.
   const isFirst = [...authorities.values()].every(({ created }) => created !== undefined);
   if (isAlone(config.gossip) || isFirst) return;
-  throw new OperatorError(
-    `[mtc] is enabled, but ${logKeyFile(config)} is missing; copy it from another node. If ` +
-      'no node has it, start one node with enabled = false and run this on it: akamu log create',
-  );
+  throw new OperatorError({
+    problem: `[mtc] is enabled, but ${logKeyFile(config)} is missing`,
+    fix:
+      'copy it from another node. If no node has it, start one node with enabled = false ' +
+      'and run this on it',
+    command: 'akamu log create',
+  });
 }
 
 /** A node's issuance log: the operations that the core needs, and the public view. */
@@ -117,11 +120,12 @@ export async function storedVoters(
 /** Applying one log's votes to another would break both. */
 function requireSameLog(votes: VoteFile, file: string): void {
   if (votes.claim()) return;
-  throw new OperatorError(
-    `[mtc] trust_anchor_id or ${file} has changed, but they permanently identify the log; ` +
+  throw new OperatorError({
+    problem: `[mtc] trust_anchor_id or ${file} has changed, but they permanently identify the log`,
+    fix:
       'restore the previous value. To start a new log instead, move both that key and ' +
       `${votesFile(dirname(file))} away`,
-  );
+  });
 }
 
 /** The default CA's settings, but with a separate CRL. */

@@ -35,7 +35,8 @@ export function readCosigner(
     // For example an Ed25519 key, which most cosigners also have.
     if (name === undefined && certificate === undefined) refuse(WRONG_KEY);
     const found = name === undefined ? id : readTrustAnchorId(name.slice('oid/'.length));
-    if (found === undefined) refuse('it does not identify the cosigner; set trust_anchor_id');
+    if (found === undefined)
+      refuse({ problem: 'it does not identify the cosigner', fix: 'set trust_anchor_id' });
     if (id !== undefined && id !== found) refuse(`it belongs to ${found}, not ${id}`);
     if (certificate !== undefined) {
       const { kind, bits } = unwrapOrRefuse(readPublicKey(certificate.spki));
@@ -49,7 +50,10 @@ export function readCosigner(
   });
 }
 
-const WRONG_KEY = 'it has no ML-DSA-44 key; ask for the verifier key that starts with "oid/"';
+const WRONG_KEY = {
+  problem: 'it has no ML-DSA-44 key',
+  fix: 'ask for the verifier key that starts with "oid/"',
+};
 
 /** A request body that proves consistency with size `before`, which the cosigner last saw. */
 export function addCheckpointBody(before: number, proof: Proof, note: string): string {

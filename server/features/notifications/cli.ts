@@ -6,8 +6,11 @@ import { type Context, EXIT, type ExitCode, type OptionValues } from '../../cli/
 import { definitions } from '../../cli/layout.ts';
 import { findServer, show } from '../../cli/server-command.ts';
 
-const NO_CHANNELS =
-  'no channels are configured; set webhook_url or mail_to in [notices], then run: akamu reload';
+const NO_CHANNELS = {
+  problem: 'no channels are configured',
+  fix: 'set webhook_url or mail_to in [notices], then run',
+  command: 'akamu reload',
+};
 
 export async function testNotifications(values: OptionValues, context: Context): Promise<ExitCode> {
   const config = await findServer(values, context);

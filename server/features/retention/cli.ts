@@ -1,6 +1,7 @@
 // `akamu cert prune`: shows what a retention deletes, and confirms it.
 // Invariant: it confirms the cutoff that it showed, however long the prompt was open.
 
+import { withContext } from '../../../core/lib/explanation.ts';
 import { CLOCK_GRACE_MS, pluralize } from '../../../core/lib/time.ts';
 import { formatDate, printableData } from '../../../io/printable.ts';
 import { AdminFailure, callRoute, requireAllowed } from '../../cli/admin-client.ts';
@@ -16,7 +17,7 @@ import { formatDetails, formatTimestamp } from '../../cli/search-results.ts';
 import { confirm, findServer, report, show } from '../../cli/server-command.ts';
 import { DAYS_HINT, parseDays } from './limits.ts';
 import type { Preview, Retention } from './schemas.ts';
-import { waitingText } from './waiting.ts';
+import { explainWait, waitingText } from './waiting.ts';
 
 type Plan = Retention & { readonly preview: Preview };
 
@@ -35,11 +36,14 @@ export async function pruneCertificates(values: OptionValues, context: Context):
   }
   await requireAllowed(server, 'POST', '/admin/retention/prune');
   if (plan.days === null) {
-    throw new AdminFailure(`certificates are kept forever; ${howToEnable(plan.preview)}`);
+    throw new AdminFailure({
+      problem: 'certificates are kept forever',
+      fix: howToEnable(plan.preview),
+    });
   }
   if (plan.waitsFor !== null && plan.waitsFor.reason !== 'confirmation') {
-    const reason = waitingText(printableData(plan.waitsFor));
-    throw new AdminFailure(`cannot prune yet: ${reason}`);
+    const reason = explainWait(printableData(plan.waitsFor));
+    throw new AdminFailure(withContext('cannot prune yet', reason));
   }
   context.stderr(formatDetails(previewRows('will delete', plan.preview)));
   if (!(await confirm(values, context, QUESTION, 'nothing was deleted'))) return EXIT.failure;
@@ -55,7 +59,10 @@ function retentionOption(values: OptionValues): number | undefined {
   const text = textOption(values, 'retention');
   if (text === undefined) return undefined;
   if (!values.has('dry-run')) {
-    throw new UsageError('--retention needs --dry-run; to prune, set certificate_retention_days');
+    throw new UsageError({
+      problem: '--retention needs --dry-run',
+      fix: 'to prune, set certificate_retention_days',
+    });
   }
   const days = parseDays(text);
   if (days === undefined) throw new UsageError(`--retention must be ${DAYS_HINT}`);

@@ -25,9 +25,11 @@ export async function exportToFile(values: OptionValues, context: Context): Prom
   const query = { ...filters, pem: true, soonest: true };
   const server = await findServer(values, context);
   if ((await callAdmin(server, 'GET', '/readyz')).status !== 200) {
-    throw new AdminFailure(
-      'this node is not ready, so it may lack certificates; see why with: akamu status',
-    );
+    throw new AdminFailure({
+      problem: 'this node is not ready, so it may lack certificates',
+      fix: 'see why with',
+      command: 'akamu status',
+    });
   }
   await checkFilters(server, query);
   const last = await fetchFirst(server, { ...query, pem: false, soonest: false });
@@ -65,7 +67,7 @@ export async function exportToFile(values: OptionValues, context: Context): Prom
   );
   if (serials.leftOut > 0) {
     const fix = 'to include them, filter only by --ca or --state revoked';
-    warn(context, `left out ${serialsText(serials.leftOut)}; ${fix}`);
+    warn(context, { problem: `left out ${serialsText(serials.leftOut)}`, fix });
   }
   const gap = await describeGap(server, query, cas);
   if (gap !== undefined) warn(context, gap);

@@ -1,6 +1,7 @@
 // Explains why pruning is waiting, for the CLI and the console.
 
 import type { RetentionStatus } from '../../../core/features/retention/status.ts';
+import { type Explanation, explanationText } from '../../../core/lib/explanation.ts';
 
 type WaitsFor = NonNullable<RetentionStatus['waitsFor']>;
 
@@ -16,6 +17,11 @@ const CONDITIONS: { readonly [reason in WaitsFor['reason']]: string } = {
 
 export const WAIT_REASONS = Object.keys(CONDITIONS) as readonly WaitsFor['reason'][];
 
-export function waitingText({ reason, nodes }: WaitsFor): string {
-  return `waiting for ${CONDITIONS[reason]}${nodes.length > 0 ? `; check ${nodes.join(', ')}` : ''}`;
+export function explainWait({ reason, nodes }: WaitsFor): Explanation {
+  const fix = nodes.length > 0 ? `check ${nodes.join(', ')}` : undefined;
+  return { problem: `waiting for ${CONDITIONS[reason]}`, fix };
+}
+
+export function waitingText(waitsFor: WaitsFor): string {
+  return explanationText(explainWait(waitsFor));
 }

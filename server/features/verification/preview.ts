@@ -2,6 +2,7 @@
 // Invariant: it only warns, so that nothing blocks a deliberate change.
 
 import { errorMessage } from '../../../core/lib/errors.ts';
+import type { Explanation } from '../../../core/lib/explanation.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import type { Config } from '../../config/config.ts';
 import { caPolicies } from '../acme/policy.ts';
@@ -50,10 +51,10 @@ export async function previewCaFiles(
   config: Config,
   before: OpenedCa,
   after: OpenedCa,
-): Promise<readonly string[]> {
+): Promise<readonly Explanation[]> {
   const only = (ca: OpenedCa): Authorities => new Map([[ca.id, ca]]);
   const change = { config, before: only(before), after: only(after) };
-  return (await peekBreakage(change, Date.now())).map(breakageText);
+  return (await peekBreakage(change, Date.now())).map(explainBreakage);
 }
 
 export function uncheckable(error: unknown): readonly Breakage[] {
@@ -62,8 +63,8 @@ export function uncheckable(error: unknown): readonly Breakage[] {
   return [{ message, fix: 'run akamu status after the change' }];
 }
 
-export function breakageText({ message, fix }: Breakage): string {
-  return `${message}; ${fix}`;
+export function explainBreakage({ message, fix }: Breakage): Explanation {
+  return { problem: message, fix };
 }
 
 async function newProblems(

@@ -8,13 +8,14 @@ import { done } from '../../../core/runtime/result.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { StoreError } from '../../../io/store/store.ts';
 import { within } from '../../../io/timeout.ts';
+import { warningMembers } from '../../api/explanation.ts';
 import { route } from '../../api/route.ts';
 import { BadRequest, optionalText } from '../../api/shape.ts';
 import { countUntrusted } from '../acme/queries/untrusted.ts';
 import { CA_IMPACT } from '../ca/api/schemas.ts';
 import { forecast } from '../ca/forecast.ts';
 import { type Authorities, issuerStandings } from '../ca/issuers.ts';
-import { breakageText, previewBreakage, uncheckable } from './preview.ts';
+import { explainBreakage, previewBreakage, uncheckable } from './preview.ts';
 
 declare module '../../api/route.ts' {
   interface RouteLists {
@@ -82,7 +83,7 @@ export const CA_PLAN_ROUTES = [
           previewBreakage(reader, { config: config(), before, after }, nowMs),
         ),
       ]);
-      return done({ ...rest, untrusted, warnings: breakage.map(breakageText) });
+      return done({ ...rest, untrusted, ...warningMembers(breakage.map(explainBreakage)) });
     },
   }),
 ];

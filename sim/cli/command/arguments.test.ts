@@ -1,12 +1,14 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { type Explanation, explanationText } from '../../../core/lib/explanation.ts';
 import { LIMIT_NAMES } from '../../options/limits.ts';
 import { optionSpec } from '../../options/table.ts';
 import { flagOf } from '../../plan/options.ts';
 import { readArguments, usageText } from './arguments.ts';
 
 test('an error names the flag as it was typed', () => {
-  const errorOf = (line: string): string => String(readArguments(line.split(' ')));
+  const errorOf = (line: string): string =>
+    explanationText(readArguments(line.split(' ')) as Explanation);
   assert.match(errorOf('--nodes 0'), /^--nodes must be a whole number from 1 to 32, not 0$/);
   assert.match(errorOf('--selection-page=0'), /^--selection-page must be a whole number/);
   assert.match(

@@ -1,13 +1,14 @@
 // Parses the simulator's command line: its flags, and each option of plan/options.ts in kebab-case.
 // Unknown or invalid arguments are errors.
 
+import type { Explanation } from '../../../core/lib/explanation.ts';
+import { nearest } from '../../../core/lib/suggest.ts';
 import type { Option } from '../../../server/cli/command.ts';
 import { columns, definitions } from '../../../server/cli/layout.ts';
 import { LIMIT_NAMES, LIMIT_OPTIONS } from '../../options/limits.ts';
 import { OPTION_NAMES, optionSpec, refuseOptions } from '../../options/table.ts';
 import { type WorkloadChoice, workloadError } from '../../options/workload.ts';
 import { flagOf, type OptionName, type Options } from '../../plan/options.ts';
-import { suggestion } from '../../scenario/notation.ts';
 
 /** Flags that take a value, with its placeholder. */
 const VALUED = {
@@ -130,14 +131,14 @@ export const OPTIONS: readonly Option[] = [
   }),
 ];
 
-/** Returns the parsed arguments or an error message. */
-export function readArguments(argv: readonly string[]): Arguments | string {
+/** Returns the parsed arguments or the error. */
+export function readArguments(argv: readonly string[]): Arguments | Explanation {
   const values: { [name in Valued]?: string } = {};
   const flags = new Set<Bare>();
   const overrides: { [name in OptionName]?: number } = {};
   for (let at = 0; at < argv.length; at++) {
     const [name, inline] = splitFlag(argv[at] === '-h' ? '--help' : argv[at]!);
-    if (name === undefined) return `unexpected argument: ${argv[at]}`;
+    if (name === undefined) return { problem: `unexpected argument: ${argv[at]}` };
     const option = OPTION_NAMES.find((candidate) => flagOf(candidate) === `--${name}`);
     if ((BARE as readonly string[]).includes(name) && inline === undefined) {
       flags.add(name as Bare);
@@ -149,19 +150,18 @@ export function readArguments(argv: readonly string[]): Arguments | string {
     const value = inline ?? (isBareSwitch ? '1' : next);
     if (inline === undefined && !isBareSwitch) at++;
     if (option === undefined && !Object.hasOwn(VALUED, name)) return flagError(name);
-    if (value === undefined) return `--${name} needs a value`;
+    if (value === undefined) return { problem: `--${name} needs a value` };
     if (option === undefined) values[name as Valued] = value;
     else if (value.trim() !== '' && !Number.isNaN(Number(value))) overrides[option] = Number(value);
-    else return `--${name} must be a number, not "${value}". ${optionSpec(option).about}`;
+    else
+      return { problem: `--${name} must be a number, not "${value}". ${optionSpec(option).about}` };
   }
   const workload = (values.workload ?? 'any') as WorkloadChoice;
   const error =
     values.workload === undefined ? undefined : workloadError(workload, overrides, flagOf);
-  if (error !== undefined) return `--workload ${error}`;
-  return (
-    refuseOptions(overrides, flagOf) ??
-    refuseNumbers(values) ?? { values, flags, overrides, workload }
-  );
+  if (error !== undefined) return { problem: `--workload ${error}` };
+  const problem = refuseOptions(overrides, flagOf) ?? refuseNumbers(values);
+  return problem === undefined ? { values, flags, overrides, workload } : { problem };
 }
 
 /** The flags that select this workload and these options again. */
@@ -194,10 +194,11 @@ function refuseNumbers(values: { readonly [name in Valued]?: string }): string |
   return undefined;
 }
 
-function flagError(name: string): string {
+function flagError(name: string): Explanation {
   const flags = OPTIONS.map((option) => `--${option.name}`);
-  if (flags.includes(`--${name}`)) return `--${name} takes no value`;
-  return `unknown option --${name}${suggestion(`--${name}`, flags)}`;
+  if (flags.includes(`--${name}`)) return { problem: `--${name} takes no value` };
+  const close = nearest(`--${name}`, flags);
+  return { problem: `unknown option --${name}`, fix: close && `did you mean ${close}?` };
 }
 
 function splitFlag(text: string): readonly [name: string | undefined, inline?: string] {

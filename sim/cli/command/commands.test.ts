@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { ExplainedError } from '../../../core/lib/explanation.ts';
 import { readArguments } from './arguments.ts';
 import { ignoredFlags } from './commands.ts';
 
@@ -15,7 +16,7 @@ for (const [line, ignored] of [
 ] as const) {
   test(`${line} ignores ${ignored.join(' and ') || 'nothing'}`, () => {
     const given = readArguments(line.split(' '));
-    if (typeof given === 'string') throw new Error(given);
+    if ('problem' in given) throw new ExplainedError(given);
     assert.equal(ignoredFlags(given), ignored);
   });
 }

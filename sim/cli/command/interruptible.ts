@@ -4,7 +4,7 @@
 import { constants } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import type { Arguments } from './arguments.ts';
-import { UsageError } from './output-file.ts';
+import { restoreUsageError } from './output-file.ts';
 import type { Session } from './session.ts';
 
 export interface ThreadData {
@@ -43,7 +43,6 @@ export async function runInterruptibly(session: Session): Promise<number> {
     failure = error;
   });
   const code = await new Promise<number>((resolve) => thread.on('exit', resolve));
-  // An error keeps its name between threads, but not its class.
-  if (failure) throw failure.name === UsageError.name ? new UsageError(failure.message) : failure;
+  if (failure) throw restoreUsageError(failure);
   return signal[0] === 0 ? code : SIGNAL_BASE + signal[0]!;
 }

@@ -1,11 +1,18 @@
 // Writes a file that the user asked for with a flag such as `--html`.
 
 import { writeFileSync } from 'node:fs';
+import { ExplainedError } from '../../../core/lib/explanation.ts';
 import { printable } from '../../../io/printable.ts';
 
 /** A usage error that shows only once the command runs. */
-export class UsageError extends Error {
+export class UsageError extends ExplainedError {
   override readonly name = 'UsageError';
+}
+
+/** An error from another thread or build keeps its name and members, but not its class. */
+export function restoreUsageError(error: unknown): unknown {
+  const isUsage = error instanceof Error && error.name === UsageError.name;
+  return isUsage ? new UsageError(error as UsageError) : error;
 }
 
 export function writeOutput(flag: string, file: string, text: string): void {

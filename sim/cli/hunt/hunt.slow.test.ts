@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { ExplainedError } from '../../../core/lib/explanation.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { MUTANTS } from '../../mutants/all.ts';
 import { judge } from '../../scenario/run.ts';
@@ -28,7 +29,7 @@ const directory = tempDir();
 
 function argumentsOf(line: string): Arguments {
   const parsed = readArguments(line.trim().split(/ +/));
-  if (typeof parsed === 'string') throw new Error(parsed);
+  if ('problem' in parsed) throw new ExplainedError(parsed);
   return parsed;
 }
 

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Explanation } from '../../../core/lib/explanation.ts';
 import { SMALL_WORLDS } from '../../exhaustive/table.ts';
 import { MUTANTS } from '../../mutants/all.ts';
 import { readArguments } from '../command/arguments.ts';
@@ -101,7 +102,10 @@ test('an interrupt ends all threads', async () => {
 test('an invalid thread count is rejected', () => {
   for (const jobs of ['0', '257', '1.5', 'all', '']) {
     const error = readArguments(['--seeds', '1', '--jobs', jobs]);
-    assert.match(String(error), /^--jobs must be (a whole number|from 1 to 256), not /);
+    assert.match(
+      (error as Explanation).problem,
+      /^--jobs must be (a whole number|from 1 to 256), not /,
+    );
   }
 });
 

@@ -101,7 +101,10 @@ function checkOutput(session: Session): void {
   const { out, replay } = session.arguments.values;
   if (out === undefined || !existsSync(out) || statSync(out).size === 0) return;
   if (replay !== undefined && realpathSync(replay) === realpathSync(out)) return;
-  throw new UsageError(`${out} already exists; delete it, or give --out another file name`);
+  throw new UsageError({
+    problem: `${out} already exists`,
+    fix: 'delete it, or give --out another file name',
+  });
 }
 
 /** Shrinking is slow, so a scenario that cannot be saved is printed instead of being lost. */

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { applyEdits, type Edit } from '../../scenario/undo.ts';
-import { UsageError } from '../command/output-file.ts';
+import { restoreUsageError, UsageError } from '../command/output-file.ts';
 import { ROOT } from '../revision.ts';
 
 export type BrokenBuild = typeof import('../setup.ts') & typeof import('./replay.ts');
@@ -46,9 +46,7 @@ export async function withBrokenBuild<T>(
     const load = (name: string) => import(pathToFileURL(join(copy, 'dist/sim/cli', name)).href);
     return use({ ...(await load('setup.js')), ...(await load('scenarios/replay.js')) });
   } catch (error) {
-    // The copy throws its own class.
-    const isUsage = error instanceof Error && error.name === UsageError.name;
-    throw isUsage ? new UsageError(error.message) : error;
+    throw restoreUsageError(error);
   } finally {
     rmSync(copy, { recursive: true });
   }
@@ -57,7 +55,10 @@ export async function withBrokenBuild<T>(
 /** An installed package has neither the sources nor a compiler. */
 export function requireCheckout(): void {
   if (existsSync(join(ROOT, 'core')) && existsSync(join(ROOT, 'node_modules/esbuild'))) return;
-  throw new UsageError("undoing a fix needs Akamu's source code; use a checkout, after npm ci");
+  throw new UsageError({
+    problem: "undoing a fix needs Akamu's source code",
+    fix: 'use a checkout, after npm ci',
+  });
 }
 
 export function readSource(file: string): string | undefined {

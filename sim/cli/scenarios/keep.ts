@@ -59,7 +59,10 @@ export const keep: Command = (session) => {
   if (seedCount(session) > MAX_SEEDS) throw new UsageError(`--seeds must be at most ${MAX_SEEDS}`);
   const isNew = !existsSync(file);
   if (isNew && values.seed === undefined && values.seeds === undefined) {
-    throw new UsageError(`${file} does not exist; to create it, add the --seed that failed`);
+    throw new UsageError({
+      problem: `${file} does not exist`,
+      fix: 'to create it, add the --seed that failed',
+    });
   }
   const scenario = isNew ? undefined : loadScenario(session, file);
   if (!isNew && scenario === undefined) return USAGE_CODE;
@@ -96,7 +99,10 @@ function asKeptBug(file: string, scenario: Scenario): KeptBug {
   const text = readTextFile(file);
   if (scenario.undo !== undefined) return { why, plan, undo: scenario.undo, text };
   if (expectation.kind === 'pass') {
-    throw new UsageError(`${file} has no [undo] table; add one, or give --keep a new file name`);
+    throw new UsageError({
+      problem: `${file} has no [undo] table`,
+      fix: 'add one, or give --keep a new file name',
+    });
   }
   const undo = { violates: expectation.invariant, edits: uncommittedFix() };
   return { why, plan, undo, text: writeUndo(text, undo) };
@@ -170,10 +176,10 @@ function uncommittedFix(): readonly Edit[] {
     if (edits.length === 0) break;
     if (typeof applyEdits(edits, readSource) !== 'string') return edits;
   }
-  throw new UsageError(
-    'found no uncommitted fix in core/; run --keep before you commit the fix, ' +
-      'or write the [undo] table yourself (see scenarios/README.md)',
-  );
+  throw new UsageError({
+    problem: 'found no uncommitted fix in core/',
+    fix: 'run --keep before you commit the fix, or write the [undo] table yourself (see scenarios/README.md)',
+  });
 }
 
 function print(session: Session, lines: readonly string[]): void {

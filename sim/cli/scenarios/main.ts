@@ -5,6 +5,7 @@
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { explanationText } from '../../../core/lib/explanation.ts';
 import { wrap } from '../../../io/printable.ts';
 import { EXIT_CODES, type Result, USAGE_CODE } from '../../check/verdict.ts';
 import { WIDTH } from '../../report/layout.ts';
@@ -128,7 +129,7 @@ function replaySeed(args: readonly string[], where: string): Outcome {
     code: USAGE_CODE,
   });
   const parsed = readArguments(args);
-  if (typeof parsed === 'string') return bad(parsed);
+  if ('problem' in parsed) return bad(explanationText(parsed));
   const { values, flags, overrides, workload } = parsed;
   if (
     Object.keys(values)

@@ -20,7 +20,10 @@ export const replayUndone: Command = (session) => {
   if (scenario === undefined) return USAGE_CODE;
   const { why, undo } = scenario;
   if (undo === undefined) {
-    throw new UsageError(`${file} has no [undo] table; choose a file in scenarios/bugs`);
+    throw new UsageError({
+      problem: `${file} has no [undo] table`,
+      fix: 'choose a file in scenarios/bugs',
+    });
   }
   return withBrokenBuild(undo.edits, (broken) => {
     const plan = withSeeds(scenario.plan, UNDO_SEEDS).find((candidate) => {

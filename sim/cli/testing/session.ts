@@ -1,5 +1,6 @@
 // Runs simulator commands in the test's own process, and collects what they print.
 
+import { ExplainedError } from '../../../core/lib/explanation.ts';
 import type { Mutant } from '../../check/mutant.ts';
 import { mutantPlan, runDefective } from '../../mutants/prove.ts';
 import { readArguments } from '../command/arguments.ts';
@@ -18,7 +19,7 @@ export function printedBy(
   command: (session: Session) => unknown,
 ): Printed {
   const parsed = readArguments(args);
-  if (typeof parsed === 'string') throw new Error(parsed);
+  if ('problem' in parsed) throw new ExplainedError(parsed);
   const lines: string[] = [];
   const print = (line: string): void => void lines.push(line);
   const code = command({ called: 'akamu sim', arguments: parsed, print, progress: () => {} });

@@ -6,13 +6,17 @@
 import { registerMember } from '../../../crdt/fields.ts';
 import { first } from '../../../crdt/lattice.ts';
 import type { Draft, RecordKey } from '../../../crdt/record.ts';
+import { explanationText } from '../../../lib/explanation.ts';
 import type { Json } from '../../../lib/json.ts';
 import { REVOCATION_REASONS } from '../../../lib/x509.ts';
 import type { Transaction } from '../app.ts';
 import { CERTIFICATE, COMPROMISED_KEY } from '../records/kinds.ts';
 import { certificateSpec } from '../records/records.ts';
 
-export const COMPROMISED = 'this key was reported as compromised; generate a new key';
+export const COMPROMISED = {
+  problem: 'this key was reported as compromised',
+  fix: 'generate a new key',
+};
 
 /** The record that marks a key as compromised. `spkiHash` is as in `KeyInfo`. */
 export function compromiseKey(spkiHash: string): RecordKey {
@@ -22,7 +26,7 @@ export function compromiseKey(spkiHash: string): RecordKey {
 /** The error detail for a compromised key; undefined if the key may be used. */
 export function compromiseRefusal(tx: Transaction, spkiHash: string): string | undefined {
   const { kind, id } = compromiseKey(spkiHash);
-  return tx.get(kind, id) === undefined ? undefined : COMPROMISED;
+  return tx.get(kind, id) === undefined ? undefined : explanationText(COMPROMISED);
 }
 
 /** Records that a certificate's key is compromised. */

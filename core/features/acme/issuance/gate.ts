@@ -4,6 +4,7 @@
 // Never here: loading records, proof of control, DNS. CAA is looked up after the gate (caa.ts).
 
 import type { Draft } from '../../../crdt/record.ts';
+import type { Explained } from '../../../lib/explanation.ts';
 import { isDevice } from '../../../lib/names/device.ts';
 import {
   type Identifier,
@@ -14,7 +15,8 @@ import {
 import { mappedIpv4 } from '../../../lib/names/ip-address.ts';
 import { chainConstraintError } from '../../../lib/names/name-constraints.ts';
 import { hostOf, NAME_TYPES } from '../../../lib/names/name-types.ts';
-import type { CertificateTerms, IssueProblem } from '../../ca/issuance.ts';
+import type { CertificateTerms } from '../../ca/issuance.ts';
+import { type IssueError, issueError } from '../../ca/issuance.ts';
 import type { CaPolicy } from '../../ca/policy.ts';
 import { caById } from '../../ca/policy.ts';
 import { isGrantInForce } from '../accounts/grant.ts';
@@ -36,9 +38,7 @@ import {
 } from './identities.ts';
 import { keptSubjectError } from './kept-subject.ts';
 
-export interface Denial {
-  readonly problem: IssueProblem;
-  readonly detail: string;
+export interface Denial extends IssueError {
   /** For an operator. */
   readonly fix?: string;
   /** What a held journal entry withdraws, if that is the only obstacle. The order must not fail. */
@@ -157,7 +157,7 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
   const detail = unfit ?? issuerDenial(policy, ca, profile);
   if (detail !== undefined) return { problem: 'invalidProfile', detail };
   const badKey = keyError(application);
-  if (badKey !== undefined) return { problem: 'badCSR', detail: badKey };
+  if (badKey !== undefined) return issueError('badCSR', badKey);
   return (
     subjectDenial(applicant, application) ?? caDenial(ca, nowMs) ?? heldDenial(application.held)
   );
@@ -241,8 +241,8 @@ function caError(ca: CaPolicy, name: Identifier): string | undefined {
   return chainConstraintError(ca.nameConstraints, name);
 }
 
-function keyError({ policy, profile, terms, key }: OrderApplication): string | undefined {
-  if (key === undefined) return 'the CSR cannot be parsed; create a new order';
+function keyError({ policy, profile, terms, key }: OrderApplication): Explained | undefined {
+  if (key === undefined) return { problem: 'the CSR cannot be parsed', fix: 'create a new order' };
   const current = profileNamed(policy, profile)?.terms;
   const wanted = [terms?.keyTypes, current?.keyTypes].find((types) => {
     return types !== undefined && !types.includes(key.keyType);
@@ -255,7 +255,9 @@ function keyError({ policy, profile, terms, key }: OrderApplication): string | u
   }
   if (key.isCompromised) return COMPROMISED;
   const isOurs = policy.cas.some(({ keyHashes }) => keyHashes.includes(key.spkiHash));
-  return isOurs ? "the CSR must not use one of the CA's keys; generate a new key" : undefined;
+  return isOurs
+    ? { problem: "the CSR must not use one of the CA's keys", fix: 'generate a new key' }
+    : undefined;
 }
 
 /** Why this CA can sign nothing at all. New orders call this too, so that clients fail early. */
@@ -264,14 +266,16 @@ export function caDenial(
   nowMs: number,
 ): Denial | undefined {
   if (isRevoked) {
-    const detail =
-      `the certificate of CA "${id}" was revoked; create a new order once the CA's operator ` +
-      'has replaced it';
-    return { problem: 'serverInternal', detail };
+    return issueError('serverInternal', {
+      problem: `the certificate of CA "${id}" was revoked`,
+      fix: "create a new order once the CA's operator has replaced it",
+    });
   }
   if (nowMs < validUntilMs) return isHeld ? heldDenial(`the key of CA "${id}"`) : undefined;
-  const detail = `the certificate of CA "${id}" has expired; ask the CA's operator to renew it`;
-  return { problem: 'serverInternal', detail };
+  return issueError('serverInternal', {
+    problem: `the certificate of CA "${id}" has expired`,
+    fix: "ask the CA's operator to renew it",
+  });
 }
 
 function heldDenial(held: string | undefined): Denial | undefined {

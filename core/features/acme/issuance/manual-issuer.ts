@@ -43,7 +43,10 @@ export function manualIssuer(tx: Transaction, request: IssuerRequest): ManualIss
   const id = request.ca ?? (profile === undefined ? defaultCaId(tx, cas, renewed) : undefined);
   const scope = id === undefined ? undefined : { ca: id };
   if (scope && !(hasDirectory(policy, scope) && isWithin(cas, scope.ca))) {
-    throw problem('malformed', `the CA "${id}" does not exist; check its ID with akamu ca show`);
+    throw problem('malformed', {
+      problem: `the CA "${id}" does not exist`,
+      fix: 'check its ID with akamu ca show',
+    });
   }
   const call = { tx, policy, ...(scope && { scope }) };
   const { ca, choice } = chosenIssuer(call, MANUAL_ACCOUNT, profile);
@@ -66,16 +69,27 @@ export function renewedCertificate(
   if (certificate === undefined || !isWithin(cas, certificateSpec(certificate).ca)) {
     // A peer may have issued it a moment ago.
     tx.trySync('a renewal');
-    const detail = 'certificate not found; check the serial number with: akamu cert list';
+    const detail = {
+      problem: 'certificate not found',
+      fix: 'check the serial number with',
+      command: 'akamu cert list',
+    };
     throw problem('malformed', detail, { status: 404 });
   }
   if (CERTIFICATE.read(certificate, 'status') === 'revoked') {
     const fix = 'if its holder should have a new one, use akamu cert create or akamu cert sign';
-    throw problem('malformed', `the certificate is revoked, so it cannot be renewed; ${fix}`);
+    throw problem('malformed', {
+      problem: 'the certificate is revoked, so it cannot be renewed',
+      fix,
+    });
   }
   const spec = certificateSpec(certificate);
   if (holderOf(spec.der).isCa) {
-    throw problem('malformed', 'this is the certificate of a CA; renew it with: akamu ca sign');
+    throw problem('malformed', {
+      problem: 'this is the certificate of a CA',
+      fix: 'renew it with',
+      command: 'akamu ca sign',
+    });
   }
   return spec;
 }

@@ -6,6 +6,7 @@
 import { heldRefusal } from '../../../admin/errors.ts';
 import type { RecordKey } from '../../../crdt/record.ts';
 import { featureGate } from '../../../gossip/versions/gates.ts';
+import { adviceText } from '../../../lib/explanation.ts';
 import { isDevice } from '../../../lib/names/device.ts';
 import { type Identifier, sortIdentifiers } from '../../../lib/names/identifier.ts';
 import { IDENTITY_TYPES } from '../../../lib/names/name-types.ts';
@@ -156,7 +157,7 @@ function conclude(
     waitingOf(tx.node).delete(order);
     throw problem('serverInternal', 'the CAA lookup or the signature timed out');
   }
-  if (!answer.ok) throw problem(answer.problem, answer.detail);
+  if (!answer.ok) throw problem(answer.problem, answer.explanation ?? answer.detail);
   const { certificate } = answer;
   const { serial, spkiHash, notBeforeMs, notAfterMs } = certificate;
   // The policy may have changed, or a certificate been revoked, while the signer was busy.
@@ -211,9 +212,11 @@ function planned(tx: Transaction, command: ManualCommand): ManualRequest {
 function requireSupported(tx: Transaction, names: readonly Identifier[]): void {
   const hasIdentity = names.some(({ type }) => IDENTITY_TYPES.includes(type));
   if (!hasIdentity || featureGate(tx.node, 'identity-names').enabled) return;
-  const detail =
-    'some nodes may not support URIs, UPNs and common names; ' +
-    'see which nodes to upgrade or start with: akamu cluster status';
+  const detail = {
+    problem: 'some nodes may not support URIs, UPNs and common names',
+    fix: 'see which nodes to upgrade or start with',
+    command: 'akamu cluster status',
+  };
   throw problem('malformed', detail, { status: 409 });
 }
 
@@ -228,7 +231,10 @@ function allowsCommonName({ nameConstraints }: CaPolicy, names: readonly Identif
 function periodOf(ca: CaPolicy, days: number | undefined, nowMs: number) {
   const validityMs = days === undefined ? ca.validityMs : days * DAY_MS;
   if (!(validityMs > 0 && validityMs <= ca.validityMs)) {
-    const detail = `the maximum validity is ${formatDuration(ca.validityMs)}; request fewer days, or choose a profile that allows more`;
+    const detail = {
+      problem: `the maximum validity is ${formatDuration(ca.validityMs)}`,
+      fix: 'request fewer days, or choose a profile that allows more',
+    };
     throw problem('malformed', detail);
   }
   const period = readPeriod({ ...ca, validityMs }, {}, nowMs);
@@ -255,9 +261,11 @@ function summaryOf({ request, profile, key }: ManualRequest) {
 
 function requireApproved(denial: ReturnType<typeof manualDenial>): void {
   if (denial === undefined) return;
-  const { problem: type, detail, fix, held } = denial;
+  const { problem: type, detail, explanation, fix, held } = denial;
   if (held !== undefined) throw new HeldProblem(held);
-  throw fix === undefined ? problem(type, detail) : problem('malformed', `${detail}; ${fix}`);
+  throw fix === undefined
+    ? problem(type, explanation ?? detail)
+    : problem('malformed', { problem: detail, fix });
 }
 
 function audited(tx: Transaction, refused: Refusal, by: string): Refusal {
@@ -275,9 +283,10 @@ function refusalFor(error: unknown): Refusal {
     return refusal('unavailable', message, 'no certificate was issued; retry, or use another node');
   }
   const code = CODES.get(status) ?? 'issuance_denied';
-  // These may already end with a fix.
-  const at = type === 'badCSR' || type === 'malformed' ? message.lastIndexOf('; ') : -1;
-  if (at > 0) return refusal(code, message.slice(0, at), message.slice(at + 2));
+  // The advice in other problems is meant for ACME clients.
+  if (error.fix !== undefined && (type === 'badCSR' || type === 'malformed')) {
+    return refusal(code, error.problem, adviceText(error));
+  }
   return refusal(code, message, FIXES.get(type) ?? 'change the request');
 }
 

@@ -5,6 +5,7 @@
 import { compareText } from '../../../crdt/canonical.ts';
 import { registerMember } from '../../../crdt/fields.ts';
 import type { Draft } from '../../../crdt/record.ts';
+import { type Explanation, explanationText } from '../../../lib/explanation.ts';
 import type { Identifier } from '../../../lib/names/identifier.ts';
 import { ACME_TYPES } from '../../../lib/names/name-types.ts';
 import { type CertificateTerms, MAIL_PURPOSE } from '../../ca/issuance.ts';
@@ -55,13 +56,17 @@ export function issuerDenial(
   profile: string | undefined,
 ): string | undefined {
   const scope = { ca: configuredId(policy, id) };
-  if (isConfiguredCa(policy, scope) && !takesOrders(policy, scope)) return notIssuing(scope);
+  if (isConfiguredCa(policy, scope) && !takesOrders(policy, scope))
+    return explanationText(notIssuing(scope));
   if (profile !== undefined || defaultIssuerIn(policy, scope) !== undefined) return undefined;
   return `the CA "${scope.ca}" now issues only through profiles; create a new order`;
 }
 
-function notIssuing({ ca }: Scope): string {
-  return `the CA "${ca}" is retired, or none of its profiles is available; use another CA`;
+function notIssuing({ ca }: Scope): Explanation {
+  return {
+    problem: `the CA "${ca}" is retired, or none of its profiles is available`,
+    fix: 'use another CA',
+  };
 }
 
 /**

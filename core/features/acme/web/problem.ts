@@ -3,6 +3,7 @@
 // Invariant: every error response to a client is a Problem with a type from this table.
 
 import type { Coverage } from '../../../gossip/contract.ts';
+import { type Explained, ExplainedError } from '../../../lib/explanation.ts';
 import { type Json, type JsonObject, toStorable } from '../../../lib/json.ts';
 import type { Identifier } from '../../../lib/names/identifier.ts';
 import type { Relayed } from '../../../lib/web.ts';
@@ -73,12 +74,12 @@ export interface Subproblem {
 }
 
 /** An error to report to the client. Handlers throw it, and answer.ts renders it. */
-export class Problem extends Error {
+export class Problem extends ExplainedError {
   override readonly name = 'Problem';
   readonly type: ProblemType;
   readonly extras: ProblemExtras;
 
-  constructor(type: ProblemType, detail: string, extras: ProblemExtras = {}) {
+  constructor(type: ProblemType, detail: Explained, extras: ProblemExtras = {}) {
     super(detail);
     this.type = type;
     this.extras = extras;
@@ -96,7 +97,7 @@ export function coverageOf({ type, status, extras }: Problem): Coverage | 'nobod
 }
 
 /** Creates a Problem to throw: `throw problem('malformed', 'the payload is not JSON')`. */
-export function problem(type: ProblemType, detail: string, extras: ProblemExtras = {}): Problem {
+export function problem(type: ProblemType, detail: Explained, extras: ProblemExtras = {}): Problem {
   return new Problem(type, detail, extras);
 }
 

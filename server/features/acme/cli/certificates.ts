@@ -63,10 +63,11 @@ export async function showCertificate(values: OptionValues, context: Context): P
   if (serial === undefined) {
     if (prefix !== undefined) await refuseSubordinate(server, prefix);
     const kinds = prefix === undefined ? 'a file' : 'the start of a serial number';
-    throw new AdminFailure(
-      `certificate not found: ${quote(text)} is neither ${kinds} nor a name in a certificate; ` +
-        'search with: akamu cert list --name TEXT',
-    );
+    throw new AdminFailure({
+      problem: `certificate not found: ${quote(text)} is neither ${kinds} nor a name in a certificate`,
+      fix: 'search with',
+      command: 'akamu cert list --name TEXT',
+    });
   }
   const response = await callRoute(server, 'GET /admin/certs/{serial}', { serial }, 'pem');
   show(values, context, response, textOf);
@@ -146,12 +147,16 @@ export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] 
   if (serialText !== undefined && serial === undefined)
     throw new UsageError('--serial must be hexadecimal');
   if (values.has('progress') && !values.has('recall')) {
-    throw new UsageError('--progress needs --recall; find its name with: akamu recall list');
+    throw new UsageError({
+      problem: '--progress needs --recall',
+      fix: 'find its name with',
+      command: 'akamu recall list',
+    });
   }
   const names = ['name', 'exact-name'].filter((option) => values.has(option));
   if (names.length > 1) throw new UsageError('give either --name or --exact-name, not both');
   if (names.some((option) => isBlankName(textOption(values, option)))) {
-    throw new UsageError(`--${names[0]} is blank; give it a value`);
+    throw new UsageError({ problem: `--${names[0]} is blank`, fix: 'give it a value' });
   }
   const nowMs = Date.now();
   const at = (ms: number): string => new Date(ms).toISOString();

@@ -1,6 +1,7 @@
 // Finds likely mistakes in certificate filters, which would otherwise look like an empty result.
 // Invariant: a CA that was removed from the config can still be searched.
 
+import type { Explanation } from '../../../../core/lib/explanation.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
 import { printable, quote, shellWord } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
@@ -26,9 +27,11 @@ const TEXT_FILTERS = [
   'recall',
 ] as const;
 const REVERSED = '--issued-after is later than --issued-before';
-const NO_EXACT_NAME =
-  'the server does not support --exact-name; upgrade it, or select certificates by serial number';
-const LIST_CAS = 'list the CAs with: akamu ca show';
+const NO_EXACT_NAME = {
+  problem: 'the server does not support --exact-name',
+  fix: 'upgrade it, or select certificates by serial number',
+};
+const LIST_CAS = { fix: 'list the CAs with', command: 'akamu ca show' };
 
 /** Rejects a filter that matches no certificate of any period, unless it names a configured CA. */
 export async function checkFilters(server: AdminServer, query: Query): Promise<void> {
@@ -42,8 +45,14 @@ export async function checkFilters(server: AdminServer, query: Query): Promise<v
     if (value === undefined || (key === 'ca' && (await isConfigured(server, value)))) continue;
     if (await fetchFirst(server, { [key]: value })) continue;
     const { name } = routeOptions(CERTIFICATE_QUERY, [key])[0]!;
-    const fix = key === 'ca' ? LIST_CAS : 'check for typos, or search with: akamu cert list';
-    throw new AdminFailure(`no certificate matches --${name} ${quote(value)}; ${fix}`);
+    const advice =
+      key === 'ca'
+        ? LIST_CAS
+        : { fix: 'check for typos, or search with', command: 'akamu cert list' };
+    throw new AdminFailure({
+      problem: `no certificate matches --${name} ${quote(value)}`,
+      ...advice,
+    });
   }
 }
 
@@ -58,12 +67,16 @@ export async function warnAboutFilters(
   const error = exactName && (await unknownNameError(server, exactName));
   if (error) warn(context, error);
   if (recall !== undefined && !(await fetchFirst(server, { recall }))) {
-    warn(context, `unknown recall ${quote(recall)}; list the recalls with: akamu recall list`);
+    warn(context, {
+      problem: `unknown recall ${quote(recall)}`,
+      fix: 'list the recalls with',
+      command: 'akamu recall list',
+    });
   }
   const ca = query.ca?.split('.', 1)[0];
   // An older server may be unable to list its CAs.
   if (ca === undefined || (await isConfigured(server, ca).catch(() => true))) return;
-  warn(context, `unknown CA ${quote(ca)}; ${LIST_CAS}`);
+  warn(context, { problem: `unknown CA ${quote(ca)}`, ...LIST_CAS });
 }
 
 /** Requests full pages, because the server applies some filters only after it has read a page. */
@@ -105,7 +118,7 @@ export function exactNameOption(name: string): string {
 async function unknownNameError(
   server: AdminServer,
   exactName: string,
-): Promise<string | undefined> {
+): Promise<Explanation | undefined> {
   try {
     const first = await fetchFirst(server, { exactName });
     // The match proves that the server has applied the filter.
@@ -118,13 +131,17 @@ async function unknownNameError(
   const { similarNames = [] } = await callRoute(server, 'GET /admin/certs', query, 'items');
   const problem = `no certificate has the name ${quote(exactName)}`;
   if (similarNames.length > 0) {
-    const options = similarNames.map((name) => `\n    ${exactNameOption(name)}`);
-    return `${problem}; did you mean:${options.join('')}`;
+    const options = similarNames.map((name) => `  ${exactNameOption(name)}`);
+    return { problem, fix: 'did you mean:', details: options };
   }
   const nearMiss = await fetchFirst(server, { exactName, nearMisses: true });
-  if (nearMiss === undefined) return `${problem}; search with: akamu cert list --name TEXT`;
-  const example = `see an example with: akamu cert show ${printable(nearMiss.serial)}`;
-  return `${problem}, except ${AS_SHARED_NAME}, which --exact-name ignores; ${example}`;
+  if (nearMiss === undefined)
+    return { problem, fix: 'search with', command: 'akamu cert list --name TEXT' };
+  return {
+    problem: `${problem}, except ${AS_SHARED_NAME}, which --exact-name ignores`,
+    fix: 'see an example with',
+    command: `akamu cert show ${printable(nearMiss.serial)}`,
+  };
 }
 
 async function isConfigured(server: AdminServer, ca: string): Promise<boolean> {

@@ -20,13 +20,13 @@ export function reportChanges(
   { warnings, notBeforeMs, notAfterMs }: Previewed,
 ): void {
   if (warnings === undefined) {
-    warn(
-      context,
-      'this server is too old to report all that a renewal drops; compare the certificates yourself',
-    );
+    warn(context, {
+      problem: 'this server is too old to report all that a renewal drops',
+      fix: 'compare the certificates yourself',
+    });
   }
   for (const { message, fix } of printableData(warnings ?? [])) {
-    warn(context, fix === null ? message : `${message}; ${fix}`);
+    warn(context, fix === null ? message : { problem: message, fix });
   }
   const oldLifetimeMs = old.notAfterMs - old.notBeforeMs;
   const lifetimeMs = notAfterMs - notBeforeMs;

@@ -115,7 +115,10 @@ async function issueForCsr(
   );
   if (out !== undefined) return;
   if (!values.has('json')) context.print(signed.chainPem);
-  await requirePrinted(context, `get the certificate with: akamu cert show ${signed.serial}`);
+  await requirePrinted(context, {
+    fix: 'get the certificate with',
+    command: `akamu cert show ${signed.serial}`,
+  });
 }
 
 async function issueForNewKey(
@@ -130,7 +133,8 @@ async function issueForNewKey(
   const password =
     passwordFile === undefined ? newPassphrase() : readPassphraseFile(passwordFile, context);
   const error = passwordError(password);
-  if (error !== undefined) throw new OperatorError(`${error}; change it in ${passwordFile}`);
+  if (error !== undefined)
+    throw new OperatorError({ problem: error, fix: `change it in ${passwordFile}` });
   if (renewal && format !== 'pem') requireOwnPkcs12(options, renewal.old, renewal.alias);
   const asPem = () =>
     renewal ? renewalOutput(options, renewal.old, Date.now()) : pemOutput(options);
@@ -145,7 +149,11 @@ async function issueForNewKey(
   if (renewal) reportChanges(values, context, renewal.old, signed);
   const keyFile = output.key?.path ?? out;
   if (isPublic(statSync(keyFile)))
-    warn(context, `other users can read the key; run: chmod o= ${shellWord(keyFile)}`);
+    warn(context, {
+      problem: 'other users can read the key',
+      fix: 'run',
+      command: `chmod o= ${shellWord(keyFile)}`,
+    });
   const isNew = format !== 'pem' && passwordFile === undefined;
   if (values.has('json')) {
     const files = { file: out, keyFile };

@@ -33,10 +33,10 @@ export async function resolveTarget(
   const stored = await fetchCertificate(server, serial);
   if (stored === undefined) return { file };
   if (pemIn(file) === stored.pem) return { serial };
-  throw new UsageError(
-    `${quote(text)} is both a file and the serial number of another certificate; ` +
-      `give ${shellWord(`./${text}`)} for the file, or 0x${serial} for the serial number`,
-  );
+  throw new UsageError({
+    problem: `${quote(text)} is both a file and the serial number of another certificate`,
+    fix: `give ${shellWord(`./${text}`)} for the file, or 0x${serial} for the serial number`,
+  });
 }
 
 /** The stored certificate that the text means, and its file if the text named one. */
@@ -55,8 +55,10 @@ export async function certificateNamedBy(
   const { stored, pem } = await lookUpFile(server, file);
   if (stored !== undefined) return { stored, file: file === '-' ? undefined : file };
   await refuseExpired(server, file, pem, values);
-  const fix =
-    'if it is a CA certificate, see akamu ca show; if another program issued it with this CA, first run: akamu cert import';
+  const fix = {
+    fix: 'if it is a CA certificate, see akamu ca show; if another program issued it with this CA, first run',
+    command: `akamu cert import ${shellWord(file)}`,
+  };
   throw new FileError(file, 'is not a certificate that this server knows', fix);
 }
 
@@ -71,7 +73,7 @@ export async function refuseUnknown(
     serialPrefix(text) === undefined
       ? `give at least its first ${SERIAL_DIGITS} digits, as shown by akamu cert list`
       : "pass the certificate's file, or check the serial number with: akamu cert list";
-  throw new AdminFailure(`certificate not found; ${fix}${advice}`);
+  throw new AdminFailure({ problem: 'certificate not found', fix: `${fix}${advice}` });
 }
 
 /** The stored serial number that equals these digits, or else the one that starts with them. */
@@ -80,7 +82,10 @@ export async function serialFrom(server: AdminServer, digits: string): Promise<s
   if (exact !== undefined) return exact.serial;
   const { items } = await fetchFound(server, 'GET /admin/certs', { serial: digits }, 2);
   if (items.length <= 1) return items[0]?.serial;
-  throw new AdminFailure('more than one serial number has this prefix; give more digits');
+  throw new AdminFailure({
+    problem: 'more than one serial number has this prefix',
+    fix: 'give more digits',
+  });
 }
 
 /** The certificate with exactly this serial number, if there is one. */

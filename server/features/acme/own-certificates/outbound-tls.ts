@@ -10,6 +10,7 @@ import {
   type PeerCertificate,
   type SecureContext,
 } from 'node:tls';
+import { ExplainedError } from '../../../../core/lib/explanation.ts';
 import type { Failure } from '../../../../io/failure.ts';
 import type { Log } from '../../../../io/log.ts';
 import { describeError } from '../../../../io/operator-error.ts';
@@ -146,10 +147,16 @@ export class OutboundTls {
     const serial = leaf.serialNumber.toLowerCase();
     const issuers = this.#options.revocations.issuersOf(serial);
     if (issuers === undefined) {
-      return new Error("cannot check the certificate for revocation; check this node's database");
+      return new ExplainedError({
+        problem: 'cannot check the certificate for revocation',
+        fix: "check this node's database",
+      });
     }
     if (!isRevokedBy(issuers, leaf, cas)) return undefined;
-    return new Error(`certificate ${serial} was revoked; renew the server's certificate`);
+    return new ExplainedError({
+      problem: `certificate ${serial} was revoked`,
+      fix: "renew the server's certificate",
+    });
   }
 
   /** The root of each CA, or its intermediate if this node does not have the root. */
@@ -207,5 +214,7 @@ function checkChain(leaf: PeerCertificate, cas: readonly OpenedCa[]): Error | un
     [...chain].map(({ raw }) => new X509Certificate(raw)),
     cas,
   );
-  return reason === undefined ? undefined : new Error(`${reason}; renew the server's certificate`);
+  return reason === undefined
+    ? undefined
+    : new ExplainedError({ problem: reason, fix: "renew the server's certificate" });
 }

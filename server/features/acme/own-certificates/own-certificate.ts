@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { gate, type OwnApplication } from '../../../../core/features/acme/issuance/gate.ts';
 import type { OwnCertificateCommand } from '../../../../core/features/acme/issuance/own-certificate.ts';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
+import { withContext } from '../../../../core/lib/explanation.ts';
 import { type Identifier, sortIdentifiers } from '../../../../core/lib/names/identifier.ts';
 import { CLOCK_GRACE_MS, DAY_MS } from '../../../../core/lib/time.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
@@ -62,7 +63,9 @@ export function issueToServer(
     notAfterMs: Math.min(nowMs + lifetimeMs, latestExpiry(authority, nowMs)),
   });
   if (!result.ok)
-    throw new OperatorError(`cannot issue the server's own certificate: ${result.detail}`);
+    throw new OperatorError(
+      withContext("cannot issue the server's own certificate", result.explanation ?? result.detail),
+    );
   issued({ ...about, certificate: result.certificate });
   const leaf = toPem('CERTIFICATE', new Uint8Array(Buffer.from(result.certificate.der, 'base64')));
   return { cert: leaf + authority.chainPem, key: key.toPem() };
@@ -105,5 +108,10 @@ export function requireApproval(
   const ca = { id, validUntilMs: expiresMs, isRevoked: revocation !== undefined };
   const denial = gate({ for: holder, ca, identifiers }, nowMs);
   if (denial === undefined) return;
-  throw new OperatorError(`cannot issue the ${holder}'s own certificate: ${denial.detail}`);
+  throw new OperatorError(
+    withContext(
+      `cannot issue the ${holder}'s own certificate`,
+      denial.explanation ?? denial.detail,
+    ),
+  );
 }

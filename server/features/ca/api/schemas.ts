@@ -16,6 +16,13 @@ const PREDATES_REKEY = s.flag(
   'True if the cluster secret was rotated, and the key is not known to be newer than that.',
 );
 
+const EXPLANATION = s.object('Explanation', 'A warning in parts.', {
+  problem: s.text('What is wrong.'),
+  fix: s.optional(s.text('The next step.')),
+  command: s.optional(s.text('A command that follows `fix`.')),
+});
+const EXPLANATIONS = s.addedLater(s.list(EXPLANATION, 'The parts of each entry in `warnings`.'));
+
 const CHAIN_CERTIFICATE = s.object('ChainCertificate', 'A CA certificate.', {
   ...X509_MEMBERS,
   role: s.choice(['intermediate', 'root'], 'Its place in the chain.'),
@@ -69,6 +76,7 @@ export const CA = s.object('Ca', 'A certificate authority.', {
   otherKeys: s.list(OTHER_KEY, 'Earlier and upcoming keys.'),
   subordinates: s.addedLater(s.list(SUBORDINATE, 'Subordinate CAs under its roots, oldest first.')),
   warnings: s.addedLater(s.texts('What remains to be done after a change, and how.')),
+  explanations: EXPLANATIONS,
 });
 
 export const CAS = s.object('Cas', 'The CAs that the caller may see.', {
@@ -181,4 +189,5 @@ export const CA_IMPACT = s.object('CaImpact', 'What a change to a CA would do.',
   stoppedCas: s.texts('The CAs that would have no key left to issue with.'),
   certified: s.texts("The IDs in `withdraw` that the CA's own root has certified."),
   warnings: s.addedLater(s.texts('Other certificates that would stop verifying, and why.')),
+  explanations: EXPLANATIONS,
 });

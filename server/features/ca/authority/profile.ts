@@ -5,6 +5,7 @@
 
 import { createHmac, hash } from 'node:crypto';
 import type { IssueRequest } from '../../../../core/features/ca/issuance.ts';
+import { type IssueError, issueError } from '../../../../core/features/ca/issuance.ts';
 import { toUtf8 } from '../../../../core/lib/bytes.ts';
 import { isAltName } from '../../../../core/lib/names/name-types.ts';
 import { backdatingMs, formatDuration, formatTime } from '../../../../core/lib/time.ts';
@@ -110,9 +111,7 @@ export function leafValidity(
   request: IssueRequest,
   issuer: Issuer,
   validityMs: number,
-):
-  | { ok: true; value: Validity }
-  | { ok: false; problem: 'badCSR' | 'serverInternal'; detail: string } {
+): { ok: true; value: Validity } | ({ ok: false } & IssueError) {
   const { notBeforeMs: issuerStart, notAfterMs: issuerEnd } = issuer.certificate;
   const notBeforeMs = Math.max(floorToSecond(request.notBeforeMs), issuerStart);
   const limit = notBeforeMs + validityMs;
@@ -123,8 +122,11 @@ export function leafValidity(
     return { ok: false, problem: 'badCSR', detail };
   }
   if (wanted <= issuerStart) {
-    const detail = `the CA certificate is not valid until ${formatTime(issuerStart)}; check the clock, or wait`;
-    return { ok: false, problem: 'serverInternal', detail };
+    const reason = {
+      problem: `the CA certificate is not valid until ${formatTime(issuerStart)}`,
+      fix: 'check the clock, or wait',
+    };
+    return { ok: false, ...issueError('serverInternal', reason) };
   }
   if (wanted <= notBeforeMs) {
     return { ok: false, problem: 'badCSR', detail: 'notAfter must be after notBefore' };
@@ -136,9 +138,11 @@ export function leafValidity(
     return { ok: false, problem: 'serverInternal', detail };
   }
   if (notAfterMs <= notBeforeMs) {
-    const detail =
-      'the CA certificate expires before this certificate would become valid; renew the CA';
-    return { ok: false, problem: 'serverInternal', detail };
+    const reason = {
+      problem: 'the CA certificate expires before this certificate would become valid',
+      fix: 'renew the CA',
+    };
+    return { ok: false, ...issueError('serverInternal', reason) };
   }
   return { ok: true, value: { notBeforeMs, notAfterMs } };
 }

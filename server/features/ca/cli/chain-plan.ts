@@ -2,6 +2,7 @@
 
 import { MAX_CA_FILE_LENGTH } from '../../../../core/features/ca/files.ts';
 import { revocationId } from '../../../../core/features/ca/records.ts';
+import { type Explained, type Explanation, withContext } from '../../../../core/lib/explanation.ts';
 import {
   type Certificate,
   formatIssuer,
@@ -40,7 +41,7 @@ export type PreviewCa = (
   config: Config,
   before: OpenedCa,
   after: OpenedCa,
-) => Promise<readonly string[]>;
+) => Promise<readonly Explanation[]>;
 
 interface Target extends Pick<CaState, 'history' | 'later' | 'secret'> {
   readonly config: AdminServer;
@@ -67,8 +68,8 @@ export async function publishPlan(
   const warnings = await fetchWarnings(config, ca.id, files);
   return {
     steps: [...steps, `have all nodes serve a chain to ${rootName(next)}`],
-    risks,
-    impact: { ...impact, stoppedCas, warnings },
+    risks: [...warnings, ...risks],
+    impact: { ...impact, stoppedCas, warnings: [], explanations: [] },
   };
 }
 
@@ -114,16 +115,15 @@ async function fetchWarnings(
   server: AdminServer,
   ca: string,
   files: readonly NewFile[],
-): Promise<readonly string[]> {
+): Promise<readonly Explained[]> {
   try {
     const add = files.map(({ pem }) => pem).filter(({ length }) => length <= MAX_CA_FILE_LENGTH);
-    return (
-      (await callRoute(server, 'POST /admin/ca-plans', { ca, add }, 'warnings')).warnings ?? []
-    );
+    const impact = await callRoute(server, 'POST /admin/ca-plans', { ca, add }, 'warnings');
+    return impact.explanations ?? impact.warnings ?? [];
   } catch (error) {
     if (!(error instanceof AdminFailure)) throw error;
     if (error.status === 400 || error.status === 404) return [];
-    return [`cannot check the existing certificates: ${error.message}`];
+    return [withContext('cannot check the existing certificates', error)];
   }
 }
 

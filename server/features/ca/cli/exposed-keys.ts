@@ -30,7 +30,7 @@ export function exposedKeysText(
   });
   const exposed = usable.filter(({ predatesRekey }) => predatesRekey);
   if (exposed.length === 0) return '';
-  const message =
+  const problem =
     'a node that was stolen before the last cluster rekey may have these keys of CA ' +
     `${ca.id}. After a theft, retire them (see docs/security.md):`;
   const isReplaced = usable.some((key) => key.state !== 'previous' && !key.predatesRekey);
@@ -42,7 +42,7 @@ export function exposedKeysText(
     ]),
   ];
   return (
-    problemText({ severity: 'warning', message }, WIDTH) +
+    problemText({ severity: 'warning', problem }, WIDTH) +
     steps.map((step) => `  ${step}\n`).join('')
   );
 }

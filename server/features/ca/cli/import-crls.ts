@@ -2,11 +2,12 @@
 // Invariant: no CRL is left out without a warning or an error.
 
 import { revocationId } from '../../../../core/features/ca/records.ts';
+import { type Explanation, withContext, withPrefix } from '../../../../core/lib/explanation.ts';
 import { CRL_LABEL } from '../../../../core/lib/pem.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { type Certificate, formatSubject } from '../../../../io/pki/x509/certificate.ts';
-import { attempt } from '../../../../io/pki/x509/refusal.ts';
+import { attempt, explainReading } from '../../../../io/pki/x509/refusal.ts';
 import { textOption } from '../../../cli/command.ts';
 import { paragraphs } from '../../../cli/layout.ts';
 import { show, warn } from '../../../cli/server-command.ts';
@@ -37,8 +38,8 @@ export function withGivenCrls(
   const parents = certificates.slice(1).map(keyHash);
   const lists = crlsInPem(pem).flatMap((der) => {
     const crl = checkCrl(command, der, certificates, parents);
-    if (typeof crl === 'string') {
-      warn(command.context, `a CRL was left out: ${crl}`);
+    if ('problem' in crl) {
+      warn(command.context, withContext('a CRL was left out', crl));
       return [];
     }
     warnOfCrl(command, crl, history);
@@ -52,7 +53,7 @@ export async function importCrls(session: CaSession, pem: string): Promise<void>
   const { config, ca, history, later, values, context } = session;
   const crls = crlsInPem(pem).map((der) => {
     const crl = checkCrl(session, der, history.certificates, [...history.crls.keys()]);
-    if (typeof crl === 'string') throw new CaError(`cannot import the CRL: ${crl}`);
+    if ('problem' in crl) throw new CaError(withContext('cannot import the CRL', crl));
     return withoutReleasedHolds(crl, history.crls.get(keyHash(crl.signer))!);
   });
   for (const crl of crls) warnOfCrl(session, crl, history);
@@ -98,15 +99,17 @@ function checkCrl(
   der: Uint8Array,
   certificates: readonly Certificate[],
   parents: readonly string[],
-): ParentCrl | string {
+): ParentCrl | Explanation {
   const received = { der, receivedMs: caContext.nowMs };
   const reading = attempt('the CRL', () => readParentCrl(received, certificates));
-  if (!reading.ok) return reading.reason;
+  if (!reading.ok) return explainReading(reading);
   const crl = reading.value;
-  if (crl === undefined) return 'no parent of this CA has signed it; compare with akamu ca show';
-  if (!parents.includes(keyHash(crl.signer))) return "it is this CA's own; use akamu cert import";
+  if (crl === undefined)
+    return { problem: 'no parent of this CA has signed it', fix: 'compare with akamu ca show' };
+  if (!parents.includes(keyHash(crl.signer)))
+    return { problem: "it is this CA's own", fix: 'use akamu cert import' };
   const error = sizeError(crl);
-  if (error !== undefined) throw new CaError(`${describeCrl(crl)}, ${error}`);
+  if (error !== undefined) throw new CaError(withPrefix(`${describeCrl(crl)}, `, error));
   return crl;
 }
 

@@ -93,9 +93,10 @@ async function importFirst(command: CaCommand, file: CertFile): Promise<void> {
   const { ca, caContext, values, context } = command;
   const key = openKey('key_file', ca.keyFile, ca);
   if (key === undefined || values.has('key')) {
-    throw new CaError(
-      'the first certificate must be for key_file; put the key there, or run akamu ca csr',
-    );
+    throw new CaError({
+      problem: 'the first certificate must be for key_file',
+      fix: 'put the key there, or run akamu ca csr',
+    });
   }
   const roots = readCertFile('root certificate file', caPaths(ca).rootCert)?.certificates;
   const chain = importChain(file, [key], [], roots ?? [], caContext.nowMs);
@@ -125,7 +126,10 @@ async function givenKey(command: CaCommand): Promise<readonly Signer[]> {
     return openKey('--key', path, access) ?? notFound(path);
   });
   if (isInMemory(key)) return [key];
-  throw new CaError('--key must be a file; add a key in a token to next_key_files instead');
+  throw new CaError({
+    problem: '--key must be a file',
+    fix: 'add a key in a token to next_key_files instead',
+  });
 }
 
 function warnOfName({ history, context }: CaSession, { certificates: [own] }: Proposal): void {
@@ -137,5 +141,5 @@ function warnOfName({ history, context }: CaSession, { certificates: [own] }: Pr
 }
 
 function notFound(path: string): never {
-  throw new CaError(`${path} does not exist; check the path`);
+  throw new CaError({ problem: `${path} does not exist`, fix: 'check the path' });
 }

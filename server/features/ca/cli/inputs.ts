@@ -3,6 +3,7 @@
 
 import type { CaFile } from '../../../../core/features/ca/files.ts';
 import { NO_CA_RECORDS } from '../../../../core/features/ca/records.ts';
+import { withContext } from '../../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
 import { StoreError } from '../../../../io/store/store.ts';
@@ -81,7 +82,7 @@ export async function stoppedInputs(
 ): Promise<CaInputs> {
   const stored = await peekCaDatabase(config.database).catch((error: unknown) => {
     if (!(error instanceof StoreError)) throw error;
-    warn(context, `cannot check whether the key was revoked: ${error.message}`);
+    warn(context, withContext('cannot check whether the key was revoked', error));
     return EMPTY_DATABASE;
   });
   const database = await withJournal(config, stored, (message) => warn(context, message));

@@ -2,7 +2,12 @@
 
 import { appendFileSync, closeSync, constants, existsSync, fsyncSync, openSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { errorMessage } from '../../../../core/lib/errors.ts';
+import {
+  explainError,
+  withContext,
+  withPrefix,
+  withSuffix,
+} from '../../../../core/lib/explanation.ts';
 import { createNodeFile } from '../../../../io/files/ownership.ts';
 import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, systemUser } from '../../../cli/command.ts';
@@ -24,10 +29,13 @@ export async function auditKeyExport(
       if (!(error instanceof AdminFailure)) throw error;
       appendLine(pendingExportsFile(config), JSON.stringify({ ...entry, time: new Date() }));
       if (!error.isDown)
-        warn(context, `this export will be audited at the next start (${error.message})`);
+        warn(
+          context,
+          withSuffix(withPrefix('this export will be audited at the next start (', error), ')'),
+        );
     });
   } catch (error) {
-    warn(context, `this export of the CA keys cannot be audited: ${errorMessage(error)}`);
+    warn(context, withContext('this export of the CA keys cannot be audited', explainError(error)));
   }
 }
 

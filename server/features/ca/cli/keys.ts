@@ -53,7 +53,7 @@ export async function encryptKeys(values: OptionValues, context: Context): Promi
   const command = await selectCa(values, context);
   const { config, ca } = command;
   if (passwordFileOf(ca) === undefined) {
-    throw new OperatorError(`CA ${ca.id} has no password; ${SET_PASSWORD}`);
+    throw new OperatorError({ problem: `CA ${ca.id} has no password`, fix: SET_PASSWORD });
   }
   // The new password is tried too, so that an interrupted run can be repeated.
   const oldFile = textOption(values, 'old-password-file');
@@ -99,7 +99,10 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
     throw new UsageError('use one of --import FILE, --adopt and --new-ca');
   }
   if (values.has('new-ca') && values.has('root')) {
-    throw new UsageError('--new-ca uses the key in root_key_file if there is one; remove --root');
+    throw new UsageError({
+      problem: '--new-ca uses the key in root_key_file if there is one',
+      fix: 'remove --root',
+    });
   }
   const command = await selectCa(values, context);
   const { ca } = command;
@@ -118,7 +121,10 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
       ? ['the last of next_key_files', next!]
       : ['key_file', paths.key, paths.cert];
   if (!isTokenUri(uri)) {
-    throw new OperatorError(`${setting} of CA ${ca.id} is a file; set it to a pkcs11: URI first`);
+    throw new OperatorError({
+      problem: `${setting} of CA ${ca.id} is a file`,
+      fix: 'set it to a pkcs11: URI first',
+    });
   }
   if (values.has('new-ca')) return createWithTokenKey(command);
   if (file === undefined) {
@@ -206,22 +212,27 @@ function refuseLostSeed({ config, ca }: CaCommand, key: CaKey, file: string): vo
   const secretFile = clusterSecretFile(config);
   const saved = readSecretFile(secretFile, config.ca);
   if (saved === undefined) {
-    throw new OperatorError(
-      `this token only signs, so the node needs ${secretFile}; copy it from another node, or ` +
-        `start this one once with key_file set to ${file}`,
-    );
+    throw new OperatorError({
+      problem: `this token only signs, so the node needs ${secretFile}`,
+      fix: `copy it from another node, or start this one once with key_file set to ${file}`,
+    });
   }
   if (config.gossip === undefined || saved.secret.includes(firstSecret(key).fingerprint)) return;
-  throw new OperatorError(
-    'this token only signs, so this node would choose different serial numbers than the nodes ' +
-      `that use ${file}; set key_file back, and list a new key in the token in next_key_files`,
-  );
+  throw new OperatorError({
+    problem:
+      'this token only signs, so this node would choose different serial numbers than the ' +
+      `nodes that use ${file}`,
+    fix: 'set key_file back, and list a new key in the token in next_key_files',
+  });
 }
 
 async function createWithTokenKey(command: CaCommand): Promise<void> {
   const { config, ca, caContext, values, context } = command;
   if (existsSync(ca.certFile)) {
-    throw new OperatorError(`CA ${ca.id} already has ${ca.certFile}; use --adopt to keep it`);
+    throw new OperatorError({
+      problem: `CA ${ca.id} already has ${ca.certFile}`,
+      fix: 'use --adopt to keep it',
+    });
   }
   // Adding a CA beside another must not need the database's password, which may be the service's.
   if (config.gossip?.existingCluster && !config.ca.some(({ certFile }) => existsSync(certFile))) {
@@ -252,16 +263,17 @@ async function adopt(
 function requireTokenKey(uri: string): TokenKey {
   const key = openTokenKey(uri);
   if (key === undefined)
-    throw new OperatorError('the token has no such key; check object= and id=');
+    throw new OperatorError({ problem: 'the token has no such key', fix: 'check object= and id=' });
   return key;
 }
 
 function refuseOtherKey(uri: string, key: CaKey): void {
   const copy = openTokenKey(uri);
   if (copy !== undefined && !equalBytes(copy.publicKey.spki, key.publicKey.spki)) {
-    throw new OperatorError(
-      'the token has a different key with this name; change object= in the URI',
-    );
+    throw new OperatorError({
+      problem: 'the token has a different key with this name',
+      fix: 'change object= in the URI',
+    });
   }
 }
 
@@ -271,10 +283,10 @@ function copyInto(uri: string, key: CaKey): void {
   refuseOtherKey(uri, key);
   const stored = copy.keepSeed(key.seed());
   if (stored === undefined || equalBytes(stored, key.seed())) return;
-  throw new OperatorError(
-    'this key was prepared with --adopt, which does not fit its key file; delete its data ' +
-      'object "akamu seed ..." from the token, and try again',
-  );
+  throw new OperatorError({
+    problem: 'this key was prepared with --adopt, which does not fit its key file',
+    fix: 'delete its data object "akamu seed ..." from the token, and try again',
+  });
 }
 
 /** The key may be plain, or have the new password already, or an old one. */

@@ -1,8 +1,13 @@
 // What a command is about to do to a CA. `--dry-run` prints the plan, and a terminal confirms one
 // that does harm. A script gets warnings instead, so that it needs no further option.
 
+import {
+  type Explained,
+  explanationText,
+  toExplanation,
+} from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
-import { printable } from '../../../../io/printable.ts';
+import { printable, printableData } from '../../../../io/printable.ts';
 import { problemText } from '../../../../io/problem-text.ts';
 import type { Api } from '../../../api/route.ts';
 import type { Infer } from '../../../api/schema.ts';
@@ -19,7 +24,7 @@ export interface Plan {
   readonly steps: readonly string[];
   readonly impact?: Impact;
   /** Harm that the server cannot count. */
-  readonly risks?: readonly string[];
+  readonly risks?: readonly Explained[];
 }
 
 const NO_IMPACT: Impact = { untrusted: 0, stoppedCas: [], certified: [] };
@@ -29,22 +34,30 @@ export async function approve(
   { values, context }: { readonly values: OptionValues; readonly context: Context },
   { steps, impact = NO_IMPACT, risks = [] }: Plan,
 ): Promise<boolean> {
-  const warnings = [...impactWarnings(impact), ...risks].map((text) => printable(text));
+  const warnings = [...impactWarnings(impact), ...risks].map((each) =>
+    printableData(toExplanation(each)),
+  );
   const width = context.widths?.stderr ?? WIDTH;
   const page = [
     ...steps.map((step) => messageText(`would ${printable(step)}`, width)),
-    ...warnings.map((message) =>
-      problemText({ severity: 'warning', message }, context.widths?.stderr),
+    ...warnings.map((warning) =>
+      problemText({ severity: 'warning', ...warning }, context.widths?.stderr),
     ),
   ].join('');
   if (values.has('dry-run')) {
     const { untrusted, stoppedCas } = impact;
-    const plan = { dryRun: true, steps, untrusted, stoppedCas, warnings };
+    const plan = {
+      dryRun: true,
+      steps,
+      untrusted,
+      stoppedCas,
+      warnings: warnings.map(explanationText),
+    };
     show(values, context, plan, () => `${page}dry run: nothing was changed\n`);
     return false;
   }
   if (warnings.length === 0 || values.has('yes') || context.prompt === undefined) {
-    for (const text of warnings) warn(context, text);
+    for (const warning of warnings) warn(context, warning);
     return true;
   }
   context.stderr(page);
@@ -71,7 +84,8 @@ export function impactWarnings({
   untrusted,
   stoppedCas,
   warnings = [],
-}: Impact): readonly string[] {
+  explanations,
+}: Impact): readonly Explained[] {
   const count =
     untrusted === null ? 'an unknown number of certificates' : pluralize(untrusted, 'certificate');
   const broken = `this breaks the chain of ${count}; clients with ARI renew by themselves`;
@@ -80,6 +94,6 @@ export function impactWarnings({
     ...stoppedCas.map((id) => {
       return `this stops CA ${id} from issuing until you run: akamu ca renew --new-key --ca ${id}`;
     }),
-    ...warnings,
+    ...(explanations ?? warnings),
   ];
 }

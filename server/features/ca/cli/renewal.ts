@@ -114,7 +114,8 @@ export async function createRoot(values: OptionValues, context: Context): Promis
 /** Swaps the default and the alternate chain. */
 export async function changeRoot(values: OptionValues, context: Context): Promise<void> {
   const session = await openSession(await selectCa(values, context));
-  if (session.later === undefined) throw new CaError('this needs a running server; start it first');
+  if (session.later === undefined)
+    throw new CaError({ problem: 'this needs a running server', fix: 'start it first' });
   const files = latestGeneration(session.history);
   const proposal = switchRoot(files, values.has('back'));
   const changed = files.parents.some((each, at) => each !== proposal.certificates[at + 1]);
@@ -148,7 +149,10 @@ async function newRootKey(session: CaSession, location: string): Promise<Signer>
     return [issuer.certificate, ...parents, ...alternate];
   });
   if (used.every(({ spki }) => !equalBytes(spki, key.publicKey.spki))) return key;
-  throw new CaError('--new-root-key names a key that this CA already uses; give a new file name');
+  throw new CaError({
+    problem: '--new-root-key names a key that this CA already uses',
+    fix: 'give a new file name',
+  });
 }
 
 /** The nodes have the root from the database, so a file that cannot be updated is only a warning. */
@@ -165,7 +169,7 @@ function updateRootFile({ ca, context }: CaSession, root: Certificate): void {
     saveCertificates(rootCert, pem, 'download the renewed root from /ca/root instead');
   } catch (error) {
     if (!(error instanceof CaError)) throw error;
-    warn(context, error.message);
+    warn(context, error);
   }
 }
 

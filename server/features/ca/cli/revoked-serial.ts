@@ -2,6 +2,7 @@
 // Invariant: an unknown number is accepted unless it looks like a mistake, because the root may have
 // signed CAs that Akamu has never seen.
 
+import { type Explanation, withPrefix, withSuffix } from '../../../../core/lib/explanation.ts';
 import {
   MIN_PREFIX_DIGITS,
   matchSerial,
@@ -47,16 +48,21 @@ export async function serialToRevoke(
   const mistake = mismatch(own, matches) ?? (await issuedMistake(session, digits, serial));
   if (mistake === undefined) return serial;
   throw new CaError(
-    `nothing was revoked: ${digits} ${mistake}. If it is the whole serial number of a CA that the parent has signed, add --force`,
+    withSuffix(
+      withPrefix(`nothing was revoked: ${digits} `, mistake),
+      '. If it is the whole serial number of a CA that the parent has signed, add --force',
+    ),
   );
 }
 
 function requireIntermediate({ history }: CaSession, certificate: Certificate): void {
   if (isSelfIssued(certificate)) {
-    throw new CaError(
-      `nothing was revoked: ${certificate.serial} is the root itself; pass the serial number of ` +
-        'an intermediate from akamu ca show, or replace the root with akamu ca new-root',
-    );
+    throw new CaError({
+      problem: `nothing was revoked: ${certificate.serial} is the root itself`,
+      fix:
+        'pass the serial number of an intermediate from akamu ca show, or replace the root ' +
+        'with akamu ca new-root',
+    });
   }
   // A new key would not recover from the loss of the cross-certificate in the default chain.
   const current = latestGeneration(history);
@@ -66,14 +72,20 @@ function requireIntermediate({ history }: CaSession, certificate: Certificate): 
 function mismatch(
   own: readonly Certificate[],
   [other]: readonly Certificate[],
-): string | undefined {
+): Explanation | undefined {
   if (own.length > 0) {
-    return `is only the start of ${own.map(({ serial }) => serial).join(' and ')}; pass all of it`;
+    return {
+      problem: `is only the start of ${own.map(({ serial }) => serial).join(' and ')}`,
+      fix: 'pass all of it',
+    };
   }
   if (other === undefined) return undefined;
   return isSelfIssued(other)
-    ? 'is a root; to retire an earlier one, use akamu ca retire-root'
-    : `was signed by ${formatIssuer(other)}; pass that key with --root-key FILE`;
+    ? { problem: 'is a root', fix: 'to retire an earlier one, use akamu ca retire-root' }
+    : {
+        problem: `was signed by ${formatIssuer(other)}`,
+        fix: 'pass that key with --root-key FILE',
+      };
 }
 
 /** A short number counts only if it is the whole serial number of a stored certificate. */
@@ -81,9 +93,11 @@ async function issuedMistake(
   { config }: CaSession,
   digits: string,
   serial: string,
-): Promise<string | undefined> {
-  const mistake =
-    'belongs to a certificate of the issuing CA; if you mean that one, use akamu revoke';
+): Promise<Explanation | undefined> {
+  const mistake = {
+    problem: 'belongs to a certificate of the issuing CA',
+    fix: 'if you mean that one, use akamu revoke',
+  };
   try {
     if (digits.length < SERIAL_DIGITS) {
       await callRoute(config, 'GET /admin/certs/{serial}', { serial }, 'serial');

@@ -2,6 +2,7 @@
 // Invariant: a root or its cross-certificate is revoked only once no CA issues under it.
 
 import { revocationId } from '../../../../core/features/ca/records.ts';
+import type { Explained, Explanation } from '../../../../core/lib/explanation.ts';
 import { reasonName } from '../../../../core/lib/revocation-reason.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
@@ -50,13 +51,16 @@ export async function renewRootCrl(values: OptionValues, context: Context): Prom
     return beginCeremony(access, history, file, generationsOf(history));
   });
   if (isSelfIssued(files.issuer.certificate)) {
-    throw new CaError('this CA is its own root, so it has no root CRL; use akamu revoke');
+    throw new CaError({
+      problem: 'this CA is its own root, so it has no root CRL',
+      fix: 'use akamu revoke',
+    });
   }
   const known = await knownCertificates(session);
   const signed = known.filter((each) => !isSelfIssued(each) && isSignedBy(each, root.certificate));
   const serial = await serialToRevoke(session, root.certificate, known);
   const reason = parseReason(textOption(values, 'reason') ?? 'cACompromise');
-  if (typeof reason === 'string') throw new CaError(reason);
+  if (typeof reason !== 'number') throw new CaError(reason);
   const listed = serial === undefined ? [] : serialsToRevoke(serial, reason, signed);
   const details = (await fetchCas(session.config)).find(({ id }) => id === ca.id);
   if (details !== undefined) refuseExposedSuccessor(details, listed);
@@ -96,10 +100,10 @@ export async function retireRoot(values: OptionValues, context: Context): Promis
   const impact = await impactOf(session, root, entries);
   const [stopped] = impact.stoppedCas;
   if (stopped !== undefined) {
-    throw new CaError(
-      `CA ${stopped} still issues under this root; first move it with akamu ca new-root and ` +
-        `akamu ca switch-root, each with --ca ${stopped}`,
-    );
+    throw new CaError({
+      problem: `CA ${stopped} still issues under this root`,
+      fix: `first move it with akamu ca new-root and akamu ca switch-root, each with --ca ${stopped}`,
+    });
   }
   const name = formatSubject(root.certificate);
   const risks = [
@@ -119,7 +123,10 @@ export async function retireRoot(values: OptionValues, context: Context): Promis
 async function openRunning(values: OptionValues, context: Context): Promise<CaSession> {
   const session = await openSession(await selectCa(values, context));
   if (session.later !== undefined) return session;
-  throw new CaError('publishing the CRL needs a running server; start it first');
+  throw new CaError({
+    problem: 'publishing the CRL needs a running server',
+    fix: 'start it first',
+  });
 }
 
 async function earlierRoot(session: CaSession): Promise<Issuer> {
@@ -128,9 +135,10 @@ async function earlierRoot(session: CaSession): Promise<Issuer> {
   const hasKey = (each: Certificate) => keyHash(each) === key.publicKey.spkiHash;
   const root = history.certificates.findLast((each) => isSelfIssued(each) && hasKey(each));
   if (root === undefined) {
-    throw new CaError(
-      `this is not the key of a root of CA ${ca.id}; pass the old root's key with --root-key FILE`,
-    );
+    throw new CaError({
+      problem: `this is not the key of a root of CA ${ca.id}`,
+      fix: "pass the old root's key with --root-key FILE",
+    });
   }
   const current = latestGeneration(history);
   if (![current.issuer.certificate, ...current.parents].some(hasKey)) {
@@ -139,10 +147,10 @@ async function earlierRoot(session: CaSession): Promise<Issuer> {
     return makeIssuer(key, root.der);
   }
   requireSwitched(current);
-  throw new CaError(
-    `CA ${ca.id} issues under ${formatSubject(root)}; pass the key of an earlier root, or first ` +
-      'replace this one with akamu ca new-root',
-  );
+  throw new CaError({
+    problem: `CA ${ca.id} issues under ${formatSubject(root)}`,
+    fix: 'pass the key of an earlier root, or first replace this one with akamu ca new-root',
+  });
 }
 
 function stepsOf(
@@ -177,11 +185,17 @@ function impactOf(
   return fetchImpact(config, { revoke });
 }
 
-function firstCrlRisks({ ca, history }: CaSession, root: Issuer): readonly string[] {
+function firstCrlRisks({ ca, history }: CaSession, root: Issuer): readonly Explanation[] {
   if (knowsRevocations({ history, root })) return [];
   return [
-    `Akamu has seen no full CRL of ${formatSubject(root.certificate)}, so the new one omits what ` +
-      `that CA has revoked so far; to keep those entries, import its latest CRL with akamu ca import FILE --ca ${ca.id}, and then run this command`,
+    {
+      problem:
+        `Akamu has seen no full CRL of ${formatSubject(root.certificate)}, so the new one ` +
+        'omits what that CA has revoked so far',
+      fix:
+        'to keep those entries, import its latest CRL with akamu ca import FILE --ca ' +
+        `${ca.id}, and then run this command`,
+    },
   ];
 }
 
@@ -206,7 +220,7 @@ function risksOf(
   { serial, reason }: RevokedEntry,
   signed: readonly Certificate[],
   known: readonly Certificate[],
-): readonly string[] {
+): readonly Explained[] {
   const named = signed.find((each) => each.serial === serial);
   if (named === undefined) {
     // It may belong to a subordinate CA that was signed elsewhere.
@@ -221,10 +235,10 @@ function risksOf(
       (each) => keyHash(each) === keyHash(named) && !signed.includes(each) && !isSelfIssued(each),
     )
     .filter((each) => !isListedIn(history.records.revocations, each, known))
-    .map(
-      (each) =>
-        `another root has certified this key too; revoke ${each.serial} with that root's key`,
-    );
+    .map((each) => ({
+      problem: 'another root has certified this key too',
+      fix: `revoke ${each.serial} with that root's key`,
+    }));
 }
 
 /** Returns all serial numbers in the new CRL. */

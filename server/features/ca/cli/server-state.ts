@@ -27,7 +27,10 @@ export interface Target {
   readonly context: Context;
 }
 
-const NOT_APPLIED = 'the CRL was stored, but the server has not applied it; check its log';
+const NOT_APPLIED = {
+  problem: 'the CRL was stored, but the server has not applied it',
+  fix: 'check its log',
+};
 
 /** Undefined if the server still runs an earlier release. */
 export async function fetchState({ config, ca }: Target): Promise<ServerState | undefined> {
@@ -60,10 +63,10 @@ export async function knownCertificates(
 /** Throws unless the server has this key from its `next_key_files`. */
 export async function requireLoadedKey(target: Target, { publicKey }: Signer): Promise<void> {
   if ((await fetchState(target))?.nextKeys.includes(publicKey.spkiHash)) return;
-  throw new CaError(
-    'the server has not loaded the new key from next_key_files; run akamu reload, check its log, ' +
-      'and run this command again',
-  );
+  throw new CaError({
+    problem: 'the server has not loaded the new key from next_key_files',
+    fix: 'run akamu reload, check its log, and run this command again',
+  });
 }
 
 /** Throws unless the CA's newest key has this chain. Returns the nodes that still lack that key. */
@@ -75,14 +78,19 @@ export async function confirmChain(
   if (newest === undefined) return { waitsFor: [], waitsForNames: [] };
   const root = keyHash(parents.at(-1) ?? issuer.certificate);
   if (newest.certificate !== certificateId(issuer.certificate) || newest.root !== root) {
-    throw new CaError(
-      'the change was stored, but the server does not use it: another change takes precedence, ' +
-        'or the server has other CA files; check akamu ca show, then run this command again',
-    );
+    throw new CaError({
+      problem:
+        'the change was stored, but the server does not use it: another change takes ' +
+        'precedence, or the server has other CA files',
+      fix: 'check akamu ca show, then run this command again',
+    });
   }
   const { isRevoked, waitsFor, waitsForNames } = newest;
   if (!isRevoked) return { waitsFor, waitsForNames };
-  throw new CaError('the change was stored, but its chain is revoked; check akamu ca show');
+  throw new CaError({
+    problem: 'the change was stored, but its chain is revoked',
+    fix: 'check akamu ca show',
+  });
 }
 
 /** Throws unless the server has these entries of a parent's CRL. */
@@ -111,10 +119,10 @@ export async function confirmCrl(
   }
   const unlisted = unlistedSerials(revoked, crl);
   if (unlisted.length === 0) return;
-  throw new CaError(
-    `the CRL was stored, but it lacks ${unlisted.join(', ')}, which was revoked in the meantime; ` +
-      'run akamu ca root-list again',
-  );
+  throw new CaError({
+    problem: `the CRL was stored, but it lacks ${unlisted.join(', ')}, which was revoked in the meantime`,
+    fix: 'run akamu ca root-list again',
+  });
 }
 
 async function stateAfter(target: Target): Promise<ServerState | undefined> {

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { MAX_CA_FILE_LENGTH } from '../../../../core/features/ca/files.ts';
 import { PROPAGATION_MS } from '../../../../core/features/ca/rollover.ts';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
+import { withContext, withSuffix } from '../../../../core/lib/explanation.ts';
 import { formatDuration } from '../../../../core/lib/time.ts';
 import type { ClusterSecret } from '../../../../io/peer/identity/cluster-secret.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
@@ -91,7 +92,10 @@ export interface Installed {
 }
 
 const MAX_DELAY_SECS = 30 * 86_400;
-const LACKS_KEY = 'this host lacks a key of this CA; put it in place and list it in next_key_files';
+const LACKS_KEY = {
+  problem: 'this host lacks a key of this CA',
+  fix: 'put it in place and list it in next_key_files',
+};
 
 export async function selectCa(values: OptionValues, context: Context): Promise<CaCommand> {
   const config = await findServer(values, context);
@@ -100,7 +104,8 @@ export async function selectCa(values: OptionValues, context: Context): Promise<
   if (ca === undefined) throw new AdminFailure(`no CA with the ID "${id}" in the config file`);
   const caContext = { nowMs: Date.now(), random: randomBytes };
   const clock = implausibleClockError(caContext.nowMs);
-  if (clock !== undefined) throw new AdminFailure(`${clock}; correct the clock and try again`);
+  if (clock !== undefined)
+    throw new AdminFailure({ problem: clock, fix: 'correct the clock and try again' });
   return { config, ca: plainConfig(config, ca), caContext, values, context, newKeys: new Map() };
 }
 
@@ -109,7 +114,10 @@ export async function openSession(command: CaCommand): Promise<CaSession> {
   const { config, ca, caContext } = command;
   const files = loadIfPresent(caPaths(ca), caContext.nowMs);
   if (files === undefined) {
-    throw new CaError(`no CA found in ${ca.certFile}; start the server once to create it`);
+    throw new CaError({
+      problem: `no CA found in ${ca.certFile}`,
+      fix: 'start the server once to create it',
+    });
   }
   const running = await fetchDatabase(command);
   const secret = hostSecret(config) ?? firstSecret(files.issuer.key);
@@ -170,7 +178,7 @@ export function newIntermediateKey(session: CaSession): Signer {
   const lacking = history.missing.filter(({ local }) => local).length;
   // The location may be meant for a key that was generated on another node.
   if (found === undefined && nextKeyFiles.length - nextKeys.length <= lacking) {
-    throw new CaError(`${LACKS_KEY}, or add one more entry there for a new key`);
+    throw new CaError(withSuffix(LACKS_KEY, ', or add one more entry there for a new key'));
   }
   const key = found ?? keyAt(session, 'next_key_files', location);
   if (
@@ -178,10 +186,10 @@ export function newIntermediateKey(session: CaSession): Signer {
     isNewKey({ key }, history)
   )
     return key;
-  throw new CaError(
-    `this CA has used the key ${keyName(location)} already; add another entry to the end of ` +
-      'next_key_files, and run akamu reload',
-  );
+  throw new CaError({
+    problem: `this CA has used the key ${keyName(location)} already`,
+    fix: 'add another entry to the end of next_key_files, and run akamu reload',
+  });
 }
 
 /** Says what is about to happen to a key that is not in `next_key_files`. */
@@ -209,7 +217,10 @@ export async function install(
   if (hasNewKey) requireSuccessors(session, isLocal);
   else if (history.missing.some(({ untilMs }) => !Number.isFinite(untilMs))) {
     if (later !== undefined) throw new CaError(LACKS_KEY);
-    warn(context, 'a later key has replaced this one; to renew that key, start the server first');
+    warn(context, {
+      problem: 'a later key has replaced this one',
+      fix: 'to renew that key, start the server first',
+    });
   }
   const next = verify(proposal, history, caContext.nowMs);
   const url = certifiedUrl(config, ca.id);
@@ -248,7 +259,7 @@ export async function install(
     later !== undefined &&
     (hasNewKey || latestGeneration(history) !== generationOnDisk(history))
   ) {
-    throw new CaError('--output only works for the key in key_file; omit it');
+    throw new CaError({ problem: '--output only works for the key in key_file', fix: 'omit it' });
   }
   const file = output ?? ca.certFile;
   const saved = withKeptCrls(session, proposal);
@@ -261,13 +272,13 @@ export async function install(
 
 export function warnOfChain({ context, caContext }: CaCommand, { issuer, parents }: CaFiles): void {
   const warnings = newChainWarnings([issuer.certificate, ...parents], caContext.nowMs);
-  for (const { message, fix } of warnings) warn(context, `${message}; ${fix}`);
+  for (const { message, fix } of warnings) warn(context, { problem: message, fix });
 }
 
 function warnOfNewKey(session: CaSession, key: Signer, isLocal: boolean): void {
   const { config, ca, secret, context } = session;
   const weaker = !isLocal && weakerProtection(config.ca, ca.id, secret);
-  if (weaker) warn(context, `${weaker.message}; ${weaker.fix}`);
+  if (weaker) warn(context, { problem: weaker.message, fix: weaker.fix });
   // Nothing records the age of a key file that was there before this command.
   if (secret.generation === 0 || !isInMemory(key) || !isLocalKey(key, session)) return;
   warn(
@@ -327,8 +338,11 @@ function requireSmall(files: readonly NewFile[]): void {
   if (large === undefined) return;
   throw new CaError(
     large.pem.includes(CRL_LABEL)
-      ? `the root's CRL ${TOO_LARGE}; start a new one with akamu ca new-root`
-      : `a certificate is too large to replicate (over ${MAX_CA_FILE_LENGTH} characters); have it reissued with fewer extensions`,
+      ? { problem: `the root's CRL ${TOO_LARGE}`, fix: 'start a new one with akamu ca new-root' }
+      : {
+          problem: `a certificate is too large to replicate (over ${MAX_CA_FILE_LENGTH} characters)`,
+          fix: 'have it reissued with fewer extensions',
+        },
   );
 }
 
@@ -367,13 +381,14 @@ export function installedText({
 /** A new key has its own CRL, which must be served somewhere. */
 function requireSuccessors(session: CaSession, isLocal: boolean): void {
   const { ca, later } = session;
-  if (later === undefined) throw new CaError('a new key needs a running server; start it first');
+  if (later === undefined)
+    throw new CaError({ problem: 'a new key needs a running server', fix: 'start it first' });
   if (!isLocal) requireReplicable(session);
   if (ca.crlUrl === undefined || ca.successorAddresses?.('').crlUrl !== undefined) return;
-  throw new CaError(
-    'crl_url points to another server, which would need a second CRL for the new key; keep the ' +
-      'key, or serve that URL from Akamu (see docs/revocation.md)',
-  );
+  throw new CaError({
+    problem: 'crl_url points to another server, which would need a second CRL for the new key',
+    fix: 'keep the key, or serve that URL from Akamu (see docs/revocation.md)',
+  });
 }
 
 function requireReplicable({ config, ca, history, secret }: CaSession): void {
@@ -382,13 +397,13 @@ function requireReplicable({ config, ca, history, secret }: CaSession): void {
     (!isInMemory(history.files.issuer.key) && 'key_file is in a token') ||
     (ca.nextKeyFiles?.length && 'this CA uses next_key_files');
   if (obstacle) {
-    throw new CaError(
-      `${obstacle}, but the new key would be stored in the database; add a file or pkcs11: URI ` +
-        'for it to next_key_files, and run akamu reload (see docs/rollover.md)',
-    );
+    throw new CaError({
+      problem: `${obstacle}, but the new key would be stored in the database`,
+      fix: 'add a file or pkcs11: URI for it to next_key_files, and run akamu reload (see docs/rollover.md)',
+    });
   }
   const weaker = weakerProtection(config.ca, ca.id, secret);
-  if (weaker?.isPlain) throw new CaError(`${weaker.message}; first ${weaker.fix}`);
+  if (weaker?.isPlain) throw new CaError({ problem: weaker.message, fix: `first ${weaker.fix}` });
 }
 
 /** A key that does not open must not stop a revocation. */
@@ -401,7 +416,8 @@ function openNextKeys({ ca, context }: CaCommand): readonly Signer[] {
 function delayIn(values: OptionValues, hasNewKey: boolean): number | undefined {
   const text = textOption(values, 'delay');
   if (text === undefined) return undefined;
-  if (!hasNewKey) throw new CaError('--delay only applies to a new key; omit it');
+  if (!hasNewKey)
+    throw new CaError({ problem: '--delay only applies to a new key', fix: 'omit it' });
   if (/^\d+$/.test(text) && Number(text) <= MAX_DELAY_SECS) return Number(text) * 1000;
   throw new CaError(`--delay must be a number of seconds from 0 to ${MAX_DELAY_SECS}`);
 }
@@ -412,7 +428,7 @@ export async function heldRoots({ config, context }: CaCommand): Promise<readonl
     return await readHeldRoots(config.database);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    warn(context, `cannot check the chain against earlier root certificates: ${error.message}`);
+    warn(context, withContext('cannot check the chain against earlier root certificates', error));
     return [];
   }
 }
@@ -427,8 +443,8 @@ async function requireCurrentSecret(server: AdminServer, secret: ClusterSecret):
     if (error instanceof AdminFailure && error.status === 404) return;
     throw error;
   }
-  throw new AdminFailure(
-    'this host does not have the current cluster secret; copy cluster-secret.pem from a node to ' +
-      clusterSecretFile(server),
-  );
+  throw new AdminFailure({
+    problem: 'this host does not have the current cluster secret',
+    fix: `copy cluster-secret.pem from a node to ${clusterSecretFile(server)}`,
+  });
 }

@@ -1,6 +1,7 @@
 // `akamu ca show`: one CA of the running server, with its chain and URLs. Invariant: it only reads.
 // Never here: collecting the data (server/features/ca/queries.ts).
 
+import { toExplanation } from '../../../../core/lib/explanation.ts';
 import { DAY_MS, pluralize } from '../../../../core/lib/time.ts';
 import { NO_EXPIRY_MS } from '../../../../io/pki/x509/certificate.ts';
 import type { CertificateSummary } from '../../../../io/pki/x509/summary.ts';
@@ -32,7 +33,7 @@ export function chooseCa(items: readonly CaDetails[], wanted: string | undefined
   if (ca !== undefined) return ca;
   const ids = items.map(({ id }) => id).join(', ');
   const fix = ids === '' ? 'ask an administrator for access to one' : `choose one of: ${ids}`;
-  throw new AdminFailure(`no such CA; ${fix}`);
+  throw new AdminFailure({ problem: 'no such CA', fix });
 }
 
 function stateText(ca: CaDetails): string | null {
@@ -67,8 +68,8 @@ function caText(ca: CaDetails, nowMs: number): string {
     const pathLength = ['  path length', String(each.pathLength ?? 'any')] as const;
     return `${title}\n${certificateText(each, nowMs, names, pathLength)}`;
   });
-  const warnings = (ca.warnings ?? []).map((message) =>
-    problemText({ severity: 'warning', message }, WIDTH),
+  const warnings = (ca.explanations ?? ca.warnings ?? []).map((warning) =>
+    problemText({ severity: 'warning', ...toExplanation(warning) }, WIDTH),
   );
   const parts = [
     head,

@@ -1,6 +1,7 @@
 // What `akamu ca sign` tells the operator before the root key signs.
 // Invariant: a renewal that changes nothing gets no more warnings than the first certificate did.
 
+import type { Explanation } from '../../../../core/lib/explanation.ts';
 import { type CertificatePlan, formatSubject } from '../../../../io/pki/x509/certificate.ts';
 import { compareCertificates, plannedContents } from '../../../../io/pki/x509/compare.ts';
 import { formatDate, truncateList } from '../../../../io/printable.ts';
@@ -39,21 +40,24 @@ export function signingPlan(
     namesakes.length > 0 && namesakeRisk(namesakes),
     ...new Set(differences),
     ...constraintRisks(ceremony, terms),
-    !hasCrlUrl(plan) &&
-      'it names no CRL, so clients will not find its revocation by themselves; see crl_url in docs/revocation.md',
+    !hasCrlUrl(plan) && {
+      problem: 'it names no CRL, so clients will not find its revocation by themselves',
+      fix: 'see crl_url in docs/revocation.md',
+    },
     leadsToOldRoot(ceremony.files) && `clients that do not trust ${root} yet will reject it`,
   ];
   return { steps, risks: risks.filter((risk) => risk !== false) };
 }
 
-function namesakeRisk(namesakes: readonly SubordinateCa[]): string {
+function namesakeRisk(namesakes: readonly SubordinateCa[]): Explanation {
   const serials = namesakes.map(({ record }) => record.serial);
   const list = truncateList(serials, MAX_NAMESAKES_SHOWN).join(', ');
-  return (
-    `it has the same subject as ${list}, but another key, so it counts as a separate CA; if it ` +
-    `is a renewal, pass --replaces ${serials.length === 1 ? list : 'SERIAL'}, or use ` +
-    'akamu ca mark-replaced afterwards'
-  );
+  return {
+    problem: `it has the same subject as ${list}, but another key, so it counts as a separate CA`,
+    fix:
+      `if it is a renewal, pass --replaces ${serials.length === 1 ? list : 'SERIAL'}, or ` +
+      'use akamu ca mark-replaced afterwards',
+  };
 }
 
 function constraintRisks(ceremony: Ceremony, { permittedNames, allowsAnyUri }: SubordinateTerms) {
@@ -62,15 +66,27 @@ function constraintRisks(ceremony: Ceremony, { permittedNames, allowsAnyUri }: S
   const inherited = parents.flatMap(constraintsIn).map(({ names }) => names);
   const openVersion = versionOpenInGnutls(permittedNames, inherited);
   return [
-    permittedNames.length === 0 &&
-      "without name constraints, it can certify any name that the root can, even this server's; limit it with --name-constraints",
+    permittedNames.length === 0 && {
+      problem:
+        "without name constraints, it can certify any name that the root can, even this server's",
+      fix: 'limit it with --name-constraints',
+    },
     allowsAnyUri &&
       (uriLimiter === undefined
         ? 'it can certify any URI, including the SPIFFE IDs of other trust domains'
-        : `${formatSubject(uriLimiter)} constrains URIs itself, so rustls will still reject certificates with a URI; use a root without such constraints`),
-    openVersion !== undefined &&
-      `under this root's constraints, GnuTLS will accept any ${openVersion} address from it; to prevent that, list no networks, or move to a new root`,
-    !chainLimits(parents).hasFreeSubject &&
-      'the root constrains subjects, which Akamu does not check; verify the chain before you use it',
+        : {
+            problem:
+              `${formatSubject(uriLimiter)} constrains URIs itself, so rustls will still reject ` +
+              'certificates with a URI',
+            fix: 'use a root without such constraints',
+          }),
+    openVersion !== undefined && {
+      problem: `under this root's constraints, GnuTLS will accept any ${openVersion} address from it`,
+      fix: 'to prevent that, list no networks, or move to a new root',
+    },
+    !chainLimits(parents).hasFreeSubject && {
+      problem: 'the root constrains subjects, which Akamu does not check',
+      fix: 'verify the chain before you use it',
+    },
   ];
 }

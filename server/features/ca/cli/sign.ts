@@ -3,6 +3,7 @@
 // handed out only once the server has recorded it.
 
 import { errorMessage } from '../../../../core/lib/errors.ts';
+import { explainError, explanationText, withAdvice } from '../../../../core/lib/explanation.ts';
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
 import { replaceFiles } from '../../../../io/files/replace.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
@@ -63,7 +64,10 @@ export async function signSubordinate(values: OptionValues, context: Context): P
   const session = await openSession(selected);
   const { ca, history, caContext } = session;
   if (session.later === undefined) {
-    throw new CaError('recording a subordinate CA needs a running server; start it first');
+    throw new CaError({
+      problem: 'recording a subordinate CA needs a running server',
+      fix: 'start it first',
+    });
   }
   const succession = await checkOnServer(session, request.value);
   const ceremony = await withRootKey(session, (access, at) => beginCeremony(access, history, at));
@@ -79,7 +83,13 @@ export async function signSubordinate(values: OptionValues, context: Context): P
   const parents = signerChain(ceremony).map(({ der }) => toPem('CERTIFICATE', der));
   const chainPem = pem + parents.join('');
   const details = { ...summarize(certificate.der)!, ...limitsOf(certificate) };
-  const subordinate = { ca: ca.id, ...details, pem, chainPem, warnings: risks };
+  const subordinate = {
+    ca: ca.id,
+    ...details,
+    pem,
+    chainPem,
+    warnings: risks.map(explanationText),
+  };
   await recordOnServer(session, subordinate);
   await deliver(session, subordinate, out);
 }
@@ -94,13 +104,15 @@ async function checkOnServer(
   const identity = { subject: checked.subject, key: keyHash(request) };
   const [namesake] = namesakesOf(subordinates, identity, nowMs);
   if (checked.namesakes === undefined && namesake !== undefined) {
-    throw new CaError(
-      `the server runs an earlier release, which would count ${namesake.record.serial} as ` +
-        'replaced because it has the same subject; upgrade the server first',
-    );
+    throw new CaError({
+      problem:
+        `the server runs an earlier release, which would count ${namesake.record.serial} as ` +
+        'replaced because it has the same subject',
+      fix: 'upgrade the server first',
+    });
   }
   const named = replaces === undefined ? undefined : findSubordinate(subordinates, replaces, ca.id);
-  if (named?.ok === false) throw new CaError(`${named.error}; ${named.fix}`);
+  if (named?.ok === false) throw new CaError({ problem: named.error, fix: named.fix });
   return { ...identity, ...successionOf(subordinates, identity, named?.value, nowMs) };
 }
 
@@ -114,8 +126,10 @@ async function recordOnServer(
     await callRoute(config, 'POST /admin/ca/{ca}/subordinates', input, 'changed');
   } catch (error) {
     throw new CaError(
-      `${errorMessage(error)}. The certificate ${serial} was discarded; if akamu ca show lists it ` +
-        'anyway, signing this CSR again replaces it',
+      {
+        problem: `${errorMessage(error)}. The certificate ${serial} was discarded`,
+        fix: 'if akamu ca show lists it anyway, signing this CSR again replaces it',
+      },
       { cause: error },
     );
   }
@@ -127,18 +141,21 @@ async function deliver(
   out: string | undefined,
 ): Promise<void> {
   const { ca, serial, chainPem } = subordinate;
-  const fix = `the certificate ${serial} was recorded, so get it with: akamu ca show --ca ${ca} --json`;
+  const advice = {
+    fix: `the certificate ${serial} was recorded, so get it with`,
+    command: `akamu ca show --ca ${ca} --json`,
+  };
   if (out !== undefined) {
     try {
       replaceFiles({ path: out, content: chainPem });
     } catch (error) {
-      throw new CaError(`${errorMessage(error)}; ${fix}`, { cause: error });
+      throw new CaError(withAdvice(explainError(error), advice), { cause: error });
     }
   }
   show(values, context, subordinate, (shown) => summaryText(shown, out), context.stderr);
   if (out !== undefined) return;
   if (!values.has('json')) context.print(chainPem);
-  await requirePrinted(context, fix);
+  await requirePrinted(context, advice);
 }
 
 function summaryText(details: SignedSubordinate, out: string | undefined): string {
@@ -167,15 +184,16 @@ function namesOption(values: OptionValues): readonly string[] | undefined {
   const names = [...new Set(text.split(/[\s,;]+/).filter((name) => name !== ''))];
   if (names.length === 0) throw new UsageError('--name-constraints needs a list, or "none"');
   if (names.length > MAX_CONSTRAINTS) {
-    throw new UsageError(
-      `--name-constraints takes at most ${MAX_CONSTRAINTS} entries; list parent domains`,
-    );
+    throw new UsageError({
+      problem: `--name-constraints takes at most ${MAX_CONSTRAINTS} entries`,
+      fix: 'list parent domains',
+    });
   }
   for (const name of names) {
     const error = checkFormat('name-or-network', name);
     if (error === undefined) continue;
     const fix = /:\/\/|@/.test(name) ? 'give only its domain' : error.fix;
-    throw new UsageError(`--name-constraints: ${quote(name)} ${error.message}; ${fix}`);
+    throw new UsageError({ problem: `--name-constraints: ${quote(name)} ${error.message}`, fix });
   }
   return names;
 }

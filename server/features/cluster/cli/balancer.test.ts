@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { errorMessage } from '../../../../core/lib/errors.ts';
+import { explanationText } from '../../../../core/lib/explanation.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { put } from '../../../cli/testing/node-directory.ts';
@@ -160,7 +161,7 @@ function hostsOrError(resolved: Promise<readonly ResolvedHost[]>): Promise<strin
 test('listed names that do not resolve are left out with a warning, and one must remain', async () => {
   const warnings: string[] = [];
   const resolve = (...hosts: string[]) =>
-    resolveListed(hosts, (text) => warnings.push(text), lookup);
+    resolveListed(hosts, (text) => warnings.push(explanationText(text)), lookup);
   assert.equal(await resolve('a', 'gone', 'fd00::1'), [
     { host: 'a', address: '10.0.0.1' },
     { host: 'fd00::1', address: 'fd00::1' },

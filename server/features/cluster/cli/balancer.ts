@@ -1,6 +1,7 @@
 // `akamu cluster balancer`: prints a load balancer configuration for the nodes of the cluster.
 // Never here: the configurations themselves (server/features/cluster/setup/balancer.ts).
 
+import { withDetails } from '../../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
@@ -14,7 +15,7 @@ const PROGRAMS = new Map(Object.entries({ haproxy, nginx, caddy }));
 export async function printBalancer(values: OptionValues, context: Context): Promise<void> {
   const render = PROGRAMS.get(textOption(values, 'PROGRAM')!);
   if (render === undefined) {
-    throw new UsageError('unknown program; use haproxy, nginx or caddy');
+    throw new UsageError({ problem: 'unknown program', fix: 'use haproxy, nginx or caddy' });
   }
   const config = await findServer(values, context);
   const listed = textOption(values, 'nodes');
@@ -41,18 +42,22 @@ function listedHosts(
 async function knownHosts(config: AdminServer): Promise<readonly ResolvedHost[]> {
   const fix = 'list the nodes with --nodes';
   if (config.gossip === undefined) {
-    throw new OperatorError(
-      `this node is in single-node mode; run akamu cluster invite, or ${fix}`,
-    );
+    throw new OperatorError({
+      problem: 'this node is in single-node mode',
+      fix: `run akamu cluster invite, or ${fix}`,
+    });
   }
   const status = await callRoute(config, 'GET /admin/gossip/status', {}, 'members').catch(
     (error) => {
       throw error instanceof AdminFailure
-        ? new OperatorError(`${error.message}\nor ${fix}`)
+        ? new OperatorError(withDetails(error, `or ${fix}`))
         : error;
     },
   );
   const hosts = await resolveCluster(status);
   if (new Set(hosts.map(({ host }) => host)).size === hosts.length) return hosts;
-  throw new OperatorError(`several nodes share a host, so their ACME ports are unknown; ${fix}`);
+  throw new OperatorError({
+    problem: 'several nodes share a host, so their ACME ports are unknown',
+    fix,
+  });
 }

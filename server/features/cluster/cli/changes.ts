@@ -2,6 +2,7 @@
 // Invariant: it succeeds only if the server no longer lists any change that was chosen.
 
 import type { NodeNames } from '../../../../core/gossip/contract.ts';
+import { type Explained, explanationText, withContext } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printable, quote } from '../../../../io/printable.ts';
 import { groupBy, type Page } from '../../../api/find.ts';
@@ -37,7 +38,7 @@ interface Remedy {
 interface Step {
   readonly change: Change;
   /** Why `--yes` keeps it. */
-  readonly objection: string | undefined;
+  readonly objection: Explained | undefined;
 }
 
 type Filters = Record<'since' | 'node', string | undefined>;
@@ -102,9 +103,11 @@ export async function reviewChanges(values: OptionValues, context: Context): Pro
   const names = cluster?.names ?? {};
   const filters = { since, node: node && resolveName(node, names) };
   if (filters.node !== node && values.has('undo') && values.has('yes')) {
-    throw new AdminFailure(
-      'nodes choose their own names, so --undo --yes needs an ID; to see the IDs, run: akamu cluster status --json',
-    );
+    throw new AdminFailure({
+      problem: 'nodes choose their own names, so --undo --yes needs an ID',
+      fix: 'to see the IDs, run',
+      command: 'akamu cluster status --json',
+    });
   }
   const items = await fetchChanges(server, filters);
   if (filters.node && cluster) checkNode(filters.node, cluster, items);
@@ -134,10 +137,13 @@ export async function reviewChanges(values: OptionValues, context: Context): Pro
 function checkUndoOptions(values: OptionValues, { prompt }: Context, isFiltered: boolean): void {
   if (values.has('json')) throw new UsageError('--undo cannot be combined with --json');
   if (values.has('yes') && !isFiltered) {
-    throw new UsageError('--undo --yes would take away all access; add --since or --node');
+    throw new UsageError({
+      problem: '--undo --yes would take away all access',
+      fix: 'add --since or --node',
+    });
   }
   if (!values.has('yes') && !values.has('dry-run') && prompt === undefined) {
-    throw new UsageError('--undo has no terminal to confirm on; pass --yes');
+    throw new UsageError({ problem: '--undo has no terminal to confirm on', fix: 'pass --yes' });
   }
 }
 
@@ -152,7 +158,10 @@ export function resolveName(given: string, names: NodeNames): string {
   const matches = ids.filter((id) => named.includes(id) || id.startsWith(given));
   if (matches.length === 1) return matches[0]!;
   const list = matches.map((id) => `\n  ${printable(`${id}  ${names[id]}`)}`).join('');
-  throw new AdminFailure(`${quote(given)} matches several nodes; pass one of these IDs:${list}`);
+  throw new AdminFailure({
+    problem: `${quote(given)} matches several nodes`,
+    fix: `pass one of these IDs:${list}`,
+  });
 }
 
 /** An empty list would suggest that the node did no harm. */
@@ -160,9 +169,11 @@ function checkNode(prefix: string, cluster: ClusterStatus, changes: readonly Cha
   const ids = [cluster, ...cluster.members, ...changes].map(({ node }) => node);
   ids.push(...cluster.removed, ...Object.keys(cluster.replaced ?? {}));
   if (ids.some((id) => id?.startsWith(prefix))) return;
-  throw new AdminFailure(
-    `no node has the name or ID ${quote(prefix)}; list the nodes with: akamu cluster status --json`,
-  );
+  throw new AdminFailure({
+    problem: `no node has the name or ID ${quote(prefix)}`,
+    fix: 'list the nodes with',
+    command: 'akamu cluster status --json',
+  });
 }
 
 function impactOf(server: AdminServer, changes: readonly Change[]): Promise<Impact> {
@@ -178,9 +189,9 @@ function asFailure(error: unknown): AdminFailure {
 function objectionTo(
   { type, id, isSsoOnly }: Change,
   impact: Impact | AdminFailure,
-): string | undefined {
+): Explained | undefined {
   // A stolen node has also recorded the honest members that it met.
-  if (type === 'node') return '--yes removes no nodes; use akamu node remove';
+  if (type === 'node') return { problem: '--yes removes no nodes', fix: 'use akamu node remove' };
   if (isSsoOnly)
     return 'the provider decides their role, and a disabled person can never log in again';
   if (!type.startsWith('ca-')) return undefined;
@@ -188,7 +199,11 @@ function objectionTo(
     return 'cannot tell whether your own root certified it, so --yes keeps it';
   if (!impact.certified.includes(id)) return undefined;
   // Clients would still accept the key, but its certificates would lose their CRL.
-  return 'your own root certified it; if a thief has the key, revoke it with: akamu ca root-list --revoke SERIAL';
+  return {
+    problem: 'your own root certified it',
+    fix: 'if a thief has the key, revoke it with',
+    command: 'akamu ca root-list --revoke SERIAL',
+  };
 }
 
 /** Prints what `--yes` would do. */
@@ -201,7 +216,7 @@ async function showPlan(
   const undone = steps.filter(({ objection }) => !objection).map(({ change }) => change);
   const lines = steps.map(({ change, objection }) => {
     return objection
-      ? `keep ${label(change)}: ${objection}`
+      ? `keep ${label(change)}: ${explanationText(objection)}`
       : `${REMEDIES[change.type].action}: ${change.summary}`;
   });
   await approve({ values, context }, { steps: lines, impact: await impactOf(server, undone) });
@@ -220,7 +235,7 @@ async function undoEach(
     const { change, objection } = group[0]!;
     if (change.id === disabled) continue;
     if (objection !== undefined && values.has('yes')) {
-      warn(context, `kept ${label(change)}: ${objection}`);
+      warn(context, withContext(`kept ${label(change)}`, objection));
       continue;
     }
     const warnings = [
@@ -228,7 +243,7 @@ async function undoEach(
       ...(objection && change.type !== 'node' ? [objection] : []),
     ];
     const verb = change.isSsoOnly ? 'undoing' : 'withdrawing';
-    for (const text of warnings) warn(context, `${verb} ${label(change)}: ${text}`);
+    for (const text of warnings) warn(context, withContext(`${verb} ${label(change)}`, text));
     const question = `${label(change)}. Type "yes" to ${actionFor(change, group.length)}: `;
     if (!(await confirm(values, context, question, 'kept'))) continue;
     for (const step of group) {
@@ -260,7 +275,7 @@ async function undo(server: AdminServer, change: Change, context: Context): Prom
   try {
     await run(server, change.id, context);
   } catch (error) {
-    warn(context, `cannot undo ${label(change)}: ${asFailure(error).message}`);
+    warn(context, withContext(`cannot undo ${label(change)}`, asFailure(error)));
     return false;
   }
   if (next) context.stderr(`${label(change)}\nnext: ${next}\n`);

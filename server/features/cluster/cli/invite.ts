@@ -47,10 +47,11 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
   );
   const before = requireConfig(await context.schema(), textOption(values, 'config'), 'none');
   if (before.file === undefined) {
-    throw new OperatorError(
-      "there is no akamu.toml here; run this in the server's directory, or create one with: " +
-        'akamu init --cluster',
-    );
+    throw new OperatorError({
+      problem: 'there is no akamu.toml here',
+      fix: "run this in the server's directory, or create one with",
+      command: 'akamu init --cluster',
+    });
   }
   const loaded = clustered(before, values);
   const content = invitationContent(loaded);

@@ -42,10 +42,10 @@ export async function join(values: OptionValues, context: Context): Promise<void
   // With the cluster's keys in place, --force only rewrites the config file of an existing node.
   const isRewrite = values.has('force') && files.length === 0;
   if (database?.kind === 'sqlite' && existsSync(database.path) && !isRewrite) {
-    throw new OperatorError(
-      `${database.path} already exists, but a new node needs an empty database; join in an empty ` +
-        'directory, or move data/ away',
-    );
+    throw new OperatorError({
+      problem: `${database.path} already exists, but a new node needs an empty database`,
+      fix: 'join in an empty directory, or move data/ away',
+    });
   }
   writeFiles(files);
   file.write(text);
@@ -59,10 +59,10 @@ export async function join(values: OptionValues, context: Context): Promise<void
     context.stderr(`${setting} comes from ${describeSource(from)}: set it on this host too\n`);
   }
   for (const password of new Set(config.ca.flatMap((ca) => ca.keyPasswordFile ?? []))) {
-    warn(
-      context,
-      `${password} is the password of the keys; move it out of data/, and update key_password_file`,
-    );
+    warn(context, {
+      problem: `${password} is the password of the keys`,
+      fix: 'move it out of data/, and update key_password_file',
+    });
   }
   context.stderr(
     `next: delete the invitation, and run: ${program} serve${file.option}\n` +
@@ -75,10 +75,10 @@ async function passphraseOf(values: OptionValues, { prompt }: Context): Promise<
   const file = textOption(values, 'passphrase-file');
   if (file !== undefined) return readPassphrase(file);
   if (prompt === undefined) {
-    throw new OperatorError(
-      'there is no terminal to ask for the passphrase; use --passphrase-file FILE, or - for ' +
-        'standard input',
-    );
+    throw new OperatorError({
+      problem: 'there is no terminal to ask for the passphrase',
+      fix: 'use --passphrase-file FILE, or - for standard input',
+    });
   }
   const answer = await prompt('Passphrase of the invitation: ', { isSecret: true });
   if (answer === undefined) throw new OperatorError('cancelled; no file was written');
@@ -89,9 +89,11 @@ async function addressOf({ urls }: Invitation, values: OptionValues): Promise<st
   if (values.has('address')) return requireAnswer(addressQuestion([]), 'address', values);
   const route = await routeTo(urls);
   if ('address' in route) return route.address;
-  throw new OperatorError(
-    `cannot connect to ${printable(route.failures.join(', '))}; check that the node is running, ` +
-      'was restarted if `akamu cluster invite` asked for it, and is not behind a firewall. To ' +
-      "join without this check, give this host's address with --address",
-  );
+  throw new OperatorError({
+    problem: `cannot connect to ${printable(route.failures.join(', '))}`,
+    fix:
+      'check that the node is running, was restarted if `akamu cluster invite` asked for ' +
+      "it, and is not behind a firewall. To join without this check, give this host's " +
+      'address with --address',
+  });
 }

@@ -6,6 +6,7 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, dirname } from 'node:path';
+import { withDetails } from '../../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { trustingContext } from '../../../../io/pki/client-tls.ts';
 import { readAnyPrivateKey } from '../../../../io/pki/credentials.ts';
@@ -45,7 +46,7 @@ export async function joinCluster(
   context: Context,
 ): Promise<void> {
   const problem = checkFormat('peer-url', url);
-  if (problem) throw new OperatorError(`the URL ${problem.message}; ${problem.fix}`);
+  if (problem) throw new OperatorError({ problem: `the URL ${problem.message}`, fix: problem.fix });
   if (!HOST.test(new URL(url).hostname)) throw new OperatorError('the URL has an invalid hostname');
   const file = new ConfigFile(values);
   // Imported lazily: its HTTP client takes longer to load than other commands take to run.
@@ -57,17 +58,20 @@ export async function joinCluster(
   const text = joinedConfig(settings ?? UNKNOWN, route);
   const read = readConfig(await context.schema(), text, file.path, 'none');
   if (settings && !read.ok) {
-    const reason = `${url} uses settings that this version rejects; install the same version as that node`;
-    throw new OperatorError(`${reason}\n${renderErrors(read.errors)}`);
+    const reason = {
+      problem: `${url} uses settings that this version rejects`,
+      fix: 'install the same version as that node',
+    };
+    throw new OperatorError(withDetails(reason, renderErrors(read.errors)));
   }
   file.write(text);
   context.stderr(`wrote ${file.path}\n`);
   if (!read.ok) {
-    throw new OperatorError(
-      `${url} runs an older version that cannot share its settings; copy listen_addr, ` +
-        `base_url, [server] and [[ca]] from its config file into ${file.path}, then run: akamu ` +
-        `config check${file.option}`,
-    );
+    throw new OperatorError({
+      problem: `${url} runs an older version that cannot share its settings`,
+      fix: `copy listen_addr, base_url, [server] and [[ca]] from its config file into ${file.path}, then run`,
+      command: `akamu config check${file.option}`,
+    });
   }
   if (settings?.hasOwnTls) {
     context.stderr(
@@ -98,9 +102,10 @@ function clusterSecret(url: string): Uint8Array {
   const { key, cert, root } = DEFAULT_CA;
   const exists = existsSync(key) && existsSync(cert);
   if (exists && readAnyPrivateKey(key).isEncrypted) {
-    throw new OperatorError(
-      `${key} is encrypted; join with an invitation instead (akamu cluster invite)`,
-    );
+    throw new OperatorError({
+      problem: `${key} is encrypted`,
+      fix: 'join with an invitation instead (akamu cluster invite)',
+    });
   }
   const files = exists && loadIfPresent({ key, cert, rootCert: root, rootKey: '' }, Date.now());
   if (files) {

@@ -1,6 +1,7 @@
 // `akamu cluster mark`: marks a config file that the server cannot or does not mark itself.
 // Invariant: it does not reload, which would also apply the operator's other edits.
 
+import { withAdvice, withDetails } from '../../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { printable } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
@@ -13,9 +14,10 @@ export async function markMember(values: OptionValues, context: Context): Promis
   const { config } = requireConfig(await context.schema(), textOption(values, 'config'), 'none');
   const file = readClusterFile(config);
   if (file === undefined) {
-    throw new OperatorError(
-      "found no config file with [gossip]; name a cluster node's file with --config",
-    );
+    throw new OperatorError({
+      problem: 'found no config file with [gossip]',
+      fix: "name a cluster node's file with --config",
+    });
   }
   if (missingSettings(file.gossip, []).length === 0) {
     context.stderr(`${config.sourceFile} already has existing_cluster and peers\n`);
@@ -24,7 +26,11 @@ export async function markMember(values: OptionValues, context: Context): Promis
   const server = { ...config, hostProof: context.hostProof };
   const status = await callRoute(server, 'GET /admin/gossip/status', {}, 'members');
   if (!status.ready) {
-    throw new OperatorError('this node is not ready; try again after: akamu ready --wait');
+    throw new OperatorError({
+      problem: 'this node is not ready',
+      fix: 'try again after',
+      command: 'akamu ready --wait',
+    });
   }
   const urls = status.members.map(({ url }) => url).filter((url) => url !== status.url);
   if (urls.length === 0 && file.gossip.existingCluster) {
@@ -34,7 +40,10 @@ export async function markMember(values: OptionValues, context: Context): Promis
     return;
   }
   if (urls.length === 0) {
-    throw new OperatorError('no other node has joined yet; start one, then try again');
+    throw new OperatorError({
+      problem: 'no other node has joined yet',
+      fix: 'start one, then try again',
+    });
   }
   const changes = missingSettings(file.gossip, urls);
   const lines = changes.map((change) => `  ${printable(settingLine(change))}`).join('\n');
@@ -42,7 +51,9 @@ export async function markMember(values: OptionValues, context: Context): Promis
     markFile(file, changes);
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
-    throw new OperatorError(`${error.message}; set this under [gossip] yourself:\n${lines}`);
+    throw new OperatorError(
+      withDetails(withAdvice(error, { fix: 'set this under [gossip] yourself:' }), lines),
+    );
   }
   context.stderr(`added to [gossip] in ${config.sourceFile}:\n${lines}\n`);
 }

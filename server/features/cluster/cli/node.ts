@@ -3,7 +3,7 @@
 
 import { Schema } from '../../../../core/crdt/schema.ts';
 import type { NodeDescriptor } from '../../../../core/gossip/members/descriptor.ts';
-import { errorMessage } from '../../../../core/lib/errors.ts';
+import { explainError, withContext } from '../../../../core/lib/explanation.ts';
 import { readTextFile } from '../../../../io/files/operator-file.ts';
 import { readDescriptor } from '../../../../io/peer/identity/descriptor.ts';
 import { NODE_ID } from '../../../../io/peer/identity/node-id.ts';
@@ -17,7 +17,10 @@ import { loadConfig } from '../../../config/load.ts';
 import { nodeName } from '../../../health/check.ts';
 import type { ClusterStatus } from '../schemas.ts';
 
-export const LOG_ENDED = 'the issuance log has lost its majority; start a new log';
+export const LOG_ENDED = {
+  problem: 'the issuance log has lost its majority',
+  fix: 'start a new log',
+};
 const DESCRIPTOR_KEY = 'node-key/descriptor';
 
 /** Prints the node's descriptor: from the running server, else from its database. */
@@ -66,9 +69,11 @@ export async function removeNode(values: OptionValues, context: Context): Promis
 function findNode({ names = {} }: ClusterStatus, nameOrId: string): string {
   const node = Object.keys(names).find((id) => names[id] === nameOrId) ?? nameOrId;
   if (NODE_ID.test(node)) return node;
-  throw new AdminFailure(
-    `unknown or ambiguous node ${quote(nameOrId)}; list the nodes with: akamu cluster status`,
-  );
+  throw new AdminFailure({
+    problem: `unknown or ambiguous node ${quote(nameOrId)}`,
+    fix: 'list the nodes with',
+    command: 'akamu cluster status',
+  });
 }
 
 /** Pins a node whose descriptor was obtained out of band. */
@@ -100,8 +105,10 @@ async function storedDescriptor({ database, gossip }: Config): Promise<unknown> 
     text = (await store.meta()).get(DESCRIPTOR_KEY);
     await store.close();
   } catch (error) {
-    const reason = errorMessage(error);
-    throw new AdminFailure(`the server is not running, and its database cannot be read: ${reason}`);
+    const reason = explainError(error);
+    throw new AdminFailure(
+      withContext('the server is not running, and its database cannot be read', reason),
+    );
   }
   if (text !== undefined) return JSON.parse(text);
   throw new AdminFailure(
@@ -117,14 +124,19 @@ function readDescriptorFile(file: string): NodeDescriptor {
     json = JSON.parse(readTextFile(file));
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    throw new AdminFailure(`${file} is not valid JSON; create it with: akamu node identity --json`);
+    throw new AdminFailure({
+      problem: `${file} is not valid JSON`,
+      fix: 'create it with',
+      command: 'akamu node identity --json',
+    });
   }
   const read = readDescriptor(json);
   if (!('error' in read)) return read;
-  throw new AdminFailure(
-    `${file} is not a node descriptor (${read.error}); create it on that node with: akamu ` +
-      'node identity --json',
-  );
+  throw new AdminFailure({
+    problem: `${file} is not a node descriptor (${read.error})`,
+    fix: 'create it on that node with',
+    command: 'akamu node identity --json',
+  });
 }
 
 function pageOf(json: unknown): string {

@@ -33,8 +33,11 @@ async function warnOfHeld(server: AdminServer, context: Context): Promise<void> 
   const held = await callRoute(server, 'GET /admin/journal/held', {}).catch(() => undefined);
   const summaries = held?.journals.flatMap(({ summary }) => summary || []) ?? [];
   if (summaries.length === 0) return;
-  const fix = 'to put them in force before it serves, run: akamu journal held --apply';
-  warn(context, `this node holds ${summaries.join(' and ')} from an earlier journal; ${fix}`);
+  warn(context, {
+    problem: `this node holds ${summaries.join(' and ')} from an earlier journal`,
+    fix: 'to put them in force before it serves, run',
+    command: 'akamu journal held --apply',
+  });
 }
 
 export async function confirmClock(values: OptionValues, context: Context): Promise<ExitCode> {

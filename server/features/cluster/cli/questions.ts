@@ -9,7 +9,7 @@ import { isWildcard } from '../../../../io/address.ts';
 import { widensPolicy } from '../../../../io/http/address-policy.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
-import { printable } from '../../../../io/printable.ts';
+import { printableData } from '../../../../io/printable.ts';
 import { type OptionValues, textOption } from '../../../cli/command.ts';
 import { checkFormat, type FormatError } from '../../../config/setting/format.ts';
 import { RESERVED_PORTS } from '../../../config/starter.ts';
@@ -196,7 +196,9 @@ export function addressQuestion(addresses: readonly string[]): Question<string> 
 export function requireAnswer<T>(question: Question<T>, option: string, values: OptionValues): T {
   const result = question.read(textOption(values, option)?.trim() ?? question.proposal);
   if ('value' in result) return result.value;
-  throw new OperatorError(printable(`--${option}: ${result.message}; ${result.fix}`));
+  throw new OperatorError(
+    printableData({ problem: `--${option}: ${result.message}`, fix: result.fix }),
+  );
 }
 
 /** The organization's domain: `corp.example` for `acme.corp.example`. */

@@ -84,7 +84,10 @@ export function clusterProblemText(problem: Problem): string {
   const { text: message, details = [], fix = '', command = '' } = problem;
   const severity = isWarning(problem) ? 'warning' : 'error';
   const excerpt = details.flatMap((line) => wrapProse(line, WIDTH, '  '));
-  return problemText({ severity, message, excerpt, fix: `${fix} ${command}`.trim() }, WIDTH);
+  return problemText(
+    { severity, problem: message, excerpt, fix: `${fix} ${command}`.trim() },
+    WIDTH,
+  );
 }
 
 function nodeTable(nodes: readonly NodeState[], paint: Paint): readonly string[] {

@@ -49,10 +49,10 @@ export function layoutOf(config: Config, nodes: readonly string[]): Layout {
   const isLocal = nodes.every(isLoopback);
   const listener = parseListenAddress(config.listenAddr);
   if (listener?.kind !== 'tcp' || (isLoopback(listener.host) && !isLocal)) {
-    throw new OperatorError(
-      `a load balancer on another host cannot reach ${config.listenAddr}; set listen_addr to an ` +
-        'address such as "0.0.0.0:8443" on every node',
-    );
+    throw new OperatorError({
+      problem: `a load balancer on another host cannot reach ${config.listenAddr}`,
+      fix: 'set listen_addr to an address such as "0.0.0.0:8443" on every node',
+    });
   }
   const acme = { fronts: [portOf(base)], back: listener.port };
   return {
@@ -132,10 +132,10 @@ function haproxyCheck({ tls, plain, requiresClientCertificate }: Layout): string
   // The check only reads a status. Clients verify the node's certificate themselves.
   if (!requiresClientCertificate) return 'check check-ssl verify none';
   if (plain !== undefined) return `check port ${plain.back}`;
-  throw new OperatorError(
-    'the ACME listener requires a client certificate, which health checks lack; set ' +
-      'ca_listen_addr on every node',
-  );
+  throw new OperatorError({
+    problem: 'the ACME listener requires a client certificate, which health checks lack',
+    fix: 'set ca_listen_addr on every node',
+  });
 }
 
 export function nginx(layout: Layout): string {
@@ -205,9 +205,10 @@ export function nginx(layout: Layout): string {
 export function caddy(layout: Layout): string {
   const { host, acme, plain, tls } = layout;
   if (layout.requiresClientCertificate) {
-    throw new OperatorError(
-      'Caddy terminates TLS, so client certificates would not reach the nodes; use haproxy or nginx',
-    );
+    throw new OperatorError({
+      problem: 'Caddy terminates TLS, so client certificates would not reach the nodes',
+      fix: 'use haproxy or nginx',
+    });
   }
   // A site has no hostname, because Caddy answers requests for any other name with an empty 200.
   const site = (scheme: string, { fronts, back }: Route, lines: string[], transport: string[]) => {

@@ -38,18 +38,26 @@ export function readBundle(text: string, file: string): Buffer {
   const start = text.indexOf(BEGIN);
   const end = text.indexOf(END);
   if (start < 0) {
-    throw new OperatorError(`${file} is not an invitation; create one with: akamu cluster invite`);
+    throw new OperatorError({
+      problem: `${file} is not an invitation`,
+      fix: 'create one with',
+      command: 'akamu cluster invite',
+    });
   }
-  if (end < start) throw new OperatorError(`${file} is truncated; copy it again`);
+  if (end < start)
+    throw new OperatorError({ problem: `${file} is truncated`, fix: 'copy it again' });
   const encoded = text.slice(start + BEGIN.length, end).replace(/\s/g, '');
   const bytes = Buffer.from(encoded, 'base64');
   const body = bytes.subarray(0, -CHECKSUM_BYTES);
   const isIntact = checksumOf(body).equals(bytes.subarray(-CHECKSUM_BYTES));
   if (!isIntact || bytes.toString('base64') !== encoded) {
-    throw new OperatorError(`${file} is damaged or was edited; copy it again`);
+    throw new OperatorError({ problem: `${file} is damaged or was edited`, fix: 'copy it again' });
   }
   if (body[0] !== VERSION) {
-    throw new OperatorError(`${file} is from a newer version of Akamu; install that version here`);
+    throw new OperatorError({
+      problem: `${file} is from a newer version of Akamu`,
+      fix: 'install that version here',
+    });
   }
   return body.subarray(1);
 }
@@ -59,17 +67,20 @@ export function openBundle(sealed: Buffer, passphrase: string, nowMs: number): I
   const key = keyOf(passphrase, sealed.subarray(0, SALT_BYTES));
   const content = unseal(key, CONTEXT, sealed.subarray(SALT_BYTES));
   if (content === undefined) {
-    throw new OperatorError(
-      'wrong passphrase, or the invitation was tampered with; use the passphrase from the ' +
-        '`akamu cluster invite` that wrote this file',
-    );
+    throw new OperatorError({
+      problem: 'wrong passphrase, or the invitation was tampered with',
+      fix: 'use the passphrase from the `akamu cluster invite` that wrote this file',
+    });
   }
   const invitation: Invitation = JSON.parse(Buffer.from(content).toString());
   if (nowMs < invitation.expiresMs) return invitation;
-  throw new OperatorError(
-    `the invitation expired at ${formatUtcTime(invitation.expiresMs)}, and this host's clock says ` +
-      `${formatUtcTime(nowMs)}; create a new one with: akamu cluster invite`,
-  );
+  throw new OperatorError({
+    problem:
+      `the invitation expired at ${formatUtcTime(invitation.expiresMs)}, and this host's ` +
+      `clock says ${formatUtcTime(nowMs)}`,
+    fix: 'create a new one with',
+    command: 'akamu cluster invite',
+  });
 }
 
 /** Such as `2026-01-31 14:05 UTC`. */

@@ -61,10 +61,10 @@ export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'setti
   }
   for (const [index, ca] of config.ca.entries()) {
     if (loadIfPresent(caPaths(ca), Date.now()) === undefined) {
-      throw new OperatorError(
-        `${ca.keyFile} does not exist; start this node once to create the CA, and run this ` +
-          "command in the server's directory",
-      );
+      throw new OperatorError({
+        problem: `${ca.keyFile} does not exist`,
+        fix: "start this node once to create the CA, and run this command in the server's directory",
+      });
     }
     const { key, cert, root } = localCaPaths(ca);
     // The new node needs its own access to the token.

@@ -60,10 +60,10 @@ export function newConfig(
   const url = urlOf(own, host.address);
   const peers = urls.filter((each) => each !== url);
   if (url === urls[0]) {
-    throw new OperatorError(
-      `${url} is the node that wrote the invitation; run this command on the new host, or ` +
-        'choose another address with --address',
-    );
+    throw new OperatorError({
+      problem: `${url} is the node that wrote the invitation`,
+      fix: 'run this command on the new host, or choose another address with --address',
+    });
   }
   // Where the admin listener already covers that address, it carries gossip too.
   const isShared = collide(parseListenAddress(onHost(theirs.admin.listenAddr, host))!, own);
@@ -87,10 +87,10 @@ export function missingFiles({ files }: Invitation): readonly NewFile[] {
     if (!existsSync(path)) return [{ path, content, mode }];
     // An interrupted join can be repeated.
     if (readIfPresent(path) === content) return [];
-    throw new OperatorError(
-      `${path} already exists with different contents; join in an empty directory, or move ` +
-        'data/ away',
-    );
+    throw new OperatorError({
+      problem: `${path} already exists with different contents`,
+      fix: 'join in an empty directory, or move data/ away',
+    });
   });
 }
 
@@ -116,8 +116,9 @@ function onHost(text: string, { address, hasIpv6 }: NewHost): string {
 function parsed(schema: Schema, text: string): Config {
   const read = readConfig(schema, text, 'the invitation', 'none');
   if (read.ok) return read.config;
-  throw new OperatorError(
-    "the invitation's settings do not work here; check that both hosts run the same version of " +
-      `Akamu\n${renderErrors(read.errors)}`,
-  );
+  throw new OperatorError({
+    problem: "the invitation's settings do not work here",
+    fix: 'check that both hosts run the same version of Akamu',
+    details: [renderErrors(read.errors)],
+  });
 }

@@ -3,6 +3,7 @@
 
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import type { Explained } from '../../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { isLoopbackHost, ownAddresses } from '../../../../io/own-addresses.ts';
 import { printable } from '../../../../io/printable.ts';
@@ -47,10 +48,10 @@ export function resolveCluster(
         const resolved = await resolveHost(each, resolve);
         if (resolved !== undefined) return resolved;
       }
-      throw new OperatorError(
-        `cannot resolve ${printable(host)}, and that node has no other known address; ` +
-          `set its [gossip] advertise_url, or ${FIX}`,
-      );
+      throw new OperatorError({
+        problem: `cannot resolve ${printable(host)}, and that node has no other known address`,
+        fix: `set its [gossip] advertise_url, or ${FIX}`,
+      });
     }),
   );
 }
@@ -58,14 +59,15 @@ export function resolveCluster(
 /** Leaves out the names that do not resolve. Throws an OperatorError if that leaves none. */
 export async function resolveListed(
   hosts: readonly string[],
-  warn: (message: string) => void,
+  warn: (warning: Explained) => void,
   resolve: Lookup = lookup,
 ): Promise<readonly ResolvedHost[]> {
   const results = await Promise.all(hosts.map((host) => resolveHost(host, resolve)));
   const found = results.filter((each) => each !== undefined);
-  if (found.length === 0) throw new OperatorError(`cannot resolve ${hosts.join(', ')}; ${FIX}`);
+  if (found.length === 0)
+    throw new OperatorError({ problem: `cannot resolve ${hosts.join(', ')}`, fix: FIX });
   for (const host of hosts.filter((_, at) => results[at] === undefined))
-    warn(`cannot resolve ${host}, so it was left out; ${FIX}`);
+    warn({ problem: `cannot resolve ${host}, so it was left out`, fix: FIX });
   return found;
 }
 

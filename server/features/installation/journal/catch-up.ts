@@ -2,6 +2,7 @@
 // Invariant: a journal is continued only if it is intact and has seen the database's last commit.
 
 import { randomBytes } from 'node:crypto';
+import { type Explained, explanationText } from '../../../../core/lib/explanation.ts';
 import type { Log } from '../../../../io/log.ts';
 import type { Config } from '../../../config/config.ts';
 import { type Header, hasReached } from '../../../node/journal/lines.ts';
@@ -39,7 +40,7 @@ export async function catchUp(
   store: StampedStore,
   wasInUse: boolean,
 ): Promise<Opened> {
-  const warn = (message: string): void => log.warn('node', message);
+  const warn = (warning: Explained): void => log.warn('node', explanationText(warning));
   const journals = (await findJournals(config, store, warn, writer?.memory))!;
   held.replace(await readHeld(config, store, warn, journals));
   const isCurrent =

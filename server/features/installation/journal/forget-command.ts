@@ -4,6 +4,7 @@
 
 import { isSelected } from '../../../../core/features/installation/forgetting.ts';
 import { summarize, withdrawalLines } from '../../../../core/features/installation/withdrawals.ts';
+import type { Explained } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
@@ -52,7 +53,7 @@ export async function forgetWithdrawals(values: OptionValues, context: Context):
   );
   const store = await openStopped(SCHEMA, config.database, `stop it, ${TOO_LATE}`);
   try {
-    const report = (message: string): void => warn(context, message);
+    const report = (warning: Explained): void => warn(context, warning);
     const journals = await findJournals(config, store, report);
     const history = await readHistory(config, store, report, journals);
     const restored = await readRestored(history?.entries ?? new Map(), store);
@@ -60,7 +61,10 @@ export async function forgetWithdrawals(values: OptionValues, context: Context):
     const doubtful = journals ? await readHeld(config, store, report, journals) : [];
     const held = await previewHeld(doubtful, restored.pending, store);
     if (held.length > 0) {
-      const message = `the node will hold ${summarize(held)}, which this command cannot forget; ${DISCARD}`;
+      const message = {
+        problem: `the node will hold ${summarize(held)}, which this command cannot forget`,
+        fix: DISCARD,
+      };
       if (restored.pending.length === 0) throw new OperatorError(message);
       warn(context, message);
     }
@@ -118,5 +122,5 @@ function explainKept(count: number): string {
 
 async function refuseIfReplayed(store: Store): Promise<void> {
   if (Object.keys((await readLoss(store))?.reapplied ?? {}).length === 0) return;
-  throw new OperatorError(`the node has already replayed its journal; ${TOO_LATE}`);
+  throw new OperatorError({ problem: 'the node has already replayed its journal', fix: TOO_LATE });
 }

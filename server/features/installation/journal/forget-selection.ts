@@ -42,7 +42,10 @@ export function parseSelection(values: OptionValues): LostSelection {
 export function resolveSelection(typed: LostSelection, restored: Restored): LostSelection {
   const { lost, pending } = decideForgetting(SCHEMA, restored, {});
   if (hasPeriod(typed) && !lost.some((each) => isInPeriod(typed, each))) {
-    throw new OperatorError(`no revocation that would be kept is in this period; ${LIST_THEM}`);
+    throw new OperatorError({
+      problem: 'no revocation that would be kept is in this period',
+      fix: LIST_THEM,
+    });
   }
   const serials = new Set([
     ...lost.map(({ serial }) => serial),
@@ -55,12 +58,14 @@ export function resolveSelection(typed: LostSelection, restored: Restored): Lost
 function fullSerial(text: string, known: readonly { readonly serial: string }[]): string {
   const [only, other] = matchSerial(text, known);
   if (only === undefined) {
-    throw new OperatorError(
-      `no revocation to forget matches --serial ${quote(text)}; ${LIST_THEM}`,
-    );
+    throw new OperatorError({
+      problem: `no revocation to forget matches --serial ${quote(text)}`,
+      fix: LIST_THEM,
+    });
   }
   if (other === undefined) return only.serial;
-  throw new OperatorError(
-    `more than one serial number starts with ${serialDigits(text)}; give more digits`,
-  );
+  throw new OperatorError({
+    problem: `more than one serial number starts with ${serialDigits(text)}`,
+    fix: 'give more digits',
+  });
 }

@@ -6,6 +6,7 @@ import { timestampBound } from '../../../../core/crdt/hlc.ts';
 import { first } from '../../../../core/crdt/lattice.ts';
 import { type Draft, keyText } from '../../../../core/crdt/record.ts';
 import { withdrawalLines } from '../../../../core/features/installation/withdrawals.ts';
+import { explanationText } from '../../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { addEntry, entriesFor, type JournalEntries } from '../../../../core/runtime/journal.ts';
 import { MemoryStore } from '../../../../io/store/memory.ts';
@@ -165,7 +166,10 @@ test("0.6's request keeps lost certificates revoked, and is audited as it was ca
   await saveRequest(store, { ...REQUEST, withdrawals: '2 revocations' });
   const journal = { entries: journalOf([revoked('01', 2), revoked('02', 2)]), stamp: undefined };
   const warnings: string[] = [];
-  assert.equal(idsIn(await applyRequest(store, journal, (text) => warnings.push(text))), ['02']);
+  assert.equal(
+    idsIn(await applyRequest(store, journal, (text) => warnings.push(explanationText(text)))),
+    ['02'],
+  );
   assert.match(warnings.join(), 'listed 2 revocations, but the node forgets 1 revocation');
   assert.equal(await readRequest(store), { ...REQUEST, withdrawals: '1 revocation', isDone: true });
 });
@@ -179,7 +183,9 @@ test('a start after an interrupted replay keeps the same entries', async () => {
     serials: ['02'],
     isDone: true,
   });
-  const kept = await applyRequest(store, { entries, stamp: undefined }, assert.unreachable);
+  const kept = await applyRequest(store, { entries, stamp: undefined }, (warning) =>
+    assert.unreachable(explanationText(warning)),
+  );
   assert.equal(idsIn(kept), ['03', 'key']);
 });
 

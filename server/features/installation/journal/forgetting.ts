@@ -17,6 +17,7 @@ import {
 } from '../../../../core/features/installation/forgetting.ts';
 import { revokedSerialOf } from '../../../../core/features/installation/lost-certificates.ts';
 import { summarize } from '../../../../core/features/installation/withdrawals.ts';
+import type { Explained } from '../../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import type { JournalEntries, Withdrawal } from '../../../../core/runtime/journal.ts';
 import type { Store } from '../../../../io/store/store.ts';
@@ -86,7 +87,7 @@ export function saveRequest(store: Database, fields: TypeOf<typeof isRequest>): 
 export async function applyRequest(
   store: Database,
   { entries, stamp }: Pick<Contents, 'entries' | 'stamp'>,
-  warn: (message: string) => void,
+  warn: (warning: Explained) => void,
 ): Promise<JournalEntries> {
   const request = await readRequest(store);
   if (request?.stamp === stampText(stamp)) {

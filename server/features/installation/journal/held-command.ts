@@ -29,8 +29,6 @@ const ACTIONS = {
 
 const NEXT_STEP =
   'if these changes were made in production, repeat the command with --apply, which removes no current member; otherwise, with --discard';
-const MEMBERS_STAY =
-  'this command does not remove nodes that may be in use; remove any that must go with akamu node remove, then run: akamu journal held --discard';
 
 export async function settleHeld(values: OptionValues, context: Context): Promise<ExitCode> {
   const [name, other] = (['apply', 'discard'] as const).filter((each) => values.has(each));
@@ -59,7 +57,11 @@ export async function settleHeld(values: OptionValues, context: Context): Promis
   if (outcome.journals.length === 0) return EXIT.ok;
   const id = choice.journal === undefined ? '' : ` ${choice.journal}`;
   const left = outcome.journals.map(({ summary }) => summary).join(' and ');
-  throw new OperatorError(`the node still holds ${left}, because ${MEMBERS_STAY}${id}`);
+  throw new OperatorError({
+    problem: `the node still holds ${left}, because this command does not remove nodes that may be in use`,
+    fix: 'remove any that must go with akamu node remove, then run',
+    command: `akamu journal held --discard${id}`,
+  });
 }
 
 function describe({ id, file, host, lastMs, withdrawals }: ShownJournal, width = Infinity): string {

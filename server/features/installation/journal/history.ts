@@ -5,7 +5,7 @@
 import { EMPTY_VECTOR } from '../../../../core/crdt/version-vector.ts';
 import { isNodeRemoval } from '../../../../core/features/installation/entries.ts';
 import { NODE } from '../../../../core/gossip/members/descriptor.ts';
-import { errorMessage } from '../../../../core/lib/errors.ts';
+import { explainError, withContext } from '../../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { addEntry } from '../../../../core/runtime/journal.ts';
 import { isNamesake, NO_ANCESTRY, versionText } from '../../../../core/runtime/journal-ancestry.ts';
@@ -130,12 +130,15 @@ export async function prepareLossCheck(
       const { replay, newer, marker, isMissing } = await journalsFor(snapshot, scan, saved);
       const { journalDir } = config.server;
       if (isMissing && journalDir !== undefined)
-        warn(`cannot check for lost data without the journal in ${journalDir}; mount its volume`);
+        warn({
+          problem: `cannot check for lost data without the journal in ${journalDir}`,
+          fix: 'mount its volume',
+        });
       const expected = expectedBy([...replay, ...newer]);
       return findLoss(marker ? { ...expected, lost: recordsIn(marker) } : expected, snapshot);
     };
   } catch (error) {
-    warn(`cannot check the journal for lost data: ${errorMessage(error)}`);
+    warn(withContext('cannot check the journal for lost data', explainError(error)));
     return readLoss;
   }
 }

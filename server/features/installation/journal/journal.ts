@@ -10,6 +10,7 @@ import { coversAll, EMPTY_VECTOR } from '../../../../core/crdt/version-vector.ts
 import { journalEvent } from '../../../../core/features/installation/events.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import type { Report } from '../../../../core/lib/event.ts';
+import type { Explanation } from '../../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { afterRelease, isPredecessor } from '../../../../core/runtime/journal-ancestry.ts';
 import type { Failure, Fallible } from '../../../../io/failure.ts';
@@ -102,15 +103,21 @@ export class Journal implements Fallible {
   }
 
   /** For the operator who has just changed something. */
-  get writeWarning(): string | undefined {
+  get writeWarning(): Explanation | undefined {
     if (this.failures.length === 0 && !this.#mayLackVolume) return undefined;
-    return 'this node cannot use its journal, so a restore could undo this change; see akamu status';
+    return {
+      problem: 'this node cannot use its journal, so a restore could undo this change',
+      fix: 'see akamu status',
+    };
   }
 
   /** For the operator who has just searched the database. */
-  async searchWarning(): Promise<string | undefined> {
+  async searchWarning(): Promise<Explanation | undefined> {
     if ((await this.loss().catch(unlessStopped)) === undefined) return undefined;
-    return "this result may be incomplete, because the node's database has lost data; see akamu status";
+    return {
+      problem: "this result may be incomplete, because the node's database has lost data",
+      fix: 'see akamu status',
+    };
   }
 
   /** Call with each new connection, before anything reads from it. Returns the store to use. */

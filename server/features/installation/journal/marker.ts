@@ -20,7 +20,7 @@ import { CA_FILE, caFileId, readCaFile } from '../../../../core/features/ca/file
 import { CA_CHAIN, CA_ISSUER } from '../../../../core/features/ca/records.ts';
 import { SOME_OPERATOR } from '../../../../core/features/operators/journal-rule.ts';
 import { OPERATOR } from '../../../../core/features/operators/operator.ts';
-import { errorMessage } from '../../../../core/lib/errors.ts';
+import { explainError, withContext } from '../../../../core/lib/explanation.ts';
 import { ownValue } from '../../../../core/lib/json.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
@@ -170,7 +170,7 @@ function knownRevocations(
       const { revoked } = parseCrl(readFileSync(path));
       for (const { serial, atMs, reason } of revoked) known.set(serial, { ca, atMs, reason });
     } catch (error) {
-      warn(`cannot read the saved CRL ${path}: ${errorMessage(error)}`);
+      warn(withContext(`cannot read the saved CRL ${path}`, explainError(error)));
     }
   }
   for (const { type, id, label, atMs = Date.now(), expiresMs } of entries) {

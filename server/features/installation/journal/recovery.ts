@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import type { KeyedHash } from '../../../../core/crdt/digest.ts';
 import { countWithdrawals, summarize } from '../../../../core/features/installation/withdrawals.ts';
 import { SOME_OPERATOR } from '../../../../core/features/operators/journal-rule.ts';
+import { explanationText } from '../../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import {
   addEntry,
@@ -39,7 +40,9 @@ export async function recover(
     log.warn('node', `the database has lost ${describeLoss(loss)}`);
   }
   if (wasInUse || (await readStamp(store)).isMixed) await discardDigest(store);
-  const entries = await applyRequest(store, history, (message) => log.warn('node', message));
+  const entries = await applyRequest(store, history, (warning) =>
+    log.warn('node', explanationText(warning)),
+  );
   // The damaged lines may have been the only ones of an operator.
   if (history.damaged.length > 0) addEntry(SCHEMA, entries, SOME_OPERATOR);
   const hash = await findDigestHash(config, store);

@@ -36,9 +36,12 @@ type ShownPlan = Pick<RejoinPlan, 'removed'> & { readonly former: string | null 
 
 const QUESTION =
   'All data of this node will merge into the cluster. Give it a new ID? Type yes to confirm: ';
-const REMOVALS_SPREAD =
-  'the nodes listed as removed will stop serving once they hear from this one; if you still use ' +
-  'any of them, stop it and run akamu node rejoin there too, before you start this node';
+const REMOVALS_SPREAD = {
+  problem: 'the nodes listed as removed will stop serving once they hear from this one',
+  fix:
+    'if you still use any of them, stop it and run akamu node rejoin there too, before ' +
+    'you start this node',
+};
 const NEXT = 'this node gets a new ID at its next start';
 const START = 'next: start it, and run: akamu cluster status';
 
@@ -47,7 +50,10 @@ export async function rejoinCluster(values: OptionValues, context: Context): Pro
   const file = textOption(values, 'config');
   const { config } = requireConfig(await context.schema(), file, 'database');
   if (config.gossip === undefined) {
-    throw new OperatorError('this node is in single-node mode; restore its [gossip] section');
+    throw new OperatorError({
+      problem: 'this node is in single-node mode',
+      fix: 'restore its [gossip] section',
+    });
   }
   const store = await openStopped(SCHEMA, config.database, 'stop it first');
   try {
@@ -66,7 +72,7 @@ export async function rejoinCluster(values: OptionValues, context: Context): Pro
     const voters = await storedVoters(config, store);
     const isForced = values.has('force');
     const plan = planRejoin({ self, ...nodes, ...probed, isForced, peers, discovery, voters });
-    if (!plan.ok) throw new OperatorError(`${plan.error}; ${plan.fix}`);
+    if (!plan.ok) throw new OperatorError({ problem: plan.error, fix: plan.fix });
     const { unchecked, ...shown } = plan.value;
     showPlan(values, context, shown);
     for (const { node, url, reason } of unchecked)

@@ -7,7 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import type { ProbeFailure, RejoinState } from '../../../../core/features/cluster/rejoin.ts';
 import { errorCode } from '../../../../core/lib/errors.ts';
-import { connectionError } from '../../../../io/connection-error.ts';
+import { explainConnectionError } from '../../../../io/connection-error.ts';
 import { NODE_ID_HEADER } from '../../../../io/peer/channel/channel.ts';
 import { makeJoinRequest } from '../../../../io/peer/channel/join-config.ts';
 import { PeerClient } from '../../../../io/peer/https-client.ts';
@@ -66,7 +66,7 @@ export function probeFailure({ message, cause }: Error): ProbeFailure | undefine
   if (others.length === 0) return undefined;
   return {
     // Without the fix, which is meant for a running node.
-    reason: cause === undefined ? message : connectionError(others[0]).split(';', 1)[0]!,
+    reason: cause === undefined ? message : explainConnectionError(others[0]).problem,
     isListening: others.some((error) => !UNREACHABLE.includes(errorCode(error))),
   };
 }

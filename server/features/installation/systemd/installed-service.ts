@@ -38,7 +38,10 @@ export class InstalledService {
     const { user, isOtherUser } = service;
     const failure = isOtherUser ? system.run('runuser', '-u', user, '--', 'true') : undefined;
     if (failure === undefined) return service;
-    throw new OperatorError(`cannot check the files as the user ${user} (${failure}); use sudo`);
+    throw new OperatorError({
+      problem: `cannot check the files as the user ${user} (${failure})`,
+      fix: 'use sudo',
+    });
   }
 
   private constructor(system: System, settings: ReadonlyMap<string, readonly string[]>) {

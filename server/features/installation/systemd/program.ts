@@ -59,10 +59,11 @@ export function installProgram(system: System): Program {
     const trial = at(staged);
     const failure = runAsService(system, trial.node, join(trial.package, MAIN), '--version');
     if (failure !== undefined) {
-      throw new OperatorError(
-        `the service cannot run a copy of ${system.node} and ${system.package}; install Node.js ` +
-          `for all users, and run this command with it\n${failure}`,
-      );
+      throw new OperatorError({
+        problem: `the service cannot run a copy of ${system.node} and ${system.package}`,
+        fix: 'install Node.js for all users, and run this command with it',
+        details: [failure],
+      });
     }
     rmSync(target, { recursive: true, force: true });
     renameSync(staged, target);

@@ -126,10 +126,10 @@ export function requireNothingLeftBehind(system: System, { config }: LoadedConfi
   );
   const left = files.find((file) => existsSync(file));
   if (left === undefined || files.some((file) => existsSync(join(state, file)))) return;
-  throw new OperatorError(
-    `the service would start without ${resolve(left)}; move the node's data to ${state}, ` +
-      'or run this in another directory to start an empty node',
-  );
+  throw new OperatorError({
+    problem: `the service would start without ${resolve(left)}`,
+    fix: `move the node's data to ${state}, or run this in another directory to start an empty node`,
+  });
 }
 
 /** Durably copies the files to their new places. The originals stay until the service is whole. */
@@ -198,15 +198,18 @@ function requireFreeDestination({ from, to, certificates }: Move, config: string
   // An interrupted installation can be repeated.
   if (certificates !== undefined && certificates === readIfPresent(to)) return;
   if (!existsSync(from)) {
-    throw new OperatorError(
-      `${to} already exists; if you moved this node's data there, move the config file to ${config} ` +
-        'too; if the data belongs to another installation, move that data away',
-    );
+    throw new OperatorError({
+      problem: `${to} already exists`,
+      fix:
+        `if you moved this node's data there, move the config file to ${config} too; if the ` +
+        'data belongs to another installation, move that data away',
+    });
   }
   if (digestOf(from) === digestOf(to)) return;
-  throw new OperatorError(
-    `${to} already exists and belongs to another installation; move it away first`,
-  );
+  throw new OperatorError({
+    problem: `${to} already exists and belongs to another installation`,
+    fix: 'move it away first',
+  });
 }
 
 function requireDistinctDestinations(moves: Iterable<Move>): void {
@@ -214,7 +217,10 @@ function requireDistinctDestinations(moves: Iterable<Move>): void {
   for (const { from, to } of moves) {
     const other = sources.get(to);
     if (other !== undefined)
-      throw new OperatorError(`${other} and ${from} would both become ${to}; rename one of them`);
+      throw new OperatorError({
+        problem: `${other} and ${from} would both become ${to}`,
+        fix: 'rename one of them',
+      });
     sources.set(to, from);
   }
 }

@@ -5,6 +5,7 @@
 import { chmodSync, existsSync, lstatSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { errorCode } from '../../../../core/lib/errors.ts';
+import { explainError, withAdvice } from '../../../../core/lib/explanation.ts';
 import { parseListenAddress } from '../../../../io/address.ts';
 import {
   dropPending,
@@ -116,13 +117,17 @@ function requireFreeDestination(
 ): void {
   const { config, unit } = servicePaths(system);
   if (text !== undefined && existsSync(config) && readIfPresent(config) !== bytesOf(text)) {
-    throw new OperatorError(
-      `${config} already exists, and ${loaded.file} would replace it; to update that ` +
-        `installation, run: akamu service install --config ${config}`,
-    );
+    throw new OperatorError({
+      problem: `${config} already exists, and ${loaded.file} would replace it`,
+      fix: 'to update that installation, run',
+      command: `akamu service install --config ${config}`,
+    });
   }
   if (isForced || (readIfPresent(unit) ?? MARKER).startsWith(MARKER)) return;
-  throw new OperatorError(`${unit} was not written by this command; use --force to replace it`);
+  throw new OperatorError({
+    problem: `${unit} was not written by this command`,
+    fix: 'use --force to replace it',
+  });
 }
 
 /** A running node would keep writing to the database that is being moved. */
@@ -134,7 +139,11 @@ async function requireStopped(config: Config): Promise<void> {
   try {
     await requireFree({ ...config, listenAddr: tcp(config.listenAddr), caListenAddr, admin });
   } catch (error) {
-    throw new OperatorError(`${(error as Error).message}; if this node is running, stop it first`);
+    throw new OperatorError(
+      withAdvice(explainError(error), {
+        fix: 'if this node is running, stop it first',
+      }),
+    );
   }
 }
 

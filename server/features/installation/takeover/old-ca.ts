@@ -2,10 +2,11 @@
 // Invariant: a CA without a flaw passes `akamu config check`, because the same functions judge it.
 
 import { equalBytes } from '../../../../core/lib/bytes.ts';
+import { type Explanation, toExplanation } from '../../../../core/lib/explanation.ts';
 import { type Certificate, isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
 import { isCrlSignedBy } from '../../../../io/pki/x509/crl-reader.ts';
 import { isSameName } from '../../../../io/pki/x509/name.ts';
-import { attempt } from '../../../../io/pki/x509/refusal.ts';
+import { attempt, explainReading } from '../../../../io/pki/x509/refusal.ts';
 import {
   findParentChains,
   isSameIssuer,
@@ -37,7 +38,7 @@ export interface OldCa {
   /** All that are usable, except those that a later one makes redundant. */
   readonly parentCrls: readonly ParentCrl[];
   /** Why Akamu cannot issue with it, and the fix. */
-  readonly flaw: string | undefined;
+  readonly flaw: Explanation | undefined;
 }
 
 /** Undefined if no CA certificate in the folder has this public key. */
@@ -90,7 +91,7 @@ function withChain(
     parents,
     alternate: alternate.every(({ notAfterMs }) => notAfterMs > nowMs) ? alternate : [],
     parentCrls,
-    flaw: reading.ok ? reading.value : reading.reason,
+    flaw: reading.ok ? reading.value : explainReading(reading),
   };
 }
 
@@ -113,21 +114,25 @@ function flawOf(
   chain: readonly Certificate[],
   crls: readonly ParentCrl[],
   nowMs: number,
-): string | undefined {
+): Explanation | undefined {
   try {
     checkCa(chain[0]!, 'its certificate');
     for (const each of chain) refuseBroken(each, 'its chain');
   } catch (error) {
-    if (error instanceof CaError) return error.message;
+    if (error instanceof CaError) return toExplanation(error);
     throw error;
   }
   const [error] = chainErrors(chain, nowMs);
-  if (error !== undefined) return `${error.message}; ${error.fix}`;
+  if (error !== undefined) return { problem: error.message, fix: error.fix };
   const revocations = crls.flatMap(revocationsOf);
   const isRevoked = chain.some(
     (each) => !isSelfIssued(each) && isListedIn(revocations, each, chain),
   );
-  if (isRevoked) return 'a parent CA has revoked it; take over the CA that replaced it';
+  if (isRevoked)
+    return { problem: 'a parent CA has revoked it', fix: 'take over the CA that replaced it' };
   if (chainLimits(chain).allowsPurpose('serverAuth')) return undefined;
-  return 'its chain does not allow TLS server certificates; reissue it with serverAuth';
+  return {
+    problem: 'its chain does not allow TLS server certificates',
+    fix: 'reissue it with serverAuth',
+  };
 }

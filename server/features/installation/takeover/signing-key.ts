@@ -1,13 +1,15 @@
 // Chooses and opens the signing key in another CA's folder, and asks the operator where it must.
 // Invariant: it asks for a password only after it has settled on that key, and names the file.
 
+import { type Explained, withContext } from '../../../../core/lib/explanation.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { readAnyPrivateKey } from '../../../../io/pki/credentials.ts';
 import { decryptKey } from '../../../../io/pki/signer/key-file.ts';
 import { formatSubject } from '../../../../io/pki/x509/certificate.ts';
 import { type CaKey, readCaKey } from '../../../../io/pki/x509/keys.ts';
-import { printable } from '../../../../io/printable.ts';
+import { explainReading } from '../../../../io/pki/x509/refusal.ts';
+import { printable, printableData } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { withKeyPassword } from '../../ca/cli/key-password.ts';
 import { type Candidate, findCandidates, isAbove, ownerOf, shortlist } from './candidates.ts';
@@ -55,8 +57,9 @@ export async function findSigningKey(
     throw notFound(folder, `no CA certificate for the key in ${file}`, fix);
   }
   const key = readCaKey(pem!);
-  if (!key.ok) throw failure(`${file}: ${key.reason}`);
-  if (ca.flaw !== undefined) throw failure(`cannot take over the CA of ${file}: ${ca.flaw}`);
+  if (!key.ok) throw failure(withContext(file, explainReading(key)));
+  if (ca.flaw !== undefined)
+    throw failure(withContext(`cannot take over the CA of ${file}`, ca.flaw));
   const parentKeyFiles = candidates
     .filter((each) => each.file !== file && isAbove(each, ca))
     .map((each) => each.file);
@@ -128,10 +131,14 @@ async function choose(search: Search, keys: readonly Candidate[]): Promise<Candi
       `     ${ca ? formatSubject(ca.certificate) : pem ? NO_CERTIFICATE : ENCRYPTED}`,
     ]);
   if (keys.length > MAX_LISTED) list.push(`  and ${keys.length - MAX_LISTED} more`);
-  const lines = [`${doubt}:`, ...list, ...(keys.length === 1 ? skippedLines(folder) : [])];
+  const problem = `${doubt}:`;
+  const lines = [...list, ...(keys.length === 1 ? skippedLines(folder) : [])];
   if (prompt === undefined || keys.length > MAX_LISTED)
-    throw failure(...lines, 'Name the key that signs certificates with --from-key FILE.');
-  stderr(`${lines.map((line) => printable(line)).join('\n')}\n`);
+    throw failure({
+      problem,
+      details: [...lines, 'Name the key that signs certificates with --from-key FILE.'],
+    });
+  stderr(`${[problem, ...lines].map((line) => printable(line)).join('\n')}\n`);
   for (;;) {
     const answer = await prompt('Enter the number of the key that signs certificates: ');
     if (answer === undefined) throw failure('cancelled; no file was written');
@@ -141,10 +148,10 @@ async function choose(search: Search, keys: readonly Candidate[]): Promise<Candi
 }
 
 function notFound(folder: Folder, what: string, fix: string): OperatorError {
-  return failure(`${folder.path} has ${what}; ${fix}`, ...skippedLines(folder));
+  return failure({ problem: `${folder.path} has ${what}`, fix, details: skippedLines(folder) });
 }
 
 /** File names can contain anything. */
-function failure(...lines: readonly string[]): OperatorError {
-  return new OperatorError(lines.map((line) => printable(line)).join('\n'));
+function failure(reason: Explained): OperatorError {
+  return new OperatorError(printableData(reason));
 }

@@ -4,7 +4,7 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, lstatSync, realpathSync, rmSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { errorMessage } from '../../../../core/lib/errors.ts';
+import { explainError, withSuffix } from '../../../../core/lib/explanation.ts';
 import { chainConstraintError } from '../../../../core/lib/names/name-constraints.ts';
 import { CRL_LABEL } from '../../../../core/lib/pem.ts';
 import { parseDatabaseUrl } from '../../../../io/address.ts';
@@ -57,10 +57,10 @@ export async function takeOver(
   context: Context,
 ): Promise<void> {
   if ((textOption(values, 'name-constraints') ?? 'none') !== 'none' || values.has('ca-name')) {
-    throw new UsageError(
-      "--from takes the CA's name and name constraints from its certificate; " +
-        'leave out --ca-name and --name-constraints',
-    );
+    throw new UsageError({
+      problem: "--from takes the CA's name and name constraints from its certificate",
+      fix: 'leave out --ca-name and --name-constraints',
+    });
   }
   const schema = await context.schema();
   const defaults = configOf(schema, '');
@@ -158,27 +158,29 @@ function requireNoCa(config: Config): void {
     ...(database && 'path' in database ? [database.path] : []),
   ].find(exists);
   if (taken === undefined) return;
-  throw new OperatorError(
-    `this directory already has a CA (${taken}), which is never overwritten; use another directory`,
-  );
+  throw new OperatorError({
+    problem: `this directory already has a CA (${taken}), which is never overwritten`,
+    fix: 'use another directory',
+  });
 }
 
 function requireOutside(folder: string, paths: readonly string[]): void {
   if (!existsSync(folder)) return;
   const inside = paths.find((path) => isWithin(realpathSync(folder), realPathOf(path)));
   if (inside === undefined) return;
-  throw new OperatorError(
-    `${inside} would be written into the old CA's directory, which must stay as it is; ` +
-      'run this in a directory outside it',
-  );
+  throw new OperatorError({
+    problem: `${inside} would be written into the old CA's directory, which must stay as it is`,
+    fix: 'run this in a directory outside it',
+  });
 }
 
 function requireOwnName(ca: OldCa, { baseUrl }: Config): void {
   const reason = chainConstraintError(limitsOf(ca).names, hostOf(baseUrl));
   if (reason === undefined) return;
-  throw new OperatorError(
-    printable(`clients would reject the server's certificate: ${reason}; choose another --host`),
-  );
+  throw new OperatorError({
+    problem: printable(`clients would reject the server's certificate: ${reason}`),
+    fix: 'choose another --host',
+  });
 }
 
 /** `paths` do not exist yet. Directories that were created for them are removed too. */
@@ -188,7 +190,9 @@ function removingOnFailure(paths: readonly string[], write: () => void): void {
     write();
   } catch (error) {
     for (const path of new Set(created.filter(exists))) rmSync(path, { recursive: true });
-    throw new OperatorError(`${errorMessage(error)}; no new file was kept`, { cause: error });
+    throw new OperatorError(withSuffix(explainError(error), '; no new file was kept'), {
+      cause: error,
+    });
   }
 }
 

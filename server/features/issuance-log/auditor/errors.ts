@@ -26,7 +26,7 @@ export class LogError extends OperatorError {
   readonly evidence: string | undefined;
 
   constructor(kind: LogErrorKind, what: string, evidence?: string) {
-    super(`${what}; ${LOG_ERRORS[kind]}`);
+    super({ problem: what, fix: LOG_ERRORS[kind] });
     this.kind = kind;
     this.what = what;
     this.evidence = evidence;

@@ -32,9 +32,10 @@ export function readAuditState(file: string): AuditState | undefined {
   const seen = parse(decodeText(Buffer.from(text, 'latin1')) ?? '');
   if (seen !== undefined) return seen;
   const fix = 'move it away to verify the log from the beginning';
-  throw new OperatorError(
-    `${file} is corrupted: it should contain the last verified state of the log; ${fix}`,
-  );
+  throw new OperatorError({
+    problem: `${file} is corrupted: it should contain the last verified state of the log`,
+    fix,
+  });
 }
 
 export function writeAuditState(file: string, { note, edge }: AuditState): void {

@@ -48,16 +48,16 @@ function folder(location: string): LogSource {
     return statSync(join(each, 'checkpoint'), { throwIfNoEntry: false })?.isFile();
   });
   if (statSync(location, { throwIfNoEntry: false }) === undefined) {
-    throw new OperatorError(
-      `directory ${location} not found; ` +
-        'to verify a running CA, use its URL, such as https://ca.example.com',
-    );
+    throw new OperatorError({
+      problem: `directory ${location} not found`,
+      fix: 'to verify a running CA, use its URL, such as https://ca.example.com',
+    });
   }
   if (root === undefined) {
-    throw new OperatorError(
-      `${location} is not a copy of a log: it has no "checkpoint" file; ` +
-        "use the directory that has one, or the CA's URL, such as https://ca.example.com",
-    );
+    throw new OperatorError({
+      problem: `${location} is not a copy of a log: it has no "checkpoint" file`,
+      fix: "use the directory that has one, or the CA's URL, such as https://ca.example.com",
+    });
   }
   const read = async (path: string): Promise<Uint8Array | undefined> => {
     try {
@@ -84,7 +84,7 @@ function asServed(bytes: Uint8Array): Uint8Array {
 
 function server(location: string): LogSource {
   if (!URL.canParse(location))
-    throw new OperatorError(`"${location}" is not a URL; use the CA's URL`);
+    throw new OperatorError({ problem: `"${location}" is not a URL`, fix: "use the CA's URL" });
   const url = new URL(location);
   // Accept the CA's base URL, its ACME directory URL, or any URL of the log.
   const base = trimEnd(url.pathname, '/').replace(/\/acme\/directory$|\/ca\/log(?:\/.*|$)/, '');

@@ -2,7 +2,9 @@
 // Invariant: the anchor never comes from the log itself.
 
 import { resolve } from 'node:path';
+import { withContext } from '../../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
+import { explainReading } from '../../../../io/pki/x509/refusal.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, operatorPath, textOption } from '../../../cli/command.ts';
 import { readCertFile } from '../../ca/authority/files/read.ts';
@@ -29,5 +31,5 @@ export function readAnchor(file: string): LogAuthority {
   }
   const reading = readLogAuthority(certificate.der);
   if (reading.ok) return reading.value;
-  throw new OperatorError(`${file}: ${reading.reason}`);
+  throw new OperatorError(withContext(file, explainReading(reading)));
 }

@@ -21,10 +21,10 @@ export async function createLog(values: OptionValues, context: Context): Promise
   requireThisHost(values, context.env);
   const config = await findServer(values, context);
   if (config.gossip === undefined) {
-    throw new OperatorError(
-      'in single-node mode the server creates the key automatically; set [mtc] enabled = ' +
-        'true and trust_anchor_id, then restart it',
-    );
+    throw new OperatorError({
+      problem: 'in single-node mode the server creates the key automatically',
+      fix: 'set [mtc] enabled = true and trust_anchor_id, then restart it',
+    });
   }
   const { node } = await callRoute(config, 'GET /admin/gossip/identity', {}, 'node');
   const file = logKeyFile(config);

@@ -5,11 +5,12 @@
 import { entryHash } from '../../../../core/features/issuance-log/tree-hash.ts';
 import { logIdOf, trustAnchorName } from '../../../../core/features/issuance-log/trust-anchor.ts';
 import { equalBytes, fromBase64 } from '../../../../core/lib/bytes.ts';
+import { withContext, withSuffix } from '../../../../core/lib/explanation.ts';
 import { replaceFiles } from '../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
 import { isCaCertificate } from '../../../../io/pki/x509/certificate.ts';
-import { attempt } from '../../../../io/pki/x509/refusal.ts';
+import { attempt, explainReading } from '../../../../io/pki/x509/refusal.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
@@ -89,7 +90,10 @@ function requireSameLog(file: string, check: () => unknown): void {
     check();
   } catch {
     const fix = 'if you replaced the anchor on purpose, move this file away';
-    throw new OperatorError(`${file} belongs to a log that this anchor did not sign; ${fix}`);
+    throw new OperatorError({
+      problem: `${file} belongs to a log that this anchor did not sign`,
+      fix,
+    });
   }
 }
 
@@ -107,7 +111,7 @@ async function findInLog(
     );
   }
   const entries = attempt('the certificate', () => entriesFor(certificate.der));
-  if (!entries.ok) throw new OperatorError(`${file}: ${entries.reason}`);
+  if (!entries.ok) throw new OperatorError(withContext(file, explainReading(entries)));
   const wanted = entries.value.map((entry) => entryHash(sha256, entry));
   let index: number | undefined;
   const visit = ({ start, hashes }: VerifiedTile): void => {
@@ -221,5 +225,5 @@ async function requireAll(
 function withEvidence(error: unknown, file: string): unknown {
   if (!(error instanceof LogError) || error.evidence === undefined) return error;
   replaceFiles({ path: file, content: error.evidence, mayTakeOver: true });
-  return new OperatorError(`${error.message}; the conflicting checkpoint was saved to ${file}`);
+  return new OperatorError(withSuffix(error, `; the conflicting checkpoint was saved to ${file}`));
 }

@@ -41,7 +41,7 @@ export async function watchLog(values: OptionValues, context: Context): Promise<
   const pattern = patternIn(textOption(values, 'PATTERN')!);
   if (pattern === undefined) {
     const fix = 'use a hostname such as www.example.com, with * as a wildcard';
-    throw new UsageError(`PATTERN must be a single name, not a URL or a list; ${fix}`);
+    throw new UsageError({ problem: 'PATTERN must be a single name, not a URL or a list', fix });
   }
   const file = textOption(values, 'seen') ?? operatorPath(context, USUAL);
   const config = await findServer(values, context);
@@ -50,9 +50,11 @@ export async function watchLog(values: OptionValues, context: Context): Promise<
   if (from === undefined) {
     context.stderr(`now watching for ${pattern}; run this again to see new certificates\n`);
   } else if (size < from) {
-    throw new OperatorError(
-      `this node's log shrank from ${from} to ${size} entries; check it with: akamu log verify`,
-    );
+    throw new OperatorError({
+      problem: `this node's log shrank from ${from} to ${size} entries`,
+      fix: 'check it with',
+      command: 'akamu log verify',
+    });
   }
   let index = from ?? size;
   const missing = new MissingCertificates();
@@ -195,14 +197,20 @@ function readPositions(file: string): Map<string, number> {
     if (errorCode(error) === 'ENOENT') return new Map();
     if (!(error instanceof SyntaxError)) throw error;
   }
-  throw new OperatorError(`${file} is corrupt; delete it and run again with --whole`);
+  throw new OperatorError({
+    problem: `${file} is corrupt`,
+    fix: 'delete it and run again with --whole',
+  });
 }
 
 /** Watchers of other patterns may write to the same file. */
 function writePosition(file: string, pattern: string, index: number): void {
   const positions = readPositions(file).set(pattern, index);
   if (!existsSync(dirname(file))) {
-    throw new OperatorError(`the directory for ${file} does not exist; create it first`);
+    throw new OperatorError({
+      problem: `the directory for ${file} does not exist`,
+      fix: 'create it first',
+    });
   }
   const content = `${plainJson(Object.fromEntries(positions))}\n`;
   replaceFiles({ path: file, content, mayTakeOver: true });

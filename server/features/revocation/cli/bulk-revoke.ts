@@ -1,9 +1,9 @@
 // `akamu cert revoke`. Invariant: exactly the confirmed certificates are revoked, and repeating the
 // command is not an error.
 
+import { distinctExplanations, withContext } from '../../../../core/lib/explanation.ts';
 import { isJsonObject } from '../../../../core/lib/json.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
-import { truncateList } from '../../../../io/printable.ts';
 import {
   AdminFailure,
   type AdminServer,
@@ -28,7 +28,7 @@ import { revokeCertificate } from './revoke.ts';
 import { warnOfLostFiles } from './revoke-serial.ts';
 import { PREVIEW, previewSelection } from './selection.ts';
 
-type Failure = { readonly serial: string; readonly reason: string };
+type Failure = { readonly serial: string; readonly error: AdminFailure };
 
 /** Revoking more than this calls for a decision about the CA itself. */
 const MAX_REVOKED = 10_000;
@@ -50,7 +50,7 @@ export async function revokeCertificates(
   const stray = ['without-certificate', 'force'].find((name) => values.has(name));
   if (stray !== undefined) throw new UsageError(`--${stray} needs a serial number`);
   const reason = parseReason(textOption(values, 'reason') ?? 'unspecified');
-  if (typeof reason === 'string') throw new UsageError(reason);
+  if (typeof reason !== 'number') throw new UsageError(reason);
   if (!hasFilter) {
     throw new UsageError(
       'give a serial number, or select certificates with a filter, such as --exact-name, --account or --key',
@@ -67,7 +67,10 @@ export async function revokeCertificates(
       ? await fetchLive(server, query, MAX_REVOKED)
       : await fetchFound(server, 'GET /admin/certs', { ...query, state }, MAX_REVOKED);
   if (next !== null)
-    throw new AdminFailure(`more than ${MAX_REVOKED} certificates match; use a narrower filter`);
+    throw new AdminFailure({
+      problem: `more than ${MAX_REVOKED} certificates match`,
+      fix: 'use a narrower filter',
+    });
   await previewSelection(server, context, query, items);
   if (items.length === 0) {
     await warnAboutFilters(server, query, context);
@@ -99,21 +102,29 @@ async function revokeFound(
         revoked.push(serial);
       } catch (error) {
         if (!(error instanceof AdminFailure)) throw error;
-        (isUnlisted(error) ? unlisted : failed).push({ serial, reason: error.message });
+        (isUnlisted(error) ? unlisted : failed).push({ serial, error });
       }
     }
   };
   await Promise.all(Array.from({ length: AT_ONCE }, work));
-  const failures = failed.map(({ serial, reason: why }) => `${serial}: ${why}`);
-  for (const line of truncateList(failures, PREVIEW)) printError(context, line);
-  for (const why of new Set(unlisted.map((each) => each.reason))) printError(context, why);
+  for (const { serial, error } of failed.slice(0, PREVIEW))
+    printError(context, withContext(serial, error));
+  if (failed.length > PREVIEW) printError(context, `and ${failed.length - PREVIEW} more`);
+  for (const error of distinctExplanations(unlisted.map((each) => each.error)))
+    printError(context, error);
   const counts = [
     `${pluralize(revoked.length, 'certificate')} revoked`,
     ...(unlisted.length > 0 ? [`${unlisted.length} stored but on no CRL`] : []),
     ...(failed.length > 0 ? [`${failed.length} failed; run the command again to retry`] : []),
   ];
   context.stderr(`${counts.join(', ')}\n`);
-  const result = { revoked, failed: [...failed, ...unlisted] };
+  const result = {
+    revoked,
+    failed: [...failed, ...unlisted].map(({ serial, error }) => ({
+      serial,
+      reason: error.message,
+    })),
+  };
   if (values.has('json')) show(values, context, result, () => '');
   return result.failed.length === 0;
 }

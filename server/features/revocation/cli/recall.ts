@@ -39,7 +39,7 @@ const TITLES = ['RECALL', 'WAITING', 'REPLACED', 'REVOKED', 'TOTAL', 'REVOCATION
 export async function startRecall(values: OptionValues, context: Context): Promise<ExitCode> {
   const query = queryOf(values);
   const reason = parseReason(textOption(values, 'reason') ?? 'superseded');
-  if (typeof reason === 'string') throw new UsageError(reason);
+  if (typeof reason !== 'number') throw new UsageError(reason);
   const days = textOption(values, 'revoke-in');
   if (days !== undefined && !/^\d{1,4}$/.test(days)) {
     throw new UsageError(`--revoke-in must be a number of days`);
@@ -63,9 +63,10 @@ export async function startRecall(values: OptionValues, context: Context): Promi
   if (query.exactName !== undefined) await checkFilters(server, query);
   const { items, next } = await fetchLive(server, query, MAX_CERTIFICATES);
   if (next !== null) {
-    throw new AdminFailure(
-      `more than ${MAX_CERTIFICATES} certificates match; recall them in batches with the same --as name`,
-    );
+    throw new AdminFailure({
+      problem: `more than ${MAX_CERTIFICATES} certificates match`,
+      fix: 'recall them in batches with the same --as name',
+    });
   }
   await previewSelection(server, context, query, items);
   if (items.length === 0) throw new AdminFailure('no valid certificates match');
@@ -80,9 +81,10 @@ export async function startRecall(values: OptionValues, context: Context): Promi
   if (values.has('json')) show(values, context, { recall: name, recalled, unlisted }, () => '');
   if (unlisted === undefined) return EXIT.ok;
   const { count, cause, fix } = unlisted;
-  throw new AdminFailure(
-    `no CRL would list ${count} of them once revoked, because ${cause}; ${fix}`,
-  );
+  throw new AdminFailure({
+    problem: `no CRL would list ${count} of them once revoked, because ${cause}`,
+    fix,
+  });
 }
 
 export async function listRecalls(values: OptionValues, context: Context): Promise<void> {

@@ -33,14 +33,24 @@ export async function revokeWithoutCertificate(
   if (serial === undefined)
     throw new UsageError('--without-certificate needs a serial number in hex, not a file');
   if (mayMeanFile(text, operatorPath(context, text)))
-    throw new UsageError(`${quote(text)} is also a file; give 0x${serial} for the serial number`);
+    throw new UsageError({
+      problem: `${quote(text)} is also a file`,
+      fix: `give 0x${serial} for the serial number`,
+    });
   if (ca === undefined)
-    throw new UsageError('--without-certificate needs --ca; find the ID with: akamu ca show');
+    throw new UsageError({
+      problem: '--without-certificate needs --ca',
+      fix: 'find the ID with',
+      command: 'akamu ca show',
+    });
   const input = { ca, serial, reason, force: values.has('force') };
   const revoked = await callRoute(server, 'POST /admin/revoke-serial', input, 'serial');
   if (!revoked.withoutCertificate) return revoked;
   if (revoked.changed && revoked.names.length === 0 && !input.force)
-    warn(context, 'no certificate or line of index.txt confirms this number; check it for typos');
+    warn(context, {
+      problem: 'no certificate or line of index.txt confirms this number',
+      fix: 'check it for typos',
+    });
   if (reason === REVOCATION_REASONS.keyCompromise)
     warn(context, 'the key is not blocked unless you import the certificate');
   return revoked;
@@ -72,7 +82,11 @@ export async function warnOfLostFiles(
   });
   const problem = `not selected: ${pluralize(lost.length, 'certificate')} with this name that only index.txt lists`;
   const list = truncateList(rows, PREVIEW).join('\n  ');
-  warn(context, `${problem}; check the subject, and revoke by serial number:\n  ${list}`);
+  warn(context, {
+    problem,
+    fix: 'check the subject, and revoke by serial number:',
+    details: [`  ${list}`],
+  });
 }
 
 export function lostFileCommand(serial: string, ca: string, reason: number): string {

@@ -29,12 +29,14 @@ export async function revokeCertificate(values: OptionValues, context: Context):
   const reason = parseReason(textOption(values, 'reason') ?? 'unspecified');
   const file = operatorPath(context, text);
   if (serialOf(text) === undefined && !/[./]|^-$/.test(text) && !existsSync(file)) {
-    throw new UsageError(
-      'SERIAL must be a hex number of at most 20 bytes; find it with akamu ' +
-        `cert list or openssl x509 -serial, or give a certificate file${nameAdvice(text)}`,
-    );
+    throw new UsageError({
+      problem: 'SERIAL must be a hex number of at most 20 bytes',
+      fix:
+        'find it with akamu cert list or openssl x509 -serial, or give a certificate ' +
+        `file${nameAdvice(text)}`,
+    });
   }
-  if (typeof reason === 'string') throw new UsageError(reason);
+  if (typeof reason !== 'number') throw new UsageError(reason);
   const isLost = values.has('without-certificate');
   const stray = ['ca', 'force'].find((name) => values.has(name));
   if (stray && !isLost) throw new UsageError(`--${stray} needs --without-certificate`);

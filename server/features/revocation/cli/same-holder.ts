@@ -1,6 +1,7 @@
 // What `akamu revoke` says about the holder's other certificates.
 // Invariant: a failure here never fails the command, because the revocation is already stored.
 
+import { withContext } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
@@ -20,7 +21,7 @@ export async function fetchSameHolder(
     if (!(error instanceof AdminFailure)) throw error;
     // An older server does not have the route.
     if (error.status !== 404)
-      warn(context, `cannot list the holder's other certificates: ${error.message}`);
+      warn(context, withContext("cannot list the holder's other certificates", error));
     return undefined;
   }
 }

@@ -36,8 +36,12 @@ export async function previewSelection(
     const missed = printableData(found.items.filter(({ serial }) => !selected.has(serial)));
     if (missed.length === 0) return;
     const count = `${found.next === null ? '' : 'at least '}${pluralize(missed.length, 'valid certificate')}`;
-    const rows = truncateList(table(missed.map(rowOf), true), PREVIEW).map((row) => `\n  ${row}`);
-    warn(context, `not selected: ${count} ${description}; ${fix}${rows.join('')}`);
+    const rows = truncateList(table(missed.map(rowOf), true), PREVIEW).map((row) => `  ${row}`);
+    warn(context, {
+      problem: `not selected: ${count} ${description}`,
+      fix,
+      details: rows,
+    });
   };
   const { name, exactName } = query;
   if (name !== undefined) {
@@ -76,7 +80,10 @@ function printSelected(context: Context, { name }: Query, items: readonly Certif
   if (kind === 'pattern match' && !hasWhole) return;
   const share = `${partial.size} of ${pluralize(items.length, 'certificate')}`;
   const option = exactNameOption(hasWhole ? name : 'NAME');
-  warn(context, `${quote(name)} is only a ${kind} for ${share}; for a whole name, use ${option}`);
+  warn(context, {
+    problem: `${quote(name)} is only a ${kind} for ${share}`,
+    fix: `for a whole name, use ${option}`,
+  });
 }
 
 /** A server of an earlier release does not send `matchedName`. */

@@ -20,13 +20,13 @@ export async function ensureStored(
   const { outcome, detail, ca } = results[0]!;
   if (outcome === 'imported' || outcome === 'known') return serial!;
   if (outcome === 'ca-certificate') {
-    const fix = 'to revoke an intermediate, see: akamu ca root-list --help';
+    const fix = { fix: 'to revoke an intermediate, see', command: 'akamu ca root-list --help' };
     throw new FileError(file, `is ${SKIP_REASONS[outcome]}`, fix);
   }
   if (outcome === 'serial-taken' && ca !== undefined) {
     const command = `${lostFileCommand(serial!, ca.split('.', 1)[0]!, reason)} --force`;
     const fix = `to revoke every certificate of that CA with this number, run: ${command}`;
-    throw new AdminFailure(`cannot revoke ${file}: ${SKIP_REASONS[outcome]}; ${fix}`);
+    throw new AdminFailure({ problem: `cannot revoke ${file}: ${SKIP_REASONS[outcome]}`, fix });
   }
   throw new AdminFailure(
     `cannot revoke ${file}: ${SKIP_REASONS[outcome]}${detail ? ` (${detail})` : ''}`,

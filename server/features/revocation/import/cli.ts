@@ -2,9 +2,10 @@
 
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { withDetails } from '../../../../core/lib/explanation.ts';
 import { systemError } from '../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
-import { printable } from '../../../../io/printable.ts';
+import { printableData } from '../../../../io/printable.ts';
 import { AdminFailure, requireAllowed } from '../../../cli/admin-client.ts';
 import {
   type Context,
@@ -25,7 +26,10 @@ export async function importPaths(values: OptionValues, context: Context): Promi
   const directories = new Set(paths.filter(isDirectory));
   const indexIssuer = textOption(values, 'trust-index');
   if (indexIssuer !== undefined && (paths.length > 1 || directories.size > 0)) {
-    throw new UsageError('--trust-index needs one index.txt, by itself; import the rest first');
+    throw new UsageError({
+      problem: '--trust-index needs one index.txt, by itself',
+      fix: 'import the rest first',
+    });
   }
   const server = await findServer(values, context);
   await requireAllowed(server, 'POST', '/admin/import/certs');
@@ -40,13 +44,13 @@ export async function importPaths(values: OptionValues, context: Context): Promi
     });
   } catch (error) {
     if (!(error instanceof AdminFailure) || error.status === 400) throw error;
-    throw new AdminFailure(`${error.message}\nThe import did not finish. It is safe to repeat.`);
+    throw new AdminFailure(withDetails(error, 'The import did not finish. It is safe to repeat.'));
   }
   warnOfUnreadIndex(summary, paths);
   report(values, context, summary, summaryText);
   if (!values.has('json')) {
-    for (const warning of summary.warnings) warn(context, printable(warning));
-    for (const error of summary.errors) printError(context, printable(error));
+    for (const warning of summary.warnings) warn(context, printableData(warning));
+    for (const error of summary.errors) printError(context, printableData(error));
   }
   if (summary.failure !== undefined) throw new OperatorError(summary.failure);
 }
@@ -60,7 +64,10 @@ function warnOfUnreadIndex(summary: Summary, paths: readonly string[]): void {
   });
   const file = [...new Set(folders)].map((each) => join(each, 'index.txt')).find(existsSync);
   if (file === undefined) return;
-  summary.warn(`${file} may have revocations that no CRL has yet; import it too`);
+  summary.warn({
+    problem: `${file} may have revocations that no CRL has yet`,
+    fix: 'import it too',
+  });
 }
 
 function isDirectory(path: string): boolean {

@@ -3,6 +3,7 @@
 import { timestampBound } from '../../../../core/crdt/hlc.ts';
 import { IssuerEvidence } from '../../../../core/features/revocation/coverage.ts';
 import type { Evidence } from '../../../../core/features/revocation/evidence.ts';
+import { withContext } from '../../../../core/lib/explanation.ts';
 import { parseAnyCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { AdminFailure, type AdminServer } from '../../../cli/admin-client.ts';
 import { fetchPages } from '../../../cli/search-results.ts';
@@ -57,7 +58,7 @@ export class CoverageReport {
     } catch (error) {
       // An earlier release has no such route, and a database in memory cannot be searched.
       if (!(error instanceof AdminFailure)) throw error;
-      this.#summary.warn(`cannot tell which certificates the CRLs cover: ${error.message}`);
+      this.#summary.warn(withContext('cannot tell which certificates the CRLs cover', error));
     }
     this.#warn();
   }
@@ -67,7 +68,7 @@ export class CoverageReport {
     for (const issuer of coverage) {
       const text = uncoveredText(issuer);
       if (text === undefined) continue;
-      this.#summary.warn(`${text.message}; ${text.fix}: ${text.command}`);
+      this.#summary.warn({ problem: text.message, fix: text.fix, command: text.command });
     }
     for (const ca of new Set([...this.#evidence.map((each) => each.ca), ...this.#caveats.keys()])) {
       if (coverage.some((issuer) => issuer.ca === ca)) continue;

@@ -4,6 +4,7 @@
 
 import { basename } from 'node:path';
 import { IMPORT_PAGE } from '../../../../core/features/revocation/import.ts';
+import { toExplanation } from '../../../../core/lib/explanation.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { MAX_ITEM_LENGTH } from './contract.ts';
@@ -42,7 +43,7 @@ export class Importer {
 
   async addDirectory(directory: string): Promise<void> {
     for (const file of filesBelow(directory)) {
-      if (file instanceof FileError) this.#summary.errors.push(file.message);
+      if (file instanceof FileError) this.#summary.errors.push(toExplanation(file));
       else await this.addFile(file, true);
     }
   }
@@ -63,7 +64,7 @@ export class Importer {
         this.#summary.add('file', 'other-file', { file });
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
-      this.#summary.errors.push(error.message);
+      this.#summary.errors.push(toExplanation(error));
     }
   }
 
@@ -154,9 +155,10 @@ export class Importer {
       for (const result of page.results) this.#tally.count('revocation', file, result);
       hasInvalidEntry ||= page.results.some(({ outcome }) => outcome === 'invalid');
       if (page.hasHigherNumber) {
-        this.#summary.warn(
-          `${file} has a higher CRL number than Akamu's CRLs, so clients that have cached it may ignore them; clear those caches`,
-        );
+        this.#summary.warn({
+          problem: `${file} has a higher CRL number than Akamu's CRLs, so clients that have cached it may ignore them`,
+          fix: 'clear those caches',
+        });
       }
       if (page.next === null) {
         this.#tally.issuers.add(page.ca!);

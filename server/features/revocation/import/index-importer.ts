@@ -29,7 +29,10 @@ export class IndexImporter {
     const { summary } = this.#tally;
     const plan = await this.#post(file, lines, ca, true).catch((error: unknown) => {
       if (!(error instanceof AdminFailure && error.status === 404)) throw error;
-      summary.warn(`${file} was not read, because this server is too old; upgrade it first`);
+      summary.warn({
+        problem: `${file} was not read, because this server is too old`,
+        fix: 'upgrade it first',
+      });
     });
     if (plan === undefined) return;
     if (plan.some(({ result }) => result.outcome === 'parent-index')) {
@@ -73,19 +76,25 @@ export class IndexImporter {
       exampleOf(file, row.line, serial, detail),
     );
     if (!isRevoked && outcome === 'unmatched' && !this.#dryRun) {
-      summary.warn(
-        `${file} lists valid certificates whose files were not imported; to review them, run: akamu cert vouch --index-lines --dry-run`,
-      );
+      summary.warn({
+        problem: `${file} lists valid certificates whose files were not imported`,
+        fix: 'to review them, run',
+        command: 'akamu cert vouch --index-lines --dry-run',
+      });
     }
     if (isRevoked && outcome === 'mismatch') {
-      summary.warn(
-        `${file} revokes serial numbers that belong to other certificates here; to compare them, run: akamu cert show SERIAL`,
-      );
+      summary.warn({
+        problem: `${file} revokes serial numbers that belong to other certificates here`,
+        fix: 'to compare them, run',
+        command: 'akamu cert show SERIAL',
+      });
     }
     if (isRevoked && outcome === 'unmatched') {
-      summary.warn(
-        `${file} has revocations without a certificate; if it belongs to this CA, run: akamu cert import ${shellWord(file)} --trust-index ${issuer ?? 'CA'}`,
-      );
+      summary.warn({
+        problem: `${file} has revocations without a certificate`,
+        fix: 'if it belongs to this CA, run',
+        command: `akamu cert import ${shellWord(file)} --trust-index ${issuer ?? 'CA'}`,
+      });
     }
   }
 
@@ -97,13 +106,16 @@ export class IndexImporter {
       const { outcome, serial } = row.result;
       if (outcome === 'expired' || revokedByParents.has(serial ?? '')) continue;
       summary.add('revocation', 'parent-index', exampleOf(file, row.line, serial));
-      summary.warn(
-        `${file} has revocations that no CRL in this import lists; sign a fresh CRL with that parent CA, and import it`,
-      );
+      summary.warn({
+        problem: `${file} has revocations that no CRL in this import lists`,
+        fix: 'sign a fresh CRL with that parent CA, and import it',
+      });
       if (outcome === 'parent-index') {
-        summary.errors.push(
-          `${file} revokes ${serial}, which is in this CA's own chain; replace it with: akamu ca renew --new-key`,
-        );
+        summary.errors.push({
+          problem: `${file} revokes ${serial}, which is in this CA's own chain`,
+          fix: 'replace it with',
+          command: 'akamu ca renew --new-key',
+        });
       }
     }
   }

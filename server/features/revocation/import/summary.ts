@@ -1,5 +1,7 @@
 // Counts what an import has done, and formats it. `--json` prints the public members.
 
+import { isDeepStrictEqual } from 'node:util';
+import { type Explained, explanationText } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatSecond, truncateList } from '../../../../io/printable.ts';
 import { SKIP_REASONS } from './contract.ts';
@@ -11,8 +13,11 @@ const REASONS = { ...SKIP_REASONS, 'other-file': 'no certificate or CRL in PEM o
 const MAX_EXAMPLES = 1000;
 const SHOWN_EXAMPLES = 5;
 const FAILURES: readonly Reason[] = ['invalid', 'serial-taken', 'refused'];
-const HOLD_WARNING =
-  'certificates on hold count as valid; to revoke one permanently, run: akamu revoke FILE';
+const HOLD_WARNING = {
+  problem: 'certificates on hold count as valid',
+  fix: 'to revoke one permanently, run',
+  command: 'akamu revoke FILE',
+};
 
 type Reason = keyof typeof REASONS;
 type Example = { readonly file: string } & Pick<ImportResult, 'serial' | 'detail'>;
@@ -36,8 +41,8 @@ export class Summary {
   readonly indexFiles: { file: string; lines: number; imported: number }[] = [];
   readonly coverage: IssuerCoverage[] = [];
   readonly skipped: SkippedGroup[] = [];
-  readonly warnings: string[] = [];
-  readonly errors: string[] = [];
+  readonly warnings: Explained[] = [];
+  readonly errors: Explained[] = [];
 
   constructor(dryRun: boolean) {
     this.dryRun = dryRun;
@@ -68,12 +73,22 @@ export class Summary {
     for (const warning of warnings) this.warn(`${file}: ${warning}`);
   }
 
-  warn(message: string): void {
-    if (!this.warnings.includes(message)) this.warnings.push(message);
+  warn(warning: Explained): void {
+    if (!this.warnings.some((each) => isDeepStrictEqual(each, warning)))
+      this.warnings.push(warning);
+  }
+
+  /** With --json, each warning and error is one string. */
+  toJSON(): object {
+    return {
+      ...this,
+      warnings: this.warnings.map(explanationText),
+      errors: this.errors.map(explanationText),
+    };
   }
 
   /** Why the command has failed, if it has. An old CA's directory always has something to skip. */
-  get failure(): string | undefined {
+  get failure(): Explained | undefined {
     const has = (wanted: Reason) => this.skipped.some(({ reason }) => reason === wanted);
     if (this.errors.length > 0 || FAILURES.some(has)) {
       return 'some of the input could not be imported';
@@ -81,8 +96,10 @@ export class Summary {
     const counts = [this.certificates, this.revocations].flatMap(Object.values);
     const hasInput = [...counts, this.crls, this.indexFiles.length].some((count) => count > 0);
     if (hasInput || has('expired')) return undefined;
-    const fix = has('other-issuer') ? '; compare the issuer with: akamu ca show' : '';
-    return `found nothing to import${fix}`;
+    const problem = 'found nothing to import';
+    return has('other-issuer')
+      ? { problem, fix: 'compare the issuer with', command: 'akamu ca show' }
+      : problem;
   }
 }
 

@@ -4,6 +4,7 @@ import { createPrivateKey, randomBytes } from 'node:crypto';
 import { chmodSync, linkSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { explanationText } from '../../../../../core/lib/explanation.ts';
 import { fromPem, toPem } from '../../../../../io/pki/pem.ts';
 import { parseCertificate, signCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import { type CaKey, generateCaKey } from '../../../../../io/pki/x509/keys.ts';
@@ -160,7 +161,7 @@ for (const [name, [files, message]] of Object.entries(REFUSALS)) {
 test('a copy is reported, and a hard link needs --key-out', () => {
   const files = { 'db.crt': OLD.pem, 'db.key': OLD.key };
   enterWith({ ...files, 'bundle.pem': chain(OLD) });
-  assert.match(renew('db.crt').warning!, 'bundle.pem');
+  assert.match(explanationText(renew('db.crt').warning!), 'bundle.pem');
   enterWith(files);
   linkSync('db.key', '../jail.key');
   assert.throws(() => renew('db.crt'), /hard links/);
@@ -205,13 +206,16 @@ test('a renewal for the same key leaves that key in the file', () => {
 test('a CSR for another key gets a warning if the file holds the old one', () => {
   enterWith({ a: chain(OLD) + OLD.key });
   const { warning } = csrRenewalOutput('a', parseCertificate(OLD.der), NEW.signer.publicKey.spki);
-  assert.match(warning!, 'loses the old one');
+  assert.match(explanationText(warning!), 'loses the old one');
 });
 
 test('--out on a copy of the certificate leaves the key in use alone', () => {
   const inUse = { 'certs/db.crt': OLD.pem, 'private/db.key': OLD.key };
   enterWith({ ...inUse, 'new/db.crt': OLD.pem });
-  assert.match(renew('certs/db.crt', { out: 'new/db.crt' }).warning!, 'goes to new/db.key');
+  assert.match(
+    explanationText(renew('certs/db.crt', { out: 'new/db.crt' }).warning!),
+    'goes to new/db.key',
+  );
   assert.equal(filesIn('.'), { ...inUse, 'new/db.crt': chain(NEW), 'new/db.key': NEW.key });
 });
 

@@ -35,7 +35,10 @@ export function csrRenewalOutput(out: string, old: Certificate, csr: Uint8Array)
     return { certificate: chainFile(out) };
   const losesKey =
     keysOf(old, file).length > 0 && !Buffer.from(csr).includes(Buffer.from(old.spki));
-  const warning = `the CSR has another key, so ${out} loses the old one; add the new key to it`;
+  const warning = {
+    problem: `the CSR has another key, so ${out} loses the old one`,
+    fix: 'add the new key to it',
+  };
   return { certificate: edited(file, old, false), ...(losesKey && { warning }) };
 }
 
@@ -77,7 +80,10 @@ export function renewalOutput(options: KeyOptions, renewed: Certificate, nowMs: 
   const list = truncateList(found.outdated, MAX_LISTED).join(', ');
   return {
     ...output,
-    warning: `the old key, or a certificate for it, is also in ${list}; if a service reads such a file, update it too`,
+    warning: {
+      problem: `the old key, or a certificate for it, is also in ${list}`,
+      fix: 'if a service reads such a file, update it too',
+    },
   };
 }
 
@@ -90,7 +96,10 @@ function namedOutput(options: KeyOptions, old: Certificate): Output {
   const holdsCertificate = file !== undefined && copiesOf(old, file).length > 0;
   const holdsKey = key !== undefined && possibleKeysOf(old, key).length > 0;
   if (!holdsCertificate || holdsKey) return output;
-  const warning = `the new key goes to ${usual}, but the old one is elsewhere; make sure that the service reads the new key`;
+  const warning = {
+    problem: `the new key goes to ${usual}, but the old one is elsewhere`,
+    fix: 'make sure that the service reads the new key',
+  };
   return { ...output, warning };
 }
 

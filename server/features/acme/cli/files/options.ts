@@ -31,7 +31,7 @@ export function keyOptionsOf(values: OptionValues, defaultOut: string): KeyOptio
   if (isPem && passwordFile !== undefined)
     throw new UsageError('--password-file requires --format pkcs12');
   if (!isPem && keyOut !== undefined)
-    throw new UsageError('--key-out does not apply to PKCS#12; use --out');
+    throw new UsageError({ problem: '--key-out does not apply to PKCS#12', fix: 'use --out' });
   const out = given ?? (isPem ? defaultOut : withExtension(defaultOut, 'p12'));
   return {
     format,

@@ -1,7 +1,7 @@
 // The files that `akamu cert sign`, `create` and `renew` write.
 // Invariant: a key stays with its certificate, and a file that first gains a key becomes private.
 
-import { errorMessage } from '../../../../../core/lib/errors.ts';
+import { type Explanation, explainError, withAdvice } from '../../../../../core/lib/explanation.ts';
 import { hasHardLinks, isSamePath } from '../../../../../io/files/links.ts';
 import { type Replacement, replaceFiles } from '../../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../../io/operator-error.ts';
@@ -37,7 +37,7 @@ export interface Output {
   readonly certificate: Target;
   /** Absent unless the key has a file of its own. */
   readonly key?: Target;
-  readonly warning?: string;
+  readonly warning?: Explanation;
 }
 
 export function pemOutput({
@@ -101,8 +101,13 @@ export function save(output: Output, issued: Issued): void {
   try {
     replaceFiles(...targetsOf(output).map(({ fill }) => fill(issued)));
   } catch (error) {
-    const fix = `the certificate was issued; to revoke it, run: akamu revoke ${issued.serial}`;
-    throw new OperatorError(`${errorMessage(error)}; ${fix}`, { cause: error });
+    throw new OperatorError(
+      withAdvice(explainError(error), {
+        fix: 'the certificate was issued; to revoke it, run',
+        command: `akamu revoke ${issued.serial}`,
+      }),
+      { cause: error },
+    );
   }
 }
 

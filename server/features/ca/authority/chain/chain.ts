@@ -52,7 +52,7 @@ export function findChain(
     const { message, fix } = isSignedBy(own, issuing)
       ? parentKeyWarning(issuing, own)
       : explain(top, own);
-    throw new CaError(`${paths.cert}: ${message}; ${fix}`);
+    throw new CaError({ problem: `${paths.cert}: ${message}`, fix });
   }
   // A complete chain may share a folder with another CA's root that has the default file name.
   const isIntended = !isSelfIssued(top) || paths.rootCert !== rootBeside(paths.cert);
@@ -177,7 +177,10 @@ export function refuseBroken(certificate: Certificate, path: string): void {
   const what = `the certificate of ${formatSubject(certificate)}`;
   const reason = brokenSignature(certificate.signatureAlgorithm, what);
   if (reason === undefined) return;
-  throw new CaError(`${path}: ${reason.replace(/;.*/, '')}; reissue it with SHA-256`);
+  throw new CaError({
+    problem: `${path}: ${reason.replace(/;.*/, '')}`,
+    fix: 'reissue it with SHA-256',
+  });
 }
 
 /** Certificates that share no key with the others and signed none of them. */

@@ -13,6 +13,7 @@ import {
   readSubjectKeyIdentifier,
 } from '../../../../../io/pki/x509/extension-reader.ts';
 import { readPublicKey } from '../../../../../io/pki/x509/public-key.ts';
+import { explainReading } from '../../../../../io/pki/x509/refusal.ts';
 import { formatDate } from '../../../../../io/printable.ts';
 import { pinnedSerial } from '../changes/reissue.ts';
 import { requiredPolicies } from './policies.ts';
@@ -162,7 +163,7 @@ function policyWarning(
 function keyWarning({ spki }: Certificate): ChainWarning | undefined {
   const key = readPublicKey(spki);
   if (key.ok) return undefined;
-  const message = `has a key that some clients reject: ${key.reason.replace(/;.*/, '')}`;
+  const message = `has a key that some clients reject: ${explainReading(key).problem}`;
   return {
     message,
     fix: 'if you have such clients, have a different CA sign the intermediate certificate',

@@ -73,10 +73,10 @@ export function importableKeys(
     const [key] = certificates.flatMap((each) => unsealKey(secret, each, sealed) ?? []);
     if (key === undefined || !isNewKey({ key }, history)) return [];
     if (!predatesRotation(secret, key, sealed)) return [key];
-    throw new CaError(
-      'this key was generated before akamu cluster rekey, so a removed node may have it; start ' +
-        'over with akamu ca csr --new-key',
-    );
+    throw new CaError({
+      problem: 'this key was generated before akamu cluster rekey, so a removed node may have it',
+      fix: 'start over with akamu ca csr --new-key',
+    });
   });
   return [
     ...pending,
@@ -102,10 +102,10 @@ export function importChain(
     certificates.filter(({ spki }) => equalBytes(spki, key.publicKey.spki));
   const key = keys.find((each) => ownOf(each).length > 0);
   if (key === undefined) {
-    throw new CaError(
-      'no certificate in the file matches a key of this CA; have the parent CA sign a request ' +
-        'from akamu ca csr, or pass the key with --key FILE',
-    );
+    throw new CaError({
+      problem: 'no certificate in the file matches a key of this CA',
+      fix: 'have the parent CA sign a request from akamu ca csr, or pass the key with --key FILE',
+    });
   }
   const bestFirst = (all: readonly Certificate[]) =>
     validFirst(
@@ -121,9 +121,10 @@ export function importChain(
   const trusted = known.at(-1);
   // The root may be left out, but only if the CA has run without it so far.
   if (!isSelfIssued(top) && (trusted === undefined || isSelfIssued(trusted))) {
-    throw new CaError(
-      `the certificate of ${formatIssuer(top)} is missing; pass the chain up to the root with --chain FILE`,
-    );
+    throw new CaError({
+      problem: `the certificate of ${formatIssuer(top)} is missing`,
+      fix: 'pass the chain up to the root with --chain FILE',
+    });
   }
   const isAlternateTrusted =
     trusted !== undefined &&

@@ -116,9 +116,10 @@ export function switchRoot(files: CaFiles, isBack: boolean): Proposal {
   const { issuer, parents } = files;
   const alternate = alternateChain(issuer.certificate, files);
   if (alternate === undefined) {
-    throw new CaError(
-      'this CA has only one root; add another with akamu ca new-root or akamu ca import',
-    );
+    throw new CaError({
+      problem: 'this CA has only one root',
+      fix: 'add another with akamu ca new-root or akamu ca import',
+    });
   }
   const current = [issuer.certificate, ...parents];
   const chains = leadsToOldRoot(files) === isBack ? [current, alternate] : [alternate, current];
@@ -130,9 +131,10 @@ export function switchRoot(files: CaFiles, isBack: boolean): Proposal {
 export function requireSwitched(files: CaFiles): void {
   if (!leadsToOldRoot(files)) return;
   const next = formatSubject(files.alternate!.at(-1)!);
-  throw new CaError(
-    `this CA is still moving to the root ${next}; finish with akamu ca switch-root`,
-  );
+  throw new CaError({
+    problem: `this CA is still moving to the root ${next}`,
+    fix: 'finish with akamu ca switch-root',
+  });
 }
 
 /** Whether one more CA fits below these parents, also for clients with an earlier root certificate. */

@@ -69,7 +69,7 @@ export function verify(
   };
   const chain = [issuing, ...next.parents];
   const [error] = chainErrors(chain, nowMs);
-  if (error !== undefined) throw new CaError(`${error.message}; ${error.fix}`);
+  if (error !== undefined) throw new CaError({ problem: error.message, fix: error.fix });
   checkIssuing(issuing, `the certificate of ${formatSubject(issuing)}`, nowMs);
   for (const each of chain) refuseBroken(each, 'the new chain');
   if (history === undefined) return next;
@@ -152,7 +152,10 @@ function needsNoRecord(
 function requireSameIssuer({ issuer: old }: CaFiles, { issuer: next }: CaFiles): void {
   const fix = 'or start over with akamu ca csr --new-key';
   if (!equalBytes(old.certificate.spki, next.certificate.spki)) {
-    throw new CaError('the certificate is for a key that this CA has replaced; run akamu ca csr');
+    throw new CaError({
+      problem: 'the certificate is for a key that this CA has replaced',
+      fix: 'run akamu ca csr',
+    });
   }
   const parts = [
     ['subject', old.certificate.subject, next.certificate.subject],
@@ -160,16 +163,18 @@ function requireSameIssuer({ issuer: old }: CaFiles, { issuer: next }: CaFiles):
   ] as const;
   const [changed] = parts.find(([, before, after]) => !equalBytes(before, after)) ?? [];
   if (changed !== undefined) {
-    throw new CaError(
-      `the new certificate has the current key but another ${changed}, so certificates already ` +
-        `issued would not match it; have it reissued with the ${changed} in the request, ${fix}`,
-    );
+    throw new CaError({
+      problem:
+        `the new certificate has the current key but another ${changed}, so certificates ` +
+        'already issued would not match it',
+      fix: `have it reissued with the ${changed} in the request, ${fix}`,
+    });
   }
   if (next.certificate.notAfterMs >= old.certificate.notAfterMs) return;
-  throw new CaError(
-    `the new certificate expires before the current one (${formatDate(old.certificate.notAfterMs)}); ` +
-      `have it reissued with a later expiry, ${fix}`,
-  );
+  throw new CaError({
+    problem: `the new certificate expires before the current one (${formatDate(old.certificate.notAfterMs)})`,
+    fix: `have it reissued with a later expiry, ${fix}`,
+  });
 }
 
 /** Verifies the chain against the old root certificate, even if the chain has a renewed one. */
@@ -181,16 +186,22 @@ function requireTrusted(current: CaFiles, chain: readonly Certificate[], nowMs: 
     return;
   const path = chain.filter((each) => !isSelfIssued(each));
   if (!isSignedBy(path.at(-1) ?? top, trusted)) {
-    throw new CaError(
-      `the new chain leads to ${formatIssuer(top)}, not to the root that clients trust, ` +
-        `${formatIssuer(trusted)}; add the missing certificates with --chain FILE, or pass ` +
-        '--new-root once all clients trust the new root',
-    );
+    throw new CaError({
+      problem:
+        `the new chain leads to ${formatIssuer(top)}, not to the root that clients trust, ` +
+        `${formatIssuer(trusted)}`,
+      fix:
+        'add the missing certificates with --chain FILE, or pass --new-root once all clients ' +
+        'trust the new root',
+    });
   }
   // An expired root has no clients left to lose.
   const [error] = trusted.notAfterMs > nowMs ? chainErrors([...path, trusted], nowMs) : [];
   if (error === undefined) return;
-  throw new CaError(`with the root that clients trust, ${error.message}; ${error.fix}`);
+  throw new CaError({
+    problem: `with the root that clients trust, ${error.message}`,
+    fix: error.fix,
+  });
 }
 
 function fileOf({ der }: Certificate): NewFile {

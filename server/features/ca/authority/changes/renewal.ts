@@ -7,6 +7,8 @@
 import { resolve } from 'node:path';
 import { Hierarchy } from '../../../../../core/features/ca/hierarchy.ts';
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
+import type { Explanation } from '../../../../../core/lib/explanation.ts';
+import { withContext } from '../../../../../core/lib/explanation.ts';
 import { CLOCK_GRACE_MS } from '../../../../../core/lib/time.ts';
 import {
   type Certificate,
@@ -64,10 +66,10 @@ export function beginCeremony(
   const { certificate } = latest.issuer;
   if (isSelfIssued(certificate)) return { history, files: latest, root: latest.issuer };
   if (latest.parents.length === 0) {
-    throw new CaError(
-      `${config.certFile}: the certificate of the parent CA, ${formatIssuer(certificate)}, was not ` +
-        'found; add it to that file, or have the parent CA sign a request from akamu ca csr',
-    );
+    throw new CaError({
+      problem: `${config.certFile}: the certificate of the parent CA, ${formatIssuer(certificate)}, was not found`,
+      fix: 'add it to that file, or have the parent CA sign a request from akamu ca csr',
+    });
   }
   const key = openRootKey(config, rootKeyFile);
   for (const files of candidates.toReversed()) {
@@ -79,10 +81,12 @@ export function beginCeremony(
   // A stopped server's later keys count as missing, and they may be under another root.
   const hint =
     history.missing.length > 0 ? '. A later root needs a running server; start it first' : '';
-  throw new CaError(
-    `${rootKeyFile}: this key does not belong to the intermediate CA's issuer, ` +
-      `${formatSubject(parentsOf(latest)[0]!)}; pass that key with --root-key FILE${hint}`,
-  );
+  throw new CaError({
+    problem:
+      `${rootKeyFile}: this key does not belong to the intermediate CA's issuer, ` +
+      `${formatSubject(parentsOf(latest)[0]!)}`,
+    fix: `pass that key with --root-key FILE${hint}`,
+  });
 }
 
 /** Throws CaError. */
@@ -92,10 +96,10 @@ export function openRootKey(config: AuthorityConfig, rootKeyFile: string): Signe
   const access = isOffline ? { ...config, requireEncryptedKey: false } : config;
   const key = openKey('root key file', rootKeyFile, access);
   if (key === undefined) {
-    throw new CaError(
-      `the root key was not found at ${rootKeyFile}; put it back temporarily, or pass ` +
-        '--root-key FILE. If another team holds it, use akamu ca csr',
-    );
+    throw new CaError({
+      problem: `the root key was not found at ${rootKeyFile}`,
+      fix: 'put it back temporarily, or pass --root-key FILE. If another team holds it, use akamu ca csr',
+    });
   }
   return key;
 }
@@ -126,9 +130,11 @@ export function renew(
       ? renewRoot(ceremony.root, wantedMs + lifetimeMs(config), caContext)
       : ceremony.root;
   const notAfterMs = Math.min(wantedMs, root.certificate.notAfterMs);
-  const fix = notAfterMs < wantedMs ? parentAdvice(root) : 'raise ca_validity_years to extend it';
-  if (notAfterMs <= caContext.nowMs) throw new CaError(`cannot renew the CA: ${fix}`);
-  if (newKey === undefined) requireLater(old, notAfterMs, fix);
+  const limit = notAfterMs < wantedMs ? parentLimit(root) : undefined;
+  const fix = limit?.fix ?? 'raise ca_validity_years to extend it';
+  if (notAfterMs <= caContext.nowMs)
+    throw new CaError(withContext('cannot renew the CA', limit ?? fix));
+  if (newKey === undefined) requireLater(old, notAfterMs, fix, limit?.problem);
   const urls = rootUrls(ceremony, config);
   const plan =
     newKey === undefined
@@ -241,23 +247,28 @@ export const DATE_SUFFIX: RegExp = / \d{4}-\d\d-\d\d(?:T[\d:.]+)?$/;
 /** A revoked key cannot switch roots, so only then may the old root alone sign its successor. */
 function requireAbandonedMove({ files, root }: Ceremony): void {
   if (files.revocation === undefined) {
-    throw new CaError(
-      'both roots have signed this intermediate; finish with akamu ca switch-root first, or go ' +
-        'back to the old root alone with akamu ca csr and akamu ca import',
-    );
+    throw new CaError({
+      problem: 'both roots have signed this intermediate',
+      fix:
+        'finish with akamu ca switch-root first, or go back to the old root alone with akamu ' +
+        'ca csr and akamu ca import',
+    });
   }
   if (equalBytes(root.certificate.spki, files.parents[0]!.spki)) return;
-  throw new CaError(
-    'this intermediate was revoked before the switch to the new root; run akamu ca renew ' +
-      "--new-key with the old root's key, and then repeat akamu ca new-root",
-  );
+  throw new CaError({
+    problem: 'this intermediate was revoked before the switch to the new root',
+    fix: "run akamu ca renew --new-key with the old root's key, and then repeat akamu ca new-root",
+  });
 }
 
 /** The old certificate keeps working for clients that trust it, until it expires. */
 function renewRoot(root: Issuer, notAfterMs: number, caContext: CaContext): Issuer {
   const { certificate, key } = root;
   if (!isSelfIssued(certificate)) {
-    throw new CaError(`${formatSubject(certificate)} is not a root CA; omit --renew-root`);
+    throw new CaError({
+      problem: `${formatSubject(certificate)} is not a root CA`,
+      fix: 'omit --renew-root',
+    });
   }
   requireLater(certificate, notAfterMs, 'omit --renew-root');
   const plan = planRenewal(certificate, root, {
@@ -280,17 +291,19 @@ function configuredUrls(
   return first === undefined ? [] : laterRootUrls(config, first.tag);
 }
 
-function parentAdvice({ certificate }: Issuer): string {
+function parentLimit({ certificate }: Issuer): Explanation {
   const fix = isSelfIssued(certificate)
     ? 'add --renew-root to extend the root certificate too, or use akamu ca new-root'
     : 'have that renewed first, and install it with akamu ca import';
-  return `its issuer, ${formatSubject(certificate)}, is only valid until ${formatDate(certificate.notAfterMs)}; ${fix}`;
+  return {
+    problem: `its issuer, ${formatSubject(certificate)}, is only valid until ${formatDate(certificate.notAfterMs)}`,
+    fix,
+  };
 }
 
 /** Nodes keep the certificate that expires last, so any other would have no effect. */
-function requireLater(old: Certificate, notAfterMs: number, fix: string): void {
+function requireLater(old: Certificate, notAfterMs: number, fix: string, cause?: string): void {
   if (notAfterMs > old.notAfterMs) return;
-  throw new CaError(
-    `the certificate of ${formatSubject(old)} is already valid until ${formatDate(old.notAfterMs)}; ${fix}`,
-  );
+  const problem = `the certificate of ${formatSubject(old)} is already valid until ${formatDate(old.notAfterMs)}`;
+  throw new CaError({ problem: cause === undefined ? problem : `${problem}; ${cause}`, fix });
 }

@@ -106,14 +106,14 @@ function requireUsableSigner(
   nowMs: number,
 ): void {
   if (isSelfIssued(files.issuer.certificate)) {
-    throw new CaError(
-      'this CA is its own root, so it has no root CRL that could revoke a subordinate CA; first ' +
-        'give it an intermediate with akamu ca renew --new-key',
-    );
+    throw new CaError({
+      problem: 'this CA is its own root, so it has no root CRL that could revoke a subordinate CA',
+      fix: 'first give it an intermediate with akamu ca renew --new-key',
+    });
   }
   requireUnlisted(history, parents);
   const [error] = chainErrors(parents, nowMs);
-  if (error !== undefined) throw new CaError(`${error.message}; ${error.fix}`);
+  if (error !== undefined) throw new CaError({ problem: error.message, fix: error.fix });
 }
 
 function requirePathLength(parents: readonly Certificate[], pathLength: number): void {
@@ -122,7 +122,7 @@ function requirePathLength(parents: readonly Certificate[], pathLength: number):
     if (pathLength <= limit) continue;
     const fix = limit < 0 ? 'use a CA higher in its chain' : `pass --path-length ${limit} or less`;
     const allowed = pluralize(pathLengthLimit(parent), 'CA');
-    throw new CaError(`${formatSubject(parent)} allows only ${allowed} below it; ${fix}`);
+    throw new CaError({ problem: `${formatSubject(parent)} allows only ${allowed} below it`, fix });
   }
 }
 
@@ -135,19 +135,20 @@ function requirePermitted(
       .map((name) => constraintViolation(names, name))
       .find(Boolean);
     if (violation === undefined) continue;
-    throw new CaError(
-      `the root's name constraints do not allow ${quote(text)}: ${violation}; change --name-constraints`,
-    );
+    throw new CaError({
+      problem: `the root's name constraints do not allow ${quote(text)}: ${violation}`,
+      fix: 'change --name-constraints',
+    });
   }
   // Clients apply constraints on mailboxes to the subject too (RFC 5280 §4.2.1.10).
   for (const { value } of attributesOf(subject).filter(({ oid }) => oid === OID.emailAddress)) {
     const address = readString(value) ?? '';
     const violation = constraintViolation(names, { type: 'email', value: address.toLowerCase() });
     if (violation === undefined) continue;
-    throw new CaError(
-      `the root's name constraints do not allow the subject's ${quote(address)}: ${violation}; ` +
-        'create a CSR without it',
-    );
+    throw new CaError({
+      problem: `the root's name constraints do not allow the subject's ${quote(address)}: ${violation}`,
+      fix: 'create a CSR without it',
+    });
   }
 }
 
@@ -166,7 +167,8 @@ function expiryOf(parents: readonly Certificate[], days: number | undefined, now
     return Math.min(wantedMs, first.notAfterMs);
   const daysLeft = Math.floor((first.notAfterMs - nowMs) / DAY_MS);
   const fix = daysLeft > 0 ? `pass --days ${daysLeft} or less` : 'renew it first';
-  throw new CaError(
-    `${formatSubject(first)} is only valid until ${formatDate(first.notAfterMs)}; ${fix}`,
-  );
+  throw new CaError({
+    problem: `${formatSubject(first)} is only valid until ${formatDate(first.notAfterMs)}`,
+    fix,
+  });
 }

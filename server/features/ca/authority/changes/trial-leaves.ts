@@ -59,19 +59,21 @@ export async function tryLeaves(
     const reason = await rejection(issuer, after.chainPem, root);
     if (reason === undefined) continue;
     const which = issuer === after ? 'new' : 'existing';
-    throw new CaError(
-      `with the new chain, clients would reject ${which} certificates for ${name.value} ` +
-        `(${reason}); check its name constraints, key usages and critical extensions`,
-    );
+    throw new CaError({
+      problem: `with the new chain, clients would reject ${which} certificates for ${name.value} (${reason})`,
+      fix: 'check its name constraints, key usages and critical extensions',
+    });
   }
   for (const { der, serial } of change.changesRoot ? [] : change.heldRoots) {
     const held = toPem('CERTIFICATE', der);
     const reason = await rejection(after, after.chainPem, held);
     if (reason === undefined || (await rejection(before, before.chainPem, held))) continue;
-    throw new CaError(
-      `clients that still have the earlier root certificate ${serial} would reject the new chain ` +
-        `(${reason}); once they all have the current one, use akamu ca import --new-root`,
-    );
+    throw new CaError({
+      problem:
+        `clients that still have the earlier root certificate ${serial} would reject the new ` +
+        `chain (${reason})`,
+      fix: 'once they all have the current one, use akamu ca import --new-root',
+    });
   }
 }
 

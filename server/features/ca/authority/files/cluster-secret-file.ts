@@ -6,6 +6,7 @@
 
 import { existsSync } from 'node:fs';
 import { fromUtf8, toUtf8 } from '../../../../../core/lib/bytes.ts';
+import { type Explanation, withPrefix } from '../../../../../core/lib/explanation.ts';
 import {
   dropPending,
   readIfPresent,
@@ -38,13 +39,22 @@ const LABELS: { readonly [protection in Protection]: string } = {
   password: 'ENCRYPTED AKAMU CLUSTER SECRET',
   token: 'SEALED AKAMU CLUSTER SECRET',
 };
-const FAILURES: { readonly [protection in Protection]: string } = {
-  none: 'is damaged or is not a cluster secret; copy it from another node, or restore it from a backup',
-  password:
-    'cannot be decrypted; set key_password_file to the password that it was encrypted with, or, ' +
-    'if the keys have a newer one, put the old one in a file and run: akamu ca encrypt --old-password-file FILE',
-  token:
-    'was sealed by a PKCS#11 token that no key_file names; restore it from a backup, or join with an invitation',
+const FAILURES: { readonly [protection in Protection]: Explanation } = {
+  none: {
+    problem: 'is damaged or is not a cluster secret',
+    fix: 'copy it from another node, or restore it from a backup',
+  },
+  password: {
+    problem: 'cannot be decrypted',
+    fix:
+      'set key_password_file to the password that it was encrypted with, or, if the keys ' +
+      'have a newer one, put the old one in a file and run',
+    command: 'akamu ca encrypt --old-password-file FILE',
+  },
+  token: {
+    problem: 'was sealed by a PKCS#11 token that no key_file names',
+    fix: 'restore it from a backup, or join with an invitation',
+  },
 };
 
 /** The secret that a cluster starts with, if this is its default CA's key. */
@@ -68,7 +78,7 @@ export function parseSecret(
 ): SavedSecret & { readonly protection: Protection } {
   const saved = unsealSecret(der, protection, cas, decode);
   if (saved !== undefined) return { ...saved, protection };
-  throw new CaError(`${file} ${FAILURES[protection]}`);
+  throw new CaError(withPrefix(`${file} `, FAILURES[protection]));
 }
 
 /** Undefined if the file does not exist. Needs no token or password. */

@@ -117,10 +117,10 @@ export function createCa(
   const root = readCertFile('root certificate file', paths.rootCert)?.certificates[0];
   requireUnused(caContext.lineage, config.id, paths, root);
   if (paths.key === paths.cert) {
-    throw new CaError(
-      `key_file and cert_file both point to ${paths.key}, which is missing; ` +
-        'restore it, or set two separate files to create a new CA',
-    );
+    throw new CaError({
+      problem: `key_file and cert_file both point to ${paths.key}, which is missing`,
+      fix: 'restore it, or set two separate files to create a new CA',
+    });
   }
   const lockFile = lockPath(paths);
   if (readIfPresent(pendingPath(lockFile)) !== undefined) return undefined;
@@ -142,10 +142,10 @@ export function createCa(
 
 export function creationInProgress(paths: CaPaths): CaError {
   const pending = pendingPath(lockPath(paths));
-  return new CaError(
-    `${pending} exists: another process is creating this CA or was interrupted; ` +
-      `if no other process is running, delete ${pending} and start again`,
-  );
+  return new CaError({
+    problem: `${pending} exists: another process is creating this CA or was interrupted`,
+    fix: `if no other process is running, delete ${pending} and start again`,
+  });
 }
 
 /** The path whose pending file is the lock. */
@@ -219,11 +219,14 @@ function openRoot(
     return { root, files: [], created, crls: crlsInPem(file.pem) };
   }
   if (file !== undefined) {
-    throw new CaError(
-      `cannot create the intermediate ${paths.cert}, because the key for the root certificate ` +
-        `${paths.rootCert} is missing; restore it as ${paths.rootKey}, or set key_file and ` +
-        'cert_file to another folder to create a new root CA',
-    );
+    throw new CaError({
+      problem:
+        `cannot create the intermediate ${paths.cert}, because the key for the root ` +
+        `certificate ${paths.rootCert} is missing`,
+      fix:
+        `restore it as ${paths.rootKey}, or set key_file and cert_file to another folder to ` +
+        'create a new root CA',
+    });
   }
   const { key, content } = rootKey
     ? { key: rootKey, content: undefined }

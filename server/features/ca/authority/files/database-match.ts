@@ -43,11 +43,15 @@ export function requireSame(
   { issuer, parents }: { readonly issuer: Issuer; readonly parents: readonly Certificate[] },
 ): void {
   if (lineage === undefined || isSame(lineage, [issuer.certificate, ...parents])) return;
-  throw new CaError(
-    `the CA in ${paths.cert} is not the CA that the database ${lineage.database} knows as ` +
-      `"${id}": they share no key. Restore that CA's files, give this CA a different id, or ` +
+  throw new CaError({
+    problem:
+      `the CA in ${paths.cert} is not the CA that the database ${lineage.database} knows as ` +
+      `"${id}": they share no key`,
+    fix:
+      "Restore that CA's files, give this CA a different id, or " +
       'keep this database and point [database] url at a new one',
-  );
+    isFixSentence: true,
+  });
 }
 
 /** Throws CaError if a CA existed before, unless the remaining root is that CA's. */
@@ -58,12 +62,16 @@ export function requireUnused(
   root: Certificate | undefined,
 ): void {
   if (lineage === undefined || (root !== undefined && isSame(lineage, [root]))) return;
-  throw new CaError(
-    `the files of CA "${id}" (${paths.key} and ${paths.cert}) are missing, but the database ` +
-      `${lineage.database} already knows this CA. Restore the CA files, or copy them from ` +
+  throw new CaError({
+    problem:
+      `the files of CA "${id}" (${paths.key} and ${paths.cert}) are missing, but the database ` +
+      `${lineage.database} already knows this CA`,
+    fix:
+      'Restore the CA files, or copy them from ' +
       'another node of the cluster. To start over with a new CA, keep this database, and point ' +
       '[database] url at a new one',
-  );
+    isFixSentence: true,
+  });
 }
 
 function isSame({ keyIds }: Lineage, chain: readonly Certificate[]): boolean {

@@ -62,18 +62,18 @@ export function loadIfPresent(paths: CaPaths, nowMs: number): CaFiles | undefine
 export function requireNeither(paths: CaPaths, key?: Signer, cert?: CertFile): void {
   if (key !== undefined) {
     const restart = isTokenUri(paths.key) ? 'run akamu ca token --new-ca' : 'move the key away';
-    throw new CaError(
-      `key_file ${paths.key} exists but cert_file ${paths.cert} is missing; ` +
-        `restore the certificate, install it with akamu ca import, or ${restart} to create a new CA`,
-    );
+    throw new CaError({
+      problem: `key_file ${paths.key} exists but cert_file ${paths.cert} is missing`,
+      fix: `restore the certificate, install it with akamu ca import, or ${restart} to create a new CA`,
+    });
   }
   if (cert !== undefined) {
-    throw new CaError(
-      `cert_file ${paths.cert} exists but key_file ${paths.key} is missing; ` +
-        (isTokenUri(paths.key)
-          ? 'check object= and id= in the URI, or restore the key in the token'
-          : 'restore the key, or move the certificate away to create a new CA'),
-    );
+    throw new CaError({
+      problem: `cert_file ${paths.cert} exists but key_file ${paths.key} is missing`,
+      fix: isTokenUri(paths.key)
+        ? 'check object= and id= in the URI, or restore the key in the token'
+        : 'restore the key, or move the certificate away to create a new CA',
+    });
   }
 }
 

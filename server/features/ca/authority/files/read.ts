@@ -3,6 +3,7 @@
 // Never here: locating or creating the files, or building the chain (chain/chain.ts).
 
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
+import { withContext, withPrefix } from '../../../../../core/lib/explanation.ts';
 import { FileError, readFileBytes } from '../../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../../io/operator-error.ts';
 import {
@@ -21,7 +22,7 @@ import {
 } from '../../../../../io/pki/x509/extension-reader.ts';
 import { type Issuer, makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { type CaKey, readCaKey } from '../../../../../io/pki/x509/keys.ts';
-import { attempt } from '../../../../../io/pki/x509/refusal.ts';
+import { attempt, explainReading } from '../../../../../io/pki/x509/refusal.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { CaError } from '../config.ts';
 
@@ -37,7 +38,7 @@ export function openKey(label: string, location: string, access: KeyAccess): Sig
     return openSigner(location, access);
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
-    throw new CaError(`${label} ${error.message}`, { cause: error.cause ?? error });
+    throw new CaError(withPrefix(`${label} `, error), { cause: error.cause ?? error });
   }
 }
 
@@ -47,7 +48,7 @@ export function readKeyFile(label: string, path: string): CaKey | undefined {
   if (pem === undefined) return undefined;
   const reading = readCaKey(pem);
   if (reading.ok) return reading.value;
-  throw new CaError(`${label} ${path}: ${reading.reason}`);
+  throw new CaError(withContext(`${label} ${path}`, explainReading(reading)));
 }
 
 /** Reads one or more certificates; undefined if the file does not exist. */
@@ -71,7 +72,7 @@ function parseCertFile(label: string, path: string, read: () => string): CertFil
   if (pem === undefined) return undefined;
   const reading = attempt('the certificate', () => parseCertificates(pem));
   if (reading.ok) return { certificates: reading.value, pem };
-  throw new CaError(`${label} ${path}: ${reading.reason}`);
+  throw new CaError(withContext(`${label} ${path}`, explainReading(reading)));
 }
 
 /** Throws Refusal or DerError. */
@@ -84,7 +85,7 @@ export function parseCertificates(pem: string): readonly Certificate[] {
 export function withFileName<T>(certFile: string, read: () => T): T {
   const reading = attempt('a certificate', read);
   if (reading.ok) return reading.value;
-  throw new CaError(`${certFile}: ${reading.reason}`);
+  throw new CaError(withContext(certFile, explainReading(reading)));
 }
 
 function plainPem(label: string, read: () => string): string | undefined {
@@ -93,7 +94,7 @@ function plainPem(label: string, read: () => string): string | undefined {
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
     if (error.code === 'ENOENT') return undefined;
-    throw new CaError(`${label} ${error.message}`, { cause: error });
+    throw new CaError(withPrefix(`${label} `, error), { cause: error });
   }
 }
 
@@ -106,10 +107,10 @@ export function matchIssuer(
 ): Issuer {
   const own = certificates.find(({ spki }) => equalBytes(key.publicKey.spki, spki));
   if (own !== undefined) return makeIssuer(key, own.der);
-  throw new CaError(
-    `no certificate in ${certPath} matches the key in ${keyPath}; ` +
-      "restore the matching certificate, or the intermediate CA's key",
-  );
+  throw new CaError({
+    problem: `no certificate in ${certPath} matches the key in ${keyPath}`,
+    fix: "restore the matching certificate, or the intermediate CA's key",
+  });
 }
 
 export function keyMatchesCertificate({ key, certificate }: Issuer): boolean {
@@ -131,10 +132,10 @@ export function checkIssuing(
     ? 'its issuer has expired too: ' +
       'run akamu ca renew to renew both, then have clients trust the new root certificate'
     : 'run akamu ca renew, or have the parent CA sign a request from akamu ca csr';
-  throw new CaError(
-    `${path}: the certificate expired at ${new Date(notAfterMs).toISOString()}; ` +
-      `${fix} (also check this machine's clock)`,
-  );
+  throw new CaError({
+    problem: `${path}: the certificate expired at ${new Date(notAfterMs).toISOString()}`,
+    fix: `${fix} (also check this machine's clock)`,
+  });
 }
 
 /** Throws CaError unless the certificate may sign certificates and CRLs. */
@@ -145,9 +146,10 @@ export function checkCa({ extensions }: Certificate, path: string): void {
   }
   for (const name of ['keyCertSign', 'crlSign'] as const) {
     if (!allowsUsage(extensions, name)) {
-      throw new CaError(
-        `${path}: the certificate's keyUsage is missing ${name}; reissue it with that usage`,
-      );
+      throw new CaError({
+        problem: `${path}: the certificate's keyUsage is missing ${name}`,
+        fix: 'reissue it with that usage',
+      });
     }
   }
 }

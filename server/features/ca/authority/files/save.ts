@@ -59,6 +59,9 @@ function saveFile(path: string, remedy: string, write: () => void): void {
     write();
   } catch (error) {
     const reason = errorCode(error) ?? (error as Error).message;
-    throw new CaError(`cannot write ${path} (${reason}); ${remedy}`, { cause: error });
+    throw new CaError(
+      { problem: `cannot write ${path} (${reason})`, fix: remedy },
+      { cause: error },
+    );
   }
 }

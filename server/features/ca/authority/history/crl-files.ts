@@ -6,6 +6,7 @@
 import { hash } from 'node:crypto';
 import { type CaFile, MAX_CA_FILE_LENGTH } from '../../../../../core/features/ca/files.ts';
 import { toHex } from '../../../../../core/lib/bytes.ts';
+import type { Explanation } from '../../../../../core/lib/explanation.ts';
 import { CRL_LABEL } from '../../../../../core/lib/pem.ts';
 import { MAX_FILE_BYTES } from '../../../../../io/files/operator-file.ts';
 import { fromPem, toPem } from '../../../../../io/pki/pem.ts';
@@ -24,12 +25,12 @@ const HASH_BYTES = 32;
 const CHAIN_BYTES = 64 * 1024;
 
 /** Why a CRL cannot be replicated, and the fix, as the end of a sentence. Undefined if it can. */
-export function sizeError({ der }: ParentCrl): string | undefined {
+export function sizeError({ der }: ParentCrl): Explanation | undefined {
   if (der.length <= MAX_PARENT_CRL_BYTES) return undefined;
   const fix = fitsCertFile([der])
     ? 'append it to cert_file on every node instead'
     : 'leave it out, and have the parent CA keep publishing it';
-  return `${TOO_LARGE}; ${fix}`;
+  return { problem: TOO_LARGE, fix };
 }
 
 /** Whether `cert_file` has room for these CRLs. */

@@ -59,10 +59,14 @@ export function withHistory(
 }
 
 function refusal(paths: CaPaths, reason: string): CaError {
-  return new CaError(
-    `${paths.cert} has a different key than this CA had before, and the CRL and OCSP responses ` +
-      `of earlier certificates cannot be kept: ${reason}. Put the previous files back, and add ` +
+  return new CaError({
+    problem:
+      `${paths.cert} has a different key than this CA had before, and the CRL and OCSP responses ` +
+      `of earlier certificates cannot be kept: ${reason}`,
+    fix:
+      'Put the previous files back, and add ' +
       'the new ones as a second [[ca]] with its own id and is_default = true. Retire the first ' +
       'with require_profile = true. If the previous key is lost, give this CA a different id',
-  );
+    isFixSentence: true,
+  });
 }

@@ -17,10 +17,10 @@ import { isListedIn, type KeyHistory, latestGeneration } from './key-history.ts'
 export function requireUnrevoked(history: KeyHistory, spki: Uint8Array): void {
   const issuer = history.issuers.find(({ key }) => key === keyHash({ spki }));
   if (issuer === undefined || issuer.status === 'trusted') return;
-  throw new CaError(
-    `this key cannot be certified again, because it was ${issuer.status}; replace it with ` +
-      'akamu ca renew --new-key, or akamu ca csr --new-key',
-  );
+  throw new CaError({
+    problem: `this key cannot be certified again, because it was ${issuer.status}`,
+    fix: 'replace it with akamu ca renew --new-key, or akamu ca csr --new-key',
+  });
 }
 
 /** Throws CaError if a certificate in this chain was revoked. */
@@ -32,9 +32,10 @@ export function requireUnlisted(history: KeyHistory, chain: readonly Certificate
     : 'have it reissued';
   const isUnderOldRoot = mustSwitchRoot(history) && hasRetiredRoot(history, chain);
   const fix = isUnderOldRoot ? 'leave the retired root with akamu ca switch-root' : advice;
-  throw new CaError(
-    `the certificate ${revoked.serial} of ${formatSubject(revoked)} was revoked; ${fix}`,
-  );
+  throw new CaError({
+    problem: `the certificate ${revoked.serial} of ${formatSubject(revoked)} was revoked`,
+    fix,
+  });
 }
 
 /** Whether a restore has undone the switch from a retired root. Only the key's chain is then at fault. */

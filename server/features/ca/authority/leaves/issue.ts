@@ -4,8 +4,13 @@
 
 import { canonical } from '../../../../../core/crdt/canonical.ts';
 import type { IssueRequest, IssueResult } from '../../../../../core/features/ca/issuance.ts';
+import { issueError } from '../../../../../core/features/ca/issuance.ts';
 import { fromBase64Url, toHex } from '../../../../../core/lib/bytes.ts';
-import { errorMessage } from '../../../../../core/lib/errors.ts';
+import {
+  type Explained,
+  type Explanation,
+  explainError,
+} from '../../../../../core/lib/explanation.ts';
 import { isDevice } from '../../../../../core/lib/names/device.ts';
 import { csrNamesError } from '../../../../../core/lib/names/identifier.ts';
 import {
@@ -16,6 +21,7 @@ import {
 import { readFullCsr } from '../../../../../io/pki/x509/csr.ts';
 import type { Issuer } from '../../../../../io/pki/x509/issuer.ts';
 import { readManualCsr } from '../../../../../io/pki/x509/manual-csr.ts';
+import { explainReading } from '../../../../../io/pki/x509/refusal.ts';
 import { SignatureRefused, SignerUnavailable } from '../../../../../io/pki/x509/signer.ts';
 import { type LeafCsr, leafSerial, leafValidity, planLeaf } from '../profile.ts';
 import {
@@ -71,7 +77,7 @@ export async function issueLeafAsync(
       return refused('serverInternal', `${error.message}; try an order with fewer names`);
     }
     if (error instanceof SignerUnavailable) throw error;
-    return refused('serverInternal', errorMessage(error));
+    return refused('serverInternal', explainError(error));
   }
 }
 
@@ -80,7 +86,7 @@ export function orRefused<T>(make: () => T): T | Refused {
   try {
     return make();
   } catch (error) {
-    return refused('serverInternal', errorMessage(error));
+    return refused('serverInternal', explainError(error));
   }
 }
 
@@ -103,7 +109,7 @@ export function planCertificate(
   const reading = request.isManual
     ? readManualCsr(csrDer)
     : readFullCsr(csrDer, request.identifiers.filter(isDevice));
-  if (!reading.ok) return refused('badCSR', reading.reason);
+  if (!reading.ok) return refused('badCSR', explainReading(reading));
   const csr: LeafCsr = reading.value;
   const isForMail = request.identifiers.some(({ type }) => type === 'email');
   const own = terms && isForMail ? termsForMail(terms, csr.keyUsages ?? []) : terms;
@@ -158,19 +164,23 @@ function csrError(
   { ownKeys }: LeafAuthority,
   { identifiers, isManual }: IssueRequest,
   { names = [], spkiHash }: LeafCsr,
-): string | undefined {
-  if (ownKeys.has(spkiHash)) return "the CSR must not use one of the CA's keys; generate a new key";
+): Explained | undefined {
+  if (ownKeys.has(spkiHash))
+    return { problem: "the CSR must not use one of the CA's keys", fix: 'generate a new key' };
   return isManual ? undefined : csrNamesError(identifiers, names);
 }
 
-function uselessKey({ terms }: LeafPolicy, { publicKey, keyType }: LeafCsr): string | undefined {
+function uselessKey(
+  { terms }: LeafPolicy,
+  { publicKey, keyType }: LeafCsr,
+): Explanation | undefined {
   if (!terms || isUsable(terms.purposes, leafKeyUsages(publicKey.kind, terms))) return undefined;
-  return (
-    `this profile's usages cannot be used with a key of type ${keyType}; ` +
-    'use another type of key, or add digital_signature to its key_usage'
-  );
+  return {
+    problem: `this profile's usages cannot be used with a key of type ${keyType}`,
+    fix: 'use another type of key, or add digital_signature to its key_usage',
+  };
 }
 
-function refused(problem: Refused['problem'], detail: string): Refused {
-  return { ok: false, problem, detail };
+function refused(problem: Refused['problem'], reason: Explained): Refused {
+  return { ok: false, ...issueError(problem, reason) };
 }
