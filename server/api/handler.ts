@@ -10,11 +10,11 @@ import { type Explanation, explanationText } from '../../core/lib/explanation.ts
 import { type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import { Intake } from '../../io/peer/intake.ts';
 import { describeCaller, describeSender } from '../http/client-address.ts';
+import { EXPLANATION_HEADER, encodeExplanation } from '../http/explanation.ts';
 import type { Engine } from '../node/engine.ts';
 import { type Answer, rendered, withCookie, withHeader } from './answer.ts';
 import { isEncrypted, isForged, isLocalConnection, queryString } from './caller.ts';
 import { ALLOWED, DRY_RUN } from './dry-run.ts';
-import { EXPLANATION_HEADER, encodeExplanation } from './explanation.ts';
 import { UNREACHABLE_HEADER, WARNING_HEADER } from './headers.ts';
 import type { Refusals } from './refusals.ts';
 import {

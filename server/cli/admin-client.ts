@@ -10,10 +10,10 @@ import { parseListenAddress } from '../../io/address.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printable, printableData } from '../../io/printable.ts';
 import { DRY_RUN } from '../api/dry-run.ts';
-import { decodeExplanation, EXPLANATION_HEADER } from '../api/explanation.ts';
 import { UNREACHABLE_HEADER, WARNING_HEADER } from '../api/headers.ts';
 import type { Api, Method } from '../api/route.ts';
 import type { Config } from '../config/config.ts';
+import { decodeExplanation, EXPLANATION_HEADER } from '../http/explanation.ts';
 import type { Context, SignedRequest } from './command.ts';
 import type { Remote } from './remote.ts';
 

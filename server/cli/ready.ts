@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Explanation } from '../../core/lib/explanation.ts';
 import { printable } from '../../io/printable.ts';
 import { wrapProse } from '../../io/problem-text.ts';
-import { decodeExplanation, EXPLANATION_HEADER } from '../api/explanation.ts';
+import { decodeExplanation, EXPLANATION_HEADER } from '../http/explanation.ts';
 import { MAINTENANCE_HEALTH } from '../http/health.ts';
 import { AdminFailure, type AdminServer, callAdmin } from './admin-client.ts';
 import type { Context, OptionValues } from './command.ts';

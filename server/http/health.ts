@@ -3,8 +3,8 @@
 import type { RequestListener } from 'node:http';
 import { type Explanation, explanationText } from '../../core/lib/explanation.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
-import { EXPLANATION_HEADER, encodeExplanation } from '../api/explanation.ts';
 import type { Engine } from '../node/engine.ts';
+import { EXPLANATION_HEADER, encodeExplanation } from './explanation.ts';
 import { send } from './server.ts';
 
 export interface Page {

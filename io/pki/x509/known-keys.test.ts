@@ -204,7 +204,7 @@ for (const [source, jwk] of PUBLISHED) {
     });
     const reading = readPublicKey(spki);
     const reason = `this key's private key is published in ${source}; generate a new key`;
-    assert.equal(reading, { ok: false, reason });
+    assert.is(reading.ok || reading.reason, reason);
   });
 }
 

@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { decodeExplanation, EXPLANATION_HEADER } from '../../http/explanation.ts';
 import type { Engine } from '../../node/engine.ts';
 import { nodeResponding } from '../../testing/checks.ts';
 import { logHealthPage } from './health.ts';
@@ -26,7 +27,9 @@ test('a stalled or paused log fails the check, and tells the command not to wait
   const stalled = await pageOf(withLog({ tolerance: { state: 'degraded' }, stopped: 'x', voters }));
   const paused = await pageOf({ logError: 'EROFS' });
   for (const page of [stalled, paused])
-    assert.equal([page?.status, page?.headers], [503, [['Akamu-Degraded', 'true']]]);
+    assert.equal([page?.status, page?.headers?.[0]], [503, ['Akamu-Degraded', 'true']]);
+  const explanation = decodeExplanation(new Map(stalled!.headers).get(EXPLANATION_HEADER));
+  assert.is(explanation?.problem, 'the issuance log is stalled');
   assert.match(stalled!.body, /^ready\n.* is stalled; .* akamu node remove beta\n$/);
   assert.match(paused!.body, /^ready\n.* is paused on this node: EROFS\n$/);
 });
