@@ -83,9 +83,11 @@ export class NodeListeners {
     acceptProxyProtocol(this.servers.ca, () => node.live.current.server, log);
     acceptTlsOnSamePort(this.servers.admin, this.#adminTls.server, log);
     this.#acmeTls?.keep(acme as TlsServer);
-    node.onConfigure = ({ server }) => {
+    node.outcomes.noteSettings(config, this.#acmeTls?.certificate);
+    node.onConfigure = (next) => {
       this.#acmeTls?.refresh();
-      acme.keepAliveTimeout = server.keepAliveSecs * 1000;
+      acme.keepAliveTimeout = next.server.keepAliveSecs * 1000;
+      node.outcomes.noteSettings(next, this.#acmeTls?.certificate);
     };
   }
 
@@ -191,7 +193,7 @@ function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefin
     () => node.authorities.values(),
     (serial) => revokedBy(engine.operator(), serial),
     log,
-    (socket, reason) => handshakes.close(socket, reason),
+    (...rejected) => handshakes.onRejectedCertificate(...rejected),
   );
   server.keepAliveTimeout = config.server.keepAliveSecs * 1000;
   return server;

@@ -318,7 +318,6 @@ export class ServerNode {
     this.validator.sendBy(createMailTransport(config, this.#outbound.to('smtp'), this.log));
     this.#outbound.reload();
     this.#preloadRevocations(config);
-    this.outcomes.attempts.noteChange();
     this.onConfigure(config);
   }
 

@@ -74,11 +74,11 @@ export const FAILURE_CHECK = check({
 /** One outage is one finding, and a tally that knows its cause has the better advice. */
 function withStall(
   findings: readonly Finding<Code>[],
-  { attempts, stop }: Stall,
+  { attempts, lastMs, stop }: Stall,
   name: string,
 ): readonly Finding<Code>[] {
-  const message = `No client of ${name} gets a certificate: they stop at the ${stop.step} step`;
-  const detail = `${attempts} attempts have failed, last at ${formatSecond(stop.atMs)}. Most common cause: ${stop.text}`;
+  const message = `Clients of ${name} are not getting certificates: they stop at the ${stop.step} step`;
+  const detail = `${attempts} attempts have failed, last at ${formatSecond(lastMs)}. Most common cause: ${stop.text}`;
   const stalled = { ...STALLS[stop.step], message, details: [detail] };
   const same = findings.find(({ code }) => code === stalled.code);
   if (same === undefined) return [...findings, stalled];

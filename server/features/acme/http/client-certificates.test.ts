@@ -84,14 +84,7 @@ async function withListener(
     trust,
   );
   const server = createServer((_, reply) => void reply.end('hello'), log, tls.options);
-  admitClients(
-    server,
-    read.config,
-    () => [ours],
-    revokedBy,
-    log,
-    (socket) => socket.destroy(),
-  );
+  admitClients(server, read.config, () => [ours], revokedBy, log);
   tls.keep(server as Server);
   const port = Number((await listen(server, '127.0.0.1:0', 'listen_addr')).split(':')[1]);
   const attempt: Try = (identity) => {

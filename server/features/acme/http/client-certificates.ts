@@ -23,6 +23,9 @@ import {
 /** The IDs of the issuers that have revoked this serial number. Rejects if that is unknown. */
 type RevokedBy = (serial: string) => Promise<readonly string[]>;
 
+/** How long a rejected client has to show whether it came for a certificate or a health check. */
+const FIRST_REQUEST_MS = 1_000;
+
 /** TLS options for client authentication. `own`: our CAs. Throws if a CA file is unusable. */
 export function clientTrust(
   { tls: { clientAuth } }: Pick<Config, 'tls'>,
@@ -50,7 +53,7 @@ export function admitClients(
   own: () => Iterable<OpenedCa>,
   revokedBy: RevokedBy,
   log: Log,
-  close: (socket: TLSSocket, reason: string) => void,
+  onRejected?: (socket: TLSSocket, reason: string, request: Buffer) => void,
 ): void {
   const { clientAuth } = tls;
   if (clientAuth === undefined) return;
@@ -70,7 +73,11 @@ export function admitClients(
     }
     const from = socket.remoteAddress;
     notices.log('warn', 'client certificate rejected', undefined, { from, reason });
-    close(socket, reason);
+    setTimeout(() => socket.destroy(), FIRST_REQUEST_MS).unref();
+    socket.once('data', (request: Buffer) => {
+      onRejected?.(socket, reason, request);
+      socket.destroy();
+    });
   });
 }
 

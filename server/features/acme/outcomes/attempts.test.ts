@@ -71,6 +71,8 @@ test('clients that start over are reported sooner, unless they are being validat
   for (const isValidating of [false, true]) {
     const { state, order, authorize, step } = workingNode();
     order(THREE_TWICE);
+    state.nowMs += REORDER_MS;
+    order(clients(3));
     assert.is(await step(), undefined);
     if (isValidating) authorize(FIVE, { status: 'pending', 'dns-01': 'processing' });
     state.nowMs += REORDER_MS;
@@ -105,6 +107,40 @@ test('hosts that fail while others succeed count again only for a new cause', as
   assert.is(await step(), undefined);
   respond(FIVE, 429);
   assert.is(await step(), 'order');
+});
+
+test('the same outage is reported again after a change, or once it has lasted', async () => {
+  for (const isChanged of [true, false]) {
+    const { state, outcomes, respond, finalize, step } = workingNode();
+    respond(FIVE, 400);
+    finalize(['good'], SELF);
+    if (isChanged) outcomes.attempts.noteChange();
+    else state.nowMs += KEEP_MS;
+    respond(FIVE, 400);
+    assert.is(await step(), 'order');
+  }
+});
+
+test('abandoned orders are reported on a busy CA', async () => {
+  const { state, order, step } = workingNode();
+  for (const account of clients(1000)) {
+    state.nowMs += STEP_MS / 900;
+    order([account]);
+  }
+  assert.is(await step(), 'challenge');
+});
+
+test('one account counts as several clients if several hosts use it', async () => {
+  for (const isFleet of [false, true]) {
+    const { state, order, step } = workingNode();
+    for (const host of [1, 2, 3, 4, 5]) {
+      state.nameOf = () => `${host}.test`;
+      if (isFleet) state.address = `10.0.0.${host}`;
+      order(['shared']);
+    }
+    state.nowMs += STEP_MS;
+    assert.is(await step(), isFleet ? 'challenge' : undefined);
+  }
 });
 
 test("a peer's certificate ends a stall of orders, but not one of this node's listener", async () => {

@@ -2,20 +2,20 @@
 // Invariant: a client counts once, a certificate ends the finding, and memory is bounded.
 
 import { DAY_MS } from '../../../../core/lib/time.ts';
-import { distinctClients, type Failure, MAX_CLIENTS, mostCommon, putLatest } from './tally.ts';
+import { type Failure, MAX_CLIENTS, mostCommon, putLatest } from './tally.ts';
 
 export type Step = 'handshake' | 'account' | 'order' | 'challenge' | 'certificate';
 
 /** Where a client has stopped, for now. */
 export interface Stop extends Failure {
   readonly step: Step;
+  /** Where an order came from. */
+  readonly address?: string | undefined;
 }
 
 /** A client that has not named an account. */
 export interface Caller {
   readonly address: string;
-  /** If set, only earlier clients with this user agent can be the caller. */
-  readonly agent?: string;
   /** `unknown`: it may as well be a browser, a health check or a port scan. */
   readonly kind: 'acme-client' | 'load-balancer' | 'unknown';
 }
@@ -23,20 +23,21 @@ export interface Caller {
 /** What the database knows of earlier clients. */
 export interface History {
   hasIssued(): Promise<boolean>;
-  /** How many accounts have obtained certificates from the caller's address. */
-  accountsAt(caller: Caller): Promise<number>;
+  /** How many accounts have obtained certificates from an address. */
+  accountsAt(address: string): Promise<number>;
 }
 
 export interface Stall {
   readonly attempts: number;
+  readonly lastMs: number;
   /** The latest stop with the most common cause. */
   readonly stop: Stop;
 }
 
 interface Client {
   readonly caller: Caller | undefined;
-  /** It arrived after a start or reload, and before the node had proved that it still issues. */
-  readonly followsChange: boolean;
+  /** The names that it last ordered, by address, because a fleet may share one account. */
+  readonly hosts: Map<string | undefined, string>;
   /** False if only a peer has seen it. */
   isLocal: boolean;
   /** Since the last certificate. */
@@ -50,25 +51,30 @@ interface Client {
   accounts?: number;
 }
 
-export const THRESHOLD = { clients: 3, attempts: 5 } as const;
+const THRESHOLD = { clients: 3, attempts: 5 } as const;
 /** Clients that need a certificate try at least daily. */
 export const KEEP_MS: number = 1.5 * DAY_MS;
 /** How long a client may take for its next step, as when it waits for DNS. */
 export const STEP_MS: number = 30 * 60_000;
-/** The same, once it has ordered again. */
+/** The same, from its third order on. */
 export const REORDER_MS = 20_000;
 /** At a shared address, it takes this many attempts to count one more client. */
 const ATTEMPTS_PER_CLIENT = 3;
+const MAX_ENTRIES = 200;
 
 export class Attempts {
   /** By account or caller, the oldest first. */
   readonly #clients = new Map<string, Client>();
-  #hasIssuedSinceChange = false;
+  /** The node has not issued since it started or its settings changed. */
+  #followsChange = true;
+  #issuedMs = -Infinity;
   #hasEverIssued: boolean | undefined;
 
-  /** The node has applied a configuration. */
+  /** What failed while the earlier settings worked says nothing about the new ones. */
   noteChange(): void {
-    this.#hasIssuedSinceChange = false;
+    if (this.#followsChange) return;
+    this.#followsChange = true;
+    this.#forget(({ caller, ownCause }) => caller !== undefined || ownCause !== undefined);
   }
 
   /** This node has refused a connection or a request. */
@@ -82,9 +88,9 @@ export class Attempts {
 
   noteOrder(account: string, stop: Stop, isLocal: boolean): void {
     const client = this.#touch(account, stop);
-    // One account may well order several certificates at once, but not the same one.
+    // A healthy client orders many names at once, and the same ones for RSA and for ECDSA.
     const mayHaveGivenUp =
-      client.attempts > 0 && (client.followsChange || client.stop.names === stop.names);
+      client.attempts >= 2 && (this.#followsChange || client.stop.names === stop.names);
     client.isLocal ||= isLocal;
     client.attempts++;
     wait(client, stop, mayHaveGivenUp ? REORDER_MS : STEP_MS);
@@ -105,7 +111,8 @@ export class Attempts {
   /** A peer's certificate does not show that clients can place their orders here. */
   noteCertificate(account: string, isLocal: boolean, nowMs: number): void {
     this.#hasEverIssued = true;
-    this.#hasIssuedSinceChange ||= isLocal;
+    this.#issuedMs = nowMs;
+    if (isLocal) this.#followsChange = false;
     this.#clients.delete(account);
     for (const client of this.#clients.values()) {
       if (!isLocal && !hasOrder(client.stop)) continue;
@@ -115,25 +122,23 @@ export class Attempts {
     }
   }
 
-  forget(isOver: (stop: Stop) => boolean): void {
-    for (const [key, { stop }] of this.#clients) if (isOver(stop)) this.#clients.delete(key);
-  }
-
   /** Undefined unless enough clients have failed since the last certificate. */
   async stall(history: History, nowMs: number): Promise<Stall | undefined> {
-    this.forget(({ atMs }) => Math.abs(nowMs - atMs) >= KEEP_MS);
-    const failed = [...this.#clients.values()].reverse().filter((client) => {
-      return client.deadlineMs <= nowMs && client.stop.cause !== client.ownCause;
-    });
+    const isOld = (atMs: number): boolean => Math.abs(nowMs - atMs) >= KEEP_MS;
+    this.#forget(({ stop }) => isOld(stop.atMs));
+    const failed = [...this.#clients.values()]
+      .filter(({ deadlineMs }) => deadlineMs <= nowMs)
+      .filter(({ stop, ownCause }) => stop.cause !== ownCause || isOld(this.#issuedMs))
+      .reverse();
     if (sumAttempts(failed) < THRESHOLD.attempts) return undefined;
     if (this.#hasEverIssued === undefined) {
       const hasIssued = await history.hasIssued();
       this.#hasEverIssued ||= hasIssued;
     }
     for (const client of failed) {
-      if (client.caller) client.accounts ??= await history.accountsAt(client.caller);
+      if (client.caller) client.accounts ??= await history.accountsAt(client.caller.address);
     }
-    return this.#hasEverIssued ? judge(failed.filter((each) => weight(each) > 0)) : undefined;
+    return this.#hasEverIssued ? judge(failed, this.#followsChange) : undefined;
   }
 
   #touch(from: string | Caller, stop: Stop): Client {
@@ -142,14 +147,29 @@ export class Attempts {
     const key = typeof from === 'string' ? from : JSON.stringify([from, stop.cause]);
     const client = this.#clients.get(key) ?? {
       caller,
-      followsChange: !this.#hasIssuedSinceChange,
+      hosts: new Map(),
       isLocal: false,
       attempts: 0,
       stop,
       deadlineMs: Infinity,
     };
-    putLatest(this.#clients, key, client, 4 * MAX_CLIENTS);
+    if (stop.names !== undefined)
+      putLatest(client.hosts, stop.address, stop.names, THRESHOLD.clients);
+    this.#clients.delete(key);
+    if (this.#clients.size >= MAX_ENTRIES) this.#makeRoom();
+    this.#clients.set(key, client);
     return client;
+  }
+
+  /** Spares the oldest attempts, which on a busy CA would never reach their deadlines. */
+  #makeRoom(): void {
+    const entries = [...this.#clients];
+    const [key] = entries.find(([, { attempts }]) => attempts === 0) ?? entries[MAX_ENTRIES / 2]!;
+    this.#clients.delete(key);
+  }
+
+  #forget(isOver: (client: Client) => boolean): void {
+    for (const [key, client] of this.#clients) if (isOver(client)) this.#clients.delete(key);
   }
 }
 
@@ -170,32 +190,29 @@ function wait(client: Client, stop: Stop, timeoutMs: number): void {
 }
 
 /** `failed`: the newest first. */
-function judge(failed: readonly Client[]): Stall | undefined {
-  const byAddress = new Map<string, number>();
-  for (const client of failed) {
-    const address = client.caller?.address;
-    if (address !== undefined)
-      byAddress.set(address, Math.max(byAddress.get(address) ?? 0, weight(client)));
-  }
-  const accounts = distinctClients(failed.flatMap(({ caller, stop }) => (caller ? [] : stop)));
-  const clients = [...byAddress.values()].reduce((sum, each) => sum + each, accounts);
-  const attempts = sumAttempts(failed);
-  if (clients < THRESHOLD.clients || attempts < THRESHOLD.attempts) return undefined;
-  if (!failed.some(({ isLocal }) => isLocal)) return undefined;
-  const stops = failed.flatMap((client) => Array<Stop>(weight(client)).fill(client.stop));
-  return { attempts, stop: mostCommon(stops) };
+function judge(failed: readonly Client[], followsChange: boolean): Stall | undefined {
+  const counted = failed.filter((client) => hostsOf(client, followsChange).length > 0);
+  const hosts = new Set(counted.flatMap((client) => hostsOf(client, followsChange)));
+  const attempts = sumAttempts(counted);
+  if (hosts.size < THRESHOLD.clients || attempts < THRESHOLD.attempts) return undefined;
+  if (!counted.some(({ isLocal }) => isLocal)) return undefined;
+  const stops = counted.flatMap((client) => hostsOf(client, followsChange).map(() => client.stop));
+  return { attempts, lastMs: Math.max(...stops.map(({ atMs }) => atMs)), stop: mostCommon(stops) };
 }
 
 /**
- * How many clients an entry stands for. Behind NAT or a proxy, one broken client looks the same as
- * all of them, so an address counts as several only if a change to this node may be the cause.
+ * The hosts that an entry stands for, as values that are equal for the same host. Behind NAT or a
+ * proxy, one broken client looks the same as all of them, so an address counts as several only if a
+ * change to this node may be the cause.
  */
-function weight({ caller, accounts = 0, attempts, followsChange }: Client): number {
-  if (caller === undefined) return 1;
+function hostsOf(client: Client, followsChange: boolean): readonly unknown[] {
+  const { caller, hosts, accounts = 0, attempts } = client;
+  if (caller === undefined) return hosts.size > 0 ? [...hosts.values()] : [client];
+  const { address, kind } = caller;
   const atMost = Math.min(Math.ceil(attempts / ATTEMPTS_PER_CLIENT), MAX_CLIENTS);
-  if (caller.kind === 'load-balancer') return atMost;
-  const known = Math.max(accounts, caller.kind === 'acme-client' ? 1 : 0);
-  return Math.min(known, followsChange ? atMost : 1);
+  const known = Math.max(accounts, kind === 'acme-client' ? 1 : 0);
+  const length = kind === 'load-balancer' ? atMost : Math.min(known, followsChange ? atMost : 1);
+  return Array.from({ length }, (_, index) => `${address}/${index}`);
 }
 
 function sumAttempts(clients: readonly Client[]): number {

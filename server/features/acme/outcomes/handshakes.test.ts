@@ -18,12 +18,12 @@ function clientHello(): Promise<Buffer> {
   return new Promise((write) => connectTls({ socket: new Duplex({ read: () => {}, write }) }));
 }
 
-function get(path: string, host = 'acme.test', agent = 'lego'): string {
-  return `GET ${path} HTTP/1.1\r\nHost: ${host}\r\nUser-Agent: ${agent}\r\nConnection: close\r\n\r\n`;
+function get(path: string): string {
+  return `GET ${path} HTTP/1.1\r\nHost: acme.test\r\nConnection: close\r\n\r\n`;
 }
 
 async function issue(member: Member, name: string): Promise<void> {
-  const client = Object.assign(new AcmeClient(), { sender: { from: HOST, agent: 'lego' } });
+  const client = Object.assign(new AcmeClient(), { sender: { from: HOST } });
   await client.register(member);
   await client.certificate([member], name);
 }
@@ -71,27 +71,26 @@ test('health checks and scans raise nothing, but clients that stop at the handsh
       ['TLS certificate .unknown_ca.', Buffer.concat([await clientHello(), UNKNOWN_CA])],
       ['add it to .server. trusted_proxies', 'PROXY UNKNOWN\r\n'],
     ];
+    let limit = 99;
     for (const [cause, ...connection] of accidents) {
       assert.match(await attempt(...connection), new RegExp(`handshake step.*${cause}`));
       await issue(member, 'a.test');
       assert.is(await attempt(''), '');
-      member.reload({ settings: `${settings}\n[policy]\norders_per_account = ${cause.length}` });
+      member.reload({ settings: `${settings}\n[policy]\norders_per_account = ${limit--}` });
     }
   });
 });
 
-test('clients that use TLS on a plain listener are reported', () =>
-  afterRestart({}, async (attempt) => {
+test('a missing directory and TLS on a plain listener count only after a change', () =>
+  afterRestart({}, async (attempt, member) => {
+    for (const path of ['/acme/directory', '/directory', '/wp-login.php'])
+      assert.is(await attempt(get(path)), '');
+    assert.match(await attempt(get('/acme/removed/directory')), /account step.*removed.* 404/);
+    await issue(member, 'a.test');
+    member.reload({});
+    assert.is(await attempt('', {}), '');
+    member.reload({ settings: '[policy]\norders_per_account = 9' });
     assert.match(await attempt('', {}), 'the client uses HTTPS, but listen_addr serves HTTP');
-  }));
-
-test('clients that get no further than the directory are reported, but not idle ones', () =>
-  afterRestart({ servesTls: true }, async (attempt) => {
-    assert.is(await attempt(get('/acme/directory', HOST, 'monitor'), {}), '');
-    assert.match(await attempt(get('/acme/directory', 'old.test'), {}), 'follow it to base_url');
-    assert.is(await attempt(get('/acme/directory'), {}), '');
-    assert.is(await attempt(get('/wp-login.php'), {}), '');
-    assert.match(await attempt(get('/acme/removed/directory'), {}), /account step.*removed.* 404/);
   }));
 
 test.run();

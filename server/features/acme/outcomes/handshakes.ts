@@ -16,8 +16,6 @@ export interface HandshakeFailure {
 
 type Report = (caller: Caller, failure: HandshakeFailure) => void;
 
-/** How long a client whose certificate was rejected has to show what it came for. */
-const FIRST_REQUEST_MS = 1_000;
 const ACME_REQUEST = /^(?:GET|HEAD|POST) \S*\/acme\//;
 /** OpenSSL 3.2 renamed the `SSLV3` in these codes. */
 const CERTIFICATE_ALERT = /_ALERT_(UNKNOWN_CA|\w*CERTIFICATE\w*|DECRYPT_ERROR)$/;
@@ -51,18 +49,10 @@ export class HandshakeObserver implements ConnectionObserver {
     this.#fail(socket, 'load-balancer', { cause: 'proxy-header', text });
   }
 
-  /** Closes a connection whose client certificate was rejected. */
-  close(socket: Socket, text: string): void {
-    const timer = setTimeout(() => socket.destroy(), FIRST_REQUEST_MS).unref();
-    socket.once('close', () => clearTimeout(timer));
-    socket.once('data', (start: Buffer) => {
-      if (isAcmeRequest(start))
-        this.#fail(socket, 'unknown', {
-          cause: 'client-certificate',
-          text: `client certificate rejected: ${text}`,
-        });
-      socket.destroy();
-    });
+  onRejectedCertificate(socket: Socket, reason: string, request: Buffer): void {
+    const text = `client certificate rejected: ${reason}`;
+    if (isAcmeRequest(request))
+      this.#fail(socket, 'unknown', { cause: 'client-certificate', text });
   }
 
   #fail(socket: Socket, kind: Caller['kind'], failure: HandshakeFailure): void {

@@ -17,7 +17,7 @@ onEachDatabase('client history', {
       await write(certificateOf(4 + at, { ...SAMPLE, account, sender }));
     assert.ok(await history.hasIssued());
     const counts = ['10.0.0.1', '10.0.0.10', '10.9.0.1'].map((address) =>
-      history.accountsAt({ address, kind: 'unknown' }),
+      history.accountsAt(address),
     );
     assert.equal(await Promise.all(counts), [2, 0, Infinity]);
   },

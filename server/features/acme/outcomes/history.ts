@@ -1,14 +1,14 @@
 // Looks up the clients that have obtained certificates before.
 
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
-import { certificateSpec, storedSender } from '../../../../core/features/acme/records/records.ts';
+import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
 import { TERMS, termOf } from '../../../../core/features/acme/records/search-terms.ts';
 import { MANUAL, SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { loadRecords } from '../../../api/find.ts';
 import { isTrustedProxy } from '../../../http/client-address.ts';
-import type { Caller, History } from './attempts.ts';
+import type { History } from './attempts.ts';
 
 const MAX_CERTIFICATES = 100;
 
@@ -16,10 +16,10 @@ const MAX_CERTIFICATES = 100;
 export function clientHistory(reader: Reader | undefined, proxies: readonly string[]): History {
   return {
     hasIssued: async () => reader !== undefined && hasIssued(reader),
-    accountsAt: async (caller) => {
+    accountsAt: async (address) => {
       // Certificates record the addresses behind a trusted proxy, and not its own.
-      if (caller.agent === undefined && isTrustedProxy(caller.address, proxies)) return Infinity;
-      return reader === undefined ? 0 : accountsAt(reader, caller);
+      if (isTrustedProxy(address, proxies)) return Infinity;
+      return reader === undefined ? 0 : accountsAt(reader, address);
     },
   };
 }
@@ -33,13 +33,12 @@ async function hasIssued(reader: Reader): Promise<boolean> {
   return rows.length > 0;
 }
 
-async function accountsAt(reader: Reader, { address, agent }: Caller): Promise<number> {
+async function accountsAt(reader: Reader, address: string): Promise<number> {
   const rows = await reader.rows(
     `SELECT id FROM search_terms WHERE term = ? ORDER BY at_ms DESC LIMIT ${MAX_CERTIFICATES}`,
     [termOf(TERMS.address, address)],
   );
   const serials = rows.map(([id]) => String(id));
   const records = [...(await loadRecords(reader, CERTIFICATE.name, serials)).values()];
-  const own = records.filter((each) => agent === undefined || storedSender(each)?.agent === agent);
-  return new Set(own.map((record) => certificateSpec(record).account)).size;
+  return new Set(records.map((record) => certificateSpec(record).account)).size;
 }

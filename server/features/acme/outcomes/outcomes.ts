@@ -2,6 +2,7 @@
 // include those from peers, whose timestamps name the node that wrote them.
 // Invariant: it sends and stores nothing, so it starts empty after a restart.
 
+import { isDeepStrictEqual } from 'node:util';
 import { timestampMs, timestampNode } from '../../../../core/crdt/hlc.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { OFFERED_TYPES } from '../../../../core/features/acme/contract/validation.ts';
@@ -11,16 +12,17 @@ import {
   authorizationSpec,
   challengeStatus,
   orderSpec,
+  storedSender,
 } from '../../../../core/features/acme/records/records.ts';
 import type { Config } from '../../../config/config.ts';
-import { clientAddress, describeSender } from '../../../http/client-address.ts';
+import { clientAddress } from '../../../http/client-address.ts';
 import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
 import { clientKey } from '../http/client.ts';
 import { claimedAccount, claimedNames } from '../http/unverified.ts';
 import { parseFailure } from '../queries/problems.ts';
 import { Attempts, type Caller, type Step, type Stop } from './attempts.ts';
 import type { HandshakeFailure } from './handshakes.ts';
-import { isSigned, mayUseBaseUrl, refusedStep } from './refusals.ts';
+import { isSigned, refusedStep } from './refusals.ts';
 import { errorText, RequestOutcomes } from './requests.ts';
 import { isRecent, shorten } from './tally.ts';
 import { ValidationOutcomes } from './validations.ts';
@@ -33,7 +35,6 @@ declare module '../../../health/check.ts' {
 
 /** The stops that have no error, by cause. */
 const SILENT_STOPS = {
-  directory: ['account', 'the client read the directory, but did not follow it to base_url'],
   ordered: ['challenge', 'the client placed an order, but tried none of the offered challenges'],
   validating: ['challenge', 'the validation has not finished'],
   deactivated: ['challenge', 'the client gave up without passing an offered challenge'],
@@ -47,12 +48,19 @@ export class ClientOutcomes {
   readonly requests: RequestOutcomes;
   readonly #config: () => Config;
   readonly #isReady: () => boolean;
-  #hasBaseUrlWorked = false;
+  #settings: unknown;
 
   constructor(config: () => Config, isReady: () => boolean) {
     this.#config = config;
     this.#isReady = isReady;
     this.requests = new RequestOutcomes(({ message }) => clientKey(message, config()));
+  }
+
+  /** Many reloads change nothing, such as those that reopen a log file. */
+  noteSettings(config: Config, tlsCertificate: string | undefined): void {
+    const settings = { config, tlsCertificate };
+    if (!isDeepStrictEqual(settings, this.#settings)) this.attempts.noteChange();
+    this.#settings = settings;
   }
 
   noteHandshakeFailure(caller: Caller, { cause, text }: HandshakeFailure, atMs: number): void {
@@ -64,35 +72,23 @@ export class ClientOutcomes {
     // A node that is not ready is expected to refuse clients, and has a finding of its own.
     if (response.status >= 400 && !this.#isReady()) return;
     this.requests.noteResponse(request, response, atMs);
-    if (response.status < 400 && !this.#hasBaseUrlWorked) this.#noteUrl(request, response, atMs);
     const step = refusedStep(request, response);
     if (step === undefined) return;
     const { message, target, body } = request;
+    const address = clientAddress(message, this.#config().server.trustedProxies) ?? '';
     const from: string | Caller = claimedAccount(body) ?? {
-      address: clientAddress(message, this.#config().server.trustedProxies) ?? '',
+      address,
       kind: isSigned(message) ? 'acme-client' : 'unknown',
     };
     const names = shorten(claimedNames(body).join(' '));
     const cause = `${response.route} ${response.status} ${response.problem}`;
     const text = shorten(`${target}: ${errorText(response)}`);
-    this.attempts.noteRefusal(from, { step, atMs, cause, text, ...(names && { names }) });
+    this.attempts.noteRefusal(from, { step, atMs, cause, text, ...(names && { names, address }) });
   }
 
   noteRecord(record: StoredRecord, self: string, nowMs: number): void {
     if (record.kind === ORDER.name) this.#noteOrder(record, self, nowMs);
     else if (record.kind === AUTHORIZATION.name) this.#noteAuthorization(record, self, nowMs);
-  }
-
-  /** If `base_url` leads elsewhere, the request for the directory is all that arrives. */
-  #noteUrl({ message }: ObservedRequest, { route }: ObservedResponse, atMs: number): void {
-    if (isSigned(message) || mayUseBaseUrl(message, this.#config())) {
-      this.#hasBaseUrlWorked = true;
-      this.attempts.forget(({ cause }) => cause === 'directory');
-    } else if (route === 'directory') {
-      const { from: address, agent } = describeSender(message, this.#config()) ?? {};
-      if (address === undefined || agent === undefined) return;
-      this.attempts.noteRefusal({ address, agent, kind: 'unknown' }, silentStop('directory', atMs));
-    }
   }
 
   /** An order can fail after its request has ended, so its record is the only evidence. */
@@ -115,7 +111,8 @@ export class ClientOutcomes {
     if (status === 'valid') this.attempts.noteCertificate(account, isLocal, atMs);
     else if (status === 'pending') {
       const names = shorten(identifiers.map(({ value }) => value).join(' '));
-      this.attempts.noteOrder(account, { ...silentStop('ordered', atMs), names }, isLocal);
+      const stop = { ...silentStop('ordered', atMs), names, address: storedSender(order)?.from };
+      this.attempts.noteOrder(account, stop, isLocal);
     } else if (status === 'processing') {
       this.attempts.noteProgress(account, silentStop('finalized', atMs));
     } else if (error !== null && finalizedAt !== undefined) {

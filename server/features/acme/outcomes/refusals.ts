@@ -2,8 +2,6 @@
 // Invariant: no request that a health check, a scan or an idle client sends is such an attempt.
 
 import type { IncomingMessage } from 'node:http';
-import { TLSSocket } from 'node:tls';
-import type { Config } from '../../../config/config.ts';
 import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
 import type { Step } from './attempts.ts';
 
@@ -21,7 +19,7 @@ const STEP_BY_ROUTE: ReadonlyMap<string, Step> = new Map([
 ]);
 /** Clients retry at once after these. */
 const ROUTINE_PROBLEMS = new Set(['badNonce', 'alreadyReplaced']);
-const FIRST_REQUEST = /\/(?:directory|new-nonce)$/;
+const FIRST_REQUEST = /\/acme\/(?:.+\/)?(?:directory|new-nonce)$/;
 
 export function refusedStep(
   { message, target }: ObservedRequest,
@@ -37,13 +35,4 @@ export function refusedStep(
 
 export function isSigned({ method, headers }: IncomingMessage): boolean {
   return method === 'POST' && /^application\/jose\+json/i.test(headers['content-type'] ?? '');
-}
-
-/** Whether a request shows that `base_url` leads here, or came through a proxy that may hide that. */
-export function mayUseBaseUrl({ headers, socket }: IncomingMessage, { baseUrl }: Config): boolean {
-  const { host, protocol } = new URL(baseUrl);
-  const isProxied =
-    headers['x-forwarded-for'] !== undefined ||
-    socket instanceof TLSSocket !== (protocol === 'https:');
-  return isProxied || headers.host?.toLowerCase() === host;
 }

@@ -129,7 +129,7 @@ export function putLatest<T>(map: Map<string, T>, key: string, value: T, max: nu
 }
 
 /** A client that keeps no state registers a new account for each attempt, but wants the same names. */
-export function distinctClients(failures: readonly Failure[]): number {
+function distinctClients(failures: readonly Failure[]): number {
   return new Set(failures.map((failure) => failure.names ?? failure)).size;
 }
 

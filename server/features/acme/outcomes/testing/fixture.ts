@@ -23,6 +23,7 @@ export function fixture() {
     nowMs: Date.UTC(2027, 0, 31, 12),
     isReady: true,
     target: '/',
+    address: '10.0.0.1',
     nameOf: (account: string) => `${account}.test`,
   };
   const outcomes = new ClientOutcomes(
@@ -37,7 +38,8 @@ export function fixture() {
   const store = (kind: string, accounts: Accounts, creator: string, fields: object): void => {
     for (const account of accounts) {
       const identifier = { value: state.nameOf(account) };
-      const made = register(creator, { account, identifier, identifiers: [identifier] });
+      const sender = { from: state.address };
+      const made = register(creator, { account, sender, identifier, identifiers: [identifier] });
       const record: object = { kind, id: 'id', fields: { made, ...fields } };
       outcomes.noteRecord(record as StoredRecord, SELF, state.nowMs);
     }
@@ -47,7 +49,8 @@ export function fixture() {
     for (const kid of kids) {
       const header = Buffer.from(JSON.stringify({ kid })).toString('base64url');
       const body = JSON.stringify({ protected: header });
-      const request = { message: POST, target: state.target, body } as ObservedRequest;
+      const message = { ...POST, socket: { remoteAddress: state.address } };
+      const request = { message, target: state.target, body } as ObservedRequest;
       const response = { status, route, headers: [], body: JSON.stringify({ detail }) };
       outcomes.noteResponse(request, { ...response, problem: detail }, state.nowMs);
     }

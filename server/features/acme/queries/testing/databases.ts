@@ -163,7 +163,7 @@ export interface Sample {
   readonly account?: string;
   readonly operator?: string;
   readonly der?: string;
-  readonly sender?: { readonly from: string; readonly agent?: string };
+  readonly sender?: { readonly from: string };
   /** In place of `names`, which are DNS names. */
   readonly identifiers?: readonly { readonly type: string; readonly value: string }[];
   /** Without it, the certificate is from before 0.7. */
