@@ -34,7 +34,7 @@ const STALLS: { readonly [step in Step]: Omit<Finding<Code>, 'message'> } = {
   },
   challenge: {
     code: 'validations-failing',
-    fix: 'check that challenge_types has the type that clients use, and that the node can resolve and reach them. List their orders',
+    fix: 'check challenge_types, that the node can resolve and reach the clients, and their own logs. List their orders',
     ...ORDERS,
   },
   certificate: {

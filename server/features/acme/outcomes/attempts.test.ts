@@ -81,9 +81,10 @@ test('clients that start over are reported sooner, unless they are being validat
 });
 
 test('an error stands while its clients give up, try again and pass for other names', async () => {
-  const { order, validate, authorize, findings } = workingNode();
+  const { order, validate, authorize, respond, findings } = workingNode();
   order(THREE_TWICE);
   validate(clients(3), SELF, 'dns');
+  respond(clients(3), 400, 'authz', 'cannot deactivate');
   authorize(clients(3), { status: 'deactivated' });
   order(clients(3));
   validate(clients(3), SELF);

@@ -45,6 +45,8 @@ interface Client {
   stop: Stop;
   /** From then on, `stop` counts as a failure. */
   deadlineMs: number;
+  /** Its latest order has failed, so further errors are only consequences. */
+  hasOrderFailed?: boolean;
   /** Others got certificates while it failed with this cause, so that is its own problem. */
   ownCause?: string;
   /** Cached from the history. */
@@ -92,6 +94,7 @@ export class Attempts {
     const mayHaveGivenUp =
       client.attempts >= 2 && (this.#followsChange || client.stop.names === stop.names);
     client.isLocal ||= isLocal;
+    client.hasOrderFailed = false;
     client.attempts++;
     wait(client, stop, mayHaveGivenUp ? REORDER_MS : STEP_MS);
   }
@@ -174,6 +177,8 @@ export class Attempts {
 }
 
 function fail(client: Client, stop: Stop): void {
+  if (client.hasOrderFailed && hasOrder(stop)) return;
+  client.hasOrderFailed = hasOrder(stop);
   client.stop = { ...client.stop, ...stop };
   client.deadlineMs = -Infinity;
 }
