@@ -140,9 +140,12 @@ export class FixtureNode extends ServerProcess {
 
   /** The rows of a view, with `|` between the columns. */
   async rows({ name, columns }: (typeof VIEWS)[number]): Promise<readonly string[]> {
-    const query = `SELECT ${columns} FROM ${name}`;
-    const rows = (await this.database?.sql(query)) ?? this.#querySqlite(query);
+    const rows = await this.query(`SELECT ${columns} FROM ${name}`);
     return rows.map((row) => row.join('|')).sort();
+  }
+
+  async query(sql: string): Promise<readonly (readonly unknown[])[]> {
+    return (await this.database?.sql(sql)) ?? this.#querySqlite(sql);
   }
 
   #querySqlite(query: string): unknown[][] {

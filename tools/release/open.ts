@@ -4,6 +4,7 @@
 import { execFileSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
+import { certificateTerms } from '../../core/features/acme/records/search-terms.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { lostValues, requireNone, requireSameLines } from './compare.ts';
 import { loadDump } from './dump.ts';
@@ -18,7 +19,12 @@ export function checkStoredData(fixture: Fixture, check: Check): Promise<void> {
     const { nodes } = cluster;
     await load(fixture, cluster);
     await Promise.all(nodes.map((node) => node.start()));
-    for (const node of nodes) await checkNode(node, fixture, check);
+    for (const node of nodes) {
+      await checkNode(node, fixture, check);
+      await check(`${node.name} completes its search index`, () =>
+        requireIndexed(node, cluster.clock.nowMs),
+      );
+    }
     await check('the nodes agree', () => untilAgreed(cluster));
     if (fixture.has('answers.json')) await checkOperatorFiles(cluster, fixture, check);
   });
@@ -72,6 +78,24 @@ async function checkOperatorFiles(
     second.configure(fixture.read('node2.toml'), 'sqlite://restored.db');
     await second.command('restore node2.backup');
   });
+}
+
+async function requireIndexed(node: FixtureNode, nowMs: number): Promise<void> {
+  // This search waits for every term that the node adds.
+  await node.command('cert list --name none --group none');
+  const records = await node.query(
+    `SELECT id, fields FROM records WHERE kind = 'certificate' AND expires_ms > ${nowMs}`,
+  );
+  const expected = records.flatMap(([id, fields]) => {
+    return certificateTerms(JSON.parse(String(fields))).map(({ term }) => `${id} ${term}`);
+  });
+  if (expected.length === 0) throw new Error('the fixture has no unexpired certificate');
+  const rows = await node.query('SELECT id, term FROM search_terms');
+  const stored = new Set(rows.map((row) => row.join(' ')));
+  requireNone(
+    'missing',
+    expected.filter((each) => !stored.has(each)),
+  );
 }
 
 async function crlSerials({ origin }: FixtureNode): Promise<readonly string[]> {
