@@ -56,7 +56,7 @@ class Join {
     const rig = this.cluster.rig(this.source);
     this.until(() => rig.outbox.every(({ kind }) => kind !== 'reply'));
     this.cluster.stop(this.source);
-    this.until(() => /waiting for the peer/.test(this.cluster.rig('c').node.unready!));
+    this.until(() => /^the download is paused/.test(this.cluster.rig('c').node.unready!));
     return () => this.restart(this.source, rig);
   }
 

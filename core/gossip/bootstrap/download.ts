@@ -12,7 +12,7 @@ import type { Effects } from '../effects.ts';
 import type { Rounds } from '../links/rounds.ts';
 import type { Membership } from '../members/membership.ts';
 
-/** How every progress report begins. */
+const PAUSED = 'the download is paused, because its source is unreachable';
 const DOWNLOADING = "downloading the cluster's data";
 const LOG_INTERVAL_MS = 10_000;
 /** A shorter measurement says too little about the rate. */
@@ -62,7 +62,8 @@ export class Download {
 
   /** The progress in words; undefined while there is no source. */
   get progress(): string | undefined {
-    return this.#source && describe(this.#source, this.#rounds.links.to(this.#source.peer).isUp());
+    if (this.#source === undefined) return undefined;
+    return this.#rounds.links.to(this.#source.peer).isUp() ? describe(this.#source) : PAUSED;
   }
 
   /** Notes a response from an established peer. */
@@ -88,7 +89,7 @@ export class Download {
     this.#rounds.restrict(this.#rounds.peers.filter((each) => this.#isPreferred(replica, each)));
     if (monoMs < this.#logMonoMs) return;
     this.#logMonoMs = monoMs + LOG_INTERVAL_MS;
-    out.log('info', describe(this.#source, true), { peer: this.#membership.urlOf(peer) });
+    out.log('info', describe(this.#source), { peer: this.#membership.urlOf(peer) });
   }
 
   /** Ends the download if it is complete, and gives up a source that has stalled. */
@@ -123,11 +124,10 @@ function writesFrom({ pulls }: ReplicaState, peer: string): number {
   return countWrites(pulls.get(peer)?.cursor?.bulk ?? EMPTY_VECTOR);
 }
 
-function describe({ first, last }: Source, isUp: boolean): string {
+function describe({ first, last }: Source): string {
   if (last.total === 0) return DOWNLOADING;
   const total = Math.max(last.total, last.writes + 1);
   const done = `${DOWNLOADING}: ${Math.floor((100 * last.writes) / total)}%`;
-  if (!isUp) return `${done}, waiting for the peer`;
   const measuredMs = last.monoMs - first.monoMs;
   if (measuredMs < MIN_MEASURED_MS) return done;
   assert(last.writes > first.writes, 'a later sample of a download must have more writes');
