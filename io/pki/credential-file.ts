@@ -47,6 +47,13 @@ export function readCredentialFile(path: string): CredentialFile {
   return { path, bytes, isPem: true, parts, trailer: text.slice(sections.at(-1)!.end) };
 }
 
+/** A PKCS#12 file counts, because it cannot be examined without its password. */
+export function hasAnyKey({ parts }: CredentialFile): boolean {
+  return parts.some(
+    ({ kind }) => kind === 'private key' || kind === 'encrypted key' || kind === 'PKCS#12',
+  );
+}
+
 /** The file's bytes, with each of these parts replaced by any number of blocks. */
 export function withParts(
   { bytes, isPem, parts, trailer }: CredentialFile,

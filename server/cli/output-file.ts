@@ -8,7 +8,11 @@ import { isSameInode } from '../../io/files/links.ts';
 import { FileError } from '../../io/files/operator-file.ts';
 import { requireReplaceable } from '../../io/files/replace.ts';
 import { OperatorError } from '../../io/operator-error.ts';
-import { readCredentialFile } from '../../io/pki/credential-file.ts';
+import {
+  type CredentialFile,
+  hasAnyKey,
+  readCredentialFile,
+} from '../../io/pki/credential-file.ts';
 import type { Config } from '../config/config.ts';
 import { fileSettings } from '../config/file-settings.ts';
 import type { Context, OptionValues } from './command.ts';
@@ -27,11 +31,15 @@ export function requireFittingName(path: string): void {
   }
 }
 
+/** The file that output to this path would replace. Throws if it is unreadable: it may hold a key. */
+export function readReplacedFile(path: string): CredentialFile | undefined {
+  return existsSync(path) && statSync(path).isFile() ? readCredentialFile(path) : undefined;
+}
+
 /** For a file that gets only certificates. */
 export function requireNotKeyFile(path: string): void {
-  if (!existsSync(path) || !statSync(path).isFile()) return;
-  const kinds = new Set(readCredentialFile(path).parts.map(({ kind }) => kind));
-  if (!kinds.has('certificate') && (kinds.has('private key') || kinds.has('encrypted key')))
+  const file = readReplacedFile(path);
+  if (file && hasAnyKey(file) && !file.parts.some(({ kind }) => kind === 'certificate'))
     throw new FileError(path, 'holds a private key, which would be lost', 'choose another name');
 }
 

@@ -54,12 +54,6 @@ export function possibleKeysOf(certificate: Certificate, file: CredentialFile): 
   return keys.length > 0 ? keys : encryptedKeysIn(file).slice(0, 1);
 }
 
-export function hasAnyKey({ parts }: CredentialFile): boolean {
-  return parts.some(
-    ({ kind }) => kind === 'private key' || kind === 'encrypted key' || kind === 'PKCS#12',
-  );
-}
-
 /** The subject counts only without SANs, because a renewal may have changed it. */
 export function hasSameNames(a: Certificate, b: Certificate): boolean {
   const namesOf = ({ subject, extensions }: Certificate) =>

@@ -7,6 +7,7 @@ import type { Replacement } from '../../../../../io/files/replace.ts';
 import {
   type Block,
   type CredentialFile,
+  hasAnyKey,
   type Part,
   withParts,
 } from '../../../../../io/pki/credential-file.ts';
@@ -18,7 +19,7 @@ import {
 } from '../../../../../io/pki/x509/certificate.ts';
 import { readCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { isSignedBy } from '../../../ca/authority/chain/chain.ts';
-import { certificateIn, copiesOf, hasAnyKey, keysOf, possibleKeysOf } from './contents.ts';
+import { certificateIn, copiesOf, keysOf, possibleKeysOf } from './contents.ts';
 import type { Issued } from './output.ts';
 
 type Change = readonly [part: Part, blocks: readonly Block[]];

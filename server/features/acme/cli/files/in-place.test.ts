@@ -247,6 +247,8 @@ test("--force overwrites neither a CA's file, nor a key file with a certificate"
   assert.throws(() => dryRun('db.crt', 'data/ca/key.pem'), /one of the CA's own files/);
   assert.throws(() => dryRun('db.key', 'other.key'), /holds a private key/);
   assert.is(dryRun('db.crt', 'db.key'), '');
+  save(pkcs12Output('bundle', 'pkcs12', 'secret'), { ...ISSUED, names: ['db'], keyPem: NEW.key });
+  assert.throws(() => chainFile('bundle'), /holds a private key/);
 });
 
 test('a signed CSR does not displace its own key', () => {

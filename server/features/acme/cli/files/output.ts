@@ -5,10 +5,12 @@ import { type Explanation, explainError, withAdvice } from '../../../../../core/
 import { hasHardLinks, isSamePath } from '../../../../../io/files/links.ts';
 import { type Replacement, replaceFiles } from '../../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../../io/operator-error.ts';
+import { hasAnyKey } from '../../../../../io/pki/credential-file.ts';
 import { fromPem } from '../../../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
 import type { Context, OptionValues } from '../../../../cli/command.ts';
 import {
+  readReplacedFile,
   requireFittingName,
   requireNotCaFile,
   requireNotKeyFile,
@@ -19,7 +21,7 @@ import type { Config } from '../../../../config/config.ts';
 import { toPkcs12 } from '../../../ca/authority/leaves/key-bundle.ts';
 import type { KeyFormat } from '../../../ca/authority/leaves/key-formats.ts';
 import type { Signed } from '../../api/schemas/manual.ts';
-import { hasAnyKey, possibleKeysOf, tryReading } from './contents.ts';
+import { possibleKeysOf } from './contents.ts';
 import { defaultKeyPath, type KeyOptions } from './options.ts';
 
 export interface Issued extends Pick<Signed, 'serial' | 'names' | 'chainPem' | 'rootPem'> {
@@ -67,7 +69,7 @@ export function chainFile(path: string): Target {
 /** A signed CSR is useless without its key, which may be in the file that is replaced. */
 function keyToKeep(path: string, { chainPem, keyPem }: Issued): string {
   if (keyPem !== undefined) return '';
-  const file = tryReading(path);
+  const file = readReplacedFile(path);
   if (!file?.isPem) return '';
   const [key] = possibleKeysOf(parseCertificate(fromPem(chainPem)[0]!.der), file);
   return key === undefined ? '' : `${key.source}\n`;
@@ -113,7 +115,7 @@ export function save(output: Output, issued: Issued): void {
 
 function secretFile(path: string, contentOf: (issued: Issued) => Replacement['content']): Target {
   const fill = (issued: Issued): Replacement => {
-    const old = tryReading(path);
+    const old = readReplacedFile(path);
     return { path, content: contentOf(issued), becomesPrivate: !old || !hasAnyKey(old) };
   };
   return { path, fill };
