@@ -214,7 +214,7 @@ function isMountPoint(path: string): boolean {
 }
 
 /** Turns a system error into a FileError. */
-function writing<T>(path: string, action: () => T): T {
+export function writing<T>(path: string, action: () => T): T {
   try {
     return action();
   } catch (error) {

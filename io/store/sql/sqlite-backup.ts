@@ -115,6 +115,8 @@ export async function copySqlite(from: string, to: string, progress?: Progress):
   try {
     await once(new Worker(COPY_WORKER, { workerData: { from, to, busyMs: BUSY_MS } }), 'exit');
   } catch (error) {
+    // Throws if the source is unreadable, which SQLite reports as it does an unwritable copy.
+    closeSync(openSync(from, 'r'));
     throw explainSqlite(/malformed|not a database/.test(String(error)) ? from : to, error);
   } finally {
     clearInterval(timer);

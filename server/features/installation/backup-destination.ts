@@ -1,12 +1,14 @@
 // Decides whether a backup may be written to a path.
 // Invariant: a backup replaces only an empty file or an earlier backup of the same CA.
 
-import { existsSync, lstatSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { randomUUID } from 'node:crypto';
+import { existsSync, lstatSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import type { Explained } from '../../../core/lib/explanation.ts';
+import { syncDirectory } from '../../../io/files/durable-files.ts';
 import { followLinks, realPathOf, requireNotPlanted } from '../../../io/files/links.ts';
-import { requireRenamable } from '../../../io/files/replace.ts';
+import { requireRenamable, writing } from '../../../io/files/replace.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { type Backup, fileType, peekBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import type { Config } from '../../config/config.ts';
@@ -18,7 +20,23 @@ import { hasLostData, type Loss } from './journal/loss.ts';
 
 /** Returns the path to write to: that of its target, if `file` is a symbolic link. */
 export function resolveDestination(config: Config, file: string, isForced: boolean): string {
-  if (!existsSync(dirname(file))) {
+  return writing(file, () => {
+    const path = checkPath(config, file, isForced);
+    requireUsableDirectory(dirname(path));
+    return path;
+  });
+}
+
+/** SQLite does not say why it cannot create a file. Syncing the directory needs read access. */
+function requireUsableDirectory(directory: string): void {
+  const probe = join(directory, `.akamu-${randomUUID()}`);
+  writeFileSync(probe, '', { flag: 'wx' });
+  rmSync(probe);
+  syncDirectory(directory);
+}
+
+function checkPath(config: Config, file: string, isForced: boolean): string {
+  if (statSync(dirname(file), { throwIfNoEntry: false }) === undefined) {
     throw new OperatorError({
       problem: `the directory for ${file} does not exist`,
       fix: 'create it first',

@@ -4,6 +4,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { type Explained, explainError, withContext } from '../../../core/lib/explanation.ts';
 import { readIfPresent } from '../../../io/files/durable-files.ts';
+import { FileError } from '../../../io/files/operator-file.ts';
 import { requireLength } from '../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
@@ -33,6 +34,21 @@ import { thisSystem } from './systemd/system.ts';
 const BYTES_PER_MIB = 1_048_576;
 
 export async function saveBackup(values: OptionValues, context: Context): Promise<void> {
+  try {
+    await save(values, context);
+  } catch (error) {
+    const { code, path } = error as NodeJS.ErrnoException;
+    if (code !== 'EACCES' || path === undefined) throw error;
+    throw new FileError(
+      path,
+      'permission denied',
+      "run the backup as this file's owner, or as root",
+      code,
+    );
+  }
+}
+
+async function save(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'FILE')!;
   requireThisHost(values, context.env);
   const loaded = requireConfig(await context.schema(), textOption(values, 'config'), 'database');
