@@ -21,12 +21,6 @@ async function firstNode(): Promise<FileNode> {
   return (await FileNode.create()).start();
 }
 
-async function joinTo(first: FileNode): Promise<FileNode> {
-  const node = await FileNode.create(`${MARK}\npeers = ["${first.url}"]`);
-  node.copyKeys(first);
-  return node.start();
-}
-
 function lists(node: FileNode, ...urls: readonly string[]): Promise<void> {
   return node.until(`list ${urls}`, () => configAt(node.file).gossip!.peers.join() === urls.join());
 }
@@ -108,7 +102,7 @@ test('the first node is marked once another has joined, and survives the loss of
   assert.is(await advice(first), undefined);
   assert.match((await first.run('cluster', 'mark')).err, 'no other node has joined');
   assert.not.match(first.text, MARK);
-  const second = await joinTo(first);
+  const second = await first.addPeer();
   await lists(first, second.url);
   assert.is(await advice(first), undefined);
   assert.equal(reload(first), [[], []]);
@@ -126,13 +120,13 @@ test("marking neither applies nor hides the operator's edits", async () => {
   first.edit((text) => `${text}fan_out = 2\n`);
   reload(first);
   first.edit((text) => `${text}node_name = "renamed"\n`);
-  const second = await joinTo(first);
+  const second = await first.addPeer();
   await lists(first, second.url);
   const pending = { errors: [], needReload: ['gossip.node_name'], needRestart: ['gossip.fan_out'] };
   assert.equal(first.server.live.unapplied(), pending);
   const planned = `http://127.0.0.1:${await freeStablePort()}`;
   first.edit((text) => text.replace('peers = [', `peers = ["${planned}", `));
-  const third = await joinTo(first);
+  const third = await first.addPeer();
   await lists(first, planned, second.url, third.url);
   assert.equal(first.server.live.current.gossip!.peers, [second.url, third.url]);
   first.edit((text) => text.replace(/# Akamu updates.*/, ''));
@@ -143,7 +137,7 @@ test("marking neither applies nor hides the operator's edits", async () => {
 
 test('the list follows a peer that is moved, replaced and removed, and the mark stays', async () => {
   const first = await firstNode();
-  const second = await joinTo(first);
+  const second = await first.addPeer();
   const isHealthy = async () => (await first.run('cluster', 'status')).code === 0;
   await FileNode.stopAll();
   const moved = `127.0.0.1:${await freeStablePort()}`;
@@ -176,7 +170,7 @@ test('after a refused start, a backup from before the join restores the node', a
   const [backup, passphrase] = [join(first.directory, 'backup'), join(first.directory, 'phrase')];
   writeFileSync(passphrase, 'a long enough passphrase', { mode: 0o600 });
   assert.is((await first.run('backup', backup, '--ca-files', passphrase)).code, 0);
-  const second = await joinTo(first);
+  const second = await first.addPeer();
   await first.loseVolume();
   await refusesToStart(first, NO_CA);
   const { text } = first;
@@ -191,7 +185,7 @@ test('an unmarked file is advice, which ends with the command or the lines that 
   const first = await firstNode();
   const { text } = first;
   chmodSync(first.file, 0o400);
-  const second = await joinTo(first);
+  const second = await first.addPeer();
   const lines = [MARK, `peers = ["${second.url}"]`];
   assert.equal([await advice(first), await advice(second)], [lines, undefined]);
   assert.match((await first.run('status')).out, 'advice: If node');

@@ -70,6 +70,13 @@ ${gossip}\n`;
     }
   }
 
+  /** Starts a node that joins this one. */
+  async addPeer(): Promise<FileNode> {
+    const node = await FileNode.create(`existing_cluster = true\npeers = ["${this.url}"]`);
+    node.copyKeys(this);
+    return node.start();
+  }
+
   run(...args: readonly string[]): Promise<CommandRun> {
     return runCommand([...args, '--config', this.file]);
   }
@@ -90,6 +97,11 @@ ${gossip}\n`;
     await this.launch();
     await this.ready();
     return this;
+  }
+
+  async restart(): Promise<void> {
+    await this.stop();
+    await this.start();
   }
 
   ready(): Promise<void> {

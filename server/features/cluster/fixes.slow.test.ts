@@ -1,0 +1,88 @@
+// The commands that findings about a cluster print end those findings.
+
+import { cpSync } from 'node:fs';
+import type { OperatorSide } from '../../node/engine.ts';
+import { fixSuite, followFix, shell, skipTime } from '../../testing/fixes.ts';
+import { SHUTDOWN_GRACE_MS } from './restart-grace.ts';
+import { FileNode } from './testing/file-node.ts';
+
+const LOG = '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"';
+
+const test = fixSuite();
+
+function setPeers(node: FileNode, ...peers: readonly FileNode[]): void {
+  const setting = `peers = ${JSON.stringify(peers.map(({ url }) => url))}`;
+  node.edit((text) => text.replace(/^peers = .*/m, '').replace('[gossip]', `$&\n${setting}`));
+}
+
+async function pair() {
+  const a = await (await FileNode.create()).start();
+  const b = await a.addPeer();
+  await a.until('list its peer', () => a.text.includes(b.url));
+  return { a, b };
+}
+
+async function withoutDiscovery(node: FileNode): Promise<void> {
+  node.edit((text) => text.replace('discovery = true', ''));
+  await node.restart();
+}
+
+async function lose(node: FileNode): Promise<void> {
+  await node.loseVolume();
+  skipTime(SHUTDOWN_GRACE_MS);
+}
+
+test('a lost node', async () => {
+  const { a, b } = await pair();
+  await lose(a);
+  await followFix(b, 'node-unreachable', 'akamu node remove');
+});
+
+test('a lost node, in a cluster without discovery', async () => {
+  const { a, b } = await pair();
+  await withoutDiscovery(a);
+  await lose(b);
+  await followFix(a, 'node-unreachable', 'akamu node remove');
+});
+
+test('a wrong URL among the peers', async () => {
+  const { a, b } = await pair();
+  setPeers(b, a, await FileNode.create());
+  await shell(b, 'akamu reload');
+  await followFix(b, 'peer-never-reached', 'akamu reload', { first: () => setPeers(b, a) });
+});
+
+test('nodes that do not list each other', async () => {
+  const { a, b } = await pair();
+  for (const node of [a, b]) await withoutDiscovery(node);
+  for (const node of [a, b]) {
+    node.edit((text) => text.replace(/^existing_cluster.*/m, ''));
+    setPeers(node);
+    await shell(node, 'akamu reload');
+  }
+  await followFix(b, 'peer-unconfirmed', 'akamu reload', { first: () => setPeers(b, a) });
+});
+
+test('a config file that does not say that the cluster exists', async () => {
+  const { b } = await pair();
+  await withoutDiscovery(b);
+  b.edit((text) => text.replace('existing_cluster = true', ''));
+  await followFix(b, 'cluster-unmarked', 'akamu cluster mark');
+});
+
+test('an issuance log that has lost one of two voters', async () => {
+  const a = await (await FileNode.create(LOG)).start();
+  const b = await FileNode.create(`existing_cluster = true\npeers = ["${a.url}"]\n${LOG}`);
+  b.copyKeys(a);
+  cpSync(`${a.data}/ca/log-key.pem`, `${b.data}/ca/log-key.pem`);
+  await b.start();
+  await a.until('have two voters', async () => {
+    const { command } = a.server.engine.operator() as OperatorSide;
+    const status = await command({ kind: 'log-status' });
+    return status?.ok === true && status.value.voters.filter(({ votes }) => votes).length === 2;
+  });
+  await lose(b);
+  await followFix(a, 'log-stalled', 'akamu node remove');
+});
+
+test.run();

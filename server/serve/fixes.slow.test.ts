@@ -1,0 +1,102 @@
+// The commands that findings print end those findings. Features with many have a file of their own.
+
+import { once } from 'node:events';
+import { cpSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { DAY_MS } from '../../core/lib/time.ts';
+import { skipIf } from '../../core/testing/skip.ts';
+import { shellWord } from '../../io/printable.ts';
+import { OpensslPki } from '../../tools/rig/openssl-pki.ts';
+import { freeStablePort } from '../../tools/rig/ports.ts';
+import { NO_OPENSSL } from '../../tools/rig/requirements.ts';
+import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
+import { put } from '../cli/testing/node-directory.ts';
+import type { FileNode } from '../features/cluster/testing/file-node.ts';
+import { fixSuite, followFix, jumpClock, shell, singleNode, skipTime } from '../testing/fixes.ts';
+
+const SERVER_PROFILE = `[policy]
+profile = "server"
+[profiles.providers.local]
+type = "builtin"
+[profiles.providers.local.profiles.server]
+description = "Servers"
+eku = ["server_auth"]`;
+
+const test = fixSuite();
+const opensslTest = skipIf(test, NO_OPENSSL);
+
+test('no operator', async () => {
+  await followFix(await (await singleNode()).start(), 'no-operator', 'akamu operator create');
+});
+
+for (const [name, days] of [["Jo's $job", 29], ['-deploy', 31]] as const) {
+  test(`the 30-day token of "${name}" after ${days} days`, async () => {
+    const node = await (await singleNode()).start();
+    await shell(node, `akamu operator create --days 30 --role administrator -- ${shellWord(name)}`);
+    skipTime(days * DAY_MS);
+    await followFix(node, 'token-expiring', 'akamu operator token');
+  });
+}
+
+test('a clock that has jumped', async () => {
+  const node = await (await singleNode()).start();
+  jumpClock(2 * DAY_MS);
+  await followFix(node, 'clock-untrusted', 'akamu node confirm-clock');
+});
+
+test('pruning that waits for a confirmation', async () => {
+  const node = await (await singleNode()).start();
+  await shell(node, 'akamu cert create host.test --out host.crt');
+  await node.stop();
+  skipTime(400 * DAY_MS);
+  node.edit((text) => `${text}[server]\ncertificate_retention_days = 90`);
+  await followFix(await node.start(), 'pruning-stalled', 'akamu cert prune');
+});
+
+test('a webhook that was down', async () => {
+  const port = await freeStablePort();
+  const node = await singleNode(`[notices]\nwebhook_url = "http://127.0.0.1:${port}"`);
+  await (await node.start()).run('notify', 'test');
+  const receiver = createServer((_, response) => response.end()).unref();
+  const first = () => once(receiver.listen(port, '127.0.0.1'), 'listening');
+  await followFix(node, 'notification-undelivered', 'akamu notify test', { first });
+  receiver.close();
+});
+
+test('a TLS certificate that is about to expire', async () => {
+  const files = 'cert_file = "tls-cert.pem"\nkey_file = "tls-key.pem"';
+  const node = await singleNode(`[tls]\nenabled = true\n${files}`);
+  node.edit((text) => text.replace('acme.test', 'localhost'));
+  makeTlsIdentity('.', Date.now() - 29 * DAY_MS);
+  const first = () => makeTlsIdentity('.', Date.now());
+  await followFix(await node.start(), 'tls-certificate', 'akamu reload', { first });
+});
+
+/** The CA of a VPN, with one imported client certificate and no CRL. */
+async function vpnNode(): Promise<FileNode> {
+  const node = await singleNode();
+  const pki = new OpensslPki(node.directory);
+  put({ 'data/ca/cert.pem': pki.certify('vpn') });
+  cpSync('vpn.key', 'data/ca/key.pem');
+  const extensions = ['basicConstraints=CA:FALSE', 'keyUsage=digitalSignature', 'extendedKeyUsage=clientAuth'];
+  pki.certify('laptop', { by: 'vpn', days: 300, extensions });
+  await shell(await node.start(), 'akamu cert import laptop.pem');
+  return node;
+}
+
+opensslTest('an imported certificate that no CRL covers', async () => {
+  await followFix(await vpnNode(), 'imports-uncovered', 'akamu cert vouch');
+});
+
+for (const [remedy, settings] of Object.entries({
+  'a profile': SERVER_PROFILE,
+  EAB: '[server]\nexternal_account_required = true',
+})) {
+  opensslTest(`a VPN that is open to ACME clients until it requires ${remedy}`, async () => {
+    const node = await vpnNode();
+    const first = () => node.edit((text) => text + settings);
+    await followFix(node, 'client-auth-open', 'akamu reload', { first });
+  });
+}
+
+test.run();
