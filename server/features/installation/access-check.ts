@@ -4,6 +4,9 @@
 
 import { accessSync, constants, existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { permissionAdvice } from '../../../io/files/permission-advice.ts';
+import { realPathOf } from '../../../io/files/links.ts';
+import { serviceUser } from './server-user.ts';
 import { shellWord } from '../../../io/printable.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { Violation } from '../../config/violation.ts';
@@ -61,23 +64,48 @@ export function accessError(
     : isDirectory
       ? (['w', 'x'] as const)
       : (['w'] as const);
-  const isAllowed = needed.every((permission) => {
-    return service?.isOtherUser ? service.test(permission, target) : canAccess(permission, target);
-  });
-  if (isAllowed) return undefined;
-  return {
-    message: `${service ? `the user ${service.user}` : 'this user'} cannot ${action}`,
-    fix: service
-      ? `grant access with chown or chmod; see: namei -l ${shellWord(target)}`
-      : "grant access with chown or chmod, or run this as the server's user",
-  };
+  if (needed.every((permission) => canAccess(permission, target, service))) return undefined;
+  if (service !== undefined) return serviceDenial(target, isWritten, service);
+  const fix = "give this user access, or run this as the server's user";
+  return { message: `this user cannot ${action}`, fix };
+}
+
+/** Advises a command only for a regular file or the service's own directory, as others may be shared. */
+function serviceDenial(
+  target: string,
+  isWritten: boolean,
+  service: InstalledService,
+): Omit<Violation, 'paths'> {
+  const cannot = `the user ${service.user} cannot`;
+  const message = `${cannot} ${isWritten ? 'write to' : 'read'} ${target}`;
+  const parents = [target, realPathOf(target)].flatMap(ancestorsOf);
+  const blocker = parents.find((each) => !canAccess('x', each, service)) ?? target;
+  const stats = existsSync(blocker) ? statSync(blocker) : undefined;
+  if (stats?.isFile() && blocker === target) {
+    const use = isWritten ? 'write' : 'read';
+    return { message, ...permissionAdvice(target, use, serviceUser(service)) };
+  }
+  const isOwn = (directory: string) => isWithin(realPathOf(directory), realPathOf(blocker));
+  if (stats?.isDirectory() && service.managedDirectories.some(isOwn)) {
+    const advice = permissionAdvice(blocker, 'write', serviceUser(service));
+    return { message: `${cannot} write to ${blocker}`, ...advice };
+  }
+  const fix = `give that user access to ${blocker}, or use a path in ${service.directory}. To see the permissions`;
+  return { message, fix, command: `namei -l ${shellWord(target)}` };
+}
+
+/** From the root down. */
+function ancestorsOf(path: string): readonly string[] {
+  const parent = dirname(path);
+  return parent === path ? [] : [...ancestorsOf(parent), parent];
 }
 
 function nearestExisting(path: string): string {
   return isMissing(path) ? nearestExisting(dirname(path)) : path;
 }
 
-function canAccess(permission: keyof typeof PERMISSIONS, file: string): boolean {
+function canAccess(permission: keyof typeof PERMISSIONS, file: string, service: InstalledService | undefined): boolean {
+  if (service?.isOtherUser) return service.test(permission, file);
   try {
     accessSync(file, PERMISSIONS[permission]);
     return true;

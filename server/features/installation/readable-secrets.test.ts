@@ -1,6 +1,6 @@
 // Which secret files count as readable by other users.
 
-import { chmodSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -10,7 +10,7 @@ import { readConfig } from '../../testing/config.ts';
 import { readableSecretCheck, readableSecrets } from './readable-secrets.ts';
 
 const check = readableSecretCheck();
-const directory = tempDir();
+const directory = realpathSync(tempDir());
 const at = (name: string) => join(directory, name);
 const SECRETS = ['ca.key', 'next.key', 'root.key', 'password', 'secret', 'tls.key', 'token'];
 
@@ -42,16 +42,24 @@ function configWith(mode: number) {
 }
 
 test('every secret file that all users can read is found, and no certificate', () => {
-  const files = readableSecrets(configWith(0o644)).map(({ file }) => file);
+  const files = readableSecrets(configWith(0o644), undefined).map(({ file }) => file);
   assert.equal(files.sort(), SECRETS.map(at).sort());
 });
 
 test("a group may read a secret only if it is one of the server's", () => {
   const config = configWith(0o640);
-  const { gid } = statSync(at('ca.key'));
-  assert.equal(readableSecrets(config, [gid]), []);
-  const found = readableSecrets(config, [gid + 1]).find(({ file }) => file === at('ca.key'));
+  const { uid, gid } = statSync(at('ca.key'));
+  assert.equal(readableSecrets(config, { uid, gids: [gid] }), []);
+  const found = readableSecrets(config, { uid, gids: [gid + 1] }).find(({ file }) => file === at('ca.key'));
   assert.is(found?.command, `chmod go= ${at('ca.key')}`);
+});
+
+test('a server that reads as one of the other users keeps every secret but the root key', () => {
+  const config = configWith(0o644);
+  const server = { uid: statSync(directory).uid + 1, group: 'akamu', gids: [] };
+  for (const { file, command } of readableSecrets(config, server)) {
+    assert.match(command, file === at('root.key') ? /^chmod go= / : /^chgrp akamu /);
+  }
 });
 
 test('the finding follows the mode of the file', async () => {

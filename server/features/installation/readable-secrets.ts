@@ -4,7 +4,10 @@
 import { type Stats, statSync } from 'node:fs';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
-import { shellWord } from '../../../io/printable.ts';
+import { permissionAdvice, type ServerUser } from '../../../io/files/permission-advice.ts';
+import { isSameInode } from '../../../io/files/links.ts';
+import { requiredAccess } from './required-access.ts';
+import { processUser } from './server-user.ts';
 import type { Config } from '../../config/config.ts';
 import { fileSettings } from '../../config/file-settings.ts';
 import type { Path } from '../../config/locate.ts';
@@ -20,6 +23,7 @@ interface SecretFile {
 }
 
 export interface ReadableSecret extends SecretFile {
+  readonly fix: string;
   /** Takes the access away, but not from the server. */
   readonly command: string;
 }
@@ -30,6 +34,7 @@ const WORLD_READ = 0o004;
 const SECRET_SETTING = /^(?:file|\w*key_files?|key_password_file)$/;
 
 export function readableSecretCheck(): Check {
+  const server = processUser();
   // Finding the files takes a walk through all settings, which only a reload makes necessary.
   let known: { readonly config: Config; readonly files: readonly SecretFile[] } | undefined;
   return check({
@@ -42,38 +47,30 @@ export function readableSecretCheck(): Check {
     },
     run: ({ config, self }) => {
       if (known?.config !== config) known = { config, files: secretFiles(config) };
-      return readableAmong(known.files, process.getgroups?.()).map(({ file, command }) => ({
+      return readableSecrets(config, server, known.files).map(({ file, fix, command }) => ({
         code: 'secret-readable',
         subject: file,
         message: `Other users on ${self.name} can read the secret in ${file}`,
-        fix: 'restrict it (in a container, mount it with mode 0440)',
+        fix: `in a container, mount it with mode 0440. Otherwise, ${fix}`,
         command,
       }));
     },
   });
 }
 
-/**
- * `groups` are those of the server. They may read, because that is how a service or a Kubernetes pod
- * gets at a file that root owns. If they are unknown, any group may.
- */
 export function readableSecrets(
   config: Config,
-  groups?: readonly number[],
-): readonly ReadableSecret[] {
-  return readableAmong(secretFiles(config), groups);
-}
-
-function readableAmong(
-  files: readonly SecretFile[],
-  groups: readonly number[] | undefined,
+  server: ServerUser | undefined,
+  files: readonly SecretFile[] = secretFiles(config),
 ): readonly ReadableSecret[] {
   // Windows has access control lists, and reports a made-up mode.
   if (process.platform === 'win32') return [];
-  return files.flatMap(({ path, file }) => {
-    const command = isCredential(file) ? undefined : restriction(file, groups);
-    return command === undefined ? [] : { path, file, command };
-  });
+  return files
+    .filter(({ file }) => !isCredential(file) && isExposed(file, server?.gids))
+    .map((secret) => {
+      const use = isIdleRootKey(config, secret) ? 'unused secret' : 'secret';
+      return { ...secret, ...permissionAdvice(secret.file, use, server) };
+    });
 }
 
 /** Each file once. */
@@ -103,18 +100,20 @@ function pinFiles({ ca }: Config): readonly SecretFile[] {
   });
 }
 
-/** The command that makes the file private, unless it is. */
-function restriction(file: string, groups: readonly number[] | undefined): string | undefined {
+/**
+ * The server's groups may read, because that is how a service or a Kubernetes pod gets at a file that
+ * root owns. If they are unknown, any group may.
+ */
+function isExposed(file: string, gids: readonly number[] | undefined): boolean {
   const stats = statIfVisible(file);
-  if (!stats?.isFile()) return undefined;
-  const isForeignGroup = groups?.includes(stats.gid) === false;
-  if ((stats.mode & (isForeignGroup ? GROUP_READ | WORLD_READ : WORLD_READ)) === 0)
-    return undefined;
-  const name = shellWord(file);
-  if (groups !== undefined && stats.uid === process.getuid?.()) return `chmod go= ${name}`;
-  if (!isForeignGroup) return `chmod o= ${name}`;
-  // The server is one of the other users.
-  return `chgrp ${process.getgid?.()} ${name} && chmod g+r,o= ${name}`;
+  if (!stats?.isFile()) return false;
+  const isForeignGroup = gids?.includes(stats.gid) === false;
+  return (stats.mode & (isForeignGroup ? GROUP_READ | WORLD_READ : WORLD_READ)) !== 0;
+}
+
+function isIdleRootKey(config: Config, { path, file }: SecretFile): boolean {
+  if (path.at(-1) !== 'root_key_file') return false;
+  return !requiredAccess(config).some((needed) => isSameInode(needed.file, file));
 }
 
 /** An offline root key may be in a directory that the server cannot enter. */

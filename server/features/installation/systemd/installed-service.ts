@@ -53,6 +53,15 @@ export class InstalledService {
     return this.#words('User').at(-1) ?? 'root';
   }
 
+  get group(): string | undefined {
+    return this.#words('Group').at(-1);
+  }
+
+  /** Those that the unit names. */
+  get groups(): readonly string[] {
+    return [...this.#words('Group').slice(-1), ...this.#words('SupplementaryGroups')];
+  }
+
   get isOtherUser(): boolean {
     return userInfo().username !== this.user;
   }
@@ -121,9 +130,8 @@ export class InstalledService {
       const identity = ['-u', this.user, ...groups.flatMap((group) => ['-G', group])];
       return this.#system.run('runuser', ...identity, '--', ...command);
     };
-    const unitGroups = [...this.#words('Group').slice(-1), ...this.#words('SupplementaryGroups')];
     const failure = runWith([]);
-    return failure === undefined || runWith(unitGroups) === undefined ? undefined : failure;
+    return failure === undefined || runWith(this.groups) === undefined ? undefined : failure;
   }
 
   #uses(configFile: string): boolean {

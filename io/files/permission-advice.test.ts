@@ -1,0 +1,46 @@
+// The command for each kind of owner. server/features/installation/permissions.slow.test.ts runs
+// such commands for a real service user.
+
+import { realpathSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { tempDir } from '../testing/temp-dir.ts';
+import { type FileUse, permissionAdvice, type ServerUser } from './permission-advice.ts';
+
+const directory = realpathSync(tempDir());
+const file = join(directory, 'key password');
+writeFileSync(file, '');
+const { uid, gid } = statSync(file);
+const SERVICE = { uid: uid + 1, name: 'akamu', group: 'pki', gids: [gid + 1] };
+
+function commandFor(use: FileUse, server: ServerUser, path = file): string {
+  return permissionAdvice(path, use, server).command.replaceAll(`'${file}'`, 'FILE');
+}
+
+test('the server keeps its access to a secret', () => {
+  assert.is(commandFor('secret', SERVICE), 'chgrp pki FILE && chmod g=r,o= FILE');
+  assert.is(commandFor('secret', { ...SERVICE, gids: [gid] }), 'chmod g=r,o= FILE');
+  assert.is(commandFor('secret', { ...SERVICE, uid }), 'chmod go= FILE');
+  assert.is(commandFor('secret', { uid: uid + 1 }), `chown ${uid + 1} FILE && chmod go= FILE`);
+});
+
+test('the server gets no more access than it needs', () => {
+  assert.is(commandFor('unused secret', SERVICE), 'chmod go= FILE');
+  assert.is(commandFor('read', SERVICE), 'chgrp pki FILE && chmod g=r FILE');
+  assert.is(commandFor('write', SERVICE), 'chown akamu FILE && chmod u+rw FILE');
+});
+
+test('for an unknown or dynamic user, the advice says what to check first', () => {
+  for (const server of [undefined, { ...SERVICE, uid: 62_000 }]) {
+    assert.match(permissionAdvice(file, 'secret', server).fix, /^make sure/);
+  }
+});
+
+test('a relative path to a link is resolved', () => {
+  const link = relative('.', join(directory, 'link'));
+  symlinkSync(file, link);
+  assert.is(commandFor('secret', { uid }, link), 'chmod go= FILE');
+});
+
+test.run();
