@@ -41,6 +41,11 @@ export function shellWord(text: string): string {
   return /^[\w@%+:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
+/** Like `shellWord`, for the last argument of a command, which must not be taken for an option. */
+export function shellOperand(text: string): string {
+  return `${text.startsWith('-') ? '-- ' : ''}${shellWord(text)}`;
+}
+
 /**
  * The first `max` entries of a list, followed by a note of how many were left out. If the list
  * already ends in such a note, the new one includes its count. `format` saves formatting a long list.

@@ -40,7 +40,7 @@ export function permissionAdvice(
     return advise('as its owner or root, run', [ownerMode(stats, use)]);
   if (server === undefined || isDynamic(server)) {
     const mode = { read: 'g+r', write: 'g+rwX', secret: 'o=' }[use];
-    const fix = "make sure that the user who needs it is its owner or in its group, then run";
+    const fix = 'make sure that the user who needs it is its owner or in its group, then run';
     return advise(fix, [`chmod ${mode}`]);
   }
   return advise('as root, run', accessSteps(stats, use, server));

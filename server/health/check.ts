@@ -6,7 +6,7 @@ import type { NodeNames } from '../../core/gossip/contract.ts';
 import type { Role } from '../../core/lib/role.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import type { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
-import { shellWord } from '../../io/printable.ts';
+import { shellOperand } from '../../io/printable.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Config } from '../config/config.ts';
 import type { Engine, OperatorSide, OperatorView } from '../node/engine.ts';
@@ -108,7 +108,7 @@ export function nodeName(names: NodeNames | undefined, node: string): string {
 
 /** The command that removes a node. `names` has the ID itself where a name would be ambiguous. */
 export function removalCommand(names: NodeNames | undefined, node: string): string {
-  return `akamu node remove ${shellWord(nodeName(names, node))}`;
+  return `akamu node remove ${shellOperand(nodeName(names, node))}`;
 }
 
 /** Defines a check, and type-checks its findings against its codes. */

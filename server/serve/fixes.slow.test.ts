@@ -1,7 +1,7 @@
 // The commands that findings print end those findings. Features with many have a file of their own.
 
 import { once } from 'node:events';
-import { cpSync } from 'node:fs';
+import { chmodSync, cpSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { skipIf } from '../../core/testing/skip.ts';
@@ -12,6 +12,8 @@ import { NO_OPENSSL } from '../../tools/rig/requirements.ts';
 import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
 import { put } from '../cli/testing/node-directory.ts';
 import type { FileNode } from '../features/cluster/testing/file-node.ts';
+import { notificationJobs } from '../features/notifications/job.ts';
+import type { OperatorSide } from '../node/engine.ts';
 import { fixSuite, followFix, jumpClock, shell, singleNode, skipTime } from '../testing/fixes.ts';
 
 const SERVER_PROFILE = `[policy]
@@ -29,7 +31,10 @@ test('no operator', async () => {
   await followFix(await (await singleNode()).start(), 'no-operator', 'akamu operator create');
 });
 
-for (const [name, days] of [["Jo's $job", 29], ['-deploy', 31]] as const) {
+for (const [name, days] of [
+  ["Jo's $job", 29],
+  ['-deploy', 31],
+] as const) {
   test(`the 30-day token of "${name}" after ${days} days`, async () => {
     const node = await (await singleNode()).start();
     await shell(node, `akamu operator create --days 30 --role administrator -- ${shellWord(name)}`);
@@ -56,7 +61,12 @@ test('pruning that waits for a confirmation', async () => {
 test('a webhook that was down', async () => {
   const port = await freeStablePort();
   const node = await singleNode(`[notices]\nwebhook_url = "http://127.0.0.1:${port}"`);
-  await (await node.start()).run('notify', 'test');
+  const { live, reader, tlsFor, slots, health, log, engine } = (await node.start()).server;
+  // Any warning will do.
+  chmodSync('data/ca/key.pem', 0o644);
+  await health.refresh();
+  const context = { config: () => live.current, reader, tlsFor, slots, health, log };
+  for (const job of notificationJobs(context)) await job.run(engine.operator() as OperatorSide);
   const receiver = createServer((_, response) => response.end()).unref();
   const first = () => once(receiver.listen(port, '127.0.0.1'), 'listening');
   await followFix(node, 'notification-undelivered', 'akamu notify test', { first });
@@ -78,7 +88,11 @@ async function vpnNode(): Promise<FileNode> {
   const pki = new OpensslPki(node.directory);
   put({ 'data/ca/cert.pem': pki.certify('vpn') });
   cpSync('vpn.key', 'data/ca/key.pem');
-  const extensions = ['basicConstraints=CA:FALSE', 'keyUsage=digitalSignature', 'extendedKeyUsage=clientAuth'];
+  const extensions = [
+    'basicConstraints=CA:FALSE',
+    'keyUsage=digitalSignature',
+    'extendedKeyUsage=clientAuth',
+  ];
   pki.certify('laptop', { by: 'vpn', days: 300, extensions });
   await shell(await node.start(), 'akamu cert import laptop.pem');
   return node;

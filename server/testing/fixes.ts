@@ -1,5 +1,5 @@
 // Follows the advice of a finding as an operator would, on a node that runs from a config file.
-// Invariant: a command runs exactly as `akamu status` printed it. For a placeholder such as FILE, the
+// Invariant: a command runs exactly as the finding prints it. For a placeholder such as FILE, the
 // test creates a file of that name.
 
 import { execFileSync } from 'node:child_process';
@@ -13,6 +13,8 @@ import type { OpenFinding } from '../health/monitor.ts';
 interface Steps {
   /** What the advice says to do before the command. */
   readonly first?: () => unknown;
+  /** What the command's output says to do next. */
+  readonly next?: (output: string) => unknown;
   /** Options that the advice says to add. */
   readonly add?: string;
   /** Where the advice says to run the command. Default: on the node that reports it. */
@@ -66,7 +68,7 @@ export async function shell(node: FileNode, line: string): Promise<string> {
   const words = sh(`printf '%s\\0' ${line}`).split('\0').slice(1, -1);
   const { code, out, err } = await runCommand(words, { prompt: async () => 'yes' });
   assert.is(code, 0, `${line}\n${out}${err}`);
-  return out;
+  return out + err;
 }
 
 /**
@@ -77,7 +79,7 @@ export async function followFix(
   node: FileNode,
   code: string,
   start: string,
-  { first, add = '', on = node, subject }: Steps = {},
+  { first, next, add = '', on = node, subject }: Steps = {},
 ): Promise<void> {
   const isTarget = (each: OpenFinding) =>
     each.code === code && (subject === undefined || each.subject === subject);
@@ -86,7 +88,8 @@ export async function followFix(
   assert.match(finding.fix, add);
   const command = `${printedCommand(finding, start)} ${add}`.trim();
   await first?.();
-  await shell(on, command);
+  const output = await shell(on, command);
+  await next?.(output);
 
   // Free disk space depends on the machine.
   const known = ['disk-low', ...before.map((each) => each.code)];
@@ -114,7 +117,8 @@ async function awaitFindings(
   let findings: readonly OpenFinding[] = [];
   const poll = async (): Promise<boolean> => {
     await node.server.caWatch.refresh();
-    findings = JSON.parse((await node.run('status', '--json')).out).findings;
+    await node.server.health.refresh();
+    findings = node.server.health.findings;
     return isReached(findings);
   };
   const lines = () => findings.map((each) => `${each.code}: ${each.message} ${each.details}`);

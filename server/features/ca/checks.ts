@@ -6,15 +6,16 @@ import { basename, join, parse } from 'node:path';
 import { unlistedSerials } from '../../../core/features/ca/hierarchy.ts';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
+import { type Certificate, isSelfIssued } from '../../../io/pki/x509/certificate.ts';
 import { formatDate, truncateList } from '../../../io/printable.ts';
 import { type Check, check, type Finding } from '../../health/check.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
-import { mustSwitchRoot } from './authority/history/revoked-key.ts';
+import { caOption, hasRootKey, revocationStep, type Step, signingOptions } from './next-steps.ts';
 import type { CaConfig } from './settings/cas.ts';
 import { isInUse } from './start-warnings.ts';
 import type { CaWatch } from './watch.ts';
 
-interface Expiry extends Required<Pick<Finding, 'fix' | 'command'>> {
+interface Expiry {
   readonly role: 'intermediate' | 'parent' | 'root';
   readonly expiresMs: number;
 }
@@ -25,6 +26,7 @@ export const MAX_WARNING_DAYS = 180;
 /** The notification is repeated this many days before the expiry. */
 const REMINDER_DAYS = [0, 1, 7, 30, 90];
 const MAX_SERIALS_SHOWN = 5;
+const OTHER_TEAM = 'if another team holds the root key, see docs/rollover.md. Otherwise, ';
 const INSTALL_KEY = 'list it in next_key_files, and run: akamu reload';
 
 const validity = check({
@@ -42,7 +44,7 @@ const validity = check({
     'ca-revoked': {
       severity: 'error',
       scope: 'cluster',
-      doc: 'The intermediate was revoked. Run `akamu ca renew --new-key`.',
+      doc: 'The intermediate was revoked. Run the command shown, usually `akamu ca renew --new-key`.',
     },
   },
   run: ({ config, authorities, nowMs }) =>
@@ -73,10 +75,11 @@ const changes = check<ChangeCode>({
       doc: 'A new CA key is not in use yet, because some nodes do not have it. [Copy it](rollover.md#without-replicating-the-key) to the nodes that the finding names.',
     },
   },
-  run: ({ authorities, caWatch }) =>
-    [...authorities.values()].flatMap((ca) =>
-      unfinishedChanges(ca, caWatch.waitsForNames).map(concerning(ca)),
-    ),
+  run: ({ config, authorities, caWatch }) =>
+    config.ca.flatMap((settings) => {
+      const ca = authorities.get(settings.id);
+      return ca ? unfinishedChanges(settings, ca, caWatch.waitsForNames).map(concerning(ca)) : [];
+    }),
 });
 
 const rootKey = check({
@@ -99,6 +102,7 @@ export const CA_CHECKS: readonly Check[] = [validity, changes, rootKey];
 
 /** What an operator has to do before a change to this CA is complete. */
 export function unfinishedChanges(
+  settings: CaConfig,
   ca: OpenedCa,
   waitsFor: CaWatch['waitsForNames'] | undefined,
 ): readonly Finding<ChangeCode>[] {
@@ -111,7 +115,7 @@ export function unfinishedChanges(
       code: 'root-crl-incomplete',
       message: `The root CRL of CA "${ca.id}" does not list the revoked ${serials}`,
       fix: 'sign a new one',
-      command: `akamu ca root-list --ca ${ca.id}`,
+      command: `akamu ca root-list${signingOptions(settings, ca)}`,
     });
   }
   for (const { atMs, key } of ca.history?.missing.filter(({ local }) => local) ?? []) {
@@ -153,32 +157,32 @@ function missingFromRootCrl(
 }
 
 function validityFindings(
-  { id, isDefault, validityDays }: CaConfig,
+  settings: CaConfig,
   ca: OpenedCa,
   nowMs: number,
 ): readonly Finding<'ca-expiring' | 'ca-expired' | 'ca-revoked'>[] {
+  const { id, validityDays } = settings;
   const issuing = activeIssuer(ca, nowMs);
-  const option = isDefault ? '' : ` --ca ${id}`;
   if (issuing.revocation !== undefined) {
-    const step =
-      ca.history && mustSwitchRoot(ca.history)
-        ? { fix: 'finish the move to the new root', command: `akamu ca switch-root${option}` }
-        : { fix: 'replace its key', command: `akamu ca renew --new-key${option}` };
     return [
       {
         code: 'ca-revoked',
         alertId: `ca/${id}/revoked`,
         message: `The intermediate certificate of CA "${id}" was revoked`,
         details: ['No certificates are issued.'],
-        ...step,
+        ...revocationStep(settings, ca),
       },
     ];
   }
-  return expiriesOf(ca, issuing).flatMap(({ role, expiresMs, fix, command }) => {
+  const due = expiriesOf(ca, issuing).filter(({ role, expiresMs }) => {
     const daysLeft = (expiresMs - nowMs) / DAY_MS;
     // Clients need time to install a root, however short the intermediate's lifetime is.
     const lifetimeDays = role === 'root' ? Infinity : (expiresMs - issuing.startsMs) / DAY_MS;
-    if (daysLeft >= Math.min(lifetimeDays / 3, Math.max(MAX_WARNING_DAYS, validityDays))) return [];
+    return daysLeft < Math.min(lifetimeDays / 3, Math.max(MAX_WARNING_DAYS, validityDays));
+  });
+  return due.map((expiry) => {
+    const { role, expiresMs } = expiry;
+    const daysLeft = (expiresMs - nowMs) / DAY_MS;
     const hasExpired = daysLeft <= 0;
     const reminder = reminderDays(expiresMs, nowMs);
     const isShortening = !hasExpired && daysLeft < validityDays;
@@ -188,35 +192,58 @@ function validityFindings(
       alertId: `ca/${id}/${role === 'intermediate' ? 'issuing' : role}/${expiresMs}/${reminder}`,
       message: `The ${role} certificate of CA "${id}" ${hasExpired ? 'expired' : 'expires'} on ${formatDate(expiresMs)}`,
       details: isShortening ? ['New certificates do not last their full validity_days.'] : [],
-      fix,
-      command: command + option,
+      ...expiryStep(expiry, due, settings, ca, issuing),
     };
   });
 }
 
-function expiriesOf({ history }: OpenedCa, issuing: CertificateAuthority): readonly Expiry[] {
-  const { expiresMs, rootExpiresMs, alternate } = issuing;
-  const expiries: Expiry[] = [
-    { role: 'intermediate', expiresMs, fix: 'renew it', command: 'akamu ca renew' },
-  ];
-  const key = history?.successors.find(({ files }) => files.issuer === issuing.issuer) ?? history;
-  const parents = key?.files.parents ?? [];
+function expiriesOf(ca: OpenedCa, issuing: CertificateAuthority): readonly Expiry[] {
+  const { expiresMs, rootExpiresMs } = issuing;
+  const expiries: Expiry[] = [{ role: 'intermediate', expiresMs }];
+  const parents = chainAbove(ca, issuing);
   const parentMs = Math.min(issuing.chainExpiresMs, ...parents.map(({ notAfterMs }) => notAfterMs));
-  if (parentMs < Math.min(expiresMs, rootExpiresMs)) {
-    const command = 'akamu ca import CERT_FILE --chain FILE';
-    expiries.push({
-      role: 'parent',
-      expiresMs: parentMs,
-      fix: 'have it renewed, then run',
-      command,
-    });
+  if (parentMs < Math.min(expiresMs, rootExpiresMs))
+    expiries.push({ role: 'parent', expiresMs: parentMs });
+  return parents.length === 0
+    ? expiries
+    : [...expiries, { role: 'root', expiresMs: rootExpiresMs }];
+}
+
+/** `due`: all the certificates of the chain that expire soon. */
+function expiryStep(
+  { role }: Expiry,
+  due: readonly Expiry[],
+  settings: CaConfig,
+  ca: OpenedCa,
+  issuing: CertificateAuthority,
+): Step {
+  const hasNewRoot = (issuing.alternate?.expiresMs ?? 0) > issuing.rootExpiresMs;
+  if (role === 'root' && hasNewRoot) {
+    const command = `akamu ca switch-root${caOption(settings)}`;
+    return { fix: 'once all clients trust the new root, run', command };
   }
-  if (parents.length === 0) return expiries;
-  const step =
-    alternate !== undefined && alternate.expiresMs > rootExpiresMs
-      ? { fix: 'once all clients trust the new root, run', command: 'akamu ca switch-root' }
-      : { fix: 'renew it, then have clients trust the new certificate', command: 'akamu ca renew' };
-  return [...expiries, { role: 'root', expiresMs: rootExpiresMs, ...step }];
+  const [parent] = chainAbove(ca, issuing);
+  const isUnderRoot = parent !== undefined && isSelfIssued(parent);
+  if (role === 'parent' || (role === 'root' && !isUnderRoot)) {
+    const command = `akamu ca import CERT_FILE --chain FILE${caOption(settings)}`;
+    return { fix: 'have it renewed, then run', command };
+  }
+  const command = `akamu ca renew${signingOptions(settings, ca)}`;
+  const otherwise = hasRootKey(settings, ca) ? '' : OTHER_TEAM;
+  // An intermediate cannot outlast its root.
+  if (isUnderRoot && !hasNewRoot && due.some((each) => each.role === 'root')) {
+    const fix = `${otherwise}renew the root and the intermediate, then have clients trust the new root certificate`;
+    return { fix, command: `${command} --renew-root` };
+  }
+  return { fix: `${otherwise}renew it`, command };
+}
+
+function chainAbove(
+  { history }: OpenedCa,
+  { issuer }: CertificateAuthority,
+): readonly Certificate[] {
+  const key = history?.successors.find(({ files }) => files.issuer === issuer) ?? history;
+  return key?.files.parents ?? [];
 }
 
 function concerning({ id }: OpenedCa) {

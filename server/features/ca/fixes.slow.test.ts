@@ -2,8 +2,8 @@
 
 import { randomBytes, X509Certificate } from 'node:crypto';
 import { appendFileSync, cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { skipIf } from '../../../core/testing/skip.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
+import { skipIf } from '../../../core/testing/skip.ts';
 import { OpensslPki } from '../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { configAt, put } from '../../cli/testing/node-directory.ts';
@@ -144,6 +144,14 @@ test('an expiring parent between the root and the intermediate', async () => {
   const { node, pki } = await imported({ root: 9000, parent: 100, issuing: 3000 });
   const renewed = pki.certify('parent', { by: 'root', csr: 'parent.csr', days: 5000 });
   put({ CERT_FILE: read('issuing.pem'), FILE: renewed });
+  skipTime(90 * DAY_MS);
+  await followFix(await node.start(), 'ca-expiring', 'akamu ca import');
+});
+
+test('an expiring root above such a parent', async () => {
+  const { node, pki } = await imported({ root: 100, parent: 5000, issuing: 3000 });
+  const renewed = pki.certify('root', { csr: 'root.csr', days: 9000 });
+  put({ CERT_FILE: read('issuing.pem'), FILE: renewed });
   await followFix(await node.start(), 'ca-expiring', 'akamu ca import');
 });
 
@@ -170,7 +178,8 @@ test('a retired root that a restore has brought back', async () => {
   await shell(node, 'akamu ca retire-root');
   await node.stop();
   await shell(node, 'akamu restore backup --force');
-  await node.launch();
+  await shell(node, 'akamu journal forget');
+  await node.start();
   await followFix(node, 'ca-revoked', 'akamu ca switch-root');
 });
 
@@ -250,7 +259,11 @@ test('a new key that this node is missing', async () => {
 
 test('a new key that another node is missing', async () => {
   const { a, b, first } = await withUnsharedKey();
-  await followFix(a, 'ca-key-waiting', 'akamu reload', { first, on: b });
+  await followFix(a, 'ca-key-waiting', 'akamu reload', {
+    first,
+    on: b,
+    next: () => b.server.caWatch.refresh(),
+  });
 });
 
 test.run();

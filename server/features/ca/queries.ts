@@ -87,12 +87,12 @@ function describe(source: CaView, opened: OpenedCa, nowMs: number): CaDetails {
     rootCrlUrl: issuing.rootList === undefined ? null : rootCrlUrl,
     otherKeys: otherKeysOf(source, settings, opened, issuing),
     subordinates: describeSubordinates(opened, nowMs),
-    ...warningMembers(warningsOf(source, opened)),
+    ...warningMembers(warningsOf(source, settings, opened)),
   };
 }
 
-function warningsOf({ waitsFor }: CaView, opened: OpenedCa): readonly Explanation[] {
-  return unfinishedChanges(opened, waitsFor).map(({ message, fix, command }) => ({
+function warningsOf({ waitsFor }: CaView, settings: CaConfig, opened: OpenedCa): readonly Explanation[] {
+  return unfinishedChanges(settings, opened, waitsFor).map(({ message, fix, command }) => ({
     problem: message,
     fix,
     command,

@@ -27,6 +27,7 @@ import { type ChainWarning, chainErrors } from './authority/chain/warnings.ts';
 import { DATE_SUFFIX } from './authority/changes/renewal.ts';
 import { generationsOf } from './authority/history/key-history.ts';
 import type { Authorities } from './issuers.ts';
+import { revocationStep, signingOptions } from './next-steps.ts';
 import { type CaConfig, DEFAULT_SUBJECT } from './settings/cas.ts';
 import { isRetired } from './settings/profiles.ts';
 
@@ -64,7 +65,7 @@ export function startWarnings(
       ...unusableCrlWarnings(ca, opened),
       ...unservedCrlWarnings(opened, nowMs),
       ...renamingWarnings(ca, opened),
-      ...sameNameWarnings(opened, authorities),
+      ...sameNameWarnings(ca, opened, authorities),
     ].map((warning) => ({ ...warning, id: ca.id }));
   });
 }
@@ -133,7 +134,7 @@ function issuerWarnings(
       finding: undefined,
       setting,
       fields,
-      fix: 'akamu ca renew --new-key',
+      fix: revocationStep(ca, opened).command,
     });
   }
   return [...warnings, ...ownNameWarnings(config, ca.id, active.limits.names)];
@@ -218,12 +219,16 @@ function renamingWarnings(ca: CaConfig, opened: OpenedCa): readonly StartWarning
 }
 
 /** GnuTLS accepts a revoked certificate if it also has the CRL of another CA with that name. */
-function sameNameWarnings(opened: OpenedCa, authorities: Authorities): readonly StartWarning[] {
+function sameNameWarnings(
+  settings: CaConfig,
+  opened: OpenedCa,
+  authorities: Authorities,
+): readonly StartWarning[] {
   const nameOf = (ca: OpenedCa) => (ca.successors.at(-1) ?? ca).issuer.certificate.subject;
   const first = [...authorities.values()].find((ca) => equalBytes(nameOf(ca), nameOf(opened)))!;
   if (first === opened) return [];
   const message = 'two CAs have the same name, so some clients will confuse their CRLs';
-  const fix = `akamu ca renew --new-key --ca ${opened.id}`;
+  const fix = `akamu ca renew --new-key${signingOptions(settings, opened)}`;
   return [
     { finding: 'ca-misconfigured', setting: 'id', message, fields: { other: first.id }, fix },
   ];

@@ -1,6 +1,7 @@
 // The commands that findings about a cluster print end those findings.
 
 import { cpSync } from 'node:fs';
+import * as assert from 'uvu/assert';
 import type { OperatorSide } from '../../node/engine.ts';
 import { fixSuite, followFix, shell, skipTime } from '../../testing/fixes.ts';
 import { SHUTDOWN_GRACE_MS } from './restart-grace.ts';
@@ -42,7 +43,12 @@ test('a lost node, in a cluster without discovery', async () => {
   const { a, b } = await pair();
   await withoutDiscovery(a);
   await lose(b);
-  await followFix(a, 'node-unreachable', 'akamu node remove');
+  const next = (output: string) => {
+    assert.match(output, /delete its URL from \[gossip\] peers .* akamu reload/);
+    setPeers(a);
+    return shell(a, 'akamu reload');
+  };
+  await followFix(a, 'node-unreachable', 'akamu node remove', { next });
 });
 
 test('a wrong URL among the peers', async () => {

@@ -4,13 +4,14 @@
 
 import { accessSync, constants, existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { permissionAdvice } from '../../../io/files/permission-advice.ts';
+import { adviceText } from '../../../core/lib/explanation.ts';
 import { realPathOf } from '../../../io/files/links.ts';
-import { serviceUser } from './server-user.ts';
+import { permissionAdvice } from '../../../io/files/permission-advice.ts';
 import { shellWord } from '../../../io/printable.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { Violation } from '../../config/violation.ts';
 import { type Access, isMissing, requiredAccess } from './required-access.ts';
+import { serviceUser } from './server-user.ts';
 import type { InstalledService } from './systemd/installed-service.ts';
 import { isCredential, isWithin } from './systemd/system.ts';
 
@@ -83,15 +84,15 @@ function serviceDenial(
   const stats = existsSync(blocker) ? statSync(blocker) : undefined;
   if (stats?.isFile() && blocker === target) {
     const use = isWritten ? 'write' : 'read';
-    return { message, ...permissionAdvice(target, use, serviceUser(service)) };
+    return { message, fix: adviceText(permissionAdvice(target, use, serviceUser(service))) };
   }
   const isOwn = (directory: string) => isWithin(realPathOf(directory), realPathOf(blocker));
   if (stats?.isDirectory() && service.managedDirectories.some(isOwn)) {
     const advice = permissionAdvice(blocker, 'write', serviceUser(service));
-    return { message: `${cannot} write to ${blocker}`, ...advice };
+    return { message: `${cannot} write to ${blocker}`, fix: adviceText(advice) };
   }
-  const fix = `give that user access to ${blocker}, or use a path in ${service.directory}. To see the permissions`;
-  return { message, fix, command: `namei -l ${shellWord(target)}` };
+  const fix = `give that user access to ${blocker}, or use a path in ${service.directory}. To see the permissions, run`;
+  return { message, fix: adviceText({ fix, command: `namei -l ${shellWord(target)}` }) };
 }
 
 /** From the root down. */
@@ -104,7 +105,11 @@ function nearestExisting(path: string): string {
   return isMissing(path) ? nearestExisting(dirname(path)) : path;
 }
 
-function canAccess(permission: keyof typeof PERMISSIONS, file: string, service: InstalledService | undefined): boolean {
+function canAccess(
+  permission: keyof typeof PERMISSIONS,
+  file: string,
+  service: InstalledService | undefined,
+): boolean {
   if (service?.isOtherUser) return service.test(permission, file);
   try {
     accessSync(file, PERMISSIONS[permission]);

@@ -24,6 +24,7 @@ import type { Violation } from '../../config/violation.ts';
 import { collectWarnings } from '../../config/warnings.ts';
 import { accessErrors } from './access-check.ts';
 import { CheckReport } from './check-report.ts';
+import { dataOwner, serviceUser } from './server-user.ts';
 import { InstalledService } from './systemd/installed-service.ts';
 import { type System, thisSystem } from './systemd/system.ts';
 
@@ -40,11 +41,12 @@ export async function checkOn(
 ): Promise<ExitCode> {
   let path = textOption(values, 'config');
   const service = InstalledService.using(path ?? DEFAULT_CONFIG_FILE, system);
+  const installed = service ?? InstalledService.find(path ?? DEFAULT_CONFIG_FILE, system);
   if (service !== undefined) {
     path = resolve(path ?? DEFAULT_CONFIG_FILE);
     // Relative paths start there. Before the first start, systemd has yet to create it.
     process.chdir(existsSync(service.directory) ? service.directory : '/');
-  } else if (InstalledService.find(path ?? DEFAULT_CONFIG_FILE, system) !== undefined) {
+  } else if (installed !== undefined) {
     warn(context, "with DynamicUser, the service's access to files cannot be checked");
   }
   const loaded = loadConfig(await context.schema(), path);
@@ -62,7 +64,8 @@ export async function checkOn(
   });
   // Imported lazily: errors in the text can be reported without the certificate code.
   const { checkNamedFiles } = await import('./named-files.ts');
-  await checkNamedFiles(loaded, report, Date.now());
+  const server = installed ? serviceUser(installed) : dataOwner(config);
+  await checkNamedFiles(loaded, report, Date.now(), server);
   if (report.errors.length > 0) return refuse(locate(report.errors), context, asJson);
   const { journalWarnings } = await import('./journal/volume-check.ts');
   report.warnings.push(...(await journalWarnings(config, service)));

@@ -38,6 +38,7 @@ test('no backup of the keys', async () => {
 test('daily backups that have stopped', async () => {
   const node = await backedUp();
   for (const day of [1, 2]) {
+    await node.server.health.refresh();
     skipTime(DAY_MS);
     await shell(node, `akamu backup day-${day}`);
   }
@@ -91,14 +92,14 @@ test('the journal of another CA', async () => {
 test('a config file with an error', async () => {
   const node = await (await singleNode()).start();
   node.edit((text) => `${text}[log]\nlevel = "loud"`);
-  await node.run('reload');
+  node.server.reload();
   const first = () => node.edit((text) => text.replace('loud', 'warn'));
   await followFix(node, 'reload-needed', 'akamu reload', { first });
 });
 
 test('a setting that needs a restart', async () => {
   const node = await (await singleNode()).start();
-  node.edit((text) => text.replace('[database]', '$&\nmax_connections = 3'));
+  node.edit((text) => `${text}validity_days = 30`);
   await node.run('reload');
   await followFix(node, 'restart-needed', 'systemctl restart');
 });

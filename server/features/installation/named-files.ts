@@ -2,7 +2,9 @@
 // Invariant: nothing is created or renamed, and only the database is connected to.
 
 import { ATTESTATION_FORMATS } from '../../../core/lib/attestation.ts';
+import { adviceText } from '../../../core/lib/explanation.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
+import type { ServerUser } from '../../../io/files/permission-advice.ts';
 import { readCertificates, readPrivateKey } from '../../../io/pki/credentials.ts';
 import { readTrustAnchors } from '../../../io/pki/trust-anchors.ts';
 import { SYSTEM_ROOTS } from '../../../io/store/database-url.ts';
@@ -22,6 +24,7 @@ export async function checkNamedFiles(
   loaded: LoadedConfig,
   report: CheckReport,
   nowMs: number,
+  server?: ServerUser,
 ): Promise<void> {
   const checks = [
     ...listenerCheck(loaded, nowMs),
@@ -34,8 +37,11 @@ export async function checkNamedFiles(
   for (const { settings, run } of checks) {
     for (const warning of report.attempt(settings, run, []) ?? []) report.add(settings, warning);
   }
-  for (const { path, file, command } of readableSecrets(loaded.config)) {
-    report.add([[path, file]], { message: `${file} is readable by other users`, fix: command });
+  for (const { path, file, ...advice } of readableSecrets(loaded.config, server)) {
+    report.add([[path, file]], {
+      message: `${file} is readable by other users`,
+      fix: adviceText(advice),
+    });
   }
   const authorities = await checkCas(loaded.config, report, nowMs);
   if (authorities === undefined || report.isStartOnly) return;

@@ -145,7 +145,7 @@ test('a directory that other programs use is not given to the service', () => {
   assert.match(output, 'namei -l /etc/shared/token');
 });
 
-test("the advice for a link of the service user lets root write through it", () => {
+test('the advice for a link of the service user lets root write through it', () => {
   sh(`mkdir /etc/tls; ${AS_SERVICE} ln -s /etc/tls "${DATA}/a link"`);
   const line = `akamu cert create host.test --out "${DATA}/a link/host.crt"`;
   sh(`${commandsFrom(line)[0]}; ${line}`);

@@ -50,7 +50,9 @@ test("a group may read a secret only if it is one of the server's", () => {
   const config = configWith(0o640);
   const { uid, gid } = statSync(at('ca.key'));
   assert.equal(readableSecrets(config, { uid, gids: [gid] }), []);
-  const found = readableSecrets(config, { uid, gids: [gid + 1] }).find(({ file }) => file === at('ca.key'));
+  const found = readableSecrets(config, { uid, gids: [gid + 1] }).find(
+    ({ file }) => file === at('ca.key'),
+  );
   assert.is(found?.command, `chmod go= ${at('ca.key')}`);
 });
 

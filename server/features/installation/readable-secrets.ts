@@ -3,17 +3,17 @@
 
 import { type Stats, statSync } from 'node:fs';
 import { parseDatabaseUrl } from '../../../io/address.ts';
-import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
-import { permissionAdvice, type ServerUser } from '../../../io/files/permission-advice.ts';
 import { isSameInode } from '../../../io/files/links.ts';
-import { requiredAccess } from './required-access.ts';
-import { processUser } from './server-user.ts';
+import { permissionAdvice, type ServerUser } from '../../../io/files/permission-advice.ts';
+import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Config } from '../../config/config.ts';
 import { fileSettings } from '../../config/file-settings.ts';
 import type { Path } from '../../config/locate.ts';
 import { type Check, check } from '../../health/check.ts';
 import { clusterSecretFile } from '../ca/settings/cas.ts';
 import { logKeyFile } from '../issuance-log/settings.ts';
+import { requiredAccess } from './required-access.ts';
+import { processUser } from './server-user.ts';
 import { isCredential } from './systemd/system.ts';
 
 interface SecretFile {

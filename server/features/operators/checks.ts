@@ -6,7 +6,7 @@ import {
   operatorName,
 } from '../../../core/features/operators/operator.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
-import { formatDate, shellWord } from '../../../io/printable.ts';
+import { formatDate, shellOperand } from '../../../io/printable.ts';
 import { type Check, check } from '../../health/check.ts';
 
 /** A token is reported for a third of its lifetime before and after it expires, up to this. */
@@ -55,7 +55,7 @@ const operators = check({
         subject: name,
         message: `The token of operator "${name}" ${verb} on ${formatDate(token.expiresMs)}`,
         fix: 'disable the operator if the token is no longer needed, or replace it',
-        command: `akamu operator token ${shellWord(name)}`,
+        command: `akamu operator token ${shellOperand(name)}`,
         page: '/operators',
       };
     });
@@ -82,7 +82,7 @@ const locks = check({
       subject: name,
       message: `Operator "${name}" is locked, because the database has lost a change to their token or role`,
       fix: 'disable the operator, or check their role and replace the token',
-      command: `akamu operator token ${shellWord(name)}`,
+      command: `akamu operator token ${shellOperand(name)}`,
       page: '/operators',
     }));
   },

@@ -130,7 +130,7 @@ test('the default CA is marked, and neither a retired one nor the log needs rene
     findings: null,
   };
   const text = statusText({ ...rest, cas, certificates: null, cluster: null }, 0);
-  assert.match(text, /^CA +lab \(default\), revoked; run: .*\nCA +old, retired$/m);
+  assert.match(text, /^CA +lab \(default\), revoked\nCA +old, retired$/m);
   assert.match(text, /^CA +log, never expires$/m);
 });
 

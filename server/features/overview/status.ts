@@ -198,7 +198,7 @@ function expiringText({ expiring, overdue, missed }: CertificateCounts): string 
 function caText(ca: CaStatus, nowMs: number): string {
   if (ca.isRetired) return `${ca.id}, retired`;
   const name = ca.isDefault && ca.id !== 'default' ? `${ca.id} (default)` : ca.id;
-  if (ca.isRevoked) return `${name}, revoked; run: akamu ca renew --new-key`;
+  if (ca.isRevoked) return `${name}, revoked`;
   if (ca.expiresMs >= NO_EXPIRY_MS) return `${name}, never expires`;
   return `${name}, valid until ${expiryText(ca.expiresMs, nowMs)}`;
 }

@@ -4,8 +4,10 @@
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { formatDate, shellWord } from '../../../../io/printable.ts';
 import { check, type Finding } from '../../../health/check.ts';
+import type { OpenedCa } from '../authority/ca.ts';
 import type { SubordinateCa } from '../authority/history/subordinates.ts';
 import { MAX_WARNING_DAYS, reminderDays } from '../checks.ts';
+import { caOption, signingOptions } from '../next-steps.ts';
 import { type CaConfig, defaultFirst } from '../settings/cas.ts';
 import { limitsOf } from './queries.ts';
 import { isWatched, namesakesOf } from './succession.ts';
@@ -20,9 +22,13 @@ export const SUBORDINATE_CHECK = check({
   },
   run: ({ config, authorities, nowMs }) => {
     const findings = defaultFirst(config.ca).flatMap((settings) => {
-      const all = authorities.get(settings.id)?.history?.subordinates ?? [];
+      const ca = authorities.get(settings.id);
+      if (ca?.history === undefined) return [];
+      const all = ca.history.subordinates;
       return all.flatMap((each, index) => {
-        return isDue(each, nowMs) ? [findingFor(each, all.slice(index + 1), settings, nowMs)] : [];
+        return isDue(each, nowMs)
+          ? [findingFor(each, all.slice(index + 1), settings, ca, nowMs)]
+          : [];
       });
     });
     // Several CAs may share a root.
@@ -39,18 +45,20 @@ function isDue(subordinate: SubordinateCa, nowMs: number): boolean {
 function findingFor(
   { record, certificate, state }: SubordinateCa,
   later: readonly SubordinateCa[],
-  { id, isDefault }: CaConfig,
+  settings: CaConfig,
+  ca: OpenedCa,
   nowMs: number,
 ): Finding<'subordinate-ca-expiring'> {
   const { serial, subject, notAfterMs } = record;
   const { pathLength, nameConstraints, allowsAnyUri } = limitsOf(certificate);
-  const option = isDefault ? '' : ` --ca ${id}`;
+  const { id } = settings;
+  const options = signingOptions(settings, ca);
   const depth = pathLength ? ` --path-length ${pathLength}` : '';
   const names = shellWord(nameConstraints.join(',') || 'none');
   const uris = allowsAnyUri && nameConstraints.length > 0 ? ' --any-uri' : '';
   const [namesake, other] = namesakesOf(later, record, nowMs);
   const successor = other === undefined ? namesake?.record.serial : 'SERIAL';
-  const mark = `If a later CA with this subject has replaced it: akamu ca mark-replaced ${serial}${option} --by ${successor}`;
+  const mark = `If a later CA with this subject has replaced it: akamu ca mark-replaced ${serial}${caOption(settings)} --by ${successor}`;
   return {
     code: 'subordinate-ca-expiring',
     subject: serial,
@@ -61,9 +69,9 @@ function findingFor(
     details: [
       subject,
       ...(successor === undefined ? [] : [mark]),
-      `If it is no longer used: akamu ca root-list${option} --revoke ${serial} --reason superseded`,
+      `If it is no longer used: akamu ca root-list${options} --revoke ${serial} --reason superseded`,
     ],
     fix: 'sign a new CSR from that CA',
-    command: `akamu ca sign CSR${option} --replaces ${serial}${depth} --name-constraints ${names}${uris}`,
+    command: `akamu ca sign CSR${options} --replaces ${serial}${depth} --name-constraints ${names}${uris}`,
   };
 }

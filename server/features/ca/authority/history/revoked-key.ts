@@ -44,7 +44,10 @@ export function mustSwitchRoot(history: KeyHistory): boolean {
   return leadsToOldRoot(current) && hasRetiredRoot(history, current.parents);
 }
 
-function hasRetiredRoot({ retiredRoots }: KeyHistory, chain: readonly Certificate[]): boolean {
+export function hasRetiredRoot(
+  { retiredRoots }: KeyHistory,
+  chain: readonly Certificate[],
+): boolean {
   return retiredRoots.some((root) => chain.some(({ spki }) => equalBytes(spki, root.spki)));
 }
 
