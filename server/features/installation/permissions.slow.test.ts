@@ -77,7 +77,7 @@ async function follow(line: string, count: number): Promise<void> {
   assert.not.match(sh('akamu status --json'), 'secret-readable');
 }
 
-test.before(async () => {
+test('the service is installed, and its keys are encrypted', async () => {
   // `cat` ends with this process.
   holder = spawn('unshare', ['-m', 'sh', '-ec', `${MOUNTS}; echo; exec cat`], { cwd: directory });
   await once(holder.stdout!, 'data');
