@@ -62,15 +62,16 @@ function exposeSecrets(shift: number): void {
     setPermissions(file, EXPOSED[(index + shift) % EXPOSED.length]!);
 }
 
-function commandsFrom(line: string): readonly string[] {
-  return sh(`${line} 2>&1 || true`).match(/\bch(?:mod|grp|own) .*/g) ?? [];
+function commandsFrom(line: string, count: number): readonly string[] {
+  const output = sh(`${line} 2>&1 || true`);
+  const commands = output.match(/\bch(?:mod|grp|own) .*/g) ?? [];
+  assert.is(commands.length, count, output);
+  return commands;
 }
 
 /** Runs the commands that `line` prints. The service must then restart without a warning. */
 async function follow(line: string, count: number): Promise<void> {
-  const commands = commandsFrom(line);
-  assert.is(commands.length, count, commands.join('\n'));
-  for (const command of commands) sh(command);
+  for (const command of commandsFrom(line, count)) sh(command);
   await server!.stop();
   await server!.start();
   assert.not.match(sh(`${line} 2>&1`), /other users/i);
@@ -93,10 +94,10 @@ test('the service is installed, and its keys are encrypted', async () => {
     logFile: `${directory}/log`,
     readyUrl: `http://127.0.0.1:${adminPort}/readyz`,
   });
-  sh(`echo a long enough password | tee ${PASSWORD} > /var/lib/akamu/-token
+  sh(`echo a-long-enough-password | tee ${PASSWORD} > /var/lib/akamu/-token
     ln -s ${PASSWORD} /etc/akamu/password
-    echo 'key_password_file = "/etc/akamu/password"
-      [notices]
+    sed -i '/^..ca..$/a key_password_file = "/etc/akamu/password"' ${CONFIG}
+    echo '[notices]
       webhook_url = "http://127.0.0.1:${adminPort}/hook"
       webhook_token = { file = "-token" }' >> ${CONFIG}
     akamu ca encrypt`);
@@ -139,7 +140,7 @@ test('the service gets back a directory that root has copied', async () => {
 });
 
 test('a directory that other programs use is not given to the service', () => {
-  sh(`cp ${CONFIG} /etc/akamu/saved; mkdir -m 700 /etc/shared; touch /etc/shared/token
+  sh(`cp ${CONFIG} /etc/akamu/saved; mkdir -m 700 /etc/shared; echo token > /etc/shared/token
     sed -i 's,"-token","/etc/shared/token",' ${CONFIG}`);
   const output = sh(`akamu config check 2>&1 || true; cat /etc/akamu/saved > ${CONFIG}`);
   assert.match(output, 'namei -l /etc/shared/token');
@@ -148,7 +149,7 @@ test('a directory that other programs use is not given to the service', () => {
 test('the advice for a link of the service user lets root write through it', () => {
   sh(`mkdir /etc/tls; ${AS_SERVICE} ln -s /etc/tls "${DATA}/a link"`);
   const line = `akamu cert create host.test --out "${DATA}/a link/host.crt"`;
-  sh(`${commandsFrom(line)[0]}; ${line}`);
+  sh(`${commandsFrom(line, 1)[0]}; ${line}`);
 });
 
 test('without a unit, secrets stay readable for the owner of the database', async () => {
