@@ -14,10 +14,10 @@ const WITHOUT_CHANGE = `
   certificates-expired certificates-overdue certificates-untrusted check-failed clock-skew
   crl-refused crl-url-unserved data-differs data-incomplete database-unavailable disk-low
   duplicate-node index-lines-unapplied log-paused no-crl-url no-notifications no-retention
-  node-unstable not-ready oidc-unavailable one-way-link own-url-broken profile-unavailable
-  recall-deadline requests-denied requests-failing revocations-unlisted revocations-unpublished
-  root-key-online settings-differ strict-without-peer task-failing unknown-accounts
-  validations-failing
+  node-unstable not-ready ocsp-url-unserved oidc-unavailable one-way-link own-url-broken
+  profile-unavailable recall-deadline requests-denied requests-failing revocations-unlisted
+  revocations-unpublished root-key-online settings-differ strict-without-peer task-failing
+  unknown-accounts validations-failing
 `.match(/\S+/g)!;
 
 const READ_ONLY = ['list', 'show', 'status', 'check'];

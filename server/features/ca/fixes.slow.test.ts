@@ -220,11 +220,37 @@ test('an expiring root CRL that the parent replaces', async () => {
   await followFix(node, 'chain-expiring', 'akamu ca import');
 });
 
-test('an expired root CRL that the operator replaces', async () => {
+test('an expiring root CRL that the operator replaces', async () => {
   const { node } = await withExpiringRootCrl();
   cpSync('root.key', 'FILE');
-  skipTime(3 * DAY_MS);
-  await followFix(node, 'certificates-rejected', 'akamu ca root-list');
+  await followFix(node, 'chain-expiring', 'akamu ca root-list');
+});
+
+/** Its intermediate has an extension with a URL of the node at which nothing is served. */
+async function withDeadUrl(extension: string) {
+  const node = await started('crl_url = "http://acme.test/ca/crl"');
+  const pki = new OpensslPki(node.directory);
+  cpSync('data/ca/root.pem', 'root.pem');
+  cpSync(ROOT_KEY, 'root.key');
+  await node.stop();
+  const extensions = [`${extension}URI:https://acme.test/ca/gone`];
+  put({
+    'data/ca/cert.pem': pki.certify('issuing', { by: 'root', extensions }) + read('root.pem'),
+  });
+  cpSync('issuing.key', 'data/ca/key.pem');
+  await shell(await node.start(), 'akamu cert create host.test --out host.crt');
+  return { node, pki };
+}
+
+test('an intermediate with a dead CRL URL', async () => {
+  const { node } = await withDeadUrl('crlDistributionPoints=');
+  await followFix(node, 'certificates-rejected', 'akamu ca renew');
+});
+
+test('an intermediate with a dead issuer URL', async () => {
+  const { node, pki } = await withDeadUrl('authorityInfoAccess=caIssuers;');
+  put({ FILE: pki.certify('issuing', { by: 'root', csr: 'issuing.csr', days: 2000 }) });
+  await followFix(node, 'certificate-url-broken', 'akamu ca import');
 });
 
 test('a next key that does not open', async () => {

@@ -12,6 +12,8 @@ import type { OperatorSide, RequestHandler } from '../../node/engine.ts';
 import { certificateLine } from '../acme/checks/certificates.ts';
 import { findCertificates } from '../acme/queries/certificates.ts';
 import { caAddresses } from '../ca/addresses.ts';
+import { findAuthority } from '../ca/issuers.ts';
+import { caOption, signingOptions } from '../ca/next-steps.ts';
 import { isRetired } from '../ca/settings/profiles.ts';
 import { crlWarnings, ocspWarnings } from '../revocation/settings.ts';
 import { findSamples } from './groups.ts';
@@ -168,10 +170,11 @@ function currentRound(
 }
 
 async function verifyGroups(
-  { config, answer, nowMs }: CheckContext,
+  context: CheckContext,
   reader: Reader,
   round: Round,
 ): Promise<readonly Finding<Code>[]> {
+  const { config, answer, nowMs } = context;
   const { policy, verdicts } = round;
   const samples = await findSamples(reader, nowMs);
   const offer = servedOffer(config, policy.cas, samples, answer);
@@ -182,7 +185,7 @@ async function verifyGroups(
     const verdict = verdicts.get(key) ?? (await verify(certificate, isRevoked, offer, nowMs));
     if (verdict.outcome === 'ok') verdicts.set(key, verdict);
     const problem = await findProblem(reader, sample, verdict, policy.issuers ?? [], nowMs);
-    if (problem !== undefined) findings.push(await findingOf(problem, reader, nowMs));
+    if (problem !== undefined) findings.push(await findingOf(problem, reader, context));
     round.dueMs = Math.min(round.dueMs, changeTimeMs(verdict, nowMs));
     if (problem !== undefined) round.dueMs = Math.min(round.dueMs, nowMs + RECHECK_MS);
   }
@@ -196,7 +199,12 @@ function changeTimeMs(verdict: Verdict, nowMs: number): number {
   return Math.min(...times.filter((ms) => ms > nowMs));
 }
 
-async function findingOf(problem: Problem, reader: Reader, nowMs: number): Promise<Finding<Code>> {
+async function findingOf(
+  problem: Problem,
+  reader: Reader,
+  context: CheckContext,
+): Promise<Finding<Code>> {
+  const { nowMs } = context;
   const { outcome, sample, search, total, affected, reason, fix } = problem;
   const { code, effect } = OUTCOMES[outcome];
   const { items } = await findCertificates(reader, { ...search, limit: MAX_LISTED }, nowMs);
@@ -212,7 +220,7 @@ async function findingOf(problem: Problem, reader: Reader, nowMs: number): Promi
     ca: sample.ca,
     message: `${effect} ${affected}: ${reason}`,
     details: [...items.map(certificateLine), ...(omitted > 0 ? [note] : [])],
-    fix: `${fix}. List the certificates`,
+    fix: [fix, ...replacementSteps(problem, context), 'List the certificates'].join('. '),
     command: [`akamu cert list --group ${sample.group} --state ${state}`, ...options]
       .filter(Boolean)
       .join(' '),
@@ -220,4 +228,26 @@ async function findingOf(problem: Problem, reader: Reader, nowMs: number): Promi
       .filter(Boolean)
       .join('&'),
   };
+}
+
+function replacementSteps(
+  { replaces, sample }: Problem,
+  { config, authorities }: CheckContext,
+): readonly string[] {
+  if (replaces === undefined) return [];
+  const issuer = findAuthority(authorities, sample.ca);
+  return config.ca.flatMap((settings) => {
+    const ca = authorities.get(settings.id);
+    if (ca === undefined || ![ca, ...ca.successors].some((key) => key === issuer)) return [];
+    const options = signingOptions(settings, ca);
+    // A renewal under another root keeps the URLs of the old certificate.
+    const sign =
+      replaces === 'root CRL'
+        ? `If you have the root key, run: akamu ca root-list${options}`
+        : `If Akamu created the root, run: akamu ca renew${options}`;
+    return [
+      sign,
+      `Otherwise get one from the parent CA, and run: akamu ca import FILE${caOption(settings)}`,
+    ];
+  });
 }

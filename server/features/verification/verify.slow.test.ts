@@ -122,11 +122,11 @@ test("a root's CRL that is missing has another next step than one that has moved
     return verdict.outcome === 'rejected' ? verdict.fix : verdict.outcome;
   };
   const missing = await fix({ crls: { root: undefined } });
-  assert.match(missing, 'akamu ca root-list');
+  assert.match(missing, 'CRL of the root');
   assert.not.match(missing, 'crl_url');
   const moved = await fix({ intermediates: ['moved'] });
-  assert.match(moved, /crl_url.* akamu ca renew/);
-  assert.not.match(moved, 'akamu ca root-list');
+  assert.match(moved, /crl_url.* replace that CA certificate/);
+  assert.not.match(moved, 'CRL of the root');
 });
 
 const ACCEPTED: readonly (readonly [string, Partial<typeof HEALTHY>])[] = [

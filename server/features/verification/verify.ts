@@ -47,6 +47,8 @@ export interface Crl {
 export interface Explanation {
   readonly reason: string;
   readonly fix: string;
+  /** What the fix replaces, if an `akamu ca` command can. Its options depend on the node's files. */
+  readonly replaces?: 'intermediate' | 'root CRL';
 }
 
 /** A certificate or CRL that an operator has to replace in time. */
@@ -72,13 +74,11 @@ export interface Success {
 /** More than any client builds. */
 const MAX_PARENTS = 8;
 const REPLACE = 'renew or revoke each certificate';
-const REPLACE_CA = 'replace that CA certificate with akamu ca renew or akamu ca import';
 const RESTORE_CA = "restore that CA's settings and files";
 const URL_SETTINGS = 'id, is_default, crl_url and ca_listen_addr';
 const RESTORE_URL = `serve the CRL there (check ${URL_SETTINGS})`;
 const RESTORE_ISSUER = `serve the issuer there (check ${URL_SETTINGS})`;
-const NEW_ROOT_CRL =
-  "sign the root's CRL with akamu ca root-list, or append its current one to the chain and run akamu ca import";
+const NEW_ROOT_CRL = { fix: 'provide a current CRL of the root', replaces: 'root CRL' } as const;
 
 /** The caller leaves out expired certificates. One that is not valid yet was ordered that way. */
 export async function verify(
@@ -141,8 +141,9 @@ async function verifyChain(
     if ('reason' in crl) {
       const hasMoved = at === 0 || (await offer.crlOf(issuer)) !== undefined;
       // A renewed certificate would need the same CRL.
-      if (!hasMoved) return { outcome: 'rejected', reason: crl.reason, fix: NEW_ROOT_CRL };
-      return rejected(crl.reason, RESTORE_URL, at === 0 ? REPLACE : REPLACE_CA);
+      if (!hasMoved) return { outcome: 'rejected', reason: crl.reason, ...NEW_ROOT_CRL };
+      if (at === 0) return rejected(crl.reason, RESTORE_URL);
+      return { outcome: 'rejected', ...inCaCertificate(crl.reason, RESTORE_URL) };
     }
     const name = `the CRL of ${formatSubject(issuer)}`;
     const failure = dateFailure(name, crl, nowMs);
@@ -170,7 +171,7 @@ function findBrokenUrl(
     if (at === 0)
       return { ...found, fix: `${found.fix}, or correct the settings, restart, and ${REPLACE}` };
     const reason = `in the certificate of ${formatSubject(certificate)}, ${found.reason}`;
-    return { reason, fix: `${found.fix}, or ${REPLACE_CA}` };
+    return inCaCertificate(reason, found.fix);
   }
   return undefined;
 }
@@ -261,7 +262,11 @@ function dateFailure(name: string, crl: Crl, nowMs: number): Failure | undefined
   }
   if (nowMs < nextUpdateMs) return undefined;
   const reason = `${name} expired on ${formatDate(nextUpdateMs)}`;
-  return { outcome: 'rejected', reason, fix: isAutomatic ? "check the node's log" : NEW_ROOT_CRL };
+  return {
+    outcome: 'rejected',
+    reason,
+    ...(isAutomatic ? { fix: "check the node's log" } : NEW_ROOT_CRL),
+  };
 }
 
 function certificateExpiry(certificate: Certificate): Expiry {
@@ -275,10 +280,14 @@ function crlExpiry(name: string, { thisUpdateMs: fromMs, nextUpdateMs: untilMs }
     fromMs,
     untilMs,
     reason: `${name} expires on ${formatDate(untilMs)}`,
-    fix: NEW_ROOT_CRL,
+    ...NEW_ROOT_CRL,
   };
 }
 
-function rejected(reason: string, repair: string, replace: string = REPLACE): Failure {
-  return { outcome: 'rejected', reason, fix: `${repair}, or ${replace}` };
+function rejected(reason: string, repair: string): Failure {
+  return { outcome: 'rejected', reason, fix: `${repair}, or ${REPLACE}` };
+}
+
+function inCaCertificate(reason: string, repair: string): Explanation {
+  return { reason, fix: `${repair}, or replace that CA certificate`, replaces: 'intermediate' };
 }
