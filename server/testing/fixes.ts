@@ -23,6 +23,7 @@ interface Steps {
   readonly subject?: string;
 }
 
+const POLL_MS = 200;
 const HOME = process.cwd();
 const CLOCKS = { wall: Date.now, monotonic: performance.now };
 
@@ -122,6 +123,6 @@ async function awaitFindings(
     return isReached(findings);
   };
   const lines = () => findings.map((each) => `${each.code}: ${each.message} ${each.details}`);
-  await until(poll, () => [`the node must ${goal}`, ...lines()].join('\n'), 15000, 200);
+  await until(poll, () => [`the node must ${goal}`, ...lines()].join('\n'), undefined, POLL_MS);
   return findings;
 }

@@ -5,6 +5,7 @@ import { appendFileSync, cpSync, readFileSync, renameSync, writeFileSync } from 
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { skipIf } from '../../../core/testing/skip.ts';
 import { OpensslPki } from '../../../tools/rig/openssl-pki.ts';
+import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
 import { configAt, put } from '../../cli/testing/node-directory.ts';
 import type { OperatorSide } from '../../node/engine.ts';
@@ -228,7 +229,10 @@ test('an expiring root CRL that the operator replaces', async () => {
 
 /** Its intermediate has an extension with a URL of the node at which nothing is served. */
 async function withDeadUrl(extension: string) {
-  const node = await started('crl_url = "http://acme.test/ca/crl"');
+  const node = await singleNode();
+  const port = await freeStablePort();
+  node.edit((text) => `ca_listen_addr = "127.0.0.1:${port}"\n${text}`);
+  await node.start();
   const pki = new OpensslPki(node.directory);
   cpSync('data/ca/root.pem', 'root.pem');
   cpSync(ROOT_KEY, 'root.key');
@@ -238,7 +242,8 @@ async function withDeadUrl(extension: string) {
     'data/ca/cert.pem': pki.certify('issuing', { by: 'root', extensions }) + read('root.pem'),
   });
   cpSync('issuing.key', 'data/ca/key.pem');
-  await shell(await node.start(), 'akamu cert create host.test --out host.crt');
+  await shell(await node.start(), 'akamu ca root-list');
+  await shell(node, 'akamu cert create host.test --out host.crt');
   return { node, pki };
 }
 
