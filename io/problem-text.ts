@@ -20,7 +20,7 @@ export interface ProblemReport extends Explanation {
 }
 
 /** The programs that prose may mention. Their arguments are kept on one line. */
-const PROGRAM = /^[(`"]?(?:akamu|npx|sudo|systemctl|openssl|base64|chown|chmod|GRANT)$/;
+const PROGRAM = /^[(`"]?(?:akamu|npx|sudo|systemctl|openssl|base64|chown|chgrp|chmod|namei|GRANT)$/;
 const PLAIN_WORD = /^[a-z]+[,;.:)`"]*$/;
 const ENDS_CLAUSE = /[,;.:)`"]$/;
 

@@ -228,7 +228,7 @@ test('an expiring root CRL that the operator replaces', async () => {
 });
 
 /** Its intermediate has an extension with a URL of the node at which nothing is served. */
-async function withDeadUrl(extension: string) {
+async function withDeadUrl(extension: string, file: string) {
   const node = await singleNode();
   const port = await freeStablePort();
   node.edit((text) => `ca_listen_addr = "127.0.0.1:${port}"\n${text}`);
@@ -237,7 +237,7 @@ async function withDeadUrl(extension: string) {
   cpSync('data/ca/root.pem', 'root.pem');
   cpSync(ROOT_KEY, 'root.key');
   await node.stop();
-  const extensions = [`${extension}URI:https://acme.test/ca/gone`];
+  const extensions = [`${extension}URI:https://acme.test/ca/gone/${file}`];
   put({
     'data/ca/cert.pem': pki.certify('issuing', { by: 'root', extensions }) + read('root.pem'),
   });
@@ -248,12 +248,12 @@ async function withDeadUrl(extension: string) {
 }
 
 test('an intermediate with a dead CRL URL', async () => {
-  const { node } = await withDeadUrl('crlDistributionPoints=');
+  const { node } = await withDeadUrl('crlDistributionPoints=', 'root.crl');
   await followFix(node, 'certificates-rejected', 'akamu ca renew');
 });
 
 test('an intermediate with a dead issuer URL', async () => {
-  const { node, pki } = await withDeadUrl('authorityInfoAccess=caIssuers;');
+  const { node, pki } = await withDeadUrl('authorityInfoAccess=caIssuers;', 'parent.cer');
   put({ FILE: pki.certify('issuing', { by: 'root', csr: 'issuing.csr', days: 2000 }) });
   await followFix(node, 'certificate-url-broken', 'akamu ca import');
 });

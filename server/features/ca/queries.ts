@@ -91,7 +91,11 @@ function describe(source: CaView, opened: OpenedCa, nowMs: number): CaDetails {
   };
 }
 
-function warningsOf({ waitsFor }: CaView, settings: CaConfig, opened: OpenedCa): readonly Explanation[] {
+function warningsOf(
+  { waitsFor }: CaView,
+  settings: CaConfig,
+  opened: OpenedCa,
+): readonly Explanation[] {
   return unfinishedChanges(settings, opened, waitsFor).map(({ message, fix, command }) => ({
     problem: message,
     fix,

@@ -5,13 +5,14 @@
 import { statSync } from 'node:fs';
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
 import { isPublic } from '../../../../io/files/ownership.ts';
+import { permissionAdvice } from '../../../../io/files/permission-advice.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { type Certificate, parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import type { KeyType } from '../../../../io/pki/x509/key-type.ts';
 import { findCsr } from '../../../../io/pki/x509/manual-csr.ts';
-import { plainJson, printable, printableData, shellWord } from '../../../../io/printable.ts';
+import { plainJson, printable, printableData } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
@@ -151,8 +152,7 @@ async function issueForNewKey(
   if (isPublic(statSync(keyFile)))
     warn(context, {
       problem: 'other users can read the key',
-      fix: 'run',
-      command: `chmod o= ${shellWord(keyFile)}`,
+      ...permissionAdvice(keyFile, 'secret', undefined),
     });
   const isNew = format !== 'pem' && passwordFile === undefined;
   if (values.has('json')) {
