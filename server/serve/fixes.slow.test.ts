@@ -1,19 +1,14 @@
-// The commands that findings print end those findings. Features with many have a file of their own.
+// The commands that findings print end those findings. Some features have a file of their own.
 
-import { once } from 'node:events';
-import { chmodSync, cpSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { cpSync } from 'node:fs';
 import { DAY_MS } from '../../core/lib/time.ts';
 import { skipIf } from '../../core/testing/skip.ts';
 import { shellWord } from '../../io/printable.ts';
 import { OpensslPki } from '../../tools/rig/openssl-pki.ts';
-import { freeStablePort } from '../../tools/rig/ports.ts';
 import { NO_OPENSSL } from '../../tools/rig/requirements.ts';
 import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
 import { put } from '../cli/testing/node-directory.ts';
 import type { FileNode } from '../features/cluster/testing/file-node.ts';
-import { notificationJobs } from '../features/notifications/job.ts';
-import type { OperatorSide } from '../node/engine.ts';
 import { fixSuite, followFix, jumpClock, shell, singleNode, skipTime } from '../testing/fixes.ts';
 
 const SERVER_PROFILE = `[policy]
@@ -56,21 +51,6 @@ test('pruning that waits for a confirmation', async () => {
   skipTime(400 * DAY_MS);
   node.edit((text) => `${text}[server]\ncertificate_retention_days = 90`);
   await followFix(await node.start(), 'pruning-stalled', 'akamu cert prune');
-});
-
-test('a webhook that was down', async () => {
-  const port = await freeStablePort();
-  const node = await singleNode(`[notices]\nwebhook_url = "http://127.0.0.1:${port}"`);
-  const { live, reader, tlsFor, slots, health, log, engine } = (await node.start()).server;
-  // Any warning will do.
-  chmodSync('data/ca/key.pem', 0o644);
-  await health.refresh();
-  const context = { config: () => live.current, reader, tlsFor, slots, health, log };
-  for (const job of notificationJobs(context)) await job.run(engine.operator() as OperatorSide);
-  const receiver = createServer((_, response) => response.end()).unref();
-  const first = () => once(receiver.listen(port, '127.0.0.1'), 'listening');
-  await followFix(node, 'notification-undelivered', 'akamu notify test', { first });
-  receiver.close();
 });
 
 test('a TLS certificate that is about to expire', async () => {

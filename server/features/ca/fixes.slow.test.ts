@@ -243,6 +243,8 @@ async function withDeadUrl(extension: string, file: string) {
   });
   cpSync('issuing.key', 'data/ca/key.pem');
   await shell(await node.start(), 'akamu ca root-list');
+  // The new key takes over after a delay.
+  skipTime(DAY_MS);
   await shell(node, 'akamu cert create host.test --out host.crt');
   return { node, pki };
 }
