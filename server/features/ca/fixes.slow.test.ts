@@ -236,15 +236,14 @@ async function withDeadUrl(extension: string, file: string) {
   const pki = new OpensslPki(node.directory);
   cpSync('data/ca/root.pem', 'root.pem');
   cpSync(ROOT_KEY, 'root.key');
-  await node.stop();
+  await node.loseVolume();
   const extensions = [`${extension}URI:https://acme.test/ca/gone/${file}`];
   put({
     'data/ca/cert.pem': pki.certify('issuing', { by: 'root', extensions }) + read('root.pem'),
   });
   cpSync('issuing.key', 'data/ca/key.pem');
+  cpSync('root.key', ROOT_KEY);
   await shell(await node.start(), 'akamu ca root-list');
-  // The new key takes over after a delay.
-  skipTime(DAY_MS);
   await shell(node, 'akamu cert create host.test --out host.crt');
   return { node, pki };
 }
