@@ -15,7 +15,7 @@ import {
 } from '../der-reader.ts';
 import { encodedOid, OID, type OidName } from './oids.ts';
 import type { KeyKind, PublicKey } from './public-key.ts';
-import { attempt, refuse } from './refusal.ts';
+import { refuse, unlessMalformed } from './refusal.ts';
 
 export type SignatureHash = 'sha256' | 'sha384' | 'sha512';
 
@@ -74,10 +74,16 @@ const CA_ALGORITHMS = {
   'ml-dsa-87': 'mlDsa87',
 } as const satisfies Record<KeyKind, OidName>;
 
-/** Why signatures with this algorithm are not trusted; undefined unless known to be broken. */
-export function brokenSignature(der: Uint8Array, what: string): string | undefined {
-  const reading = attempt(what, () => readSignatureAlgorithm(der, what));
-  return reading.ok || !/ (?:SHA-1|MD\d)\b/.test(reading.reason) ? undefined : reading.reason;
+/** The name of the algorithm's hash, if that is known to be broken. */
+export function brokenHash(der: Uint8Array): string | undefined {
+  return unlessMalformed(() => {
+    const { oid, fields } = readIdentifier(der, 'the signature algorithm');
+    if (oid !== OID.rsaPss) return BROKEN.get(oid);
+    const { hashField, maskField } = readPssFields(fields);
+    const hash =
+      hashField && maskField ? readIdentifier(hashField.content, 'the hash').oid : OID.sha1;
+    return hash === OID.sha1 ? 'SHA-1' : undefined;
+  });
 }
 
 /** Parses an AlgorithmIdentifier. `what` names the signed object. Throws Refusal or DerError. */
@@ -87,8 +93,7 @@ export function readSignatureAlgorithm(
   { allowsNull = false } = {},
 ): SignatureAlgorithm {
   const name = `the signature algorithm of ${what}`;
-  const fields = readSequence(der, name);
-  const oid = readObjectIdentifier(fields.next(TAG.objectIdentifier, name), name);
+  const { oid, fields } = readIdentifier(der, name);
   if (oid === OID.rsaPss) return readPss(fields, what);
   const algorithm = ALGORITHMS.get(oid);
   if (algorithm === undefined) {
@@ -122,8 +127,14 @@ export function verifySignature(
   return verify(hash, data, { key: key.keyObject, padding, saltLength }, signature);
 }
 
-/** RSASSA-PSS-params (RFC 4055 §3.1). The defaults are SHA-1, so nothing may be left out. */
-function readPss(algorithm: DerReader, what: string): SignatureAlgorithm {
+/** The OID of an AlgorithmIdentifier, and a reader for its parameters. */
+function readIdentifier(der: Uint8Array, name: string) {
+  const fields = readSequence(der, name);
+  return { oid: readObjectIdentifier(fields.next(TAG.objectIdentifier, name), name), fields };
+}
+
+/** RSASSA-PSS-params (RFC 4055 §3.1). The hash and the mask default to SHA-1. */
+function readPssFields(algorithm: DerReader) {
   const parameters = new DerReader(
     algorithm.next(TAG.sequence, 'the PSS parameters').content,
     'the PSS parameters',
@@ -136,6 +147,11 @@ function readPss(algorithm: DerReader, what: string): SignatureAlgorithm {
   const saltField = field(2);
   const trailerField = field(3);
   parameters.end();
+  return { hashField, maskField, saltField, trailerField };
+}
+
+function readPss(algorithm: DerReader, what: string): SignatureAlgorithm {
+  const { hashField, maskField, saltField, trailerField } = readPssFields(algorithm);
   // RFC 4055 §3.1 allows only the default, which some programs write out.
   if (readInteger(trailerField, 'the trailer field', 1) !== 1) {
     return refuse(`${what} is signed with RSA-PSS whose trailer field is not 1`);
@@ -162,8 +178,7 @@ function readInteger(field: DerValue | undefined, what: string, fallback: number
 }
 
 function readHash(der: Uint8Array, what: string): SignatureHash {
-  const fields = readSequence(der, 'the hash');
-  const oid = readObjectIdentifier(fields.next(TAG.objectIdentifier, 'the hash'), 'the hash');
+  const { oid, fields } = readIdentifier(der, 'the hash');
   fields.optional(TAG.null, 'the hash parameters');
   fields.end();
   return (

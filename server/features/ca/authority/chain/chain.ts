@@ -15,7 +15,7 @@ import { isSameName } from '../../../../../io/pki/x509/name.ts';
 import { readPublicKey } from '../../../../../io/pki/x509/public-key.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import {
-  brokenSignature,
+  brokenHash,
   readSignatureAlgorithm,
   verifySignature,
 } from '../../../../../io/pki/x509/signature-algorithm.ts';
@@ -175,10 +175,10 @@ function findParents(issuing: Certificate, known: readonly Certificate[]): reado
 export function refuseBroken(certificate: Certificate, path: string): void {
   if (isSelfIssued(certificate)) return;
   const what = `the certificate of ${formatSubject(certificate)}`;
-  const reason = brokenSignature(certificate.signatureAlgorithm, what);
-  if (reason === undefined) return;
+  const hash = brokenHash(certificate.signatureAlgorithm);
+  if (hash === undefined) return;
   throw new CaError({
-    problem: `${path}: ${reason.replace(/;.*/, '')}`,
+    problem: `${path}: ${what} is signed with ${hash}, which is insecure`,
     fix: 'reissue it with SHA-256',
   });
 }

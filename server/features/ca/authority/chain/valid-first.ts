@@ -8,7 +8,7 @@ import { type Certificate, isSelfIssued } from '../../../../../io/pki/x509/certi
 import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
 import { isSameName } from '../../../../../io/pki/x509/name.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
-import { brokenSignature } from '../../../../../io/pki/x509/signature-algorithm.ts';
+import { brokenHash } from '../../../../../io/pki/x509/signature-algorithm.ts';
 import { pinnedSerial } from '../changes/reissue.ts';
 
 /**
@@ -31,7 +31,7 @@ export function validFirst(certificates: readonly Certificate[], nowMs: number):
 function isValid(certificate: Certificate, nowMs: number): boolean {
   const { notBeforeMs, notAfterMs, signatureAlgorithm } = certificate;
   if (nowMs < notBeforeMs || notAfterMs <= nowMs) return false;
-  return isSelfIssued(certificate) || brokenSignature(signatureAlgorithm, 'it') === undefined;
+  return isSelfIssued(certificate) || brokenHash(signatureAlgorithm) === undefined;
 }
 
 function isReissue(a: Certificate, b: Certificate): boolean {
