@@ -2,12 +2,12 @@
 // into findings (server/health/failures.ts).
 // Invariant: a component retries by itself, so that its failure also ends on an idle node.
 
-export interface Failure {
+import type { NextStep } from '../core/lib/explanation.ts';
+
+export interface Failure extends NextStep {
   /** Completes `cannot …`, and tells the failures of a node apart. */
   readonly action: string;
   readonly reason: string;
-  /** The next step, in lower case and without final punctuation. */
-  readonly fix: string;
 }
 
 export interface Fallible {

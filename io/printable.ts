@@ -6,7 +6,6 @@ import { escapeControls } from '../core/lib/json.ts';
 
 /** Control and format (including bidi) characters, line separators and lone surrogates. */
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu;
-const OMITTED = /^and (at least )?(\d+) more$/;
 
 /** Replaces each unprintable character with `sign`. */
 export function printable(text: string, sign: string = '\uFFFD'): string {
@@ -46,20 +45,26 @@ export function shellOperand(text: string): string {
   return `${text.startsWith('-') ? '-- ' : ''}${shellWord(text)}`;
 }
 
+/** The length of a whole list. If `isCapped`, it may be longer. */
+export interface ListTotal {
+  readonly count: number;
+  readonly isCapped: boolean;
+}
+
 /**
- * The first `max` entries of a list, followed by a note of how many were left out. If the list
- * already ends in such a note, the new one includes its count. `format` saves formatting a long list.
+ * The first `max` entries of a list, followed by a note of how many were left out. `format` saves
+ * formatting a long list. Pass `total` if `entries` is only the start of the list.
  */
 export function truncateList<T>(
   entries: readonly T[],
   max: number,
   format: (entry: T) => string = String,
+  total: ListTotal = { count: entries.length, isCapped: false },
 ): readonly string[] {
-  const [last = ''] = entries.slice(-1).map(format);
-  const [note, atLeast = '', earlier = 0] = OMITTED.exec(last) ?? [];
-  const omitted = entries.length - (note === undefined ? 0 : 1) - max;
-  if (omitted <= 0) return entries.map(format);
-  return [...entries.slice(0, max).map(format), `and ${atLeast}${omitted + Number(earlier)} more`];
+  const shown = entries.slice(0, max).map(format);
+  const omitted = total.count - shown.length;
+  if (omitted <= 0) return shown;
+  return [...shown, `and ${total.isCapped ? 'at least ' : ''}${omitted} more`];
 }
 
 /** The UTC date, such as `2026-01-31`. */

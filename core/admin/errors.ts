@@ -48,7 +48,10 @@ export const COMMAND_ERRORS: CommandErrors = {
   notReplicated: refusal(
     'not_replicated',
     'the change is saved on this node, but no peer has confirmed it',
-    'it replicates when a peer is back; check the nodes with: akamu cluster status',
+    {
+      fix: 'it replicates when a peer is back; check the nodes with',
+      command: 'akamu cluster status',
+    },
   ),
   isAbsence: ({ code }) => code === 'not_found',
   unconfirmed: (refused) => ({ ...refused, code: 'peers_unreachable' }),
@@ -61,9 +64,8 @@ export function notReady(reason: string): Refusal {
 
 /** `subject` is what a held journal entry withdraws, such as "this account". */
 export function heldRefusal(subject: string): Refusal {
-  return refusal(
-    'unavailable',
-    `this node holds a withdrawal of ${subject}`,
-    "use another node, or have an administrator run on this node's host: akamu journal held",
-  );
+  return refusal('unavailable', `this node holds a withdrawal of ${subject}`, {
+    fix: "use another node, or have an administrator run on this node's host",
+    command: 'akamu journal held',
+  });
 }

@@ -16,7 +16,13 @@ export function httpStatus(result: Result): number {
 export function toResponse(result: Result): WebResponse {
   const body = result.ok
     ? result.value
-    : { code: result.code, error: result.error, fix: result.fix, ...result.details };
+    : {
+        code: result.code,
+        error: result.error,
+        fix: result.fix,
+        advice: result.advice,
+        ...result.details,
+      };
   return {
     status: httpStatus(result),
     headers: HEADERS,

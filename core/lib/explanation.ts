@@ -11,6 +11,12 @@ export interface Advice {
   readonly command?: string | undefined;
 }
 
+/** Advice that has a fix. */
+export interface NextStep {
+  readonly fix: string;
+  readonly command?: string;
+}
+
 export interface Explanation extends Advice {
   readonly problem: string;
   /** Further lines. Those that are indented are never wrapped. */

@@ -14,8 +14,10 @@ import { type Refusal, refusal } from './result.ts';
 /** The metadata key of a stored doubt. Its value is passed back as the option `clockDoubt`. */
 export const CLOCK_DOUBT = 'clock/doubt';
 
-export const CLOCK_FIX =
-  "correct the node's clock or, if it is right, run: akamu node confirm-clock";
+export const CLOCK_FIX = {
+  fix: "correct the node's clock or, if it is right, run",
+  command: 'akamu node confirm-clock',
+};
 
 const clockOf = slot(({ options }: Context): { jumps: ClockJumps; confirmedMonoMs?: number } => {
   return { jumps: new ClockJumps(options.clockDoubt) };

@@ -1,5 +1,6 @@
 // The result of a command: a typed value, or an error that says what is wrong and what to do.
 
+import { type Advice, adviceText, type NextStep } from '../lib/explanation.ts';
 import type { JsonObject } from '../lib/json.ts';
 
 /** The application declares its error codes as the keys of this interface. */
@@ -10,7 +11,10 @@ export interface Refusal {
   readonly ok: false;
   readonly code: keyof ErrorCodes;
   readonly error: string;
+  /** The whole next step, including any command. */
   readonly fix: string;
+  /** The parts of `fix`, if it ends in a command. */
+  readonly advice?: NextStep;
   readonly details: JsonObject;
 }
 
@@ -36,17 +40,26 @@ export function done<T extends object>(value: T): { readonly ok: true; readonly 
 export function refusal(
   code: keyof ErrorCodes,
   error: string,
-  fix: string,
+  next: string | Advice,
   details: JsonObject = {},
 ): Refusal {
-  return { ok: false, code, error, fix, details };
+  if (typeof next === 'string') return { ok: false, code, error, fix: next, details };
+  const { fix = '', command } = next;
+  const parts = command && { advice: { fix, command } };
+  return { ok: false, code, error, fix: adviceText(next), ...parts, details };
+}
+
+export function adviceOf({ fix, advice }: Refusal): NextStep {
+  return advice ?? { fix };
 }
 
 /** Adds to an error that the nodes at these URLs, if there are any, might have prevented it. */
 export function withUnreachable(refused: Refusal, urls: readonly string[]): Refusal {
   if (urls.length === 0) return refused;
   const error = `${refused.error}, but ${unreachableText(urls)}`;
-  return { ...refused, error, fix: `retry when all nodes are up, or ${refused.fix}` };
+  const { fix, command } = adviceOf(refused);
+  const next = { fix: `retry when all nodes are up, or ${fix}`, command };
+  return refusal(refused.code, error, next, refused.details);
 }
 
 export function unreachableText(urls: readonly string[]): string {

@@ -38,7 +38,7 @@ import {
   SENDER_REJECTED,
 } from './channel/refusal.ts';
 import { ClockSkew } from './clock-skew.ts';
-import { ContactErrors, OTHER_CA, OTHER_NODE, OWN_URL } from './contact-errors.ts';
+import { ContactErrors, OTHER_CA, OtherNodeError, OWN_URL } from './contact-errors.ts';
 import { NoAnswer, PeerClient, type PeerResponse } from './https-client.ts';
 import { MuxClient } from './mux-client.ts';
 import { Outages } from './outages.ts';
@@ -131,6 +131,11 @@ export class Calls implements PeerPort {
     return this.#contactErrors.reasons;
   }
 
+  /** Whether another node responds at this node's URL. */
+  get isOwnUrlTaken(): boolean {
+    return this.#contactErrors.isOwnUrlTaken;
+  }
+
   /** Whether a member runs twice, or has yielded to a copy of itself. */
   readonly hasCopy = (node: string): boolean => this.#channel.sightings.hasCopy(node);
 
@@ -156,7 +161,7 @@ export class Calls implements PeerPort {
       if (isClockRejection(error)) this.#skew.peers.checked(peer, 'outgoing', false);
       if (error instanceof ErrorResponse || error instanceof ChannelRefusal) throw error;
       this.#skew.peers.unreachable(peer, hostNow().monoMs);
-      this.#outages.failed(peer, url, error.message);
+      this.#outages.failed(peer, url, error);
       this.#contactErrors.noteFailure(url, error.message);
       throw error;
     });
@@ -395,7 +400,7 @@ export class Calls implements PeerPort {
         this.#peerLog.log('warn', ANSWER_REFUSED, url, { reason: describeResponse(answer) });
       }
       // A different node at the peer's URL cannot open messages sealed to that peer.
-      if (isOtherNode) throw new Error(OTHER_NODE);
+      if (isOtherNode) throw new OtherNodeError();
       const refusal = RETRY_SEALED.find((name) => REFUSALS[name].status === answer.status);
       if (refusal !== undefined) throw new ChannelRefusal(refusal, describeResponse(answer));
       throw new ErrorResponse(answer);

@@ -8,13 +8,19 @@ export const OTHER_CA: string =
   'the peer has a different CA or cluster secret; give both nodes the same key.pem and ' +
   'cluster-secret.pem, or remove it from [gossip] peers. A node whose invitation is from before ' +
   'akamu cluster rekey must join again with a new invitation';
-export const OTHER_NODE: string =
+const OTHER_NODE: string =
   'a different node responds at this URL; unless it was just rebuilt, ' +
   'give each node its own advertise_url';
 
 export const OWN_URL: string =
   "another node responds at this node's URL; " +
   "set [gossip] advertise_url to this node's own address";
+
+export class OtherNodeError extends Error {
+  constructor() {
+    super(OTHER_NODE);
+  }
+}
 
 export class ContactErrors {
   readonly #reasons = new Map<string, string>();
@@ -26,6 +32,10 @@ export class ContactErrors {
     return this.#own === undefined
       ? this.#reasons
       : new Map([...this.#reasons, [this.#own, OWN_URL]]);
+  }
+
+  get isOwnUrlTaken(): boolean {
+    return this.#own !== undefined;
   }
 
   /** Sets our URL if another node responds there, or clears it. True if the conflict is new. */

@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createProcessLog } from '../log.ts';
-import { OTHER_NODE } from './contact-errors.ts';
+import { OtherNodeError } from './contact-errors.ts';
 import { Outages } from './outages.ts';
 import { PeerLog } from './peer-log.ts';
 
@@ -17,7 +17,7 @@ function observed(run: (absences: Outages) => void): readonly string[] {
 
 test('an outage and its recovery log two lines, however often the member is called', () => {
   const lines = observed((absences) => {
-    for (let call = 0; call < 9; call++) absences.failed('n', 'http://n:1', 'refused');
+    for (let call = 0; call < 9; call++) absences.failed('n', 'http://n:1', new Error('refused'));
     for (let call = 0; call < 9; call++) absences.answered('n', 'http://n:1');
   });
   assert.equal(lines, [
@@ -28,7 +28,7 @@ test('an outage and its recovery log two lines, however often the member is call
 
 test('a member that merely restarts is not logged', () => {
   const lines = observed((absences) => {
-    for (let call = 0; call < 4; call++) absences.failed('n', 'http://n:1', 'refused');
+    for (let call = 0; call < 4; call++) absences.failed('n', 'http://n:1', new Error('refused'));
     absences.answered('n', 'http://n:1');
   });
   assert.equal(lines, []);
@@ -37,7 +37,7 @@ test('a member that merely restarts is not logged', () => {
 test('a changed reason is logged, since the old one would mislead', () => {
   const lines = observed((absences) => {
     for (const reason of ['refused', 'timeout']) {
-      for (let call = 0; call < 5; call++) absences.failed('n', 'http://n:1', reason);
+      for (let call = 0; call < 5; call++) absences.failed('n', 'http://n:1', new Error(reason));
     }
   });
   assert.equal(lines.length, 2);
@@ -48,7 +48,7 @@ test("another node at a member's URL causes a warning only if that member is run
   const warnings = [false, true].map((isRunning) => {
     return observed((absences) => {
       for (let call = 0; call < 9; call++) {
-        absences.failed('n', 'http://n:1', OTHER_NODE);
+        absences.failed('n', 'http://n:1', new OtherNodeError());
         if (isRunning) absences.called('n');
       }
     }).length;

@@ -1,7 +1,7 @@
 // Logs when a member becomes unreachable and when it recovers. It writes one line per change,
 // however many calls fail in between. The core decides when to retry.
 
-import { OTHER_NODE } from './contact-errors.ts';
+import { OtherNodeError } from './contact-errors.ts';
 import type { PeerLog } from './peer-log.ts';
 
 /** This many failures take several seconds, so a quick restart is not reported. */
@@ -23,11 +23,12 @@ export class Outages {
     this.#peerLog = peerLog;
   }
 
-  failed(peer: string, url: string, reason: string): void {
+  failed(peer: string, url: string, error: Error): void {
+    const reason = error.message;
     const before = this.#outages.get(peer) ?? { failures: 0, logged: undefined, isRunning: false };
     const failures = before.failures + 1;
     // A silent member whose URL has passed to another node was rebuilt, and will be replaced.
-    const isRebuilt = reason === OTHER_NODE && !before.isRunning;
+    const isRebuilt = error instanceof OtherNodeError && !before.isRunning;
     const isNew = failures >= FAILURES && reason !== before.logged && !isRebuilt;
     this.#outages.set(peer, { ...before, failures, logged: isNew ? reason : before.logged });
     if (isNew) this.#peerLog.log('warn', 'peer is unreachable', url, { reason });

@@ -2,7 +2,17 @@
 
 import type { ConfigError } from '../config/error.ts';
 import { ADMIN_ERRORS } from './errors.ts';
-import { choice, integer, list, object, optional, type Schema, text, texts } from './schema.ts';
+import {
+  choice,
+  flag,
+  integer,
+  list,
+  object,
+  optional,
+  type Schema,
+  text,
+  texts,
+} from './schema.ts';
 
 const CONFIG_ERROR = object<ConfigError>('ConfigError', 'An error in the config file.', {
   file: text('File path.'),
@@ -24,5 +34,12 @@ export const ERROR: Schema = object('Error', 'The request failed.', {
   ),
   error: text('What is wrong. The wording can change between versions.'),
   fix: text('How to fix it. The wording can change between versions.'),
+  advice: optional(
+    object('Advice', 'The two parts of `fix`, if it ends in a command.', {
+      fix: text('The text before the command.'),
+      command: text('The command.'),
+    }),
+  ),
+  isDuplicate: optional(flag('True if this node has stopped because a copy of it is running.')),
   mistakes: optional(list(CONFIG_ERROR, 'Only with `invalid_config`.')),
 });

@@ -333,10 +333,13 @@ test('the tests above called every route and saw every schema', () => {
     [],
   );
   const titles = Object.keys(DOCUMENT['components'].schemas);
-  // These need an external cosigner, a restore, or a re-keyed or removed CA. The compiler checks their members.
+  // These need an external cosigner, a restore, a warning, or a re-keyed or removed CA.
+  // The compiler checks their members.
   assert.equal(titles.filter((title) => !coverage.schemas.has(title)).sort(), [
     'CaIssuer',
     'CaRevocation',
+    'DetailsTotal',
+    'Explanation',
     'HeldJournal',
     'LocalCaKey',
     'LogCosigner',

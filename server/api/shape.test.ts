@@ -18,7 +18,7 @@ function refusalOf(read: () => unknown): string {
     read();
   } catch (error) {
     assert.instance(error, BadRequest);
-    assert.match((error as BadRequest).fix, /^send /);
+    assert.match(String((error as BadRequest).fix), /^send /);
     return (error as BadRequest).message;
   }
   throw new Error('it was not refused');

@@ -2,6 +2,7 @@
 // Invariant: a parsed value has the declared type and no undeclared members, and every validation
 // error says what to send instead.
 
+import type { Advice } from '../../core/lib/explanation.ts';
 import { isJsonObject } from '../../core/lib/json.ts';
 
 interface Common {
@@ -54,9 +55,9 @@ export function optionalFlag(example: boolean, doc: string, option?: Common['opt
 
 /** An invalid request. The message says what is wrong, and `fix` how to correct it. */
 export class BadRequest extends Error {
-  readonly fix: string;
+  readonly fix: string | Advice;
 
-  constructor(message: string, fix: string) {
+  constructor(message: string, fix: string | Advice) {
     super(message);
     this.fix = fix;
   }

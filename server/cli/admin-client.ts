@@ -5,7 +5,7 @@ import { type IncomingHttpHeaders, request } from 'node:http';
 import { type RequestOptions, request as requestTls } from 'node:https';
 import type { Explanation } from '../../core/lib/explanation.ts';
 import { type Explained, withContext } from '../../core/lib/explanation.ts';
-import { isJsonObject, ownValue, parseJson } from '../../core/lib/json.ts';
+import { isJsonObject, type JsonObject, ownValue, parseJson } from '../../core/lib/json.ts';
 import { parseListenAddress } from '../../io/address.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printable, printableData } from '../../io/printable.ts';
@@ -288,6 +288,7 @@ function reasonIn(json: unknown): Explanation | undefined {
   if (typeof json !== 'object' || json === null || !('error' in json)) return undefined;
   // The server's advice is about URLs. The caller explains this one in terms of commands.
   if ('code' in json && json.code === 'unknown_route') return undefined;
-  const { error, fix } = printableData(json) as { readonly error: unknown; readonly fix?: unknown };
-  return { problem: String(error), fix: fix === undefined ? undefined : String(fix) };
+  const { error, advice, ...rest } = printableData(json) as JsonObject;
+  const { fix, command } = isJsonObject(advice) ? advice : rest;
+  return { problem: String(error), fix: fix?.toString(), command: command?.toString() };
 }

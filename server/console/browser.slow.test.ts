@@ -288,6 +288,13 @@ suiteInChromium('pages for operators', (test, start) => {
       await browser.until(
         `/eve/.test(document.querySelector('td')?.parentNode.parentNode.innerText)`,
       );
+      // The command in an error gets a copy button.
+      await on('[data-open=create]', 'click()');
+      await type('#create [name=name]', 'eve');
+      await pressOn('#create button.strong');
+      await until('#create [role=alert] [data-copy$=NAME]');
+      assert.match(await text(), /to replace a token, run:\s+akamu operator token NAME\s+Copy/);
+      assert.match(browser.troubles.pop()!, /status of 409/);
       await on('[data-call^=DELETE]', 'click()');
       await until('#login');
       await type('[name=token]', token);

@@ -376,7 +376,7 @@ test("a finding's code is apart from its title, and only its own command can be 
   assert.match(card('wait', null), /<h3>Title<\/h3>.*Code: <code>some-code</s);
   assert.equal(copied(card('wait', null)), []);
   assert.equal(copied(card('run', 'rm "<a>"')), ['rm &quot;&lt;a&gt;&quot;']);
-  assert.equal(copied(card('fix it, and run: akamu reload', null)), ['akamu reload']);
+  assert.equal(copied(card('fix it, and run: akamu reload', null)), []);
 });
 
 test("an operator who is limited to some CAs is not shown the default CA's name", () => {

@@ -8,6 +8,7 @@ import type { IncomingMessage } from 'node:http';
 import { httpStatus } from '../../core/admin/response.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Refusal } from '../../core/runtime/result.ts';
+import { adviceOf } from '../../core/runtime/result.ts';
 import { printableData } from '../../io/printable.ts';
 import { withCookie } from '../api/answer.ts';
 import { isEncrypted, isLocalConnection, queryString } from '../api/caller.ts';
@@ -127,14 +128,14 @@ async function render(
 /** Renders an error response as a page. */
 function refusal(refused: Refusal, message: IncomingMessage, ssoUrl?: string): WebResponse {
   const path = backOf(message.url ?? '/');
-  const { error, fix } = refused;
+  const { error } = refused;
   const status = httpStatus(refused);
   if (status === 401) {
     const isNew = message.headers.cookie === undefined;
     return document(401, loginPage(path, ssoUrl, isNew ? {} : { reason: error }));
   }
   const title = status === 404 ? 'Not found' : status === 403 ? 'Access denied' : 'Request failed';
-  return document(status, refusalPage(title, error, fix, path));
+  return document(status, refusalPage(title, error, adviceOf(refused), path));
 }
 
 export function goTo(to: string): WebResponse {

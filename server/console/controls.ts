@@ -60,18 +60,7 @@ export function renderCommand(command: string): Html {
 
 /** A next step as a sentence, which ends in `command` if there is one. */
 export function renderFix(fix: string, command?: string | null): Html {
-  if (command) return html`${capitalized(fix.replace(/:$/, ''))}: ${renderCommand(command)}`;
-  return withFinalCommand(capitalized(fix), '.');
-}
-
-/**
- * Gives the `: akamu …` that ends a text a copy button, or else adds `ending`. Never pass text that
- * a client chose: it would be offered as a command to run.
- */
-export function withFinalCommand(text: string, ending: string = ''): Html {
-  const at = text.lastIndexOf(': akamu ');
-  if (at < 0) return html`${text}${ending}`;
-  return html`${text.slice(0, at)}: ${renderCommand(text.slice(at + 2))}`;
+  return html`${capitalized(fix)}${command ? html`: ${renderCommand(command)}` : '.'}`;
 }
 
 function copyButton(text: string, what: string): Html {

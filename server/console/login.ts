@@ -2,7 +2,8 @@
 // Invariant: nothing here needs a login or reveals anything that is not public.
 // Never here: checking tokens (server/features/operators/authentication.ts).
 
-import { renderCommand, withFinalCommand } from './controls.ts';
+import type { NextStep } from '../../core/lib/explanation.ts';
+import { renderCommand } from './controls.ts';
 import { renderDocument } from './frame.ts';
 import { type Html, html } from './html.ts';
 import { LOGO } from './logo.ts';
@@ -42,11 +43,16 @@ ${sso}
   );
 }
 
-export function refusalPage(title: string, error: string, fix: string, path: string): Html {
+export function refusalPage(
+  title: string,
+  error: string,
+  { fix, command }: NextStep,
+  path: string,
+): Html {
   return entryPage(
     title,
     html`<p class="notice sentence">${error}</p>
-<p class="sentence">${withFinalCommand(fix)}</p>
+<p class="sentence">${fix}${command && html`: ${renderCommand(command)}`}</p>
 <p><a href="${path}">Try again</a> · <a href="${UI}/">Back to the console</a></p>`,
   );
 }

@@ -6,7 +6,7 @@ import type { NodeNames } from '../../core/gossip/contract.ts';
 import type { Role } from '../../core/lib/role.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import type { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
-import { shellOperand } from '../../io/printable.ts';
+import { type ListTotal, shellOperand } from '../../io/printable.ts';
 import type { Reader } from '../../io/store/reader.ts';
 import type { Config } from '../config/config.ts';
 import type { Engine, OperatorSide, OperatorView } from '../node/engine.ts';
@@ -41,6 +41,8 @@ export interface Finding<Code extends string = string> {
   readonly message: string;
   /** The most urgent first: views show only the first few, and the log only one. */
   readonly details?: readonly string[];
+  /** Set by `listDetails` if it has left some out. */
+  readonly detailsTotal?: ListTotal;
   /** The next step, in lower case and without final punctuation. `command` follows it after a colon. */
   readonly fix: string;
   readonly command?: string;

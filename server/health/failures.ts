@@ -32,8 +32,15 @@ export function failureFindings<Code extends string>(
 ): readonly Finding<Code>[] {
   return components
     .flatMap(({ failures }) => failures)
-    .map(({ action, reason, fix }) => {
+    .map(({ action, reason, fix, command }) => {
       const message = `Node ${nodeName} cannot ${action}`;
-      return { code, subject: action, message, details: [reason], fix };
+      return {
+        code,
+        subject: action,
+        message,
+        details: [reason],
+        fix,
+        ...(command && { command }),
+      };
     });
 }

@@ -33,7 +33,8 @@ export type Withdrawn = (serial: string) => Promise<boolean>;
 type OwnUrls = Pick<Config, 'baseUrl' | 'formerBaseUrls'>;
 
 export const RENEWAL_FIX = 'fix the error shown; the node retries every minute';
-const EXPIRES_SOON = 'expires soon';
+
+type Warning = readonly [text: string, fields: LogFields, effect?: { blocksClients: boolean }];
 const CHECK_MS = 60_000;
 /** With less than this fraction of its lifetime left, a certificate is long overdue. */
 const OVERDUE_FRACTION = 0.1;
@@ -182,12 +183,12 @@ export function certificateWarnings(
   urls: OwnUrls,
   nowMs: number,
 ): readonly FileWarning[] {
-  return warningsFor(new X509Certificate(cert), urls, nowMs).map(([warning, fields]) => {
+  return warningsFor(new X509Certificate(cert), urls, nowMs).map(([warning, fields, effect]) => {
     const details = Object.entries(fields).map(([name, value]) => `${name} ${value ?? 'none'}`);
     return {
       message: `the server certificate ${warning} (${details.join(', ')})`,
       fix: `replace the certificate${'host' in fields ? ', or correct that URL' : ''}`,
-      blocksClients: warning !== EXPIRES_SOON,
+      blocksClients: effect?.blocksClients ?? true,
     };
   });
 }
@@ -248,11 +249,11 @@ function warningsFor(
   certificate: X509Certificate,
   { baseUrl, formerBaseUrls }: OwnUrls,
   nowMs: number,
-): readonly (readonly [message: string, fields: LogFields])[] {
+): readonly Warning[] {
   const { validFrom, validTo, subjectAltName } = certificate;
   const beginsMs = Date.parse(validFrom);
   const endsMs = Date.parse(validTo);
-  const warnings: (readonly [string, LogFields])[] = [];
+  const warnings: Warning[] = [];
   for (const [index, url] of [baseUrl, ...formerBaseUrls].entries()) {
     const host = new URL(url).hostname.replace(/^\[|\]$/g, '');
     // Clients only check SANs (RFC 9525 §6.3).
@@ -269,6 +270,6 @@ function warningsFor(
   if (nowMs < beginsMs) warnings.push(['is not valid yet', { begins: validFrom }]);
   if (nowMs >= endsMs) warnings.push(['has expired', { ended: validTo }]);
   else if (endsMs - nowMs < (endsMs - beginsMs) * OVERDUE_FRACTION)
-    warnings.push([EXPIRES_SOON, { ends: validTo }]);
+    warnings.push(['expires soon', { ends: validTo }, { blocksClients: false }]);
   return warnings;
 }

@@ -5,7 +5,7 @@
 import type { Command } from '../../core/modules.ts';
 import type { Refusal } from '../../core/runtime/result.ts';
 import type { Checker } from '../check/checker.ts';
-import { difference, SOME_TEXT } from '../check/difference.ts';
+import { ANYTHING, difference, SOME_TEXT } from '../check/difference.ts';
 import { bodyOf } from '../check/response-body.ts';
 import { runsCommand } from '../release/description.ts';
 import type { Versioned } from '../world/release.ts';
@@ -49,8 +49,10 @@ export function results(models: CommandModels): Checker {
 }
 
 /** A refusal that changes nothing. `phrase` is a regular expression. */
-export function refused(code: Refusal['code'], phrase = '.'): Expected {
-  return { result: { code, error: new RegExp(phrase), fix: SOME_TEXT } };
+export function refused(code: Refusal['code'], phrase = '.', details: object = {}): Expected {
+  return {
+    result: { code, error: new RegExp(phrase), fix: SOME_TEXT, advice: ANYTHING, ...details },
+  };
 }
 
 /** Notes that every node must refuse this command. */

@@ -67,7 +67,10 @@ interface Replacement {
   readonly successor: string;
 }
 
-const NOT_FOUND = refusal('not_found', 'subordinate CA not found', 'list them with: akamu ca show');
+const NOT_FOUND = refusal('not_found', 'subordinate CA not found', {
+  fix: 'list them with',
+  command: 'akamu ca show',
+});
 
 export const SUBORDINATE_STATES = ['valid', 'replaced', 'expired', 'revoked'] as const;
 export type SubordinateState = (typeof SUBORDINATE_STATES)[number];

@@ -24,8 +24,8 @@ export function withdrawFromCa(
   const record = tx.get(KINDS[type].name, id);
   // A later chain may need a plain certificate, and a CRL must stay.
   if (record === undefined || (type === 'file' && !hasKeyOrChain(readCaFile(record)))) {
-    const fix = 'check the ID with: akamu cluster changes --json';
-    return refusal('not_found', `no such ${type} can be withdrawn`, fix);
+    const next = { fix: 'check the ID with', command: 'akamu cluster changes --json' };
+    return refusal('not_found', `no such ${type} can be withdrawn`, next);
   }
   if (record.fields['withdrawn'] !== undefined) return done({ changed: false });
   const patch = { withdrawn: first(tx.timestamp(), currentAction(tx, by)) };

@@ -39,13 +39,14 @@ const REMOVED = refusal(
   'run the command on a current member',
 );
 
-export const DUPLICATE = refusal('conflict', DUPLICATE_REASON, 'run the command on that copy');
+export const DUPLICATE = refusal('conflict', DUPLICATE_REASON, 'run the command on that copy', {
+  isDuplicate: true,
+});
 
-const NOT_WAITING = refusal(
-  'conflict',
-  "this node is not waiting for its cluster's data",
-  'check its state with: akamu cluster status',
-);
+const NOT_WAITING = refusal('conflict', "this node is not waiting for its cluster's data", {
+  fix: 'check its state with',
+  command: 'akamu cluster status',
+});
 
 const STILL_PROGRESSING = refusal(
   'conflict',
@@ -66,6 +67,7 @@ export function clusterStatus(tx: Transaction, cluster: Gossip) {
     incarnation: incarnationOf(state.origin),
     ready: unready === undefined,
     reason: unready ?? null,
+    isDuplicate: membership.isStopped && !membership.isRemoved,
     awaitsData: cluster.awaitsData(tx),
     source: cluster.source ?? null,
     missingPeers: cluster.missingPeers,
@@ -167,11 +169,10 @@ export function registerNode(
     return refusal('conflict', 'a node cannot register itself', 'run the command on another node');
   }
   if ((storedDescriptor(tx, descriptor.node)?.madeMs ?? 0) > descriptor.madeMs) {
-    return refusal(
-      'conflict',
-      'the cluster already has newer keys for that node',
-      'export its identity again with: akamu node identity --json',
-    );
+    return refusal('conflict', 'the cluster already has newer keys for that node', {
+      fix: 'export its identity again with',
+      command: 'akamu node identity --json',
+    });
   }
   tx.gossip({ kind: 'register', descriptor });
   audit(tx, { kind: 'node-registered', node: descriptor.node, url: descriptor.url, by });
@@ -190,7 +191,10 @@ export function removeNode(
   }
   const known = tx.get('node', node);
   if (known === undefined) {
-    return refusal('not_found', 'node not found', 'list the nodes with: akamu cluster status');
+    return refusal('not_found', 'node not found', {
+      fix: 'list the nodes with',
+      command: 'akamu cluster status',
+    });
   }
   if (NODE.read(known, 'status') !== 'removed') {
     tx.put(NODE, node, { status: 'removed' });

@@ -4,7 +4,6 @@
 // is announced, so the next start finishes a rotation that was interrupted.
 
 import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
-import { DUPLICATE_REASON } from '../../gossip/members/duplicates.ts';
 import type { Answered } from '../../runtime/host/host.ts';
 import type { CommandOf } from '../../runtime/module.ts';
 import type { Result } from '../../runtime/result.ts';
@@ -88,8 +87,7 @@ export class Rotation<Keys> {
 
   #renewed(result: Result): void {
     if (result.ok) this.#ports.report('renewed');
-    else if (result.error !== DUPLICATE_REASON)
-      this.#ports.report('failed', { reason: result.error });
+    else if (!result.details['isDuplicate']) this.#ports.report('failed', { reason: result.error });
   }
 
   readonly #end: Answered<Result> = (result) => {

@@ -125,7 +125,10 @@ function obstacle(tx: Transaction): Refusal | undefined {
   // A node there would be left with the old secret.
   const [unknown] = membership.unknownUrls;
   if (unknown !== undefined) {
-    const fix = 'start the node there, or delete its URL from [gossip] peers and run: akamu reload';
+    const fix = {
+      fix: 'start the node there, or delete its URL from [gossip] peers and run',
+      command: 'akamu reload',
+    };
     return refusal(
       'conflict',
       `${unknown} does not answer, and may belong to an unknown node`,
@@ -134,11 +137,10 @@ function obstacle(tx: Transaction): Refusal | undefined {
   }
   const old = membersOf(tx).find(({ node }) => !supports(membership, node, 'cluster-rekey'));
   if (old === undefined) return undefined;
-  return refusal(
-    'conflict',
-    `node ${old.node} at ${old.url} runs an older version of Akamu`,
-    'upgrade it, or remove it with: akamu node remove',
-  );
+  return refusal('conflict', `node ${old.node} at ${old.url} runs an older version of Akamu`, {
+    fix: 'upgrade it, or remove it with',
+    command: 'akamu node remove',
+  });
 }
 
 /** Until a member has its share, it still admits nodes with the old secret, so do not wait a round. */

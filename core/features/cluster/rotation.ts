@@ -31,8 +31,11 @@ export function mayRotate(
 ) {
   const { membership } = cluster;
   if (membership.isRemoved) {
-    const fix = 'to bring it back with new keys, stop it and run: akamu node rejoin';
-    return refusal('conflict', 'this node was removed from the cluster', fix);
+    const next = {
+      fix: 'to bring it back with new keys, stop it and run',
+      command: 'akamu node rejoin',
+    };
+    return refusal('conflict', 'this node was removed from the cluster', next);
   }
   if (membership.isOffline) return DUPLICATE;
   if (!membership.isLoaded) {
@@ -46,7 +49,7 @@ export function mayRotate(
   return refusal(
     'rotation_pending',
     `some nodes have not confirmed this node's current key yet: ${named(missing, cluster)}`,
-    'retry after one or two gossip rounds; see: akamu cluster status',
+    { fix: 'retry after one or two gossip rounds; see', command: 'akamu cluster status' },
   );
 }
 

@@ -30,26 +30,27 @@ export const MARK_LENGTH = 16;
 /** No hash has a colon. */
 const SSO_MARK = 'sso:';
 
-const EXPIRED = refusal(
-  'token_expired',
-  'the operator token has expired',
-  "have an administrator replace it, or run on a node's host: akamu operator token NAME",
-);
+const EXPIRED = refusal('token_expired', 'the operator token has expired', {
+  fix: "have an administrator replace it, or run on a node's host",
+  command: 'akamu operator token NAME',
+});
 const LOCKED = refusal(
   'invalid_credentials',
   "this operator is locked, because the node's database has lost a change to their token or role",
-  "have an administrator replace the token, or run on a node's host: akamu operator token NAME",
+  {
+    fix: "have an administrator replace the token, or run on a node's host",
+    command: 'akamu operator token NAME',
+  },
 );
 const ROLE_WITHDRAWN = refusal(
   'session_expired',
   'the session has ended, because the settings for single sign-on no longer give its role',
   'log in again',
 );
-const SESSION_HELD = refusal(
-  'session_expired',
-  heldRefusal('this session').error,
-  "log in again; for details, run on this node's host: akamu journal held",
-);
+const SESSION_HELD = refusal('session_expired', heldRefusal('this session').error, {
+  fix: "log in again; for details, run on this node's host",
+  command: 'akamu journal held',
+});
 const UNKNOWN_ROLE = refusal(
   'permission_denied',
   "this node does not recognize the operator's role",

@@ -32,11 +32,10 @@ import { hadOperator, holdsOperator } from './tokenless.ts';
 const NAME = /^[^\p{C}\p{Z}](?:[^\p{C}]{0,62}[^\p{C}\p{Z}])?$/u;
 /** The actor that is logged for commands from the local host. */
 const LOCAL = 'local operator';
-const NOT_FOUND = refusal(
-  'not_found',
-  'operator not found',
-  'check the name or ID with: akamu operator list',
-);
+const NOT_FOUND = refusal('not_found', 'operator not found', {
+  fix: 'check the name or ID with',
+  command: 'akamu operator list',
+});
 
 const UNLIMITED = refusal(
   'invalid_request',
@@ -54,7 +53,7 @@ const NO_EXPIRY_YET = refusal(
 const MANAGED_BY_PROVIDER = refusal(
   'conflict',
   'an operator who uses single sign-on cannot be changed or deleted',
-  'change their access at the provider, or run: akamu operator disable NAME',
+  { fix: 'change their access at the provider, or run', command: 'akamu operator disable NAME' },
 );
 
 /** A command about an existing operator. */
@@ -90,17 +89,18 @@ export function createOperator(
   tx.trySync('a key is bound');
   const all = loadOperators(tx);
   if (isFirst && (all.length > 0 || hadOperator(tx))) {
-    return refusal(
-      'already_exists',
-      'the first operator already exists',
-      'log in with a token, or run: akamu operator create',
-    );
+    return refusal('already_exists', 'the first operator already exists', {
+      fix: 'log in with a token, or run',
+      command: 'akamu operator create',
+    });
   }
   if (isFirst && holdsOperator(tx)) return heldRefusal('access without credentials');
   if (all.some((each) => operatorName(each) === name)) {
-    const fix =
-      'choose another name or delete that operator; to replace a token, run: akamu operator token NAME';
-    return refusal('already_exists', 'an operator with this name already exists', fix);
+    const next = {
+      fix: 'choose another name or delete that operator; to replace a token, run',
+      command: 'akamu operator token NAME',
+    };
+    return refusal('already_exists', 'an operator with this name already exists', next);
   }
   if (all.filter((each) => ssoIssuer(each) === undefined).length >= MAX_OPERATORS) {
     return refusal(
@@ -162,8 +162,11 @@ function change(tx: Transaction, operator: Draft, command: Change, by: string) {
   }
   // The provider can always supply another administrator.
   if (!usesSso && removesLastAdministrator(tx, operator, command)) {
-    const fix = 'create another one first: akamu operator create NAME --role administrator';
-    return refusal('conflict', 'this would leave no active administrator', fix);
+    const next = {
+      fix: 'create another one first',
+      command: 'akamu operator create NAME --role administrator',
+    };
+    return refusal('conflict', 'this would leave no active administrator', next);
   }
   if (command.kind === 'delete-operator') {
     tx.delete(OPERATOR, id);

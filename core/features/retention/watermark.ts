@@ -20,7 +20,7 @@ import { audit } from './events.ts';
 import { RETENTION_LIMITS } from './limits.ts';
 import { isTooRecent, obstacleOf, withOtherRetention } from './status.ts';
 
-const SEE_NODES = 'check the nodes with: akamu cluster status';
+const SEE_NODES = { fix: 'check the nodes with', command: 'akamu cluster status' };
 const REFUSALS = {
   upgrade: refusal('conflict', 'some nodes run a release that cannot prune', SEE_NODES),
   setting: refusal('conflict', `${RETENTION_SETTING} differs between nodes`, SEE_NODES),

@@ -91,11 +91,14 @@ export function addCrlEvidence(
 ) {
   const issuer = caById(tx.policy, ca);
   if (issuer === undefined || issuer.isRevoked) {
-    return refusal('conflict', "the CRL's issuer is not trusted", 'check it with: akamu ca show');
+    return refusal('conflict', "the CRL's issuer is not trusted", {
+      fix: 'check it with',
+      command: 'akamu ca show',
+    });
   }
   if (!fitsRecord(crl)) {
-    const fix = 'review the certificates instead, with: akamu cert vouch';
-    return refusal('invalid_request', 'this CRL is too large to keep as evidence', fix);
+    const next = { fix: 'review the certificates instead, with', command: 'akamu cert vouch' };
+    return refusal('invalid_request', 'this CRL is too large to keep as evidence', next);
   }
   const changed = store(tx, { ca, crl });
   if (changed) audit(tx, { kind: 'crl-imported', ca, signed: formatTime(crl.thisUpdateMs), by });
@@ -110,8 +113,8 @@ export function vouch(
 ) {
   const certificate = issuedCertificate(tx, serial);
   if (certificate === undefined || !isImported(certificate)) {
-    const fix = 'list the candidates with: akamu cert vouch --dry-run';
-    return refusal('not_found', 'no imported certificate has this serial number', fix);
+    const next = { fix: 'list the candidates with', command: 'akamu cert vouch --dry-run' };
+    return refusal('not_found', 'no imported certificate has this serial number', next);
   }
   const { ca } = certificateSpec(certificate);
   const vouchedUpTo = CERTIFICATE.stored(certificate, 'made')!.at;

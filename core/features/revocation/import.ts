@@ -85,8 +85,8 @@ export function importItems(tx: Transaction, command: ImportCommand, by: string 
 /** Refuses while some node may leave imported records off its CRL. */
 export function closedImportGate(tx: Transaction, feature: string) {
   if (featureGate(tx.node, 'certificate-import').enabled) return undefined;
-  const fix = 'see which nodes to upgrade or start with: akamu cluster status';
-  return refusal('conflict', `some nodes may not support ${feature}`, fix);
+  const next = { fix: 'see which nodes to upgrade or start with', command: 'akamu cluster status' };
+  return refusal('conflict', `some nodes may not support ${feature}`, next);
 }
 
 /** Whether a revocation without the certificate would add anything to this issuer's entries. */

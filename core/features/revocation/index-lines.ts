@@ -90,8 +90,11 @@ export function vouchForLines(
   tx.need(lineKeys(ids));
   const records = [...new Set(ids)].map((id) => tx.get(INDEX_LINE.name, id));
   if (!records.every((record) => record !== undefined)) {
-    const fix = 'list the lines with: akamu cert vouch --index-lines --dry-run';
-    return refusal('not_found', 'line not found', fix);
+    const next = {
+      fix: 'list the lines with',
+      command: 'akamu cert vouch --index-lines --dry-run',
+    };
+    return refusal('not_found', 'line not found', next);
   }
   const changed = records.filter((record) => !isVouched(record));
   for (const record of changed) {

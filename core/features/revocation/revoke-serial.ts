@@ -73,8 +73,11 @@ function invalidTarget({ policy }: Transaction, command: RevokeSerialCommand) {
     (each) => each.serial === serial && each.issuer && configuredCaId(policy, each.issuer) === ca,
   );
   if (!isCa) return undefined;
-  const fix = 'to revoke an intermediate or a subordinate CA, see: akamu ca root-list --help';
-  return refusal('conflict', `nothing was revoked: ${serial} belongs to a CA certificate`, fix);
+  const next = {
+    fix: 'to revoke an intermediate or a subordinate CA, see',
+    command: 'akamu ca root-list --help',
+  };
+  return refusal('conflict', `nothing was revoked: ${serial} belongs to a CA certificate`, next);
 }
 
 function addEntries(

@@ -19,6 +19,7 @@ import { LIMITS } from '../../lib/limits.ts';
 import type { NodeDescriptor } from './descriptor.ts';
 import { LATE_MS, outranks, RECENT_MS, type Sighting } from './sightings.ts';
 
+/** Part of the protocol: released nodes recognize this text in a 503 response. */
 export const DUPLICATE_REASON = 'another copy of this node is running';
 
 export const DUPLICATE_FIX: string =

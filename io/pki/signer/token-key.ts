@@ -18,13 +18,15 @@ import { type CaKey, type CaKeyType, caVerifier } from '../x509/keys.ts';
 import { attempt, explainReading } from '../x509/refusal.ts';
 import { SignatureRefused, type Signer, SignerUnavailable, type Verifier } from '../x509/signer.ts';
 import { keyName } from './key-name.ts';
-import { Token } from './token.ts';
+import { ModuleError, Token } from './token.ts';
 import type { SignResult } from './token-objects.ts';
 import { parseTokenUri } from './token-uri.ts';
 
 export interface TokenKey extends Signer {
   /** Why the token is unavailable; undefined if it works. */
   lastError(): string | undefined;
+  /** The same without the module's output, so that it stays the same while its cause does. */
+  lastCause(): string | undefined;
   /** Tries a signature, which sets or clears the fault. Never rejects. */
   probe(): Promise<void>;
   /** Looks the key up without signing, which can set the fault but not clear it. Never rejects. */
@@ -96,6 +98,7 @@ export function importTokenKey(location: string, key: CaKey): TokenKey {
 function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
   const label = `akamu seed ${verifier.publicKey.spkiHash.slice(0, 20)}`;
   let failure: Explanation | undefined;
+  let cause: string | undefined;
   /** Undefined until the token has been asked, and null if it only signs. */
   let seed: string | null | undefined;
   const temporarySeed = randomBytes(32);
@@ -135,6 +138,7 @@ function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
   };
   const noteFailure = (error: unknown): void => {
     failure = withContext(name, explainError(error));
+    cause = error instanceof ModuleError ? error.summary : failure.problem;
   };
   const requireAvailable = (): void => {
     if (failure !== undefined) throw new SignerUnavailable(failure);
@@ -143,6 +147,7 @@ function tokenKey(token: Token, verifier: Verifier, name: string): TokenKey {
   return {
     ...verifier,
     lastError: () => failure && explanationText(failure),
+    lastCause: () => failure && cause,
     probe: () => signAsync(PROBE).then(() => {}, noteFailure),
     ping: () => token.call('ping').then(() => {}, noteFailure),
     signAsync: async (message) => {

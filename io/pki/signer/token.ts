@@ -92,9 +92,7 @@ export class Token {
       ? parseReply(line, pin)
       : { error: isLate ? timedOut(timeout) : crashed(error?.message ?? signal ?? status) };
     if ('value' in reply) return reply.value as Result<R>;
-    throw new SignerUnavailable(
-      withOutput(reply.error, addOutput('', [stdout, stderr].join('\n'), pin)),
-    );
+    throw new ModuleError(reply.error, addOutput('', [stdout, stderr].join('\n'), pin));
   }
 
   /** For requests that only read. Rejects with SignerUnavailable. */
@@ -160,15 +158,21 @@ export class Token {
     clearTimeout(this.#timer);
     if (this.#child !== undefined) stop(this.#child);
     this.#child = undefined;
-    const message = withOutput(reason, this.#output);
+    const error = new ModuleError(reason, this.#output);
     this.#output = '';
-    for (const { reject } of this.#pending.splice(0)) reject(new SignerUnavailable(message));
+    for (const { reject } of this.#pending.splice(0)) reject(error);
   }
 }
 
-/** An error message without the module's output, which may differ at each attempt. */
-export function withoutOutput(message: string): string {
-  return message.split(OUTPUT_PREFIX)[0]!;
+/** An error whose message ends with what the PKCS#11 module printed. */
+export class ModuleError extends SignerUnavailable {
+  /** The problem without that output, which may differ at each attempt. */
+  readonly summary: string;
+
+  constructor(reason: Explanation, output: string) {
+    super(withOutput(reason, output));
+    this.summary = reason.problem;
+  }
 }
 
 /** Lets a child close its session, and kills it if that hangs. */

@@ -50,10 +50,6 @@ export function altNameLabel(text: string): string {
   return `SAN ${quote(text)}`;
 }
 
-export function isNameLabel(label: string): boolean {
-  return /^(?:a |an unreadable )?(?:CN|SAN)\b/.test(label);
-}
-
 export function attributeLabel({ oid }: Field): string {
   return oid === undefined ? 'an unreadable attribute' : `attribute ${oidName(oid)}`;
 }

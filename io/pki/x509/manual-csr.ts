@@ -45,6 +45,8 @@ export interface ManualCsr extends CsrKey {
   readonly identities: readonly Identity[];
   /** A label for everything that it asks for besides `altNames`, such as `CN "HP LaserJet"`. */
   readonly requested: readonly string[];
+  /** Those of `requested` that are for a CN or a SAN. */
+  readonly requestedNames: readonly string[];
 }
 
 export interface Identity extends RawName {
@@ -104,12 +106,22 @@ export function readManualCsr(der: Uint8Array): Reading<ManualCsr> {
     ];
     const labels = [
       ...subject.map(subjectLabel),
-      ...items.flatMap((item) =>
-        typeof item === 'string' ? item : 'label' in item ? item.label : [],
-      ),
+      ...items.flatMap(labelOf),
       ...parts.attributes.filter((field) => !isExtensionRequest(field)).map(attributeLabel),
     ];
-    return { ...key, commonNames, altNames, identities, requested: [...new Set(labels)] };
+    const sans = extensions.filter(({ oid }) => oid === OID.subjectAltName);
+    const nameLabels = [
+      ...commonNameFields.map(subjectLabel),
+      ...sans.flatMap((extension) => readExtension(extension, key)).flatMap(labelOf),
+    ];
+    return {
+      ...key,
+      commonNames,
+      altNames,
+      identities,
+      requested: [...new Set(labels)],
+      requestedNames: [...new Set(nameLabels)],
+    };
   });
 }
 
@@ -160,6 +172,12 @@ function bareBlocks(text: string): Uint8Array[] {
     const [base64 = ''] = text.slice(index).split(/[^A-Za-z0-9+/\s]/, 1);
     return Buffer.from(base64.replace(/\s/g, ''), 'base64');
   });
+}
+
+/** A valid name has no label. */
+function labelOf(item: Item): readonly string[] {
+  if (typeof item === 'string') return [item];
+  return 'label' in item ? [item.label] : [];
 }
 
 function algorithmOid(algorithm: Uint8Array): string {

@@ -253,9 +253,12 @@ function leave({ dataset }: HTMLElement): void {
   else location.assign(dataset['go']);
 }
 
-function refusalIn(status: number, { error, fix }: Json): [error: string, fix?: string] {
+function refusalIn(status: number, answer: Json): [text: string, command?: string] {
+  const { error, advice = answer } = answer;
   if (typeof error !== 'string') return [`The request failed with status ${status}.`];
-  return typeof fix === 'string' ? [error, fix] : [error];
+  const { fix, command } = advice as Json;
+  const text = fix ? `${error}; ${fix}` : error;
+  return typeof command === 'string' ? [text, command] : [text];
 }
 
 /** A suffix, as in `name:integer`, gives a field's type. Empty fields are not sent. */
@@ -313,17 +316,11 @@ async function beginFirst(): Promise<void> {
   await perform(form, 'POST /admin/session', { first });
 }
 
-/** As in `withFinalCommand` in controls.ts, a command that ends the fix gets a copy button. */
-function showAlert(source: HTMLElement, error: string, fix?: string): void {
+function showAlert(source: HTMLElement, text: string, command?: string): void {
   const alert = source.querySelector('[role=alert]');
-  const at = fix?.lastIndexOf(': akamu ') ?? -1;
-  if (fix === undefined || at < 0) {
-    alert?.replaceChildren(...(error === '' ? [] : [fix ? `${error}; ${fix}` : error]));
-    return;
-  }
-  const command = fix.slice(at + 2);
-  const shown = withCopyButton(element('code', command), 'copyable command', command);
-  alert?.replaceChildren(`${error}; ${fix.slice(0, at)}: `, shown);
+  alert?.replaceChildren(...(text === '' ? [] : [text]));
+  if (command === undefined) return;
+  alert?.append(': ', withCopyButton(element('code', command), 'copyable command', command));
 }
 
 function renderDialog(id: string): HTMLDialogElement | null {

@@ -103,7 +103,8 @@ export function rebuildAuthorities(
       failures.push({
         action: `apply renewals and revocations to CA "${id}"`,
         reason: errorMessage(error),
-        fix: "compare this node's CA files with the other nodes', and restart it after running: akamu config check",
+        fix: "compare this node's CA files with the other nodes', and restart it after running",
+        command: 'akamu config check',
       });
     }
   }

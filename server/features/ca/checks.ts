@@ -27,7 +27,8 @@ export const MAX_WARNING_DAYS = 180;
 const REMINDER_DAYS = [0, 1, 7, 30, 90];
 const MAX_SERIALS_SHOWN = 5;
 const OTHER_TEAM = 'if another team holds the root key, see docs/rollover.md. Otherwise, ';
-const INSTALL_KEY = 'list it in next_key_files, and run: akamu reload';
+const INSTALL_KEY = 'list it in next_key_files, and run';
+const RELOAD = 'akamu reload';
 
 const validity = check({
   finds: {
@@ -124,19 +125,25 @@ export function unfinishedChanges(
       subject: `${ca.id}/${key}`,
       message: `This node lacks the key that was added to CA "${ca.id}" on ${formatDate(atMs)}`,
       fix: `copy it here, ${INSTALL_KEY}`,
+      command: RELOAD,
     });
   }
   const newest = ca.history?.successors.at(-1);
   const nodes = (newest && waitsFor?.get(newest.key)) ?? [];
   if (nodes.length > 0) {
     const message = `The new key of CA "${ca.id}" is waiting for ${nodes.join(', ')}`;
-    findings.push({ code: 'ca-key-waiting', message, fix: `copy it there, ${INSTALL_KEY}` });
+    findings.push({
+      code: 'ca-key-waiting',
+      message,
+      fix: `copy it there, ${INSTALL_KEY}`,
+      command: RELOAD,
+    });
   }
   return findings;
 }
 
 export function waitingText(nodes: readonly string[]): string {
-  return `the new key is waiting for ${nodes.join(', ')}; copy it there, ${INSTALL_KEY}`;
+  return `the new key is waiting for ${nodes.join(', ')}; copy it there, ${INSTALL_KEY}: ${RELOAD}`;
 }
 
 /** The latest reminder of an expiry that is due, in days before it. */

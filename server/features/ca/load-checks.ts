@@ -80,7 +80,7 @@ function flawCheck(): Check {
     run: (context) => {
       judged = judge(context, judged);
       return judged.warnings.flatMap((warning): Finding<FlawCode>[] => {
-        const { finding: code, id, setting, message, fields = {}, fix } = warning;
+        const { finding: code, id, setting, message, fields = {}, fix, advice = { fix } } = warning;
         if (code === undefined) return [];
         const { reason, file, other } = fields;
         const details = [reason, file, other && `The other CA is "${other}".`];
@@ -90,7 +90,7 @@ function flawCheck(): Check {
             subject: `${id}/${setting}/${message}`,
             message: `CA "${id}": ${message}`,
             details: details.filter((each) => each !== undefined),
-            ...(fix.startsWith('akamu ') ? { fix: 'run', command: fix } : { fix }),
+            ...advice,
             ca: id,
             page: `/cas/${id}`,
           },

@@ -21,8 +21,10 @@ interface Attempt {
 }
 
 /** A token is not retried for this, because a wrong PIN can lock it. */
-const FIX =
-  'fix the error shown and restart, or remove it from next_key_files and run: akamu reload';
+const FIX = {
+  fix: 'fix the error shown and restart, or remove it from next_key_files and run',
+  command: 'akamu reload',
+};
 
 export class NextKeys implements Fallible {
   readonly #log: Log;
@@ -71,7 +73,7 @@ export class NextKeys implements Fallible {
     const key = tryNextKey(location, ca, ({ message: reason }) => {
       this.#log.error('ca', 'cannot open a key', { id: ca.id, reason });
       const action = `open the key ${keyName(location)} of CA "${ca.id}"`;
-      failure = { action, reason, fix: FIX };
+      failure = { action, reason, ...FIX };
     });
     if (key !== undefined) this.#keys.push({ ca: ca.id, key });
     return { version, isOpen: key !== undefined, failure };

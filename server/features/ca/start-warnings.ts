@@ -7,6 +7,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
+import { adviceText, type NextStep } from '../../../core/lib/explanation.ts';
 import {
   chainConstraintError,
   type NameConstraints,
@@ -39,6 +40,8 @@ export interface StartWarning extends ChainWarning {
   /** The setting to point at, in `[[ca]]` or at the top of the file. */
   readonly setting: string;
   readonly fields?: { readonly [name in 'file' | 'reason' | 'other']?: string };
+  /** `fix` as a finding shows it, if it has a command. */
+  readonly advice?: NextStep;
   /** Clients cannot verify this server. */
   readonly blocksClients?: boolean;
 }
@@ -103,9 +106,9 @@ function issuerWarnings(
   const setting = 'cert_file';
   const errors = errorsByChain(opened, active, nowMs);
   const blocksClients = certifiesServer && errors.every(({ length }) => length > 0);
-  const findingOf = ({ message, isExpiry }: ChainWarning): FlawCode | undefined => {
+  const findingOf = ({ isExpiry, isFatal }: ChainWarning): FlawCode | undefined => {
     if (isExpiry) return undefined;
-    return errors[0]!.some((each) => each.message === message) ? 'ca-rejected' : 'ca-imperfect';
+    return isFatal ? 'ca-rejected' : 'ca-imperfect';
   };
   const warnings = active.warnings(nowMs).map((warning): StartWarning => {
     return {
@@ -162,7 +165,15 @@ function keyFileWarnings(ca: CaConfig, { history }: OpenedCa): readonly StartWar
   if (!existsSync(file) || readAnyPrivateKey(file).isEncrypted) return [];
   const message = 'a password is configured, but the key file is not encrypted';
   const fix = `akamu ca encrypt --ca ${ca.id}`;
-  return [{ finding: 'ca-misconfigured', setting: 'key_file', message, fields: { file }, fix }];
+  return [
+    {
+      finding: 'ca-misconfigured',
+      setting: 'key_file',
+      message,
+      fields: { file },
+      ...runCommand(fix),
+    },
+  ];
 }
 
 function unusableCrlWarnings(
@@ -187,13 +198,18 @@ function unservedCrlWarnings(
   const [newest] = rootList ? [] : newestFirst(history!.crls.get(rootCrlKey) ?? []);
   const flaw = newest && whyNotServed(newest, nowMs);
   if (flaw === undefined) return [];
+  const advice = {
+    fix: "import the root's current CRL with",
+    command: `akamu ca import FILE --ca ${id}`,
+  };
   return [
     {
       finding: 'ca-imperfect',
       setting: 'cert_file',
       message: 'the root CRL is not served',
       fields: { reason: `it ${flaw}` },
-      fix: `import the root's current CRL with: akamu ca import FILE --ca ${id}`,
+      fix: adviceText(advice),
+      advice,
     },
   ];
 }
@@ -230,6 +246,16 @@ function sameNameWarnings(
   const message = 'two CAs have the same name, so some clients will confuse their CRLs';
   const fix = `akamu ca renew --new-key${signingOptions(settings, opened)}`;
   return [
-    { finding: 'ca-misconfigured', setting: 'id', message, fields: { other: first.id }, fix },
+    {
+      finding: 'ca-misconfigured',
+      setting: 'id',
+      message,
+      fields: { other: first.id },
+      ...runCommand(fix),
+    },
   ];
+}
+
+function runCommand(command: string): Pick<StartWarning, 'fix' | 'advice'> {
+  return { fix: command, advice: { fix: 'run', command } };
 }

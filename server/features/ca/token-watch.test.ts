@@ -8,6 +8,7 @@ import { TokenWatch } from './token-watch.ts';
 test('failed keys reconnect one at a time, and changing module output is logged once', async () => {
   const probes: (() => void)[] = [];
   const key = {
+    lastCause: () => 'unplugged',
     lastError: () => `unplugged. The module printed: attempt ${probes.length}`,
     probe: () => new Promise<void>((resolve) => probes.push(resolve)),
   };
@@ -28,6 +29,7 @@ test('failed keys reconnect one at a time, and changing module output is logged 
 test('an idle node signs once in five minutes, and pings its token in between', async () => {
   const calls = { probe: 0, ping: 0 };
   const key = {
+    lastCause: () => undefined,
     lastError: () => undefined,
     probe: async () => calls.probe++,
     ping: async () => calls.ping++,

@@ -6,7 +6,6 @@
 import { caUrl } from '../../../core/features/ca/paths.ts';
 import type { WebRequest } from '../../../core/lib/web.ts';
 import type { Log } from '../../../io/log.ts';
-import { withoutOutput } from '../../../io/pki/signer/token.ts';
 import { isInToken, type TokenKey } from '../../../io/pki/signer/token-key.ts';
 import type { Authorities } from './issuers.ts';
 
@@ -56,7 +55,7 @@ export class TokenWatch {
   }
 
   async #probe(id: string, key: TokenKey, isSignatureDue: boolean): Promise<void> {
-    this.#report(id, key.lastError());
+    this.#report(id, key);
     if (this.#probing.has(id)) return;
     this.#probing.add(id);
     if (key.lastError() === undefined) await (isSignatureDue ? key.probe() : key.ping());
@@ -65,11 +64,12 @@ export class TokenWatch {
       await this.#reconnects;
     }
     this.#probing.delete(id);
-    this.#report(id, key.lastError());
+    this.#report(id, key);
   }
 
-  #report(id: string, reason: string | undefined): void {
-    const cause = reason && withoutOutput(reason);
+  #report(id: string, key: TokenKey): void {
+    const reason = key.lastError();
+    const cause = key.lastCause();
     if (cause === this.#logged.get(id)) return;
     this.#logged.set(id, cause);
     if (reason === undefined) this.#log.info('ca', 'the token is available again', { id });

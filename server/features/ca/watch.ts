@@ -84,9 +84,11 @@ export class CaWatch implements Fallible {
   get failures(): readonly Failure[] {
     const reason = this.#checkError ?? this.#readError;
     if (reason === undefined) return this.#reloadFailures;
-    const fix =
-      'fix the error shown; if it lasts, restart the node after running: akamu config check';
-    return [...this.#reloadFailures, { action: 'check its CAs for changes', reason, fix }];
+    const next = {
+      fix: 'fix the error shown; if it lasts, restart the node after running',
+      command: 'akamu config check',
+    };
+    return [...this.#reloadFailures, { action: 'check its CAs for changes', reason, ...next }];
   }
 
   /** The URLs of the nodes that lack a local key, by the hash of that key. */

@@ -93,9 +93,12 @@ test('without a majority no node is blamed, and a long list shows only what diff
 
 test('peers do not advise removing a node that has yielded to a copy', () => {
   const reasons = { [PEER_B.url]: `the peer returned HTTP 503: not ready: ${DUPLICATE_REASON}` };
-  const { fix, command } = findingsOf({ ...withPeer({ reachable: false }), reasons })[0]!;
-  assert.match(fix, 'run only one copy');
-  assert.is(command, undefined);
+  const released = { ...withPeer({ reachable: false }), reasons };
+  for (const status of [withPeer({ reachable: false, hasCopy: true }), released]) {
+    const { fix, command } = findingsOf(status)[0]!;
+    assert.match(fix, 'run only one copy');
+    assert.is(command, undefined);
+  }
 });
 
 test('a duplicate node and incomplete data are findings', () => {
@@ -125,8 +128,9 @@ test('a node that waits for its data does not advise removing its peers', () => 
 
 test('a duplicate or removed node does not advise removing its peers', () => {
   for (const [cause, advice] of [
+    [{ isDuplicate: true }, 'stop the other copy'],
     [{ reason: DUPLICATE_REASON }, 'stop the other copy'],
-    [{ removed: [NODE_A.node] }, 'akamu node rejoin'],
+    [{ removed: [NODE_A.node] }, 'To bring it back'],
   ] as const) {
     const status = { ...NODE_A, ...withPeer({ reachable: false }), ready: false, ...cause };
     const { problems } = healthOf(status);

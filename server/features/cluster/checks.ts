@@ -128,7 +128,7 @@ export function clusterFindings(status: ClusterStatus): readonly Finding<Code>[]
       // Names and settings keep their case.
       message: text.replace(/^(?:this|the) /, capitalized),
       ...(details && { details }),
-      fix: fix.replace(/:$/, ''),
+      fix,
       ...(command && { command }),
       page: '/cluster',
       ...(code === 'node-unreachable' && outageAlert(status, problem)),

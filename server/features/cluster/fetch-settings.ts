@@ -73,6 +73,7 @@ export async function fetchJoinConfig(
 function refusalIn({ status, headers, body }: PeerResponse): Explained | undefined {
   if (status === 200) return undefined;
   const words = printable(body.toString('utf8', 0, 200).split('\n', 1)[0]!);
+  // A single node of any release sends no header that marks it as Akamu.
   if (words.startsWith('this node')) return `it responded: ${words}`;
   if (headers[NODE_ID_HEADER.toLowerCase()] === undefined) return undefined;
   if (status !== 404) return `it returned HTTP ${status}: ${words}`;

@@ -44,7 +44,14 @@ export interface ClusterSide {
   readonly descriptor: NodeDescriptor;
   readonly calls: Pick<
     Calls,
-    'skewSecs' | 'skewedPeers' | 'clockError' | 'reasons' | 'identify' | 'hasCopy' | 'restarts'
+    | 'skewSecs'
+    | 'skewedPeers'
+    | 'clockError'
+    | 'reasons'
+    | 'isOwnUrlTaken'
+    | 'identify'
+    | 'hasCopy'
+    | 'restarts'
   >;
   /** The URL of the running copy that this node has yielded to, if any. */
   readonly duplicateUrl: string | undefined;

@@ -111,7 +111,10 @@ export const CLUSTER_ROUTES = [
     },
     run: async ({ node: side, body: { node, force } }) => {
       if (!NODE_ID.test(node)) {
-        throw new BadRequest('invalid node ID', 'check the ID with: akamu cluster status --json');
+        throw new BadRequest('invalid node ID', {
+          fix: 'check the ID with',
+          command: 'akamu cluster status --json',
+        });
       }
       return removeMember(side, node, force === true);
     },
@@ -209,6 +212,6 @@ export const CLUSTER_ROUTES = [
 function descriptorFromRecord(body: object): NodeDescriptor {
   const read = readDescriptor(body);
   if (!('error' in read)) return read;
-  const fix = 'export it on that node with: akamu node identity --json';
-  throw new BadRequest(`invalid node identity: ${read.error}`, fix);
+  const next = { fix: 'export it on that node with', command: 'akamu node identity --json' };
+  throw new BadRequest(`invalid node identity: ${read.error}`, next);
 }

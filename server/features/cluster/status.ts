@@ -2,9 +2,9 @@
 
 import { DUPLICATE_REASON } from '../../../core/gossip/members/duplicates.ts';
 import type { ValueOf } from '../../../core/modules.ts';
-import { OWN_URL } from '../../../io/peer/contact-errors.ts';
 import type { Config } from '../../config/config.ts';
 import type { OperatorSide } from '../../node/engine.ts';
+import { reportsDuplicate } from './duplicate-reason.ts';
 import type { ClusterStatus } from './schemas.ts';
 import { isSyncOverdue } from './sync-overdue.ts';
 
@@ -14,18 +14,23 @@ import { isSyncOverdue } from './sync-overdue.ts';
  */
 export function withReasons(
   status: ValueOf<'status'>,
-  { skewSecs, reasons, hasCopy }: NonNullable<OperatorSide['cluster']>['calls'],
+  { skewSecs, reasons, hasCopy, isOwnUrlTaken }: NonNullable<OperatorSide['cluster']>['calls'],
   { gossip }: Config,
   unreadyReason: string | undefined,
 ): ClusterStatus {
   const members = status.members.map((member) => {
     const syncOverdue =
       gossip !== undefined && isSyncOverdue(member.lastExchangeMs, status.members.length, gossip);
-    return { ...member, clockSkewSecs: skewSecs.get(member.node) ?? null, syncOverdue };
+    return {
+      ...member,
+      clockSkewSecs: skewSecs.get(member.node) ?? null,
+      syncOverdue,
+      hasCopy: hasCopy(member.node) || reportsDuplicate(reasons.get(member.url)),
+    };
   });
   const away = status.members.filter(({ reachable }) => reachable !== true);
   // Any other error at our own URL is about a member there, such as this node's old identity.
-  const own = reasons.get(status.url) === OWN_URL ? [status.url] : [];
+  const own = isOwnUrlTaken ? [status.url] : [];
   const urls = [...own, ...status.strangers, ...away.map(({ url }) => url)];
   const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
   const copied = away.filter(({ node }) => hasCopy(node)).map(({ url }) => [url, DUPLICATE_REASON]);

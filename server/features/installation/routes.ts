@@ -80,5 +80,10 @@ function answerTo(reloaded: Reloaded): Result {
   if (reloaded.ok) return done(reloaded);
   const mistakes = reloaded.errors.map((each) => ({ ...each, excerpt: [] }));
   const error = 'the config file has errors, so the previous configuration stays active';
-  return refusal('invalid_config', error, 'for details, run: akamu config check', { mistakes });
+  return refusal(
+    'invalid_config',
+    error,
+    { fix: 'for details, run', command: 'akamu config check' },
+    { mistakes },
+  );
 }

@@ -1,7 +1,7 @@
 // The check that a node runs with the config file that it was told to reload.
 
-import { truncateList } from '../../../io/printable.ts';
 import { type Check, check, type Finding } from '../../health/check.ts';
+import { listDetails } from '../../health/details.ts';
 import type { LiveConfig, Unapplied } from '../../node/live-config.ts';
 
 declare module '../../health/check.ts' {
@@ -43,8 +43,8 @@ function reloadFindings(
     const lines = errors.map(
       ({ file, line, message }) => `${line === 0 ? file : `${file}:${line}`}: ${message}`,
     );
-    const details = truncateList(lines, MAX_DETAILS);
-    return [{ ...found, message, details, fix: 'correct the file, then run' }];
+    const listed = listDetails(lines, MAX_DETAILS);
+    return [{ ...found, message, ...listed, fix: 'correct the file, then run' }];
   }
   if (needReload.length === 0) return [];
   const message = `The config file of ${name} has changes that are not active`;

@@ -124,6 +124,7 @@ test('a cosigner that once reported a longer log is asked again', async ({
   witness.add = () => [409, '999999999999999\n'];
   await cosigners.requestCosignatures();
   assert.match(cosigners.status[0]!.reason!, /has seen more of the log/);
+  assert.ok(cosigners.status[0]!.isAhead);
   witness.add = add;
   await cosigners.requestCosignatures();
   assert.is(cosigners.status[0]!.reason, null);

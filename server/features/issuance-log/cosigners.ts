@@ -3,6 +3,7 @@
 // served without the cosignatures that it does not have yet. Never here: the protocol messages
 // (server/features/issuance-log/witness.ts).
 
+import { errorMessage } from '../../../core/lib/errors.ts';
 import { withContext } from '../../../core/lib/explanation.ts';
 import { trimEnd } from '../../../core/lib/text.ts';
 import { decodeText, readFileBytes } from '../../../io/files/operator-file.ts';
@@ -31,6 +32,8 @@ interface Witness {
   signed: { readonly size: number; readonly lines: string };
   /** Why the last cosigning request failed. */
   lastError: string | undefined;
+  /** It failed only because the cosigner has seen more of the log than this node. */
+  isAhead: boolean;
 }
 
 export type CosignerStatus = Infer<typeof COSIGNER>;
@@ -38,7 +41,7 @@ export type CosignerStatus = Infer<typeof COSIGNER>;
 const CHECK_INTERVAL_MS = 10_000;
 const TIMEOUT_MS = 15_000;
 const MAX_BYTES = 65_536;
-export const BEHIND = 'the cosigner has seen more of the log than this node';
+const AHEAD: unique symbol = Symbol('the cosigner has seen more of the log than this node');
 
 export class Cosigners {
   readonly #witnesses: readonly Witness[];
@@ -60,7 +63,16 @@ export class Cosigners {
     this.#witnesses = mtc.cosigners.flatMap(({ url, cosignerIdCertPem: file, trustAnchorId }) => {
       if (file === undefined) return [];
       const cosigner = loadCosigner(file, trustAnchorId);
-      return [{ url, cosigner, seen: 0, signed: { size: 0, lines: '' }, lastError: undefined }];
+      return [
+        {
+          url,
+          cosigner,
+          seen: 0,
+          signed: { size: 0, lines: '' },
+          lastError: undefined,
+          isAhead: false,
+        },
+      ];
     });
     this.#client = new PeerClient(tls);
     this.#logId = logId;
@@ -76,8 +88,8 @@ export class Cosigners {
   }
 
   get status(): readonly CosignerStatus[] {
-    return this.#witnesses.map(({ url, signed: { size }, lastError = null }) => {
-      return { url, size, reason: lastError };
+    return this.#witnesses.map(({ url, signed: { size }, lastError = null, isAhead }) => {
+      return { url, size, reason: lastError, isAhead };
     });
   }
 
@@ -106,9 +118,11 @@ export class Cosigners {
   }
 
   async #requestCosignature(witness: Witness, reader: LogReader, note: string): Promise<void> {
-    const error = await this.#tryCosign(witness, reader, note).catch(({ message }) => message);
+    const failure = await this.#tryCosign(witness, reader, note).catch(errorMessage);
+    witness.isAhead = failure === AHEAD;
+    const error = failure === AHEAD ? AHEAD.description : failure;
     const { url } = witness;
-    if (error !== undefined && error !== witness.lastError && error !== BEHIND) {
+    if (error !== undefined && error !== witness.lastError && !witness.isAhead) {
       this.#log.warn('mtc', 'cosigner did not sign the log', { url, reason: error });
     }
     if (error === undefined && witness.lastError !== undefined) {
@@ -117,7 +131,11 @@ export class Cosigners {
     witness.lastError = error;
   }
 
-  async #tryCosign(witness: Witness, reader: LogReader, note: string): Promise<string | undefined> {
+  async #tryCosign(
+    witness: Witness,
+    reader: LogReader,
+    note: string,
+  ): Promise<string | typeof AHEAD | undefined> {
     const read = readNote(note);
     const checkpoint = read.ok ? readCheckpoint(read.value.text) : read;
     if (!checkpoint.ok) return checkpoint.reason;
@@ -125,7 +143,7 @@ export class Cosigners {
     let answer = await this.#send(witness, reader, size, note);
     if (answer.status === 409) {
       witness.seen = sizeIn(answer) ?? witness.seen;
-      if (witness.seen > size) return BEHIND;
+      if (witness.seen > size) return AHEAD;
       answer = await this.#send(witness, reader, size, note);
     }
     const text = answer.body.toString();

@@ -12,7 +12,6 @@ import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
-import { BEHIND } from './cosigners.ts';
 import { FolderError, folderError } from './folder-error.ts';
 import type { LogReader } from './log-reader.ts';
 import type { LogSigner } from './log-signer.ts';
@@ -62,8 +61,8 @@ export class LogUpkeep {
 
   /** Those of the cosigners. A pause has its own finding. */
   get failures(): readonly Failure[] {
-    return (this.#opened?.cosigners() ?? []).flatMap(({ url, reason }) => {
-      if (reason === null || reason === BEHIND) return [];
+    return (this.#opened?.cosigners() ?? []).flatMap(({ url, reason, isAhead }) => {
+      if (reason === null || isAhead) return [];
       const fix = 'check that cosigner, or remove it from [mtc] cosigners and restart the node';
       return { action: `get the issuance log cosigned by ${url}`, reason, fix };
     });

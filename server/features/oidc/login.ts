@@ -7,7 +7,7 @@ import { httpStatus } from '../../../core/admin/response.ts';
 import { type Assertion, personOf } from '../../../core/features/oidc/person.ts';
 import type { RoleMapping } from '../../../core/features/operators/last-login.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
-import { type Refusal, refusal } from '../../../core/runtime/result.ts';
+import { adviceOf, type Refusal, refusal } from '../../../core/runtime/result.ts';
 import { sha256 } from '../../../io/pki/crypto/primitives.ts';
 import { sanitizeLine } from '../../../io/printable.ts';
 import { withCookie } from '../../api/answer.ts';
@@ -67,7 +67,7 @@ async function run(step: Step, request: SignOnRequest, oidc: OidcConfig): Promis
   const fail = (failure: Failure): WebResponse => {
     const error = sanitizeLine(failure.error, MAX_ERROR_LENGTH);
     authentication.reportFailure(message, error, failure.person);
-    const page = refusalPage('Login failed', error, failure.fix, startUrl(oidc));
+    const page = refusalPage('Login failed', error, adviceOf(failure), startUrl(oidc));
     return document(httpStatus(failure), page);
   };
   if (!isLocalConnection(message) && !isEncrypted(message)) return fail(HTTPS_REQUIRED);

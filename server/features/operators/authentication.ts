@@ -13,6 +13,7 @@ import { operatorEvent } from '../../../core/features/operators/events.ts';
 import { isSsoSession } from '../../../core/features/operators/identify.ts';
 import type { RoleMapping } from '../../../core/features/operators/last-login.ts';
 import type { Report } from '../../../core/lib/event.ts';
+import type { Advice } from '../../../core/lib/explanation.ts';
 import type { Sender } from '../../../core/lib/sender.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
 import type { Command, ResultOf, ValueOf } from '../../../core/modules.ts';
@@ -74,7 +75,10 @@ const UNAUTHENTICATED = refused('unauthenticated', 'authentication required', HO
 const UNKNOWN_CERTIFICATE = refused(
   'unauthenticated',
   'authentication required: the client certificate is revoked or belongs to no active operator',
-  'if it was renewed, have an administrator run: akamu operator token NAME --certificate FILE',
+  {
+    fix: 'if it was renewed, have an administrator run',
+    command: 'akamu operator token NAME --certificate FILE',
+  },
 );
 
 export class Authentication implements Authenticator {
@@ -125,7 +129,10 @@ export class Authentication implements Authenticator {
     const { first, settings } = this.#options;
     if (!first.isGood(secret, Date.now())) {
       this.reportFailure(message, 'the link was wrong');
-      const fix = "on the node's host, run: akamu operator create NAME --role administrator";
+      const fix = {
+        fix: "on the node's host, run",
+        command: 'akamu operator create NAME --role administrator',
+      };
       return refusal(
         'invalid_credentials',
         'this login link is invalid, already used or more than an hour old',
@@ -319,7 +326,11 @@ export class Authentication implements Authenticator {
   }
 }
 
-function refused(code: AdminErrorCode, error: string, fix: string): { readonly refused: Refusal } {
+function refused(
+  code: AdminErrorCode,
+  error: string,
+  fix: string | Advice,
+): { readonly refused: Refusal } {
   return { refused: refusal(code, error, fix) };
 }
 

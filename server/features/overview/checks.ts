@@ -64,7 +64,7 @@ const clock = check({
     if (clockDoubt === undefined) return [];
     const message = `Recalls and pruning are paused on ${self.name}, because ${clockDoubt}`;
     const details = unreadyReason === undefined ? [STILL_SIGNING] : [];
-    return [{ code: 'clock-untrusted', message, details, fix: CLOCK_FIX }];
+    return [{ code: 'clock-untrusted', message, details, ...CLOCK_FIX }];
   },
 });
 

@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { truncateList } from '../../../io/printable.ts';
+import { listDetails } from '../../health/details.ts';
 import { countedAt } from '../acme/cli/statistics.ts';
 import { findingsCard } from './findings-card.ts';
 import { coverageText, detailLines } from './findings-text.ts';
@@ -17,11 +17,14 @@ function findingWith(parts: Partial<ShownFinding>): ShownFinding {
 
 test('a shortened list says how many are left out, including those that the check left out', () => {
   const lines = Array.from({ length: 60 }, (_, at) => `host${at}`);
-  const rest = (details: readonly string[]) => detailLines(findingWith({ details })).slice(4);
-  assert.equal(rest(lines.slice(0, 6)), ['host4', 'host5']);
-  assert.equal(rest(lines.slice(0, 8)), ['host4', 'and 3 more']);
-  assert.equal(rest(truncateList(lines, 50)), ['host4', 'and 55 more']);
-  assert.equal(rest([...lines, 'and at least 2 more']), ['host4', 'and at least 57 more']);
+  const rest = (parts: Partial<ShownFinding>) => detailLines(findingWith(parts)).slice(4);
+  assert.equal(rest({ details: lines.slice(0, 6) }), ['host4', 'host5']);
+  assert.equal(rest({ details: lines.slice(0, 8) }), ['host4', 'and 3 more']);
+  assert.equal(rest(listDetails(lines, 50)), ['host4', 'and 55 more']);
+  const capped = listDetails(lines, 60, String, { count: 62, isCapped: true });
+  assert.equal(rest(capped), ['host4', 'and at least 57 more']);
+  // A client can choose the text of a line.
+  assert.equal(rest({ details: [...lines, 'and 900 more'] }), ['host4', 'and 56 more']);
 });
 
 test('a finding from an earlier run is dated, and so is the absence of findings', () => {

@@ -24,8 +24,11 @@ export function coverageText(list: Omit<FindingList, 'findings'>): string | unde
 }
 
 /** The first details, and their date if they are not current. The API has all of them. */
-export function detailLines({ details, asOfMs }: ShownFinding): readonly string[] {
-  const shown = details.length <= MAX_DETAILS + 1 ? details : truncateList(details, MAX_DETAILS);
+export function detailLines({ details, detailsTotal, asOfMs }: ShownFinding): readonly string[] {
+  const shown =
+    details.length <= MAX_DETAILS + 1
+      ? details
+      : truncateList(details, MAX_DETAILS, String, detailsTotal);
   return asOfMs ? [...shown, `As of ${formatSecond(asOfMs)}.`] : shown;
 }
 

@@ -57,10 +57,22 @@ function maySee({ role, cas }: Caller, { minRole = 'auditor', ca }: OpenFinding)
 
 function shown(finding: OpenFinding, { role }: Caller, startedMs: number): ShownFinding {
   const { code, severity, subject = null, message, fix, command = null } = finding;
-  const details = mayAct(role, finding.detailsRole ?? 'auditor') ? (finding.details ?? []) : [];
+  const maySeeDetails = mayAct(role, finding.detailsRole ?? 'auditor');
+  const { details = [], detailsTotal } = maySeeDetails ? finding : {};
   const page = finding.page === undefined ? null : UI + finding.page;
   const asOfMs = unlessCurrent(finding.asOfMs, startedMs);
-  return { code, severity, subject, message, details, fix, command, page, asOfMs };
+  return {
+    code,
+    severity,
+    subject,
+    message,
+    details,
+    ...(detailsTotal && { detailsTotal }),
+    fix,
+    command,
+    page,
+    asOfMs,
+  };
 }
 
 function unlessCurrent(asOfMs: number | undefined, startedMs: number): number | null {

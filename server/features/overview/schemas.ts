@@ -12,6 +12,12 @@ const FINDING = s.object('Finding', 'Something that needs attention.', {
   subject: s.nullable(s.text('The CA, node, operator or setting that it concerns.')),
   message: s.text('The problem, in one sentence.'),
   details: s.texts('Further lines. They can contain text that clients chose.'),
+  detailsTotal: s.optional(
+    s.object('DetailsTotal', 'How many items there are, if `details` lists only the first.', {
+      count: s.integer('Number of items.'),
+      isCapped: s.flag('True if there may be more.'),
+    }),
+  ),
   fix: s.text('The next step.'),
   command: s.nullable(s.text('The command for that step.')),
   page: s.nullable(s.text('Path of the web console page that shows more.')),

@@ -82,7 +82,10 @@ export const RECALL_ROUTES = [
   }),
 ];
 
-const UNKNOWN = refusal('not_found', 'recall not found', 'check the name with: akamu recall list');
+const UNKNOWN = refusal('not_found', 'recall not found', {
+  fix: 'check the name with',
+  command: 'akamu recall list',
+});
 /** How long a request to end a recall waits. The rest is finished in the background. */
 const TIMEOUT_MS = 2_000;
 /** The pause after each page, as a multiple of its duration, to leave time for clients. */

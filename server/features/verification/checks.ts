@@ -8,6 +8,7 @@ import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import { formatDate } from '../../../io/printable.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { type Check, type CheckContext, check, type Finding } from '../../health/check.ts';
+import { listDetails } from '../../health/details.ts';
 import type { OperatorSide, RequestHandler } from '../../node/engine.ts';
 import { certificateLine } from '../acme/checks/certificates.ts';
 import { findCertificates } from '../acme/queries/certificates.ts';
@@ -208,8 +209,6 @@ async function findingOf(
   const { outcome, sample, search, total, affected, reason, fix } = problem;
   const { code, effect } = OUTCOMES[outcome];
   const { items } = await findCertificates(reader, { ...search, limit: MAX_LISTED }, nowMs);
-  const omitted = total.count - items.length;
-  const note = `and ${total.isCapped ? 'at least ' : ''}${omitted} more`;
   const { state, notRenewed, endsAfterMs } = search;
   const endsAfter = endsAfterMs === undefined ? undefined : formatDate(endsAfterMs);
   const options = [notRenewed && '--not-renewed', endsAfter && `--expires-after ${endsAfter}`];
@@ -219,8 +218,8 @@ async function findingOf(
     subject: sample.group,
     ca: sample.ca,
     message: `${effect} ${affected}: ${reason}`,
-    details: [...items.map(certificateLine), ...(omitted > 0 ? [note] : [])],
     fix: [fix, ...replacementSteps(problem, context), 'List the certificates'].join('. '),
+    ...listDetails(items, MAX_LISTED, certificateLine, total),
     command: [`akamu cert list --group ${sample.group} --state ${state}`, ...options]
       .filter(Boolean)
       .join(' '),

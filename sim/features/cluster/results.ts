@@ -21,7 +21,8 @@ export const CLUSTER_MODELS: CommandModels = {
 
   remove: ({ node: id }, { world, node, before }) => {
     if (world.nodes.length === 1) return SINGLE_NODE;
-    const { isStopped } = node.node!.context.gossip!.membership;
+    const { isStopped, isRemoved } = node.node!.context.gossip!.membership;
+    if (isStopped && !isRemoved) return refused('conflict', '.', { isDuplicate: true });
     if (isStopped || id === node.id) return refused('conflict');
     const record = before('node', id);
     if (record === undefined) return refused('not_found');

@@ -109,7 +109,10 @@ export function deactivateAccount(
   }
   const account = tx.get('account', id);
   if (account === undefined) {
-    return refusal('not_found', 'account not found', 'check the ID with: akamu account list');
+    return refusal('not_found', 'account not found', {
+      fix: 'check the ID with',
+      command: 'akamu account list',
+    });
   }
   const isNew = accountStatus(tx, account) === 'valid';
   if (isNew) deactivate(tx, account, { by });
@@ -123,15 +126,17 @@ export function revokeEabKey(
   by: string = LOCAL,
 ) {
   if (!KID.test(kid)) {
-    return refusal(
-      'invalid_request',
-      'invalid EAB key ID',
-      'check the key ID with: akamu eab list',
-    );
+    return refusal('invalid_request', 'invalid EAB key ID', {
+      fix: 'check the key ID with',
+      command: 'akamu eab list',
+    });
   }
   const withdrawal = revokeKey(tx, kid, by);
   if (withdrawal === undefined) {
-    return refusal('not_found', 'EAB key not found', 'check the key ID with: akamu eab list');
+    return refusal('not_found', 'EAB key not found', {
+      fix: 'check the key ID with',
+      command: 'akamu eab list',
+    });
   }
   const { usedBy, isNew } = withdrawal;
   return done({ kid, status: 'revoked', usedBy, changed: isNew });

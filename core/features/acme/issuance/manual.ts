@@ -6,7 +6,6 @@
 import { heldRefusal } from '../../../admin/errors.ts';
 import type { RecordKey } from '../../../crdt/record.ts';
 import { featureGate } from '../../../gossip/versions/gates.ts';
-import { adviceText } from '../../../lib/explanation.ts';
 import { isDevice } from '../../../lib/names/device.ts';
 import { type Identifier, sortIdentifiers } from '../../../lib/names/identifier.ts';
 import { IDENTITY_TYPES } from '../../../lib/names/name-types.ts';
@@ -285,7 +284,7 @@ function refusalFor(error: unknown): Refusal {
   const code = CODES.get(status) ?? 'issuance_denied';
   // The advice in other problems is meant for ACME clients.
   if (error.fix !== undefined && (type === 'badCSR' || type === 'malformed')) {
-    return refusal(code, error.problem, adviceText(error));
+    return refusal(code, error.problem, error);
   }
   return refusal(code, message, FIXES.get(type) ?? 'change the request');
 }

@@ -63,7 +63,10 @@ export interface ProblemExtras {
 /** For errors that may be due to a recent write on another node, even one that just crashed. */
 export const STALE: ProblemExtras = { syncWith: 'all but long-unreachable' };
 
-/** The detail of a 404 for an authorization that exists, but has no such challenge. */
+/**
+ * The detail of a 404 for an authorization that exists, but has no such challenge. Part of the
+ * protocol: released nodes recognize a forwarded response by this text.
+ */
 export const UNKNOWN_CHALLENGE = 'challenge not found';
 
 /** One identifier's share of a problem (RFC 8555 §6.7.1). */

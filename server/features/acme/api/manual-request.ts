@@ -9,7 +9,6 @@ import { readCommonName } from '../../../../core/lib/names/person.ts';
 import type { ValueOf } from '../../../../core/modules.ts';
 import { done } from '../../../../core/runtime/result.ts';
 import { type Certificate, parseCertificate } from '../../../../io/pki/x509/certificate.ts';
-import { isNameLabel } from '../../../../io/pki/x509/csr-labels.ts';
 import {
   findCsr,
   type ManualCsr,
@@ -76,7 +75,7 @@ function requestedNames(csr: ManualCsr, body: ManualBody, patterns: Resolved['pa
     'create a new CSR, or give the names yourself (CLI: --replace-names)',
   );
   if (chosen.identifiers.length > 0) return { ...chosen, old: undefined };
-  const ignored = replaceNames ? [] : csr.requested.filter(isNameLabel);
+  const ignored = replaceNames ? [] : csr.requestedNames;
   const unusable = ignored.length === 0 ? '' : ` (cannot use ${ignored.join(', ')})`;
   const fix =
     'add the host name or IP address that clients connect to (CLI: --name), ' +

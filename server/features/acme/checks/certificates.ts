@@ -6,6 +6,7 @@ import { ACCOUNT, CERTIFICATE, ORDER } from '../../../../core/features/acme/reco
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, truncateList } from '../../../../io/printable.ts';
 import { type Check, check, type Finding } from '../../../health/check.ts';
+import { listDetails } from '../../../health/details.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
 import { type Named, shownNames } from '../queries/names.ts';
 import { MISSED_DAYS, type RenewalState } from '../queries/states.ts';
@@ -88,7 +89,7 @@ function describe(found: readonly Unrenewed[], state: RenewalState, nowMs: numbe
     (a, b) => distanceMs(a) - distanceMs(b) || compareText(a.serial, b.serial),
   );
   return {
-    details: truncateList(sorted, MAX_LISTED, certificateLine),
+    ...listDetails(sorted, MAX_LISTED, certificateLine),
     fix: 'renew each one, or revoke it if its host is retired. List them',
     command: `akamu cert list --renewal ${state}`,
     page: `/certificates?renewal=${state}${state === 'overdue' ? '&soonest=true' : ''}`,

@@ -5,6 +5,7 @@ import { TERMS, termOf } from '../../../../core/features/acme/records/search-ter
 import { backdatingMs, DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { check } from '../../../health/check.ts';
+import { listDetails } from '../../../health/details.ts';
 import { MAX_KEPT, type RefusedRequest, UNKNOWN_ACCOUNT } from '../http/refused-clients.ts';
 
 /** Clients choose this text, and it goes into mail and chat. */
@@ -62,12 +63,10 @@ function summarize(
 ) {
   // Anyone can send the others, so requests with a verified signature come first.
   const sorted = requests.toSorted((a, b) => Number(b.isAuthenticated) - Number(a.isAuthenticated));
-  const omitted = requests.length - MAX_LISTED;
-  const atLeast = requests.length >= MAX_KEPT ? 'at least ' : '';
-  const rest = omitted > 0 ? [`and ${atLeast}${omitted} more`] : [];
+  const total = { count: requests.length, isCapped: requests.length >= MAX_KEPT };
   const newestMs = Math.max(0, ...requests.map(({ firstMs }) => firstMs));
   return {
-    details: [...sorted.slice(0, MAX_LISTED).map(lineOf), ...rest],
+    ...listDetails(sorted, MAX_LISTED, lineOf, total),
     command: 'akamu audit list --type denied',
     page: '/audit?type=denied',
     // Further clients are notified at most daily.

@@ -39,7 +39,10 @@ export const AUTHORITY_ROUTES = [
       const ca = visibleTo(caller, server).find(({ id }) => id === params.ca);
       return ca
         ? done(ca)
-        : refusal('not_found', 'CA not found', 'list the CAs with: akamu status');
+        : refusal('not_found', 'CA not found', {
+            fix: 'list the CAs with',
+            command: 'akamu status',
+          });
     },
   }),
 ];

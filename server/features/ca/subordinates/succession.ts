@@ -24,10 +24,10 @@ export function findSubordinate(all: readonly SubordinateCa[], text: string, ca:
   const bySerial = all.map((each) => ({ serial: each.record.serial, each }));
   const [found, other] = matchSerial(text, bySerial);
   if (found !== undefined && other === undefined) return done(found.each);
-  const fix = `copy the serial number from: akamu ca show --ca ${ca}`;
+  const next = { fix: 'copy the serial number from', command: `akamu ca show --ca ${ca}` };
   return found === undefined
-    ? refusal('not_found', `no subordinate CA has the serial number ${quote(text)}`, fix)
-    : refusal('invalid_request', `${quote(text)} matches several subordinate CAs`, fix);
+    ? refusal('not_found', `no subordinate CA has the serial number ${quote(text)}`, next)
+    : refusal('invalid_request', `${quote(text)} matches several subordinate CAs`, next);
 }
 
 export function successionOf(

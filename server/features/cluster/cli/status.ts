@@ -3,6 +3,7 @@
 // Never here: the cluster's rules (core/features/cluster/commands.ts defines the response).
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { adviceText } from '../../../../core/lib/explanation.ts';
 import { elide } from '../../../../io/printable.ts';
 import { problemText, wrapProse } from '../../../../io/problem-text.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
@@ -81,13 +82,10 @@ export function statusPage(status: ClusterStatus, paint: Paint): string {
 }
 
 export function clusterProblemText(problem: Problem): string {
-  const { text: message, details = [], fix = '', command = '' } = problem;
+  const { text: message, details = [] } = problem;
   const severity = isWarning(problem) ? 'warning' : 'error';
   const excerpt = details.flatMap((line) => wrapProse(line, WIDTH, '  '));
-  return problemText(
-    { severity, problem: message, excerpt, fix: `${fix} ${command}`.trim() },
-    WIDTH,
-  );
+  return problemText({ severity, problem: message, excerpt, fix: adviceText(problem) }, WIDTH);
 }
 
 function nodeTable(nodes: readonly NodeState[], paint: Paint): readonly string[] {

@@ -3,11 +3,13 @@
 // CLI and the findings (../checks.ts) report the same problems, but the findings excuse a restart.
 // Never here: the cluster's rules (core/features/cluster/commands.ts says what the answer holds).
 
-import { DUPLICATE_FIX, DUPLICATE_REASON } from '../../../../core/gossip/members/duplicates.ts';
+import { DUPLICATE_FIX } from '../../../../core/gossip/members/duplicates.ts';
+import type { NextStep } from '../../../../core/lib/explanation.ts';
 import { formatDuration, formatOffset, pluralize } from '../../../../core/lib/time.ts';
 import { ONE_WAY_FIX, oneWayText } from '../../../../io/peer/one-way-links.ts';
 import { hostOf, type Tone } from '../../../console/format.ts';
 import { nodeName, removalCommand } from '../../../health/check.ts';
+import { reportsDuplicate } from '../duplicate-reason.ts';
 import type { ClusterStatus, MemberStatus } from '../schemas.ts';
 import { driftText, oddNodes } from './drift.ts';
 
@@ -62,10 +64,13 @@ export interface Health {
 export const DRIFT_FIX =
   'use the same value on every node, then reload or restart the changed nodes';
 
-const REMOVED_FIX = 'stop this node. To bring it back with its data, run: akamu node rejoin';
+const REMOVED_FIX = {
+  fix: 'stop this node. To bring it back with its data, run',
+  command: 'akamu node rejoin',
+};
 
 const NO_SOURCE = {
-  fix: "start its peers. If all nodes that have the cluster's data are lost, run:",
+  fix: "start its peers. If all nodes that have the cluster's data are lost, run",
   command: 'akamu node stop-waiting',
 };
 
@@ -127,8 +132,7 @@ function ownState(status: ClusterStatus): NodeState {
   if (ready && hasOddSetting(status, node)) return { ...self, ...SETTINGS_DIFFER };
   if (ready) return { ...self, text: 'ready', tone: 'good' };
   const text = `this node is not ready${reason === null ? '' : `: ${reason}`}`;
-  const fix = isolationFix(status);
-  const next = fix ? { fix } : status.awaitsData && !status.source ? NO_SOURCE : {};
+  const next = isolationFix(status) ?? (status.awaitsData && !status.source ? NO_SOURCE : {});
   return {
     ...self,
     text: 'not ready',
@@ -138,10 +142,16 @@ function ownState(status: ClusterStatus): NodeState {
 }
 
 /** The next step for a removed or duplicate node. Undefined for any other node. */
-function isolationFix({ node, ready, reason, removed }: ClusterStatus): string | undefined {
+function isolationFix({
+  node,
+  ready,
+  reason,
+  removed,
+  isDuplicate,
+}: ClusterStatus): NextStep | undefined {
   if (ready) return undefined;
   if (removed.includes(node)) return REMOVED_FIX;
-  return reason === DUPLICATE_REASON ? DUPLICATE_FIX : undefined;
+  return (isDuplicate ?? reportsDuplicate(reason)) ? { fix: DUPLICATE_FIX } : undefined;
 }
 
 function unknownPeerState(status: ClusterStatus, url: string): NodeState {
@@ -149,7 +159,7 @@ function unknownPeerState(status: ClusterStatus, url: string): NodeState {
     code: 'peer-never-reached',
     subject: url,
     text: `${url} has not been reached yet${because(status, url)}`,
-    fix: 'start that node, or correct [gossip] peers and run:',
+    fix: 'start that node, or correct [gossip] peers and run',
     command: 'akamu reload',
   };
   return { name: hostOf(url), url, text: 'no contact yet', tone: 'bad', problem };
@@ -179,7 +189,7 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
       code: 'peer-unconfirmed',
       subject: node,
       text: `${name} may be down: this node has not checked it lately`,
-      fix: "list the other nodes in this node's [gossip] peers, then run:",
+      fix: "list the other nodes in this node's [gossip] peers, then run",
       command: 'akamu reload',
     };
     return { text: 'unconfirmed', tone: 'warn', problem };
@@ -189,7 +199,10 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
   return { text: isInSync ? 'in sync' : 'syncing', tone: 'good' };
 }
 
-function outage(status: ClusterStatus, { node, url, lastExchangeMs }: MemberStatus): Problem {
+function outage(
+  status: ClusterStatus,
+  { node, url, lastExchangeMs, hasCopy }: MemberStatus,
+): Problem {
   const name = nodeName(status.names, node);
   const state =
     lastExchangeMs === null
@@ -197,7 +210,7 @@ function outage(status: ClusterStatus, { node, url, lastExchangeMs }: MemberStat
       : `has been unreachable for ${formatDuration(lastExchangeMs)}`;
   const problem = { code: 'node-unreachable', subject: node } as const;
   // Removing it would also stop the copy that is to stay.
-  if (because(status, url).includes(DUPLICATE_REASON)) {
+  if (hasCopy ?? reportsDuplicate(status.reasons?.[url])) {
     const text = `${withUrl(name, url)} ${state}: a copy of it is or was running`;
     return { ...problem, text, fix: COPY_FIX };
   }
@@ -207,7 +220,7 @@ function outage(status: ClusterStatus, { node, url, lastExchangeMs }: MemberStat
   return {
     ...problem,
     text,
-    fix: 'start it, or check the network. If it is permanently gone, run:',
+    fix: 'start it, or check the network. If it is permanently gone, run',
     command: removalCommand(status.names, node),
   };
 }

@@ -5,9 +5,10 @@ import {
   summarize,
   withdrawalLines,
 } from '../../../../core/features/installation/withdrawals.ts';
-import { shellWord, truncateList } from '../../../../io/printable.ts';
+import { shellWord } from '../../../../io/printable.ts';
 import { within } from '../../../../io/timeout.ts';
 import { type Check, check } from '../../../health/check.ts';
+import { listDetails } from '../../../health/details.ts';
 import { describeLoss, missingLines } from './loss.ts';
 
 const MAX_DETAILS = 10;
@@ -43,10 +44,7 @@ const dataLoss = check({
       {
         code: 'data-loss',
         message: `The database has lost ${describeLoss(loss)}`,
-        details: truncateList(
-          [`reapplied from the journal: ${reapplied}`, ...missing],
-          MAX_DETAILS,
-        ),
+        ...listDetails([`reapplied from the journal: ${reapplied}`, ...missing], MAX_DETAILS),
         fix: `${discard}${remedy}; otherwise see "What a restore loses" in docs/backup.md, then accept the loss`,
         command: 'akamu node accept-loss',
       },
@@ -79,7 +77,7 @@ const journalHeld = check({
       {
         code: 'journal-held',
         message: `Node ${self.name} holds ${summarize(withdrawals)} from a journal that may not be its own${effect}`,
-        details: truncateList(withdrawalLines(withdrawals), MAX_DETAILS),
+        ...listDetails(withdrawalLines(withdrawals), MAX_DETAILS),
         fix: 'review the list on that node, then add --apply or --discard',
         command: 'akamu journal held',
       },

@@ -37,15 +37,14 @@ const SETTLED = s.object('SettledJournals', 'The outcome of applying or discardi
 });
 
 const CHOICE = { journal: optionalText('ID', "A held journal's ID. Default: all of them.") };
-const NOT_HELD = refusal(
-  'conflict',
-  'this node holds no journal with that ID',
-  'list them with: akamu journal held',
-);
+const NOT_HELD = refusal('conflict', 'this node holds no journal with that ID', {
+  fix: 'list them with',
+  command: 'akamu journal held',
+});
 const UNWRITABLE = refusal(
   'conflict',
   'this node cannot use its own journal, so it could not remember the decision',
-  'fix that first; see: akamu status',
+  { fix: 'fix that first; see', command: 'akamu status' },
 );
 
 export const HELD_ROUTES = [

@@ -23,6 +23,8 @@ export interface ChainWarning {
   readonly message: string;
   readonly fix: string;
   readonly isExpiry?: true;
+  /** Every client rejects the chain for this. */
+  readonly isFatal?: true;
 }
 
 type Check = (
@@ -37,7 +39,7 @@ export function chainWarnings(
   nowMs: number,
 ): readonly ChainWarning[] {
   return [
-    ...chainErrors(chain, nowMs),
+    ...chainErrors(chain, nowMs).map((error) => ({ ...error, isFatal: true as const })),
     ...applied([extensionWarning, keyWarning, nameWarning], chain),
   ];
 }
