@@ -1,6 +1,7 @@
 // The list of features, and Akamu's workload, which is composed of them.
 
 import { planFollowUps } from './features/acme/client/follow-ups.ts';
+import { planWildcardPair } from './features/acme/dns-cache.ts';
 import { planEdgeCases } from './features/acme/edge-case-plan.ts';
 import { planRekeys } from './features/cluster/rekey.ts';
 import { results } from './features/results.ts';
@@ -112,6 +113,7 @@ export const PLANNERS: readonly Planner[] = [
   planSubordinates,
   planFollowUps(planAllFaults),
   planIdentities,
+  planWildcardPair,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];

@@ -31,6 +31,8 @@ export interface Resolver {
   addresses(name: string): Promise<readonly string[]>;
   /** The TXT records at `name`, the strings of each joined; at least one. */
   texts(name: string): Promise<readonly string[]>;
+  /** How much longer the server may cache the TXT records at `name`; 0 if there are none. */
+  textTtlSecs(name: string): Promise<number>;
   /** The CAA record set at `name`; empty when there is none or no such name. */
   caa(name: string): Promise<readonly CaaProperty[]>;
   /** Fails all lookups in flight. */
@@ -111,6 +113,14 @@ class DnsResolver implements Resolver {
     });
     if (records.length > 0) return records.map((strings) => strings.join(''));
     throw absence('TXT', where, isMissing, `no TXT record found at ${where}`);
+  }
+
+  async textTtlSecs(name: string): Promise<number> {
+    const { records } = await this.#follow('TXT', name, async (owner) => {
+      const response = await this.#current().query(owner, 'TXT');
+      return { records: response.textTtlsSecs, response };
+    });
+    return Math.max(0, ...records);
   }
 
   /** No records means that any CA may issue, so this always needs the whole response. */

@@ -1,5 +1,5 @@
 // Parses a DNS response (RFC 1035 §4.1) for what c-ares does not report: CNAMEs that lead nowhere,
-// referrals, and CAA records with an empty value, which many zones use to forbid issuance.
+// referrals, TTLs, and CAA records with an empty value, which many zones use to forbid issuance.
 // Invariant: any input ends in a result or a DnsError, in bounded time.
 
 export const RECORD_TYPES = { A: 1, NS: 2, CNAME: 5, SOA: 6, TXT: 16, CAA: 257 } as const;
@@ -26,6 +26,8 @@ export interface CaaProperty {
 
 export interface DnsResponse {
   readonly caa: readonly CaaProperty[];
+  /** The TTL of each TXT record in the answer. */
+  readonly textTtlsSecs: readonly number[];
   /** Where the CNAMEs in the answer lead, if the name has any. */
   readonly alias: string | undefined;
   /** Set if the server did not answer, but named the servers to ask (RFC 2308 §2.2). */
@@ -35,6 +37,7 @@ export interface DnsResponse {
 interface ResourceRecord {
   readonly owner: string;
   readonly type: number;
+  readonly ttlSecs: number;
   /** The offsets of its data. */
   readonly start: number;
   readonly end: number;
@@ -89,6 +92,7 @@ function read(message: Buffer, name: string): DnsResponse {
   const zone = isAnswered ? undefined : servers[0]?.owner;
   return {
     caa: only('CAA', answers).map(({ start, end }) => readProperty(message.subarray(start, end))),
+    textTtlsSecs: only('TXT', answers).map(({ ttlSecs }) => ttlSecs),
     alias,
     referral: zone === undefined ? undefined : { zone, servers: servers.map(targetOf) },
   };
@@ -103,7 +107,8 @@ function readRecord(message: Buffer, at: number): ResourceRecord {
   const start = fixed + 10;
   const end = start + message.readUInt16BE(fixed + 8);
   if (end > message.length) throw new RangeError('the record is truncated');
-  return { owner, type: message.readUInt16BE(fixed), start, end };
+  const ttlSecs = message.readUInt32BE(fixed + 4);
+  return { owner, type: message.readUInt16BE(fixed), ttlSecs, start, end };
 }
 
 function readProperty(data: Buffer): CaaProperty {

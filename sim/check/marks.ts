@@ -127,6 +127,8 @@ export const MARKS = {
   'issuance waited for a CAA lookup': 'its lease may expire first',
   'an order waited for a signer': 'it must stay processing, and be signed later or elsewhere',
   'the last CRL was served without a signer': 'it may lack a revocation, but only for that long',
+  'a validation waited for a cached record to expire':
+    'a wildcard and its domain fail behind a cache',
   'a name server gave a stale answer': 'a correct client fails validation',
   'work was resumed after a restart': 'a crash interrupted a validation or an issuance',
   'an order was issued': 'most other checks need certificates',

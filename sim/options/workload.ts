@@ -33,6 +33,7 @@ const UNSUPPORTED = {
     'resumesPerHour',
     'racesPerHour',
     'caaLookupMs',
+    'dnsTtlSecs',
     'everyMistake',
     'lookupsPerHour',
     'importsPerHour',

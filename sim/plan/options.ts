@@ -143,6 +143,13 @@ export const RUN_OPTIONS = {
     max: 5000,
     about: 'Duration of the CAA lookup before an order is signed.',
   },
+  dnsTtlSecs: {
+    default: 0,
+    min: 0,
+    max: 3600,
+    about:
+      'How long the resolver caches TXT records. If set, a client orders a domain with its wildcard.',
+  },
   everyMistake: {
     default: 0,
     min: 0,

@@ -82,6 +82,7 @@ export const OPERATIONS: {
       attests: OFF,
       mails: OFF,
       doubles: OFF,
+      usesDns: OFF,
       begins: OFF,
       wish: RENEWAL_REQUEST,
     },

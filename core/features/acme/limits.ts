@@ -38,6 +38,8 @@ export const ACME_LIMITS = {
   provenOrders: 256,
   /** How long a CAA result is valid (CA/Browser Forum BR 3.2.2.8). */
   caaFreshMs: 28_800_000,
+  /** The longest TTL that a validation waits out, if it finds another challenge's TXT record. */
+  dnsCacheMs: 600_000,
   /** Contacts of one account. */
   contacts: 10,
   /** Length of one contact URL, characters. */

@@ -8,14 +8,17 @@ import {
   type AttemptedType,
   type ChallengeType,
   isForDomains,
+  type TxtAnswer,
   type ValidationFailure,
   type ValidationRequest,
   type ValidationResult,
 } from '../../../core/features/acme/contract/validation.ts';
 import { MANUAL } from '../../../core/features/acme/records/records.ts';
+import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { MS, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Actor, World } from '../../world/world.ts';
+import { DnsCache } from './dns-cache.ts';
 import { SimulatedMail } from './mail.ts';
 
 const TRAVEL = stream('internet.travel');
@@ -88,6 +91,7 @@ export interface InternetActor extends Actor {
 export class SimulatedInternet implements Internet {
   readonly #world: World;
   readonly #published = new Map<string, Published[]>();
+  readonly #cache: DnsCache;
   /** The simulated mail system. */
   readonly post: SimulatedMail;
   #isHealed = false;
@@ -95,6 +99,7 @@ export class SimulatedInternet implements Internet {
 
   constructor(world: World) {
     this.#world = world;
+    this.#cache = new DnsCache(world);
     this.post = new SimulatedMail(world);
   }
 
@@ -184,7 +189,7 @@ export class SimulatedInternet implements Internet {
     if (stalls) this.#world.mark('a validation stalled', node);
     this.#world.schedule(nowUs + (stalls ? TIMEOUT_US : travelUs), () => {
       this.#inFlight--;
-      if (!fails) answer(this.#look(request));
+      if (!fails) answer(this.#look(node, request));
       else answer(stalls ? TIMED_OUT : this.#failure(request, probe));
     });
   }
@@ -197,7 +202,7 @@ export class SimulatedInternet implements Internet {
   }
 
   /** Validates against what is published right now. */
-  #look(request: ValidationRequest): ValidationResult {
+  #look(node: number, request: ValidationRequest): ValidationResult {
     const { type, identifier, token, accountUrl } = request;
     if (type === 'email-reply-00') {
       this.post.deliver(request);
@@ -208,6 +213,11 @@ export class SimulatedInternet implements Internet {
     const name = request.record?.domain ?? identifier.value;
     const entries = this.#published.get(responseLocation(type, name, token)) ?? [];
     const shown = entries.filter(({ shownUs }) => shownUs <= this.#world.nowUs);
+    const txt = this.#cachedAnswer(request, shown);
+    if (txt !== undefined && !txt.digests.includes(this.#digestOf(request))) {
+      // The validators of earlier releases do not report the answer.
+      return { ...WRONG_RECORD, ...(this.#world.nodes[node]!.release === undefined && { txt }) };
+    }
     const right = shown.find((entry) => entry.keyAuthorization === keyAuthorization);
     if (right !== undefined) {
       return { ok: true, ...(right.untilMs !== undefined && { untilMs: right.untilMs }) };
@@ -216,7 +226,28 @@ export class SimulatedInternet implements Internet {
     const detail = `${identifier.value} does not show the answer`;
     return { ok: false, problem: 'unauthorized', detail, mayPass: true };
   }
+
+  #cachedAnswer(
+    { type, identifier, token }: ValidationRequest,
+    shown: readonly Published[],
+  ): TxtAnswer | undefined {
+    const hasDigest = type === 'dns-01' || type === 'dns-account-01';
+    if (!hasDigest || this.#world.options.dnsTtlSecs === 0) return undefined;
+    const digests = shown.map((entry) => this.#digestOf(entry));
+    return this.#cache.lookUp(responseLocation(type, identifier.value, token), digests);
+  }
+
+  #digestOf({ keyAuthorization }: Pick<Published, 'keyAuthorization'>): string {
+    return toBase64Url(this.#world.crypto.primitives.sha256(keyAuthorization));
+  }
 }
+
+const WRONG_RECORD = {
+  ok: false,
+  problem: 'incorrectResponse',
+  detail: 'the TXT record has another value',
+  mayPass: true,
+} as const;
 
 const TIMED_OUT: ValidationResult = {
   ok: false,

@@ -29,7 +29,7 @@ import {
 import type { AccountCall } from '../request.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { errorObject, problem, UNKNOWN_CHALLENGE } from '../web/problem.ts';
-import { countFailures, pauseMs, pausesMs, retryAfterSecs } from './attempts.ts';
+import { challengeRetryAfterSecs, countFailures, nextAttempt } from './attempts.ts';
 import { takeAttestation } from './attestation.ts';
 import {
   acknowledgeOutcome,
@@ -37,6 +37,7 @@ import {
   challengeBody,
   ownAuthorization,
 } from './authorization.ts';
+import { cacheHint } from './cached-record.ts';
 import { mailRequest } from './mail-reply.ts';
 import {
   chosenDomain,
@@ -63,7 +64,9 @@ export function respondToChallenge(call: AccountCall): Outcome {
     body: challengeBody(policy, current, type),
     location: `${policy.baseUrl}/acme/chall/${authorization.id}/${type}`,
     links: [{ url: authorizationUrl(policy, authorization.id), rel: 'up' }],
-    ...(isInProgress(current, type) && { retryAfterSecs: retryAfterSecs(current) }),
+    ...(isInProgress(current, type) && {
+      retryAfterSecs: challengeRetryAfterSecs(tx, current, type),
+    }),
   });
 }
 
@@ -109,9 +112,10 @@ export function concludeValidation(
     return;
   }
   const failures = countFailures(authorization) + 1;
-  const afterMs = pauseMs(failures);
-  const isLast = !result.mayPass || !hasTime(tx, policy, attempt, failures);
-  const detail = isLast && failures > 1 ? `${result.detail} (${failures} attempts)` : result.detail;
+  const request = result.mayPass && nextAttempt(tx, authorization, attempt, result.txt);
+  const isLast = !request;
+  const reason = result.detail + (result.txt ? cacheHint(result.txt) : '');
+  const detail = isLast && failures > 1 ? `${reason} (${failures} attempts)` : reason;
   const error = last(
     AUTHORIZATION.stored(authorization, 'error'),
     at,
@@ -125,18 +129,8 @@ export function concludeValidation(
   }
   // Renew the lease, or another node would take over while this one waits to retry.
   tx.put(AUTHORIZATION, id, { error, ...renewed(tx, authorization, at) });
-  tx.emit({ kind: 'validate', authorization: id, request: { ...attempt, afterMs } });
+  tx.emit({ kind: 'validate', authorization: id, request });
   tx.log('debug', 'acme', 'validation failed; retrying', why);
-}
-
-function hasTime(
-  { now }: Transaction,
-  { validationRetryMs }: Policy,
-  { sinceMonoMs }: ValidationRequest,
-  failures: number,
-): boolean {
-  const isSoon = now.monoMs + pauseMs(failures) < sinceMonoMs + validationRetryMs;
-  return isSoon && pausesMs(failures) < validationRetryMs;
 }
 
 /** The default CA, if CAA was checked for exactly its identities. */

@@ -56,6 +56,24 @@ export interface ValidationRequest extends CaaQuestion {
   readonly sinceMonoMs: number;
   /** The delay before this attempt. */
   readonly afterMs: number;
+  /** The last wrong TXT answer of the earlier attempts. Validators ignore it. */
+  readonly cached?: CachedRecord;
+}
+
+/** TXT records without the digest that dns-01 or dns-account-01 expects. */
+export interface TxtAnswer {
+  /** The values that have the form of a digest. */
+  readonly digests: readonly string[];
+  /** How much longer the resolver may give this answer. */
+  readonly ttlMs: number;
+}
+
+/** A TXT answer as the core tracks it: see ../authorizations/cached-record.ts. */
+export interface CachedRecord {
+  readonly digests: readonly string[];
+  readonly expiresMonoMs: number;
+  /** It is known to be another challenge's record. */
+  readonly isRecognized?: true;
 }
 
 /** What a dns-persist-01 TXT record must contain: see ../authorizations/persistent-record.ts. */
@@ -92,4 +110,5 @@ export type ValidationResult =
       readonly detail: string;
       /** A retry may succeed, because the client's response may still be propagating. */
       readonly mayPass?: true;
+      readonly txt?: TxtAnswer;
     };

@@ -8,6 +8,7 @@ import type {
   ValidationResult,
 } from '../../../../core/features/acme/contract/validation.ts';
 import { DnsServer } from '../../../../io/dns/testing/dns-server.ts';
+import { accountLabel } from './dns-account-01.ts';
 import {
   ChallengeWorld,
   expectFailure,
@@ -55,6 +56,24 @@ test('failing, refusing and silent DNS servers are distinguished', async () => {
     .validator({ limits: SHORT })
     .validate(world.request('dns-01', 'silent.test'));
   expectFailure(silent, 'dns', /query timed out|timed out after .* while looking up TXT/);
+});
+
+test('a wrong answer is reported with its digests and TTL, also through a CNAME', async () => {
+  const other = 'A'.repeat(43);
+  world.dns.set('_acme-challenge.cached.test', 'TXT', [other, 'no digest']);
+  world.dns.set('_acme-challenge.to-cached.test', 'CNAME', ['_acme-challenge.cached.test']);
+  const label = accountLabel('https://former.test/1');
+  world.dns.set(`${label}._acme-challenge.cached.test`, 'TXT', [other]);
+  for (const result of [
+    await run('cached.test'),
+    await run('to-cached.test'),
+    await run('cached.test', {
+      type: 'dns-account-01',
+      formerAccountUrls: ['https://former.test/1'],
+    }),
+  ]) {
+    assert.equal(!result.ok && result.txt, { digests: [other], ttlMs: 300_000 });
+  }
 });
 
 test('up to three wrong values are listed, without control characters', async () => {

@@ -10,6 +10,8 @@ import { failed, lookupFailed, quoted, refused } from './failure.ts';
 import { invisibleDifference } from './invisible-characters.ts';
 
 const LISTED_VALUES = 3;
+/** SHA-256 in base64url. */
+const DIGEST = /^[\w-]{43}$/;
 
 /** Resolves if the client has proved control; otherwise rejects with a ProbeFailure. */
 export async function probeDns01(
@@ -35,13 +37,21 @@ export async function requireDigest(
   const values = await resolver.texts(owner).catch(lookupFailed);
   const expected = createHash('sha256').update(keyAuthorization).digest('base64url');
   if (values.includes(expected)) return;
+  const digests = values.filter((value) => DIGEST.test(value));
+  const txt = await resolver.textTtlSecs(owner).then(
+    (secs) => ({ digests, ttlMs: secs * 1000 }),
+    // The wrong value says more than a failure of this second lookup.
+    () => undefined,
+  );
+  throw failed('incorrectResponse', `TXT ${owner}: ${describeMismatch(values, expected)}`, txt);
+}
+
+function describeMismatch(values: readonly string[], expected: string): string {
   for (const value of values) {
     const invisible = invisibleDifference(Buffer.from(value, 'latin1'), expected);
-    if (invisible === undefined) continue;
-    throw failed('incorrectResponse', `TXT ${owner}: the expected value ${invisible}`);
+    if (invisible !== undefined) return `the expected value ${invisible}`;
   }
   const listed = values.slice(0, LISTED_VALUES).map((value) => quoted(value));
   const more = values.length > LISTED_VALUES ? ` and ${values.length - LISTED_VALUES} more` : '';
-  const got = `${listed.join(', ')}${more}`;
-  throw failed('incorrectResponse', `TXT ${owner}: expected "${expected}", got ${got}`);
+  return `expected "${expected}", got ${listed.join(', ')}${more}`;
 }

@@ -22,25 +22,28 @@ export async function probeDnsAccount01(
   if (identifier.type !== 'dns') {
     throw refused('rejectedIdentifier', 'dns-account-01 cannot validate an IP address');
   }
-  let failure: unknown;
+  const failures: ProbeFailure[] = [];
   for (const url of [accountUrl, ...formerAccountUrls]) {
     const owner = `${accountLabel(url)}._acme-challenge.${identifier.value}`;
     try {
       await requireDigest(resolver, attempt, owner, keyAuthorization);
       return;
     } catch (error) {
+      if (!(error instanceof ProbeFailure)) throw error;
       // §3.4: tell the client which account URL the name was derived from.
-      failure ??= error instanceof ProbeFailure ? forAccount(error, url) : error;
+      failures.push(forAccount(error, url));
     }
   }
-  throw failure;
+  // The name that has a digest is the one that the client uses.
+  throw failures.find(({ txt }) => txt?.digests.length) ?? failures[0];
 }
 
-function forAccount({ problem, message, final }: ProbeFailure, url: string): ProbeFailure {
+function forAccount({ problem, message, final, txt }: ProbeFailure, url: string): ProbeFailure {
   return new ProbeFailure(
     problem,
     `${message} (the record name is derived from the account URL ${url})`,
     final,
+    txt,
   );
 }
 

@@ -1,7 +1,10 @@
 // Validation failures, and helpers for quoting untrusted text in their messages.
 // Invariant: a message is one bounded line without control characters.
 
-import type { ValidationFailure } from '../../../../core/features/acme/contract/validation.ts';
+import type {
+  TxtAnswer,
+  ValidationFailure,
+} from '../../../../core/features/acme/contract/validation.ts';
 import { errorCode, errorMessage } from '../../../../core/lib/errors.ts';
 import { ownValue } from '../../../../core/lib/json.ts';
 import { LookupError } from '../../../../io/dns/resolver.ts';
@@ -16,17 +19,19 @@ export class ProbeFailure extends Error {
   readonly problem: ValidationFailure;
   /** True if a retry cannot help, as when policy forbids the request. */
   readonly final: boolean;
+  readonly txt: TxtAnswer | undefined;
 
-  constructor(problem: ValidationFailure, detail: string, final: boolean) {
+  constructor(problem: ValidationFailure, detail: string, final: boolean, txt?: TxtAnswer) {
     super(sanitizeLine(detail, DETAIL_CHARACTERS));
     this.problem = problem;
     this.final = final;
+    this.txt = txt;
   }
 }
 
 /** A transient failure, which a retry may fix. */
-export function failed(problem: ValidationFailure, detail: string): ProbeFailure {
-  return new ProbeFailure(problem, detail, false);
+export function failed(problem: ValidationFailure, detail: string, txt?: TxtAnswer): ProbeFailure {
+  return new ProbeFailure(problem, detail, false, txt);
 }
 
 /** A permanent failure. */

@@ -224,8 +224,14 @@ async function resultOf(act: () => Promise<Finding>): Promise<ValidationResult> 
   } catch (error) {
     const failure =
       error instanceof ProbeFailure ? error : refused('serverInternal', reasonOf(error));
-    const { problem, message, final } = failure;
-    return { ok: false, problem, detail: message, ...(!final && { mayPass: true }) };
+    const { problem, message, final, txt } = failure;
+    return {
+      ok: false,
+      problem,
+      detail: message,
+      ...(!final && { mayPass: true }),
+      ...(txt && { txt }),
+    };
   }
 }
 

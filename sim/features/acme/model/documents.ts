@@ -165,7 +165,7 @@ function challenge(exchange: Exchange): Document {
   const isBusy = record.fields['status'] === 'pending' && state === 'processing';
   return {
     body: challengeBody(record, type, exchange),
-    headers: { Location: url('chall', `${id}/${type}`), ...(isBusy && retryAfter(record)) },
+    headers: { Location: url('chall', `${id}/${type}`), ...(isBusy && retryAfter(record, type)) },
     links: [`<${url('authz', id)}>;rel="up"`],
   };
 }
@@ -193,8 +193,11 @@ function challengeBody(record: StoredRecord, type: OfferedType, { policy }: Exch
   };
 }
 
-function retryAfter(record: StoredRecord): object {
-  return { 'Retry-After': String(Math.ceil(retryDelayMs(failuresOf(record)) / 1000)) };
+/** A node may ask for three seconds, if its index shows that a TXT record could be cached. */
+function retryAfter(record: StoredRecord, type?: OfferedType): object {
+  const secs = Math.ceil(retryDelayMs(failuresOf(record)) / 1000);
+  const mayBeLonger = secs < 3 && (type === 'dns-01' || type === 'dns-account-01');
+  return { 'Retry-After': mayBeLonger ? new RegExp(`^[${secs}3]$`) : String(secs) };
 }
 
 /** §7.4.2: each chain links to the others. */

@@ -16,9 +16,10 @@ import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';
 import type { EffectOf, Input } from '../../../../core/modules.ts';
 import { ANYTHING, difference } from '../../../check/difference.ts';
 import { type Changes, type Scene, wrongChanges } from '../../outcome.ts';
-import { failuresOf, retryDelayMs, url } from './documents.ts';
+import { failuresOf, url } from './documents.ts';
 import { accountStatusOf } from './model.ts';
 import { renewalPeriod } from './periods.ts';
+import { expectedRetry } from './retries.ts';
 import { authorizes, hasLostGrant, isClosedNow } from './rules.ts';
 import { challengeStatus } from './status.ts';
 
@@ -67,7 +68,7 @@ export function wrongAttempt({ authorization: id, request }: EffectOf<'validate'
 /** Judges the commit that applies the result of a validation attempt (§8.2). */
 export function wrongValidation(input: InputOf<'validated'>, scene: Scene): string | undefined {
   const { authorization: id, attempt } = input;
-  const { before, policy, nowMs, step, effects } = scene;
+  const { before, policy, nowMs, effects } = scene;
   const { type } = attempt;
   const record = before('authorization', id)!;
   const result = attempt.record ? rechecked(input.result, record, scene) : input.result;
@@ -95,13 +96,9 @@ export function wrongValidation(input: InputOf<'validated'>, scene: Scene): stri
     return judge({ [type]: 'valid', status: 'valid', validated }, 'validation succeeded');
   }
   const failures = failuresOf(record) + 1;
-  const afterMs = retryDelayMs(failures);
-  let delaysMs = 0;
-  for (let count = 1; count <= failures; count++) delaysMs += retryDelayMs(count);
-  const takenMs = Math.max(delaysMs, step.now.monoMs + afterMs - attempt.sinceMonoMs);
+  const retry = result.mayPass && expectedRetry(attempt, result.txt, failures, scene);
   const error = { type: new RegExp(`:${result.problem}$`), detail: ANYTHING, status: ANYTHING };
-  if (result.mayPass && takenMs < policy.validationRetryMs)
-    return judge({ error }, 'validation failed; retrying', { ...attempt, afterMs });
+  if (retry) return judge({ error }, 'validation failed; retrying', retry);
   // The status of a newer challenge type cannot say that it has failed.
   const failure = /^(?:http|dns|tls-alpn)-01$/.test(type)
     ? { [type]: 'invalid' }

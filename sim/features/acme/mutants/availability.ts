@@ -34,6 +34,18 @@ const CONGESTED = {
 
 export const AVAILABILITY: readonly Mutant[] = [
   {
+    name: 'ignores the TTL of a cached TXT record',
+    what: "a domain fails validation while the resolver still has its wildcard's record",
+    catchers: ['transactions'],
+    seeds: 2,
+    options: { ...SMALL, safetySecs: 30, flowsPerHour: 0, dnsTtlSecs: 80 },
+    build: onInput((input) => {
+      if (input.kind !== 'validated' || input.result.ok) return input;
+      const { txt: _, ...result } = input.result;
+      return { ...input, result };
+    }),
+  },
+  {
     name: 'rejects new orders while a member is unreachable',
     what: 'every new order gets a 503 until the partition ends',
     catchers: ['reasons-for-503'],
