@@ -2,7 +2,7 @@
 // It has no login page: the authorization endpoint returns the callback's parameters as JSON.
 
 import { sign } from 'node:crypto';
-import { createServer, type IncomingMessage } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { listen } from '../../io/http/listen.ts';
 import { newKeyPair } from '../../io/pki/crypto/key-pair.ts';
@@ -21,6 +21,8 @@ export interface Faults {
   readonly algorithm?: string;
   readonly hasWrongSignature?: true;
   readonly isDown?: true;
+  /** Replaces the responses of one endpoint. */
+  readonly outage?: { readonly path: string; readonly respond: (response: ServerResponse) => void };
 }
 
 export class FaultyProvider {
@@ -29,6 +31,8 @@ export class FaultyProvider {
   readonly #keys = newSigningKey();
   readonly #server = createServer(async (request, response) => {
     if (this.faults.isDown) return void response.destroy();
+    const { outage } = this.faults;
+    if (outage && outage.path === request.url) return outage.respond(response);
     const body = await this.#respond(request);
     response.writeHead('error' in body ? 400 : 200, { 'Content-Type': 'application/json' });
     response.end(JSON.stringify(body));

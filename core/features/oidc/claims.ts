@@ -3,7 +3,7 @@
 // never used.
 
 import { isJsonObject, type Json, type JsonObject } from '../../lib/json.ts';
-import { ROLES, type Role } from '../../lib/role.ts';
+import { mayAct, ROLES, type Role } from '../../lib/role.ts';
 import { type Refusal, refusal } from '../../runtime/result.ts';
 import type { RoleMapping } from '../operators/last-login.ts';
 
@@ -34,6 +34,12 @@ export function matchRole(claims: Claims, { claim, roles }: RoleMapping): Match 
   if (highest !== undefined) return highest;
   const [cause, fix] = explainDenial(claims, claim, sent);
   return refusal('permission_denied', `${describeClaims(claims)}, but ${cause}`, fix);
+}
+
+/** Whether the ID token alone gives at least this role. */
+export function idTokenGives(claims: Claims, mapping: RoleMapping, role: Role): boolean {
+  const match = matchRole(claims.slice(0, 1), mapping);
+  return 'role' in match && mayAct(match.role, role);
 }
 
 /** The values of a claim as text. Some providers send group IDs as numbers. */

@@ -14,12 +14,24 @@ import { type Refusal, refusal } from '../../runtime/result.ts';
 import type { Transaction } from '../../runtime/transaction.ts';
 import { audit } from '../operators/events.ts';
 import { admit } from '../operators/identify.ts';
-import { isSamePerson, mayBeSamePerson, type RoleMapping } from '../operators/last-login.ts';
+import {
+  isSamePerson,
+  MAX_SESSION_MS,
+  mayBeSamePerson,
+  type RoleMapping,
+  stillGivesRole,
+} from '../operators/last-login.ts';
 import { isDisabledBy, lockKey, lockOf } from '../operators/lock.ts';
-import { loadOperators, OPERATOR, operatorName, ssoIssuer } from '../operators/operator.ts';
+import {
+  loadOperators,
+  OPERATOR,
+  operatorName,
+  shownOperator,
+  ssoIssuer,
+} from '../operators/operator.ts';
 import { changeOperator, unlockOperator } from '../operators/operators.ts';
 import { rightsFields } from '../operators/rights.ts';
-import { matchRole } from './claims.ts';
+import { idTokenGives, type Match, matchRole, valuesOf } from './claims.ts';
 import { type Assertion, type Person, personOf } from './person.ts';
 
 export interface Login extends Assertion {
@@ -66,6 +78,10 @@ export function logIn(tx: Transaction, login: Login) {
     if (operator !== undefined) keepOut(tx, operator, login, person);
     return refusal('permission_denied', disabled, 'ask an administrator for a token');
   }
+  if (operator !== undefined && isRoleInDoubt(tx, operator, login)) {
+    const error = `UserInfo failed (${login.userInfoError}), so your role cannot be confirmed`;
+    return refusal('unavailable', error, 'log in again later; open sessions keep working');
+  }
   const match = matchRole(login.claims, login.mapping);
   if ('ok' in match) {
     if (operator !== undefined) deny(tx, operator, login, person);
@@ -77,7 +93,7 @@ export function logIn(tx: Transaction, login: Login) {
     if (refused !== undefined) return refused;
   } else updateRole(tx, operator, match.role);
   const { id } = operator ?? person;
-  recordLogin(tx, id, login, person, match.values);
+  recordLogin(tx, id, login, person, match);
   unlockOperator(tx, tx.get('operator', id)!, BY);
   return admit(tx, tx.get('operator', id)!);
 }
@@ -116,19 +132,32 @@ function isHeld(tx: Transaction, login: Login, person: Person, own: Draft | unde
   return findDisabled(records, person, after, people) !== undefined;
 }
 
+/** Whether open sessions may have a role that only the failed request to UserInfo could confirm. */
+function isRoleInDoubt(tx: Transaction, operator: Draft, login: Login): boolean {
+  const { claims, mapping, userInfoError } = login;
+  const shown = shownOperator(operator);
+  const { role, lastLogin } = shown;
+  if (userInfoError === undefined || lastLogin === undefined || role === 'unknown') return false;
+  const mayHaveSession =
+    stillGivesRole(mapping, shown) && tx.now.wallMs < lastLogin.atMs + MAX_SESSION_MS;
+  // An earlier release did not record where the role came from.
+  const needsUserInfo = lastLogin.needsUserInfo ?? valuesOf(claims, mapping.claim).length === 0;
+  return mayHaveSession && needsUserInfo && !idTokenGives(claims, mapping, role);
+}
+
 function keepOut(tx: Transaction, operator: Draft, login: Login, person: Person): void {
   if (isActive(operator) && !isDisabledBy(lockOf(tx, operator.id))) {
     // The node that disabled their other operator did not know of this one.
     deny(tx, operator, login, person);
   } else if (OPERATOR.read(operator, 'login') === undefined) {
     // From now on, they are recognized under another client ID too.
-    recordLogin(tx, operator.id, login, person, []);
+    recordLogin(tx, operator.id, login, person);
   }
 }
 
 function deny(tx: Transaction, { id }: Draft, login: Login, person: Person): void {
   changeOperator(tx, { kind: 'end-sessions', operator: id, sinceMs: 0 }, BY);
-  recordLogin(tx, id, login, person, []);
+  recordLogin(tx, id, login, person);
 }
 
 function withUserInfoError(denial: Refusal, { userInfoError }: Login): Refusal {
@@ -167,13 +196,13 @@ function updateRole(tx: Transaction, operator: Draft, role: Role): void {
   audit(tx, { kind: 'operator-role-changed', ...about, role, cas: undefined });
 }
 
-/** Stores what the provider said. `values` are those that gave the role. */
+/** Stores what the provider said. A login that was denied has no `match`. */
 function recordLogin(
   tx: Transaction,
   id: string,
-  { mapping: { claim }, userInfoError }: Login,
+  { claims, mapping, userInfoError }: Login,
   { identity }: Person,
-  values: readonly string[],
+  match?: Match,
 ): void {
   const atMs = tx.now.wallMs;
   const previous = OPERATOR.stored(tx.get('operator', id), 'login');
@@ -183,8 +212,9 @@ function recordLogin(
     ...(address !== undefined && { address }),
     ...identity,
     atMs,
-    claim,
-    values: values.slice(0, MAX_VALUES),
+    claim: mapping.claim,
+    values: match?.values.slice(0, MAX_VALUES) ?? [],
+    ...(match && { needsUserInfo: !idTokenGives(claims, mapping, match.role) }),
   });
   // After a partition, the later login must win, and not the side that had more of them.
   const latest = { ...login, version: Math.max(login.version, atMs) };

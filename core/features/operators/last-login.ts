@@ -4,6 +4,10 @@
 
 import { flag, list, object, optional, type TypeOf, text, time } from '../../crdt/shape.ts';
 import type { Role } from '../../lib/role.ts';
+import { DAY_MS } from '../../lib/time.ts';
+
+/** A session's maximum lifetime regardless of activity, so a stolen cookie cannot be kept alive. */
+export const MAX_SESSION_MS: number = DAY_MS;
 
 export const LAST_LOGIN = object({
   atMs: time,
@@ -18,10 +22,12 @@ export const LAST_LOGIN = object({
   claim: text,
   /** The values of that claim that gave the role. Empty if the login was denied. */
   values: list(text),
+  /** The ID token alone did not give the role. Absent after a denial, and before release 0.7. */
+  needsUserInfo: optional(flag),
 });
 
 export type LastLogin = TypeOf<typeof LAST_LOGIN>;
-export type Identity = Omit<LastLogin, 'atMs' | 'claim' | 'values'>;
+export type Identity = Omit<LastLogin, 'atMs' | 'claim' | 'values' | 'needsUserInfo'>;
 
 /** The settings that decide who gets which role. */
 export interface RoleMapping {

@@ -1,5 +1,6 @@
 // Logins against a provider that misbehaves.
 
+import type { ServerResponse } from 'node:http';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { hostTls } from '../../../io/pki/client-tls.ts';
@@ -75,6 +76,31 @@ test('each invalid login is refused with its cause, and without the client secre
     assert.equal(JSON.parse(await asHost(node, '/admin/operators')), { operators: [] });
     await node.logged(/login failed.*oidc:jane.*gives a role/);
     assert.not.match(node.lines.join() + (await asHost(node, '/admin/config')), CLIENT_SECRET);
+  }));
+
+test('an outage of any endpoint during a second login ends no session', () =>
+  withProvider(async (node, provider) => {
+    const healthy = { claims: { groups: undefined }, userInfo: { groups: ['pki-admins'] } };
+    provider.faults = healthy;
+    const first = await logIn(node);
+    const json = { 'Content-Type': 'application/json' };
+    const failures: readonly ((response: ServerResponse) => void)[] = [
+      (response) => response.writeHead(503).end(),
+      (response) => response.writeHead(429).end(),
+      (response) => response.destroy(),
+      (response) => response.end('<html>'),
+      (response) => response.writeHead(200, json).end('{}'),
+    ];
+    for (const path of ['/.well-known/openid-configuration', '/token', '/keys', '/userinfo']) {
+      for (const respond of failures) {
+        provider.faults = { ...healthy, outage: { path, respond } };
+        assert.not.ok((await logIn(node)).ok, `${path} ${respond}`);
+        assert.match(await sessionOf(node, first), '"role":"administrator"');
+      }
+    }
+    provider.faults = { ...healthy, userInfo: {} };
+    assert.is((await logIn(node)).status, 403);
+    assert.match(await sessionOf(node, first), 'invalid_credentials');
   }));
 
 test('a login stays on this site, and its session ends when [oidc] is removed', () =>

@@ -21,6 +21,7 @@ const LAST_LOGIN = s.object('LastLogin', 'What the identity provider said at the
   address: s.optional(s.text('The verified email address, or else the `upn` claim.')),
   claim: s.text('The claim that decided the role.'),
   values: s.texts('Its values that gave the role. Empty if the login was denied.'),
+  needsUserInfo: s.optional(s.flag('True if the ID token alone did not give the role.')),
 });
 
 const MEMBERS = {

@@ -5,6 +5,7 @@
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { OperatorProof } from '../../../core/features/operators/contract.ts';
+import { MAX_SESSION_MS } from '../../../core/features/operators/last-login.ts';
 import { CLOCK_GRACE_MS } from '../../../core/lib/time.ts';
 
 export interface Session {
@@ -23,8 +24,6 @@ export interface SessionTimes {
   readonly ttlMs: number;
 }
 
-/** The maximum lifetime regardless of activity, so a stolen cookie cannot be kept alive. */
-const LONGEST_MS = 24 * 3_600_000;
 /** The cookie is reissued once this fraction of `lockMs` has passed. */
 const RENEWAL = 0.1;
 const MAX_LENGTH = 512;
@@ -60,7 +59,7 @@ export function stateOf(
   const idleMs = nowMs - usedMs;
   // A cookie from a clock that was ahead would not time out until that time comes.
   if (idleMs < -CLOCK_GRACE_MS) return 'over';
-  if (idleMs >= ttlMs || nowMs - loginMs >= LONGEST_MS) return 'over';
+  if (idleMs >= ttlMs || nowMs - loginMs >= MAX_SESSION_MS) return 'over';
   if (idleMs >= lockMs) return 'locked';
   return idleMs >= lockMs * RENEWAL ? 'aged' : 'good';
 }

@@ -55,7 +55,7 @@ export function singleSignOn(): Checker {
     if (records.some((each) => !each || storedStatus(each, 'status') !== 'active')) {
       return `admits ${account}, who is not an active operator`;
     }
-    const group = String(login.claims[0]?.['groups']);
+    const group = String(login.claims.at(-1)?.['groups']);
     return role === group ? undefined : `admits ${account} of the group ${group} as ${role}`;
   };
 

@@ -29,14 +29,24 @@ const SETTINGS = [
 ] as const;
 const REVISIT_US = 20 * SECOND;
 
-/** Someone joins, is promoted, loses their groups, returns, and logs in under the new client ID. */
+/**
+ * Someone joins, is promoted, loses their groups, returns, and logs in under the new client ID. Then
+ * their groups move to UserInfo, which fails at the next login.
+ */
 export const OIDC_EDGE_CASES: readonly EdgeCase[] = [
   (operator, node, pick) => {
     const account = `newcomer-${pick}`;
     const logins = [['auditor'], ['auditor'], ['ca_ra'], ['visitors'], [], ['auditor']].map(
       (groups) => loginOf(account, nameOf(pick), groups, 0),
     );
-    operator.inTurn(node, [...logins, loginOf(account, nameOf(pick), ['auditor'], 1)]);
+    const withGroups = loginOf(account, nameOf(pick), ['auditor'], 1);
+    const bare = loginOf(account, nameOf(pick), [], 1);
+    operator.inTurn(node, [
+      ...logins,
+      withGroups,
+      { ...bare, claims: [...bare.claims, ...withGroups.claims] },
+      { ...bare, userInfoError: 'HTTP 503' },
+    ]);
   },
 ];
 

@@ -13,14 +13,14 @@ type Claims = { upn: string; groups: string[]; oid: string };
 const BY = 'OIDC login';
 
 export const OIDC_MODELS: CommandModels = {
-  'oidc-login': ({ issuer, clientId, subject, claims, mapping }, answered) => {
+  'oidc-login': ({ issuer, clientId, subject, claims, mapping, userInfoError }, answered) => {
     const { world, before, after, nowMs } = answered;
     const newId = toId(
       world.crypto.primitives.sha256(JSON.stringify([issuer, subject])).slice(0, 16),
     );
     const all = operatorsOf(answered);
     if (!all || mayBeGated(answered, 'single-sign-on')) return undefined;
-    const { upn, groups, oid: stableId } = claims[0] as Claims;
+    const { upn, groups, oid: stableId } = claims.at(-1) as Claims;
     const twins = all.filter((each) => registerMember(each, 'login', 'stableId') === stableId);
     // The node chooses among several operators, which a partition can leave.
     if (twins.length > 1 || [newId, twins[0]?.id].some((id) => id && hasLock(answered, id)))
@@ -49,6 +49,12 @@ export const OIDC_MODELS: CommandModels = {
     if (all.some((each) => mayBeThem(each) && (!isActive(each) || hasLock(answered, each.id))))
       return undefined;
     if (role === undefined) {
+      if (userInfoError !== undefined && known !== undefined) {
+        // Without this member, the node has to guess where the role came from.
+        const needsUserInfo = registerMember(known, 'login', 'needsUserInfo');
+        if (needsUserInfo === undefined) return undefined;
+        if (needsUserInfo) return refused('unavailable', 'UserInfo failed');
+      }
       const denial = refused('permission_denied', groups.length > 0 ? 'gives a role' : 'missing');
       if (known === undefined) return denial;
       const ended = Math.max(nowMs, Number(known.fields['ended'] ?? 0) + 1);
@@ -57,7 +63,7 @@ export const OIDC_MODELS: CommandModels = {
     }
     const stored = after('operator', id);
     const result = isActive(stored) ? session(stored, nowMs) : {};
-    const login = { ...said, values: [role] };
+    const login = { ...said, values: [role], needsUserInfo: claims.length > 1 };
     const rights = rightsFields({ role, cas: null });
     if (known !== undefined) {
       const text = (known.fields['role'] as { value: string }).value;
