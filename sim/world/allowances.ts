@@ -22,6 +22,7 @@ export const ALLOWANCES = [
   'nothing-to-copy',
   'overloaded',
   'peer-may-know',
+  'provider-outage',
   'pruned',
   'purged',
   'renewal-pending',

@@ -6,10 +6,12 @@ import { SECOND } from '../../lib/clock.ts';
 import type { Planner } from '../../plan/plan.ts';
 import type { World } from '../../world/world.ts';
 
+const DOMAIN = 'pair.example';
+
 /** The last client orders a domain with its wildcard, and responds to their challenges in turn. */
 export const planWildcardPair: Planner = (_, { dnsTtlSecs, clients }) => {
   if (dnsTtlSecs === 0 || clients === 0) return [];
-  const identifiers = ['*.pair.example', 'pair.example'].map((value) => ({ type: 'dns', value }));
+  const identifiers = [`*.${DOMAIN}`, DOMAIN].map((value) => ({ type: 'dns', value }));
   const flow = { operation: 'certificate', with: { identifiers, usesDns: true } };
   return [{ kind: 'client', atUs: SECOND, client: clients - 1, ...flow }];
 };
@@ -22,12 +24,14 @@ export class DnsCache {
     this.#world = world;
   }
 
-  /** `published` is what the zone has now. Caching is a fault, and ends with the others. */
+  /** `published` is what the zone has now. */
   lookUp(name: string, published: readonly string[]): TxtAnswer | undefined {
     const { nowUs, options, phase } = this.#world;
     let answer = this.#answers.get(name);
     if (answer === undefined || answer.expiresUs <= nowUs) {
-      if (published.length === 0 || phase !== 'safety') return undefined;
+      // Caching is a fault and ends with the others, but these may have delayed the pair's order.
+      const caches = phase === 'safety' || name.endsWith(DOMAIN);
+      if (published.length === 0 || !caches) return undefined;
       answer = { digests: published, expiresUs: nowUs + options.dnsTtlSecs * SECOND };
       this.#answers.set(name, answer);
     }
