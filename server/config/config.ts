@@ -3,7 +3,6 @@
 // Never here: defaults, parsing.
 
 import type { Diagnostic } from './error.ts';
-import type { Path } from './locate.ts';
 import type { SettingTable } from './setting/setting.ts';
 import type { Violation } from './violation.ts';
 
@@ -56,12 +55,8 @@ export interface Settings {
   readonly warnings?: readonly Check[];
   /** Applies reloaded changes that `reloadable` cannot describe. */
   readonly reload?: (next: Config, reload: Reload) => Config;
-  /** Reasons to reject a reload. `isWritten` tells whether the new file has a setting. */
-  readonly reloadErrors?: (
-    current: Config,
-    loaded: Config,
-    isWritten: (path: Path) => boolean,
-  ) => readonly Diagnostic[];
+  /** Reasons to reject a reload that `restricts` cannot describe. */
+  readonly reloadErrors?: (current: Config, loaded: Config) => readonly Diagnostic[];
   readonly rustSettings?: RustSettings;
 }
 

@@ -136,6 +136,7 @@ class SectionReader {
       }
       return internal(setting, setting.default ?? (setting.required ? setting.example : undefined));
     }
+    if (value === false && setting.optional && setting.restricts) return undefined;
     const takesSource = isSecret(setting) && isTable(value);
     if (takesSource && setting.type === 'text')
       return this.#secret(key, setting.format, value, path);

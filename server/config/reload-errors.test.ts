@@ -1,8 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readConfig } from '../testing/config.ts';
+import { readConfig, SCHEMA } from '../testing/config.ts';
+import { effectiveConfig } from './effective.ts';
 import type { LoadedConfig } from './load.ts';
 import { reloadErrors } from './reload.ts';
+import { isSection, type SettingTable } from './setting/setting.ts';
 
 function loaded(text: string): LoadedConfig {
   const result = readConfig(text, 'akamu.toml');
@@ -44,16 +46,158 @@ test('losing the device list does not admit all devices', () => {
   assert.equal(messages(closed, '[attestation]\ndevices = []\n'), []);
 });
 
-test('a name policy is not lifted by losing its section', () => {
-  for (const closed of [
-    '[policy]\ndenied_names = ["a.test"]\n',
-    '[policy.bindings.k]\nallowed_names = ["a.test"]\n',
-  ]) {
-    assert.match(
-      messages(closed, '[server]\n').join(),
-      /any name .* allowed_names = \[\] in \[policy\]$/,
-    );
-    assert.equal(messages(closed, '[policy]\nallowed_names = []\n'), []);
+const PROFILE =
+  '[profiles.providers.p]\ntype = "builtin"\n[profiles.providers.p.profiles.one]\ndescription = "One"\n';
+const TWO_CAS =
+  '[[ca]]\nis_default = true\n[[ca]]\nid = "lab"\nkey_file = "lab/k"\ncert_file = "lab/c"\nrequire_profile = true\n';
+const MAIL =
+  '[email_challenge]\ndomains = ["a.test"]\nfrom_address = "ca@a.test"\nsmtp_url = "smtp://127.0.0.1"\n';
+const POLICY =
+  '[policy]\nallowed_names = ["x.a.test", "10.1.0.0/16"]\ndenied_names = ["b.test"]\norders_per_account = 10\n';
+const RULES = [
+  'allowed_names = ["a.test"]',
+  'denied_names = ["a.test"]',
+  'orders_per_account = 5',
+  'profile = "one"',
+];
+
+/** The start of a file, and lines that can follow it. */
+type Cases = readonly (readonly [start: string, ...lines: string[]])[];
+
+const RESTRICTING: Cases = [
+  [
+    `${PROFILE}[policy]\n`,
+    ...RULES,
+    'orders_per_name = 5',
+    'orders_per_address = 5',
+    'accounts_per_address = 5',
+  ],
+  [`${PROFILE}${POLICY}[policy.bindings.k]\n`, ...RULES],
+  [`${PROFILE}[policy.accounts.a]\n`, ...RULES],
+  [
+    `${POLICY}[policy.bindings.k]\norders_per_account = 99\n[policy.accounts.a]\n`,
+    'orders_per_account = 50',
+  ],
+  [
+    '[server]\n',
+    'challenge_types = ["dns-01"]',
+    'order_expiry_secs = 600',
+    'forbid_key_replication = true',
+    'record_clients = false',
+  ],
+  [
+    '[admin]\n',
+    'session_ttl_secs = 1000',
+    'session_lock_secs = 60',
+    'max_failed_auth = 2',
+    'lockout_duration_secs = 9999',
+  ],
+  [`[server]\ncaa_identities = []\n${TWO_CAS}`, 'caa_identities = ["ca.test"]'],
+  [MAIL, 'mails_per_mailbox = 1', 'mails_per_account = 1'],
+  [
+    TWO_CAS + PROFILE,
+    'ca = "lab"',
+    'validity_days = 7',
+    'validity_secs = 600',
+    'eku = ["client_auth"]',
+    'key_usage = ["key_agreement"]',
+    'allowed_key_types = ["ed25519"]',
+    'allowed_identifiers = ["dns:a"]',
+    'allowed_bindings = ["k"]',
+    'allowed_accounts = ["a"]',
+  ],
+];
+
+const PERMITTING: Cases = [
+  [
+    '[server]\n',
+    'allow_subdomain_auth = true',
+    'validation_networks = ["10.0.0.0/8"]',
+    'challenge_types = ["http-01", "dns-01", "tls-alpn-01", "dns-account-01"]',
+    `${MAIL}mails_per_mailbox = 1`,
+    `${PROFILE}allowed_bindings = ["k"]`,
+  ],
+  ['[admin]\n', 'max_failed_auth = 50', 'lockout_duration_secs = 1'],
+  [
+    `${POLICY}[policy.bindings.k]\n`,
+    'allowed_names = ["*.a.test", "10.0.0.0/8"]',
+    'denied_names = ["x.b.test"]',
+    'orders_per_account = 50',
+  ],
+  [POLICY, '[policy.accounts.a]\norders_per_account = 50'],
+  [
+    `${PROFILE}allowed_accounts = ["a"]\n`,
+    'allowed_bindings = ["k"]',
+    'ca = "default"',
+    'validity_days = 365',
+    'eku = ["1.3.6.1.5.5.7.3.1", "client_auth"]',
+  ],
+];
+
+/** Deleting one of these permits nothing more. `require_profile` has a check of its own. */
+const UNRESTRICTING = {
+  'ca.*': 'require_profile next_key_files',
+  server: `keep_alive_secs shutdown_delay_secs validation_retry_secs allow_subdomain_auth
+    http_validation_allow_private_ips validation_networks eab_keys shared_eab_keys
+    terms_of_service_url website_url ari_retry_after_secs ari_explanation_url
+    certificate_retention_days trusted_proxies proxy_protocol`,
+  admin: 'bootstrap_operator_name',
+  gossip: 'node_name peers existing_cluster',
+  'profiles.providers.*': 'type',
+  'profiles.providers.*.profiles.*': 'description revocation',
+  'profiles.providers.*.profiles.*.subject':
+    'common_name organization organizational_unit country state locality keep_on_renewal',
+  email_challenge: 'domains from_address reply_to smtp_url authserv_id',
+  notices: 'webhook_url webhook_format webhook_token webhook_proxy smtp_url mail_from mail_to',
+  oidc: 'issuer client_id client_secret client_auth_method console_url proxy scopes',
+  'oidc.roles': 'administrator ca_operations ca_ra auditor',
+  log: 'level',
+};
+
+function unguarded(keys: SettingTable, prefix = '', isInReloadable = false): readonly string[] {
+  return Object.entries(keys).flatMap(([key, setting]) => {
+    const isReloadable = setting.reloadable ?? isInReloadable;
+    if (!isSection(setting)) return isReloadable && !setting.restricts ? [prefix + key] : [];
+    const each = setting.type === 'section' ? '' : '*.';
+    return unguarded(setting.keys, `${prefix}${key}.${each}`, isReloadable);
+  });
+}
+
+test('every reloadable setting declares `restricts`, or is known to restrict nothing', () => {
+  const known = Object.entries(UNRESTRICTING).flatMap(([section, keys]) =>
+    keys.split(/\s+/).map((key) => `${section}.${key}`),
+  );
+  assert.equal(unguarded(SCHEMA.keys).toSorted(), known.sort());
+});
+
+test('deleting a line that restricts fails, and the printed fix has the effect of the deletion', () => {
+  for (const [start, ...lines] of RESTRICTING) {
+    for (const line of lines) {
+      const errors = messages(start + line, start);
+      assert.is(errors.length, 1, line);
+      const confirmed = start + /the change with (.*) in /.exec(errors[0]!)![1];
+      assert.equal(messages(start + line, confirmed), [], line);
+      assert.equal(
+        effectiveConfig(loaded(confirmed).config),
+        effectiveConfig(loaded(start).config),
+      );
+      assert.equal(messages(confirmed, start), [], line);
+    }
+  }
+});
+
+test('deleting a line or a table that only permits works', () => {
+  for (const [start, ...lines] of PERMITTING) {
+    for (const line of lines) assert.equal(messages(start + line, start), [], line);
+  }
+});
+
+test('a restriction is not lifted by losing its table, or by lifting another one', () => {
+  for (const header of ['[policy]', '[policy.bindings."k.1"]', '[policy.accounts.a]']) {
+    for (const after of ['[server]\n', '[policy]\nallowed_names = []\n']) {
+      const errors = messages(`${header}\ndenied_names = ["a.test"]\n`, after);
+      assert.match(errors.join(), `denied_names = [] in ${header}`);
+    }
   }
 });
 

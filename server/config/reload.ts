@@ -5,6 +5,7 @@ import type { Config } from './config.ts';
 import { DiagnosticLocator } from './diagnostic-locator.ts';
 import { effectiveConfig } from './effective.ts';
 import type { ConfigError } from './error.ts';
+import { liftedRestrictions } from './lifted-restrictions.ts';
 import type { LoadedConfig } from './load.ts';
 import type { Path } from './locate.ts';
 import { fieldName, type SettingTable } from './setting/setting.ts';
@@ -26,9 +27,10 @@ export function reloadErrors(current: Config, loaded: LoadedConfig): readonly Co
   if (emptied !== undefined) return isSame(current, config) ? [] : [emptied];
   const locator = new DiagnosticLocator(config.schema, text, file);
   const isWritten = (path: Path): boolean => locator.has(path);
-  return locator.toErrors(
-    config.schema.parts.flatMap((part) => part.reloadErrors?.(current, config, isWritten) ?? []),
-  );
+  return locator.toErrors([
+    ...liftedRestrictions({ current, loaded: config, isWritten }),
+    ...config.schema.parts.flatMap((part) => part.reloadErrors?.(current, config) ?? []),
+  ]);
 }
 
 /** `started` is the configuration that the listeners were opened with. */

@@ -6,6 +6,7 @@ import { LOG_FORMATS, LOG_LEVELS } from '../../../io/log.ts';
 import type { Connection } from '../../../io/store/reader.ts';
 import type { Config, RustSettings, Settings } from '../config.ts';
 import { ignored, only, replaced } from '../rust-settings.ts';
+import { UNLESS_DEFAULT } from '../setting/restriction.ts';
 import type { SettingTable, Values } from '../setting/setting.ts';
 import {
   baseUrlWarnings,
@@ -95,6 +96,7 @@ const CLIENTS = {
     type: 'flag',
     scope: 'node',
     reloadable: true,
+    restricts: UNLESS_DEFAULT,
     default: true,
     doc: "Store each client's IP address and user agent with its account, orders, certificates and audit entries.",
   },

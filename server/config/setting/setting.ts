@@ -3,6 +3,7 @@
 // Never here: individual settings, or checking values (server/config/check.ts).
 
 import type { FormatName } from './format.ts';
+import type { Restriction } from './restriction.ts';
 
 export interface Common {
   /** The text that the example file shows above the setting. */
@@ -92,9 +93,20 @@ interface SectionMapShape extends Common {
   readonly nameFormat: FormatName;
   readonly exampleName: string;
   readonly max: number;
+  /** Each table offers something, so deleting a whole one lifts no restriction. */
+  readonly onlyPermits?: true;
 }
 
-type LeafOf<Shape, T> = Shape & Common & { readonly scope: Scope } & Presence<T>;
+interface LeafCommon<T> extends Common {
+  readonly scope: Scope;
+  /**
+   * A reload fails if deleting the line would permit more. To confirm that, the file states the
+   * default, or `false` for an optional setting.
+   */
+  readonly restricts?: Restriction<T>;
+}
+
+type LeafOf<Shape, T> = Shape & LeafCommon<T> & Presence<T>;
 
 export type Leaf =
   | LeafOf<TextShape | ChoiceShape, string>

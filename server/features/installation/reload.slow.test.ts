@@ -91,6 +91,26 @@ needs a restart  log.format
   assert.match((await reload()).out, 'applied  server.website_url: reset to default\n');
 });
 
+test('a deleted restriction survives repeated reloads and SIGHUP, until the file lifts it', async () => {
+  write('[policy]\norders_per_account = 5\n');
+  assert.is((await reload()).code, 0);
+  write('[policy]\n');
+  const logged = log.length;
+  child.kill('SIGHUP');
+  await until(
+    () => log.includes('would lift a restriction', logged),
+    () => log,
+  );
+  for (const { code, err } of [await reload(), await reload()]) {
+    assert.is(code, 1);
+    assert.match(err, 'orders_per_account = false in [policy]');
+  }
+  write('[policy]\norders_per_account = false\n');
+  assert.match((await reload()).out, 'policy.orders_per_account: reset to default');
+  write('');
+  assert.is((await reload()).code, 0);
+});
+
 test('seemingly inconsistent settings are applied with a warning', async () => {
   const networks = 'validation_networks = ["10.0.0.0/8"]';
   write(`[server]\n${networks}\nhttp_validation_allow_private_ips = true\n`);

@@ -115,6 +115,13 @@ test('a login stays on this site, and its session ends when [oidc] is removed', 
     assert.is((await logIn(restarted)).status, 404);
   }));
 
+test('a running node still requires credentials after [oidc] is deleted', () =>
+  withProvider(async (node) => {
+    node.reload({ settings: '' });
+    assert.is((await logIn(node)).status, 404);
+    assert.is((await fetch(`${node.url}/admin/operators`)).status, 401);
+  }));
+
 test('without the provider, a node starts, issues, requires credentials and reports it', () =>
   withProvider(
     async (node, provider) => {

@@ -3,6 +3,7 @@
 import type { Role } from '../../../core/lib/role.ts';
 import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import type { Config, Settings } from '../../config/config.ts';
+import { UNLESS_DEFAULT } from '../../config/setting/restriction.ts';
 import type { Setting, SettingTable, Values } from '../../config/setting/setting.ts';
 import { type Violation, violation } from '../../config/violation.ts';
 
@@ -78,6 +79,7 @@ const OIDC = {
   role_claim: {
     type: 'text',
     scope: 'cluster',
+    restricts: UNLESS_DEFAULT,
     format: 'text',
     default: 'groups',
     doc: 'The claim that decides the role, such as "email" or the nested "realm_access.roles".',

@@ -89,14 +89,18 @@ export class Authentication implements Authenticator {
   /** Node.js returns the parents of a client's certificate only once for each connection. */
   readonly #certificates = new WeakMap<object, X509Certificate | undefined>();
   readonly #cookie: SessionCookie;
+  /** Deleting [oidc] and reloading must not admit callers without credentials. */
+  #hasHadSso: boolean;
 
   constructor(options: AuthenticationOptions) {
     this.#options = options;
+    this.#hasHadSso = options.sso() !== undefined;
     this.#cookie = new SessionCookie(() => options.secret().key('sessions'));
   }
 
   /** `body` is the raw request body. Resolves to undefined if the node has stopped. */
   async identify(message: IncomingMessage, body: Uint8Array): Promise<Identified | undefined> {
+    this.#hasHadSso ||= this.#options.sso() !== undefined;
     const { authorization } = message.headers;
     if (authorization?.startsWith(`${HOST_SCHEME} `)) {
       // A proof made with another CA's key (from another directory) counts as no credentials.
@@ -278,7 +282,7 @@ export class Authentication implements Authenticator {
   async #identifyAnonymous(message: IncomingMessage): Promise<Identified | undefined> {
     if (isFromBrowser(message))
       return refused('unauthenticated', 'not logged in', 'log in with an operator token');
-    if (!isLocalConnection(message) || this.#options.sso() !== undefined) return UNAUTHENTICATED;
+    if (!isLocalConnection(message) || this.#hasHadSso) return UNAUTHENTICATED;
     if (!isOwnAddress(message, this.#options.names)) {
       return refused(
         'credentials_required',

@@ -2,6 +2,7 @@
 
 import type { Config, RustSettings, Settings } from '../../config/config.ts';
 import { ignored, replaced } from '../../config/rust-settings.ts';
+import { LOWER_LIMIT, UPPER_LIMIT } from '../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../config/setting/setting.ts';
 import { requiredTogether, type Violation } from '../../config/violation.ts';
 
@@ -41,6 +42,7 @@ const ADMIN = {
     type: 'integer',
     scope: 'node',
     reloadable: true,
+    restricts: UPPER_LIMIT,
     unit: 'seconds',
     min: 60,
     max: 86400,
@@ -51,6 +53,7 @@ const ADMIN = {
     type: 'integer',
     scope: 'node',
     reloadable: true,
+    restricts: UPPER_LIMIT,
     unit: 'seconds',
     min: 30,
     max: 86400,
@@ -62,6 +65,7 @@ const ADMIN = {
     type: 'integer',
     scope: 'node',
     reloadable: true,
+    restricts: UPPER_LIMIT,
     unit: 'count',
     min: 1,
     max: 1000,
@@ -73,6 +77,7 @@ const ADMIN = {
     type: 'integer',
     scope: 'node',
     reloadable: true,
+    restricts: LOWER_LIMIT,
     unit: 'seconds',
     min: 1,
     max: 604800,

@@ -2,8 +2,10 @@
 // Invariant: by default no device and no email address can get a certificate.
 
 import type { Config } from '../../../config/config.ts';
+import { ALLOWLIST } from '../../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import { required, type Violation } from '../../../config/violation.ts';
+import { MAIL_LIMIT } from './restrictions.ts';
 
 /** The roots are compared between nodes by the certificates in the files, not by their paths. */
 const ATTESTATION = {
@@ -11,6 +13,7 @@ const ATTESTATION = {
     type: 'texts',
     scope: 'cluster',
     reloadable: true,
+    restricts: { ...ALLOWLIST, consequence: 'unlisted devices could get certificates' },
     format: 'text',
     min: 0,
     max: 20000,
@@ -116,6 +119,7 @@ const EMAIL_CHALLENGE = {
   mails_per_mailbox: {
     type: 'integer',
     scope: 'cluster',
+    restricts: MAIL_LIMIT,
     unit: 'count',
     min: 1,
     max: 1000,
@@ -126,6 +130,7 @@ const EMAIL_CHALLENGE = {
   mails_per_account: {
     type: 'integer',
     scope: 'cluster',
+    restricts: MAIL_LIMIT,
     unit: 'count',
     min: 1,
     max: 100000,

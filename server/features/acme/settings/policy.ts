@@ -7,14 +7,17 @@ import type { Config } from '../../../config/config.ts';
 import { DiagnosticLocator } from '../../../config/diagnostic-locator.ts';
 import type { ConfigError } from '../../../config/error.ts';
 import type { Path } from '../../../config/locate.ts';
+import { UPPER_LIMIT } from '../../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import type { Violation } from '../../../config/violation.ts';
 import { profilesIn } from '../../ca/settings/profiles.ts';
+import { ALLOWED_NAMES, DENIED_NAMES, IMPOSED_PROFILE, ORDER_LIMIT } from './restrictions.ts';
 
 const FOR_ACCOUNTS = {
   allowed_names: {
     type: 'texts',
     scope: 'cluster',
+    restricts: ALLOWED_NAMES,
     format: 'name-or-network',
     min: 0,
     max: 1000,
@@ -26,6 +29,7 @@ const FOR_ACCOUNTS = {
   denied_names: {
     type: 'texts',
     scope: 'cluster',
+    restricts: DENIED_NAMES,
     format: 'name-or-network',
     min: 0,
     max: 1000,
@@ -37,6 +41,7 @@ const FOR_ACCOUNTS = {
   orders_per_account: {
     type: 'integer',
     scope: 'cluster',
+    restricts: ORDER_LIMIT,
     unit: 'count',
     min: 1,
     max: 1000000,
@@ -48,6 +53,7 @@ const FOR_ACCOUNTS = {
   profile: {
     type: 'text',
     scope: 'cluster',
+    restricts: IMPOSED_PROFILE,
     format: 'profile-name',
     optional: true,
     example: 'tlsserver',
@@ -61,6 +67,7 @@ const POLICY = {
   orders_per_name: {
     type: 'integer',
     scope: 'cluster',
+    restricts: UPPER_LIMIT,
     unit: 'count',
     min: 1,
     max: 1000000,
@@ -72,6 +79,7 @@ const POLICY = {
   orders_per_address: {
     type: 'integer',
     scope: 'cluster',
+    restricts: UPPER_LIMIT,
     unit: 'count',
     min: 1,
     max: 1000000,
@@ -83,6 +91,7 @@ const POLICY = {
   accounts_per_address: {
     type: 'integer',
     scope: 'cluster',
+    restricts: UPPER_LIMIT,
     unit: 'count',
     min: 1,
     max: 1000000,

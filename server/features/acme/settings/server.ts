@@ -7,12 +7,13 @@ import { parseNetwork } from '../../../../core/lib/names/ip-network.ts';
 import { widensPolicy } from '../../../../io/http/address-policy.ts';
 import { quote } from '../../../../io/printable.ts';
 import type { Config, Settings } from '../../../config/config.ts';
+import { ALLOWLIST, UNLESS_DEFAULT, UPPER_LIMIT } from '../../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import { type Violation, violation } from '../../../config/violation.ts';
 import { CHALLENGE_SECTIONS, emailErrors, emailWarnings } from './challenges.ts';
 import { completeOutbound, OUTBOUND_SECTIONS, outboundErrors } from './outbound.ts';
 import { imposedProfileErrors, POLICY_SECTIONS } from './policy.ts';
-import { relaxedByOmission } from './reload-guards.ts';
+import { CAA_CHECKS } from './restrictions.ts';
 import { RUST_SETTINGS } from './rust.ts';
 
 const REQUESTS = {
@@ -20,6 +21,7 @@ const REQUESTS = {
     type: 'integer',
     scope: 'cluster',
     reloadable: true,
+    restricts: UPPER_LIMIT,
     unit: 'seconds',
     min: 60,
     max: 2592000,
@@ -31,6 +33,7 @@ const REQUESTS = {
     type: 'integer',
     scope: 'cluster',
     reloadable: true,
+    restricts: UPPER_LIMIT,
     unit: 'seconds',
     min: 60,
     max: 2592000,
@@ -68,6 +71,7 @@ const PROTOCOL = {
     type: 'choices',
     scope: 'cluster',
     reloadable: true,
+    restricts: ALLOWLIST,
     values: CHALLENGE_TYPES,
     min: 1,
     default: ['http-01', 'dns-01', 'tls-alpn-01'],
@@ -194,6 +198,7 @@ const PROTOCOL = {
     type: 'flag',
     scope: 'cluster',
     reloadable: true,
+    restricts: { ...UNLESS_DEFAULT, consequence: 'new accounts would no longer need an EAB key' },
     default: false,
     doc: 'Require an EAB key (external account binding, RFC 8555 §7.3.4) to register an account.',
     breaks: 'Create keys with `akamu eab create`, or list them in eab_keys.',
@@ -246,6 +251,7 @@ const PROTOCOL = {
     type: 'texts',
     scope: 'cluster',
     reloadable: true,
+    restricts: CAA_CHECKS,
     format: 'domain',
     min: 0,
     max: 16,
@@ -290,7 +296,6 @@ export const settings: Settings = {
   complete: completeOutbound,
   errors: [outboundErrors, eabKeyErrors, issuerNameErrors, imposedProfileErrors, emailErrors],
   warnings: [networkWarnings, emailWarnings],
-  reloadErrors: relaxedByOmission,
   rustSettings: RUST_SETTINGS,
 };
 

@@ -7,6 +7,11 @@ import { keyFolder } from '../../../../io/pki/signer/token-uri.ts';
 import { KEY_TYPES } from '../../../../io/pki/x509/key-type.ts';
 import type { Config, Settings } from '../../../config/config.ts';
 import type { Path } from '../../../config/locate.ts';
+import {
+  ALLOWLIST,
+  type Restriction,
+  UNLESS_DEFAULT,
+} from '../../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import { fileErrors, idErrors, validityErrors } from './checks.ts';
 import {
@@ -26,6 +31,13 @@ import { usageWarnings } from './usages.ts';
 export const MAX_CONSTRAINTS = 64;
 
 export const SECRET_FILE_NAME = 'cluster-secret.pem';
+
+/** A list that the CA only inherited is guarded in [server]. */
+const OWN_CAA: Restriction<readonly string[]> = {
+  isLiftedBy: (deletion) =>
+    String(deletion.before) !== String(deletion.current.server.caaIdentities) &&
+    ALLOWLIST.isLiftedBy(deletion),
+};
 
 const CA = {
   id: {
@@ -258,6 +270,7 @@ const CA = {
   caa_identities: {
     type: 'texts',
     scope: 'cluster',
+    restricts: OWN_CAA,
     format: 'domain',
     min: 0,
     max: 16,
@@ -311,6 +324,7 @@ const SERVER = {
     type: 'flag',
     scope: 'cluster',
     reloadable: true,
+    restricts: UNLESS_DEFAULT,
     default: false,
     doc:
       'Never replicate a CA key, even encrypted. New keys must then be in next_key_files on every ' +

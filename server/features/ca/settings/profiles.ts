@@ -8,6 +8,7 @@ import { quote } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
 import type { Diagnostic } from '../../../config/error.ts';
 import type { Path } from '../../../config/locate.ts';
+import { ALLOWLIST, type Restriction } from '../../../config/setting/restriction.ts';
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import type { Violation } from '../../../config/violation.ts';
 import { purposeOid } from '../authority/leaves/purposes.ts';
@@ -26,6 +27,23 @@ export const KEY_USAGES = {
   data_encipherment: 'dataEncipherment',
   key_agreement: 'keyAgreement',
 } as const;
+
+const ISSUER: Restriction = whenProfileChanges(
+  (before, after, config) => caOf(config, before) !== caOf(config, after),
+);
+
+const LIFETIME: Restriction = whenProfileChanges(
+  (before, after, config) => lifetimeSecs(config, after) > lifetimeSecs(config, before),
+);
+
+const PURPOSES: Restriction = whenProfileChanges((before, after) =>
+  usagesOf(after).purposes.some((oid) => !usagesOf(before).purposes.includes(oid)),
+);
+
+/** While one of the two lists remains, the other only permits. */
+const USERS: Restriction = whenProfileChanges(
+  (_, after) => after.allowedBindings.length + after.allowedAccounts.length === 0,
+);
 
 const SUBJECT = {
   common_name: {
@@ -99,6 +117,7 @@ const PROFILE = {
   ca: {
     type: 'text',
     scope: 'cluster',
+    restricts: ISSUER,
     format: 'ca-id',
     optional: true,
     example: 'default',
@@ -108,6 +127,7 @@ const PROFILE = {
   validity_days: {
     type: 'integer',
     scope: 'cluster',
+    restricts: LIFETIME,
     unit: 'days',
     min: 1,
     max: 3650,
@@ -118,6 +138,7 @@ const PROFILE = {
   validity_secs: {
     type: 'integer',
     scope: 'cluster',
+    restricts: LIFETIME,
     unit: 'seconds',
     min: 300,
     max: 315360000,
@@ -140,6 +161,7 @@ const PROFILE = {
   key_usage: {
     type: 'choices',
     scope: 'cluster',
+    restricts: ALLOWLIST,
     values: Object.keys(KEY_USAGES) as (keyof typeof KEY_USAGES)[],
     min: 1,
     default: ['digital_signature'],
@@ -149,6 +171,7 @@ const PROFILE = {
   eku: {
     type: 'texts',
     scope: 'cluster',
+    restricts: PURPOSES,
     format: 'eku',
     min: 1,
     max: 16,
@@ -159,6 +182,7 @@ const PROFILE = {
   allowed_key_types: {
     type: 'choices',
     scope: 'cluster',
+    restricts: ALLOWLIST,
     values: KEY_TYPES,
     min: 0,
     default: [],
@@ -168,6 +192,7 @@ const PROFILE = {
   allowed_identifiers: {
     type: 'texts',
     scope: 'cluster',
+    restricts: ALLOWLIST,
     format: 'identifier-pattern',
     min: 0,
     max: 64,
@@ -182,6 +207,7 @@ const PROFILE = {
   allowed_bindings: {
     type: 'texts',
     scope: 'cluster',
+    restricts: USERS,
     format: 'key-identifier',
     min: 0,
     max: 1000,
@@ -194,6 +220,7 @@ const PROFILE = {
   allowed_accounts: {
     type: 'texts',
     scope: 'cluster',
+    restricts: USERS,
     format: 'key-identifier',
     min: 0,
     max: 1000,
@@ -216,6 +243,7 @@ const PROFILES = {
     type: 'section-map',
     nameFormat: 'profile-name',
     exampleName: 'local',
+    onlyPermits: true,
     max: 16,
     doc: 'Profile providers, under names you choose.',
     breaks: "Without profiles, certificates are issued for TLS and last the CA's validity_days.",
@@ -232,6 +260,7 @@ const PROFILES = {
         type: 'section-map',
         nameFormat: 'profile-name',
         exampleName: 'tlsserver',
+        onlyPermits: true,
         max: 64,
         doc: 'A profile, under the name that clients request.',
         breaks: 'Requests for an unknown profile are rejected.',
@@ -278,6 +307,27 @@ export function validitySecsOf(
   caDays: number,
 ): number {
   return validitySecs ?? (validityDays ?? caDays) * DAY_SECS;
+}
+
+function caOf({ ca }: Config, profile: ProfileConfig): Config['ca'][number] | undefined {
+  return ca.find(({ id, isDefault }) => id === profile.ca || (!profile.ca && isDefault));
+}
+
+function lifetimeSecs(config: Config, profile: ProfileConfig): number {
+  return validitySecsOf(profile, caOf(config, profile)?.validityDays ?? 0);
+}
+
+/** Judges a deletion by the whole profile. `config` has the CAs that stay active until a restart. */
+function whenProfileChanges(
+  permitsMore: (before: ProfileConfig, after: ProfileConfig, config: Config) => boolean,
+): Restriction {
+  return {
+    isLiftedBy: ({ path, current, loaded }) => {
+      const profileIn = (config: Config) =>
+        profilesIn(config).find(({ name }) => name === path.at(-2))!.profile;
+      return permitsMore(profileIn(current), profileIn(loaded), current);
+    },
+  };
 }
 
 /** An EKU that is listed twice, or by both name and OID, counts once. */
@@ -368,10 +418,7 @@ export function profileErrors(config: Config): readonly Violation[] {
 
 export function profileWarnings(config: Config): readonly Violation[] {
   return profilesIn(config).flatMap(({ path, profile }): readonly Violation[] => {
-    const ca = config.ca.find(
-      ({ id, isDefault }) => id === profile.ca || (!profile.ca && isDefault),
-    );
-    const secs = validitySecsOf(profile, ca?.validityDays ?? 0);
+    const secs = lifetimeSecs(config, profile);
     if (profile.revocation || secs <= MAX_UNREVOCABLE_SECS) return [];
     const days = Math.floor(secs / DAY_SECS);
     const message = `clients cannot check these certificates for revocation, and they last ${days} days`;
