@@ -67,6 +67,11 @@ export interface Reload {
   readonly started: Config;
 }
 
+// Declared here, because the type of a configuration is derived from its settings.
+declare module './setting/restriction.ts' {
+  interface Deletion<T> extends Pick<Reload, 'current' | 'loaded'> {}
+}
+
 export interface Schema {
   readonly keys: SettingTable;
   readonly parts: readonly Settings[];

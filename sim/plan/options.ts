@@ -148,7 +148,7 @@ export const RUN_OPTIONS = {
     min: 0,
     max: 3600,
     about:
-      'How long the resolver caches TXT records. If set, a client orders a domain with its wildcard.',
+      'How long the resolver caches TXT records. If set, clients prefer dns-01, and one orders a domain with its wildcard.',
   },
   everyMistake: {
     default: 0,

@@ -82,7 +82,6 @@ export const OPERATIONS: {
       attests: OFF,
       mails: OFF,
       doubles: OFF,
-      usesDns: OFF,
       begins: OFF,
       wish: RENEWAL_REQUEST,
     },

@@ -1,7 +1,6 @@
 // How a reloadable setting restricts clients or operators, so that a reload can tell whether deleting
 // its line would permit more. Never here: finding the deleted lines (../lifted-restrictions.ts).
 
-import type { Config } from '../config.ts';
 import type { Path } from '../locate.ts';
 
 /** A setting that the new file does not have, and whose value changes for that reason. */
@@ -10,8 +9,6 @@ export interface Deletion<T> {
   /** Undefined only for an optional setting. */
   readonly after: T | undefined;
   readonly path: Path;
-  readonly current: Config;
-  readonly loaded: Config;
   readonly isWritten: (path: Path) => boolean;
 }
 

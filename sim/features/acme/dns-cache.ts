@@ -12,7 +12,7 @@ const DOMAIN = 'pair.example';
 export const planWildcardPair: Planner = (_, { dnsTtlSecs, clients }) => {
   if (dnsTtlSecs === 0 || clients === 0) return [];
   const identifiers = [`*.${DOMAIN}`, DOMAIN].map((value) => ({ type: 'dns', value }));
-  const flow = { operation: 'certificate', with: { identifiers, usesDns: true } };
+  const flow = { operation: 'certificate', with: { identifiers } };
   return [{ kind: 'client', atUs: SECOND, client: clients - 1, ...flow }];
 };
 

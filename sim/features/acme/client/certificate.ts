@@ -320,7 +320,7 @@ function nextAuthorization({ flow }: FlowContext): Next {
 function prepare(context: FlowContext, body: JsonObject): Next {
   const { flow, client, internet } = context;
   const challenges = body['challenges'] as unknown as readonly Challenge[];
-  const preferred = flow.with['usesDns'] === true ? 'dns-01' : client.habits.challenge;
+  const preferred = context.world.options.dnsTtlSecs > 0 ? 'dns-01' : client.habits.challenge;
   const usual = challenges.find(({ type }) => type === preferred);
   const { type, url, token, accounturi } = usual ?? challenges[0]!;
   const { value: name } = body['identifier'] as unknown as Identifier;

@@ -166,7 +166,6 @@ function findReason(
   const waitedMs = now.monoMs - open.sinceMs;
   // readiness.ts and hung-disk.ts check that it has a reason to be unready.
   if (!isReady) return 'not-ready';
-  // The reference model checks that the login depended on UserInfo.
   if ('command' in open.input && 'userInfoError' in open.input.command) return 'provider-outage';
   // history.ts checks that the node was right to stop waiting.
   if (open.isUnconfirmed)
