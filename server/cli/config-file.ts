@@ -8,6 +8,7 @@ import { errorCode } from '../../core/lib/errors.ts';
 import { isPublic } from '../../io/files/ownership.ts';
 import { replaceFiles, requireReplaceable } from '../../io/files/replace.ts';
 import { OperatorError } from '../../io/operator-error.ts';
+import { shellWord } from '../../io/printable.ts';
 import { DEFAULT_CONFIG_FILE } from '../config/load.ts';
 import { type OptionValues, textOption } from './command.ts';
 
@@ -23,7 +24,7 @@ export class ConfigFile {
   /** Throws if the file cannot be written, so that no questions are asked in vain. */
   constructor(values: OptionValues, path: string | undefined = textOption(values, 'config')) {
     this.path = path ?? DEFAULT_CONFIG_FILE;
-    this.option = this.path === DEFAULT_CONFIG_FILE ? '' : ` --config ${this.path}`;
+    this.option = this.path === DEFAULT_CONFIG_FILE ? '' : ` --config ${shellWord(this.path)}`;
     this.#isForced = values.has('force');
     if (!existsSync(this.path))
       this.#attempt(() => accessSync(dirname(resolve(this.path)), constants.W_OK));

@@ -28,7 +28,7 @@ export function readRemoteOptions(values: OptionValues, env: Context['env']): Re
     throw new OperatorError({
       problem: `${url.origin} requires an operator token`,
       fix: 'pass --token-file FILE or set AKAMU_TOKEN (get a token with',
-      command: 'akamu operator create)',
+      command: 'akamu operator create NAME --role ROLE)',
     });
   }
   return {

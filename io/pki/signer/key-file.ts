@@ -3,7 +3,7 @@
 
 import { createPrivateKey } from 'node:crypto';
 import { errorCode } from '../../../core/lib/errors.ts';
-import { withContext, withSuffix } from '../../../core/lib/explanation.ts';
+import { type Advice, withContext, withSuffix } from '../../../core/lib/explanation.ts';
 import { scanPem } from '../../../core/lib/pem.ts';
 import { FileError } from '../../files/operator-file.ts';
 import { requireLength } from '../../files/passphrase.ts';
@@ -91,7 +91,11 @@ export function decryptKey(file: string, pem: string, access: KeyAccess): string
     throw new FileError(file, 'is encrypted with an unsupported cipher', conversionOf(file));
   if (result === 'content') {
     const problem = 'has an unsupported key type or encryption, or a different password';
-    throw new PasswordError(file, problem, `${fix}. If OpenSSL opens it, ${conversionOf(file)}`);
+    const conversion = conversionOf(file);
+    throw new PasswordError(file, problem, {
+      ...conversion,
+      fix: `${fix}. If OpenSSL opens it, ${conversion.fix}`,
+    });
   }
   const problem =
     access.password === undefined
@@ -143,11 +147,13 @@ function tryPassword(pem: string, password: string): { readonly pem: string } | 
   return failures.has('cipher') ? 'cipher' : failures.has('content') ? 'content' : 'password';
 }
 
-function conversionOf(file: string): string {
-  return (
-    'convert it with: openssl pkey -provider legacy -provider default -aes256 ' +
-    `-in ${shellWord(file)} -out ${shellWord(`${file}.converted`)}`
-  );
+function conversionOf(file: string): Advice {
+  return {
+    fix: 'convert it with',
+    command:
+      'openssl pkey -provider legacy -provider default -aes256 ' +
+      `-in ${shellWord(file)} -out ${shellWord(`${file}.converted`)}`,
+  };
 }
 
 /**

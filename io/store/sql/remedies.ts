@@ -2,6 +2,7 @@
 // Invariant: messages name the server but never its password.
 
 import { isIP } from 'node:net';
+import { adviceText } from '../../../core/lib/explanation.ts';
 import { ownValue } from '../../../core/lib/json.ts';
 import { joinLines } from '../../../core/lib/text.ts';
 import { FileError } from '../../files/operator-file.ts';
@@ -111,7 +112,7 @@ export function tlsOptions(server: DatabaseServer): TlsSettings | undefined {
         "use a file that contains the server's CA certificate",
       );
     }
-    throw unsuitableServer(server, error.problem, error.fix);
+    throw unsuitableServer(server, error.problem, adviceText(error));
   }
 }
 

@@ -1,10 +1,12 @@
 // Runs a command line in this process and captures its output.
 
+import * as assert from 'uvu/assert';
 import { COMMANDS, hostProof, previewCa } from '../../commands.ts';
 import { SCHEMA } from '../../testing/config.ts';
 import type { Context } from '../command.ts';
 import { WIDTH } from '../layout.ts';
 import { runCommandLine } from '../run.ts';
+import { commandErrors } from './printed-commands.ts';
 
 export interface CommandRun {
   readonly code: number;
@@ -46,5 +48,6 @@ export async function runCommand(
     },
   };
   const code = await runCommandLine(args, fullContext, COMMANDS);
+  assert.equal(commandErrors(err), [], 'every command in a message must parse');
   return { code, out, err };
 }

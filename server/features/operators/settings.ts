@@ -94,7 +94,7 @@ declare module '../../config/config.ts' {
 }
 
 const OPERATOR_LOGIN = replaced(
-  'replace Kerberos with tokens or client certificates: akamu operator create',
+  'replace Kerberos with tokens or client certificates: akamu operator create NAME --role ROLE',
 );
 const ADMIN_CERTIFICATE = ignored('the admin listener gets its certificate from the default CA');
 const PKCS12 = replaced(
@@ -109,7 +109,7 @@ const RUST_SETTINGS: RustSettings = {
     bootstrap_operator_pkcs12_file: PKCS12,
     bootstrap_operator_pkcs12_password: PKCS12,
     ca_certs: replaced(
-      "register each operator's certificate instead: akamu operator create --certificate",
+      "register each operator's certificate instead: akamu operator create NAME --role ROLE --certificate FILE",
     ),
     cert_file: ADMIN_CERTIFICATE,
     gssapi: OPERATOR_LOGIN,

@@ -88,7 +88,7 @@ export function renewedCertificate(
     throw problem('malformed', {
       problem: 'this is the certificate of a CA',
       fix: 'renew it with',
-      command: 'akamu ca sign',
+      command: 'akamu ca sign CSR',
     });
   }
   return spec;

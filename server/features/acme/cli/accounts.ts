@@ -2,7 +2,7 @@
 // Invariant: an EAB key's secret is printed only once, at creation.
 
 import { pluralize } from '../../../../core/lib/time.ts';
-import { formatDate } from '../../../../io/printable.ts';
+import { formatDate, shellWord } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { readRouteOptions } from '../../../cli/route-options.ts';
@@ -165,9 +165,9 @@ export async function revokeKey(values: OptionValues, context: Context): Promise
   report(values, context, response, ({ kid, usedBy, changed }) => {
     const user =
       usedBy === null
-        ? `accounts registered with it stay active, without any grants; to find them, run: akamu account list --eab-key ${kid}`
+        ? `accounts registered with it stay active, without any grants; to find them, run: akamu account list --eab-key ${shellWord(kid)}`
         : `account ${usedBy} registered with it and stays active, without any grants; to deactivate it, run: ` +
-          `akamu account deactivate ${usedBy}`;
+          `akamu account deactivate ${shellWord(usedBy)}`;
     return `EAB key ${kid} is revoked${alreadySuffix(changed)}${user}\n`;
   });
 }

@@ -3,6 +3,7 @@
 // issued.
 
 import { statSync } from 'node:fs';
+import { withAdvice } from '../../../../core/lib/explanation.ts';
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
 import { isPublic } from '../../../../io/files/ownership.ts';
 import { permissionAdvice } from '../../../../io/files/permission-advice.ts';
@@ -12,6 +13,7 @@ import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { type Certificate, parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import type { KeyType } from '../../../../io/pki/x509/key-type.ts';
 import { findCsr } from '../../../../io/pki/x509/manual-csr.ts';
+import { explainReading } from '../../../../io/pki/x509/refusal.ts';
 import { plainJson, printable, printableData } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
 import { type AdminServer, callRoute } from '../../../cli/admin-client.ts';
@@ -95,7 +97,12 @@ async function issueForCsr(
   renewal?: Renewal,
 ): Promise<void> {
   const der = findCsr(readFileBytes(file));
-  if (!der.ok) throw new FileError(file, der.reason, 'use the CSR exactly as the device wrote it');
+  if (!der.ok) {
+    const explanation = withAdvice(explainReading(der), {
+      fix: 'use the CSR exactly as the device wrote it',
+    });
+    throw new FileError(file, explanation.problem, explanation);
+  }
   const body = { ...request, csr: toPem('CERTIFICATE REQUEST', der.value) };
   const out = textOption(values, 'out');
   const outputAt = (path: string) =>

@@ -79,7 +79,7 @@ async function write(reader: Reader, search: CertificateSearch, nowMs: number): 
     }
   }
   const isTruncated = found.length > limit;
-  const notice = `TRUNCATED: the export stopped after examining ${limit} certificates. Narrow the expiry range, or run: akamu cert export`;
+  const notice = `TRUNCATED: the export stopped after examining ${limit} certificates. Narrow the expiry range, or run: akamu cert export FILE`;
   if (isTruncated) rows.push(COLUMNS.map((_, at) => (at === 0 ? notice : '')));
   return { csv: toCsv(rows), isTruncated };
 }

@@ -281,11 +281,10 @@ function warnOfNewKey(session: CaSession, key: Signer, isLocal: boolean): void {
   if (weaker) warn(context, { problem: weaker.message, fix: weaker.fix });
   // Nothing records the age of a key file that was there before this command.
   if (secret.generation === 0 || !isInMemory(key) || !isLocalKey(key, session)) return;
-  warn(
-    context,
-    'if this key file is older than the last cluster rekey, a stolen node may have it; in that ' +
-      'case, replace it through another entry in next_key_files, and revoke it',
-  );
+  warn(context, {
+    problem: 'if this key file is older than the last cluster rekey, a stolen node may have it',
+    fix: 'in that case, replace it through another entry in next_key_files, and revoke it',
+  });
 }
 
 /** Opens the CA as the server will. Throws if that does not use the new certificate. */

@@ -7,6 +7,7 @@ import { explainError, explanationText, withAdvice } from '../../../../core/lib/
 import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
 import { replaceFiles } from '../../../../io/files/replace.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
+import { explainReading } from '../../../../io/pki/x509/refusal.ts';
 import { summarize } from '../../../../io/pki/x509/summary.ts';
 import { formatDate, quote } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
@@ -50,8 +51,12 @@ export async function signSubordinate(values: OptionValues, context: Context): P
   const names = namesOption(values);
   const file = textOption(values, 'CSR')!;
   const request = readRequest(readFileBytes(file));
-  if (!request.ok)
-    throw new FileError(file, request.reason, 'create a new CSR on the subordinate CA');
+  if (!request.ok) {
+    const explanation = withAdvice(explainReading(request), {
+      fix: 'create a new CSR on the subordinate CA',
+    });
+    throw new FileError(file, explanation.problem, explanation);
+  }
   const out = textOption(values, 'out');
   const selected = await selectCa(values, context);
   if (out !== undefined) {

@@ -113,7 +113,10 @@ export async function reviewChanges(values: OptionValues, context: Context): Pro
   if (filters.node && cluster) checkNode(filters.node, cluster, items);
   show(values, context, { items }, () => formatChanges(items, names, printsToTerminal(context)));
   if (isFiltered)
-    warn(context, 'a stolen node can forge times and origins; also review the full list');
+    warn(context, {
+      problem: 'a stolen node can forge times and origins',
+      fix: 'also review the full list',
+    });
   if (!values.has('undo')) return;
 
   const undoable = items.filter(({ type, id }) => type !== 'node' || id !== cluster?.node);

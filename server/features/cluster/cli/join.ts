@@ -144,13 +144,13 @@ function lacking(url: string, mappings: readonly PathMapping[], ...note: readonl
     const files = missing.filter(({ here }) => dirname(here) === folder);
     const source = ({ there }: PathMapping): string => shellWord(`${host}:${there}`);
     const keepNames = files.every(({ here, there }) => basename(here) === basename(there));
-    if (keepNames) return [`  scp ${files.map(source).join(' ')} ${folder}/`];
-    return files.map((file) => `  scp ${source(file)} ${file.here}`);
+    if (keepNames) return [`  scp ${files.map(source).join(' ')} ${shellWord(folder)}/`];
+    return files.map((file) => `  scp ${source(file)} ${shellWord(file.here)}`);
   });
   const lines = [
     `missing on this host: ${missing.map(({ here }) => here).join(', ')}`,
     'Nodes never send CA keys. Copy the files, then run this command again:',
-    `  mkdir -p ${folders.join(' ')}`,
+    `  mkdir -p ${folders.map(shellWord).join(' ')}`,
     ...copies,
     ...note,
   ];

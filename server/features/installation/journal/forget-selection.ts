@@ -16,7 +16,7 @@ import { quote } from '../../../../io/printable.ts';
 import { listOption, type OptionValues, UsageError } from '../../../cli/command.ts';
 import { timeOption } from '../../../cli/search-results.ts';
 
-const LIST_THEM = 'list the revocations with: akamu journal forget --dry-run';
+const LIST_THEM = { fix: 'list the revocations with', command: 'akamu journal forget --dry-run' };
 
 /** The serial numbers are as the operator typed them. */
 export function parseSelection(values: OptionValues): LostSelection {
@@ -44,7 +44,7 @@ export function resolveSelection(typed: LostSelection, restored: Restored): Lost
   if (hasPeriod(typed) && !lost.some((each) => isInPeriod(typed, each))) {
     throw new OperatorError({
       problem: 'no revocation that would be kept is in this period',
-      fix: LIST_THEM,
+      ...LIST_THEM,
     });
   }
   const serials = new Set([
@@ -60,7 +60,7 @@ function fullSerial(text: string, known: readonly { readonly serial: string }[])
   if (only === undefined) {
     throw new OperatorError({
       problem: `no revocation to forget matches --serial ${quote(text)}`,
-      fix: LIST_THEM,
+      ...LIST_THEM,
     });
   }
   if (other === undefined) return only.serial;

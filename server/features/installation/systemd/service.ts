@@ -120,7 +120,7 @@ function requireFreeDestination(
     throw new OperatorError({
       problem: `${config} already exists, and ${loaded.file} would replace it`,
       fix: 'to update that installation, run',
-      command: `akamu service install --config ${config}`,
+      command: `akamu service install --config ${shellWord(config)}`,
     });
   }
   if (isForced || (readIfPresent(unit) ?? MARKER).startsWith(MARKER)) return;

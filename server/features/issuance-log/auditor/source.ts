@@ -127,7 +127,10 @@ async function readAgain(url: URL, agent: Agent): Promise<Uint8Array | undefined
     }
     if (attempt >= TRIES) {
       const hint = url.protocol === 'http:' ? ', and does it need https://' : '';
-      throw new OperatorError(`${url.href}: ${reason}; is a CA running at this URL${hint}?`);
+      throw new OperatorError({
+        problem: `${url.href}: ${reason}`,
+        fix: `is a CA running at this URL${hint}?`,
+      });
     }
     await sleep(PAUSE_MS);
   }

@@ -53,7 +53,7 @@ export async function watchLog(values: OptionValues, context: Context): Promise<
     throw new OperatorError({
       problem: `this node's log shrank from ${from} to ${size} entries`,
       fix: 'check it with',
-      command: 'akamu log verify',
+      command: 'akamu log verify URL',
     });
   }
   let index = from ?? size;

@@ -3,7 +3,7 @@
 // Never here: carrying out a recall (server/features/revocation/recall-job.ts).
 
 import { DAY_MS, pluralize } from '../../../../core/lib/time.ts';
-import { formatDate } from '../../../../io/printable.ts';
+import { formatDate, shellWord } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
 import {
   AdminFailure,
@@ -134,7 +134,7 @@ async function recall(
     } catch (error) {
       if (current > 0) {
         context.stderr(
-          `${pluralize(current, 'certificate')} recalled as ${name}; to recall the rest, run again with --as ${name}\n`,
+          `${pluralize(current, 'certificate')} recalled as ${name}; to recall the rest, run again with --as ${shellWord(name)}\n`,
         );
       }
       throw error;
