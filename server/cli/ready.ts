@@ -4,6 +4,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Explanation } from '../../core/lib/explanation.ts';
+import { withDetails } from '../../core/lib/explanation.ts';
 import { printable } from '../../io/printable.ts';
 import { wrapProse } from '../../io/problem-text.ts';
 import { decodeExplanation, EXPLANATION_HEADER } from '../http/explanation.ts';
@@ -23,7 +24,7 @@ interface Readiness {
   readonly state: 'ready' | 'downloading' | 'unready';
   readonly text: string;
   /** The parts of the error or warning in `text`, if they are known. */
-  readonly explanation?: Explanation | undefined;
+  readonly explanation?: Explanation;
 }
 
 export async function showReadiness(values: OptionValues, context: Context): Promise<void> {
@@ -38,7 +39,7 @@ export async function showReadiness(values: OptionValues, context: Context): Pro
   );
   if (!isReady) {
     const lines = details.flatMap((line) => wrapProse(line, context.widths?.stderr, '  '));
-    throw new AdminFailure(explanation ?? { problem: verdict, details: lines });
+    throw new AdminFailure(withDetails(explanation ?? verdict, ...lines));
   }
   for (const warning of explanation ? [explanation] : details) warn(context, warning);
 }
@@ -66,17 +67,20 @@ async function fetchReadiness(server: AdminServer, path: string): Promise<Readin
       .split('\n')
       .map((line) => printable(line))
       .join('\n  ');
-    if (status === 200 || headers['akamu-degraded'] === 'true') {
-      const explanation = decodeExplanation(headers[EXPLANATION_HEADER.toLowerCase()]);
-      return { state: 'ready', text, ...(explanation && { explanation }) };
-    }
+    const explanation = decodeExplanation(headers[EXPLANATION_HEADER.toLowerCase()]);
+    const message = { text, ...(explanation && { explanation }) };
+    if (status === 200 || headers['akamu-degraded'] === 'true')
+      return { state: 'ready', ...message };
     if (status < 500)
       throw new AdminFailure({
         problem: `HTTP status ${status}`,
         fix: 'check [admin] listen_addr',
         details: [`  ${text}`],
       });
-    return { state: headers['akamu-downloading'] === 'true' ? 'downloading' : 'unready', text };
+    return {
+      state: headers['akamu-downloading'] === 'true' ? 'downloading' : 'unready',
+      ...message,
+    };
   } catch (error) {
     if (!(error instanceof AdminFailure && error.isTransient)) throw error;
     return { state: 'unready', text: error.message, explanation: error };

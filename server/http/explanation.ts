@@ -6,7 +6,7 @@ import { type Explanation, explanationText } from '../../core/lib/explanation.ts
 import { isJsonObject, parseJson } from '../../core/lib/json.ts';
 import { printable } from '../../io/printable.ts';
 
-/** The warning in `Akamu-Warning` or on a health page, as percent-encoded JSON. */
+/** The text of `Akamu-Warning` or of a health page, as percent-encoded JSON. */
 export const EXPLANATION_HEADER = 'Akamu-Explanation';
 
 export function encodeExplanation({ problem, fix, command }: Explanation): string {

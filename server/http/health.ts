@@ -1,7 +1,7 @@
 // The health checks, which every listener serves, and other plain-text pages.
 
 import type { RequestListener } from 'node:http';
-import { type Explanation, explanationText } from '../../core/lib/explanation.ts';
+import { type Explanation, explanationText, withContext } from '../../core/lib/explanation.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Engine } from '../node/engine.ts';
 import { EXPLANATION_HEADER, encodeExplanation } from './explanation.ts';
@@ -50,15 +50,21 @@ export function healthPages(
         if (unreadyReason === undefined) return READY_PAGE;
         const more = reason();
         const text = more === undefined ? unreadyReason : `${unreadyReason}\n${more}`;
-        return notReadyPage(text, engine.isDownloading);
+        return notReadyPage(text, engine.isDownloading, engine.unreadyExplanation);
       },
     ],
   ]);
 }
 
 /** `akamu ready --wait` has no deadline during a download. */
-export function notReadyPage(reason: string, isDownloading: boolean): Page {
-  const headers = [['Akamu-Downloading', `${isDownloading}`]] as const;
+export function notReadyPage(
+  reason: string,
+  isDownloading: boolean,
+  explanation?: Explanation,
+): Page {
+  const headers: [string, string][] = [['Akamu-Downloading', `${isDownloading}`]];
+  if (explanation !== undefined)
+    headers.push([EXPLANATION_HEADER, encodeExplanation(withContext('not ready', explanation))]);
   return { status: 503, type: TEXT, body: `not ready: ${reason}\n`, headers };
 }
 

@@ -1,5 +1,6 @@
 // What listeners, routes and jobs see of a node's engine. server/serve/engine.ts implements it.
 
+import type { Explanation } from '../../core/lib/explanation.ts';
 import type { Sender } from '../../core/lib/sender.ts';
 import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
 import type { Answered } from '../../core/runtime/host/host.ts';
@@ -26,6 +27,8 @@ export interface Engine {
   readonly operator: (caller?: string, sender?: Sender) => OperatorView;
   /** Undefined when the node is ready, else why it is not. */
   readonly unreadyReason: string | undefined;
+  /** The parts of `unreadyReason`, if it includes a fix. */
+  readonly unreadyExplanation?: Explanation | undefined;
   /** Whether `unreadyReason` reports a download or a catch-up. */
   readonly isDownloading: boolean;
   /** Whether `unreadyReason` reports a database that has failed or hangs. */

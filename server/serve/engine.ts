@@ -7,6 +7,7 @@ import { respondWithoutNode } from '../../core/features/acme/routes.ts';
 import type { GossipOptions } from '../../core/gossip/gossip.ts';
 import { admitsClients, type HostConditions, unreadyReason } from '../../core/gossip/readiness.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
+import type { Explanation } from '../../core/lib/explanation.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Primitives } from '../../core/lib/primitives.ts';
 import type { Sender } from '../../core/lib/sender.ts';
@@ -136,6 +137,11 @@ export class ServerEngine implements Engine {
 
   get unreadyReason(): string | undefined {
     return unreadyReason(this.#conditions, this.running?.node.unready);
+  }
+
+  get unreadyExplanation(): Explanation | undefined {
+    const { clock } = this.#conditions;
+    return this.unreadyReason === clock?.error ? clock?.explanation : undefined;
   }
 
   get isDownloading(): boolean {

@@ -19,7 +19,16 @@ const FREE_TEXT = /^[\w.#]*(?:file|path|dir|directory|folder|config|name|subject
 const PROBLEM_ROLE =
   /^(?:(?:Operator|Ca|Usage|Store|Explained)Error|AdminFailure|warn|printError|problem)$/;
 /** Second clauses that describe the problem further. Any other belongs in `fix`. */
-const NOT_FIXES = ['; no file was written'];
+const NOT_FIXES = [
+  '; no file was written',
+  '; it may be running another version',
+  '; «cause»',
+  '; a new one is encrypted',
+  'from an earlier restore is in the way',
+  '; the log contains only leaf certificates',
+  '; a new key would start a different log',
+  '; --ca default selects',
+];
 
 function parseErrors({ where, role, texts }: Message): readonly string[] {
   return texts

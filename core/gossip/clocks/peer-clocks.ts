@@ -6,6 +6,7 @@
 // Invariant: a node whose clock agrees with a majority of the nodes that it has heard is never at
 // fault. A node stops only for a peer that is ready and has no such doubt, so two never both stop.
 
+import { type Explanation, explanationText } from '../../lib/explanation.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import { formatOffset, type Now } from '../../lib/time.ts';
 import type { NetworkInput } from '../contract.ts';
@@ -33,6 +34,8 @@ export interface LocalState {
 /** A node's suspicion that its own clock is wrong. */
 export interface ClockVerdict {
   readonly error: string;
+  /** The parts of `error`, if it stops the node. */
+  readonly explanation?: Explanation;
   /**
    * `stop`: a peer can serve instead. `hold`: one could before our clock jumped, but its clock may
    * have jumped too, so this node refuses clients and stays ready until it has asked. `serve`: no
@@ -168,11 +171,13 @@ export class PeerClocks {
   verdict(now: Now): ClockVerdict | undefined {
     let verdict: ClockVerdict | undefined;
     for (const peer of this.#peers.values()) {
-      const error = this.#errorAgainst(peer, now);
-      if (error === undefined || now.monoMs - peer.monoMs >= LIMITS.clockMemoryMs) continue;
+      const explanation = this.#errorAgainst(peer, now);
+      if (explanation === undefined || now.monoMs - peer.monoMs >= LIMITS.clockMemoryMs) continue;
+      const error = explanationText(explanation);
       const isCurrent = !isLargeGap(now.wallMs - now.monoMs - peer.ownOffsetMs);
       const canServe = peer.canServe && isReachable(peer, now.monoMs);
-      if (canServe && (isCurrent || this.#isCutOff(peer))) return { error, action: 'stop' };
+      if (canServe && (isCurrent || this.#isCutOff(peer)))
+        return { error, explanation, action: 'stop' };
       if (verdict?.action !== 'hold') verdict = { error, action: canServe ? 'hold' : 'serve' };
     }
     return verdict;
@@ -192,7 +197,7 @@ export class PeerClocks {
     return { kind: 'measure-clocks', hasStopped: verdict.action === 'stop' };
   }
 
-  #errorAgainst(peer: Peer, { wallMs, monoMs }: Now): string | undefined {
+  #errorAgainst(peer: Peer, { wallMs, monoMs }: Now): Explanation | undefined {
     const isCutOff = this.#isCutOff(peer);
     const ownMs = isCutOff ? this.#ownOffsetMs : wallMs - monoMs;
     const gapMs = peer.theirOffsetMs - ownMs;
@@ -248,10 +253,13 @@ function jumpOf(before: Peer, after: Pick<Peer, 'theirOffsetMs' | 'ownOffsetMs'>
   return theirMs > 2 * ownMs ? { by: 'peer', ms: gapMs } : undefined;
 }
 
-function describe(gapMs: number, peers: number, isCutOff: boolean): string {
+function describe(gapMs: number, peers: number, isCutOff: boolean): Explanation {
   const amount = formatOffset(gapMs);
   const where = gapMs > 0 ? 'behind' : 'ahead of';
   const whom = peers === 1 ? 'another node' : `${peers} other nodes`;
   const effect = isCutOff ? ', so it cannot sync' : '';
-  return `this node's clock is wrong: ${amount} ${where} ${whom}${effect}; correct it`;
+  return {
+    problem: `this node's clock is wrong: ${amount} ${where} ${whom}${effect}`,
+    fix: 'correct it',
+  };
 }
