@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { explanationText } from '../../core/lib/explanation.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { withHealth } from '../http/health.ts';
 import type { Engine } from '../node/engine.ts';
@@ -29,10 +30,10 @@ async function withServer<T>(
 
 const wait = (address: string) => ready(address, '--wait');
 
-function ready(address: string, option: string): Promise<CommandRun> {
+function ready(address: string, option: string, isTerminal = false): Promise<CommandRun> {
   const file = join(tempDir(), 'akamu.toml');
   writeFileSync(file, `[admin]\nlisten_addr = "${address}"\n`);
-  return runCommand(['ready', option, '--config', file]);
+  return runCommand(['ready', option, '--config', file], { isTerminal });
 }
 
 test('a permanent error is not retried', async () => {
@@ -53,6 +54,15 @@ test('it asks for the maintenance check, and prints a warning without failing', 
     reply.writeHead(503, { 'Akamu-Degraded': 'true' }).end(`ready\nfrom ${url}\n`);
   const run = await withServer([warning], wait);
   assert.equal(run, { code: 0, out: 'ready\n', err: 'warning: from /readyz?for=maintenance\n' });
+});
+
+test("a terminal shows the server's fix on a line of its own", async () => {
+  const unreadyExplanation = { problem: 'the clock is wrong', fix: 'correct it' };
+  const engine = { unreadyReason: explanationText(unreadyExplanation), unreadyExplanation };
+  const page = withHealth(engine as Engine, () => {});
+  const run = await withServer([page], (address) => ready(address, '--json', true));
+  assert.is(run.err, 'akamu ready: error: not ready: the clock is wrong\n  fix: correct it\n');
+  assert.is(JSON.parse(run.out).message, 'not ready: the clock is wrong; correct it');
 });
 
 test('with --json, a script gets the verdict on stdout, whatever the exit code', async () => {

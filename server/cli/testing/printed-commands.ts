@@ -32,12 +32,12 @@ export function commandErrors(text: string): readonly string[] {
     });
 }
 
-/** The words up to punctuation or a shell operator. Quotes are kept. */
+/** The words up to punctuation or a shell operator, without their quotes. */
 function clauseOf(text: string): readonly string[] {
   const words: string[] = [];
   for (const [word] of text.matchAll(SHELL_WORD)) {
     if (OPERATOR.test(word)) break;
-    words.push(word.replace(END_OF_CLAUSE, ''));
+    words.push(word.replace(END_OF_CLAUSE, '').replace(/'([^']*)'|\\(.)/g, '$1$2'));
     if (END_OF_CLAUSE.test(word)) break;
   }
   return words;

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../../core/lib/time.ts';
+import { shellWord } from '../../../../io/printable.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import type { Context } from '../../../cli/command.ts';
@@ -299,7 +300,7 @@ test('an external account key is revoked, whatever its identifier', async () => 
   const alone = await Member.start({ directory, name: 'eab', port, settings });
   try {
     const first = await akamuAt(port, ['eab', 'revoke', kid]);
-    const expected = `EAB key ${kid} is revoked\naccounts registered with it stay active, without any grants; to find them, run: akamu account list --eab-key ${kid}\n`;
+    const expected = `EAB key ${kid} is revoked\naccounts registered with it stay active, without any grants; to find them, run: akamu account list --eab-key ${shellWord(kid)}\n`;
     assert.equal(first, { code: 0, out: '', err: expected });
     const again = await akamuAt(port, ['eab', 'revoke', kid, '--json']);
     const stands = { kid, status: 'revoked', usedBy: null, changed: false };
