@@ -3,8 +3,7 @@
 
 import { type IncomingHttpHeaders, request } from 'node:http';
 import { type RequestOptions, request as requestTls } from 'node:https';
-import type { Explanation } from '../../core/lib/explanation.ts';
-import { type Explained, withContext } from '../../core/lib/explanation.ts';
+import { type Explained, type Explanation, withContext } from '../../core/lib/explanation.ts';
 import { isJsonObject, type JsonObject, ownValue, parseJson } from '../../core/lib/json.ts';
 import { parseListenAddress } from '../../io/address.ts';
 import { OperatorError } from '../../io/operator-error.ts';

@@ -3,8 +3,7 @@
 // Invariant: exit code 0 only when the server itself reports that it is ready.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Explanation } from '../../core/lib/explanation.ts';
-import { withDetails } from '../../core/lib/explanation.ts';
+import { type Explanation, withDetails } from '../../core/lib/explanation.ts';
 import { printable } from '../../io/printable.ts';
 import { wrapProse } from '../../io/problem-text.ts';
 import { decodeExplanation, EXPLANATION_HEADER } from '../http/explanation.ts';

@@ -139,7 +139,7 @@ function obstacle(tx: Transaction): Refusal | undefined {
   if (old === undefined) return undefined;
   return refusal('conflict', `node ${old.node} at ${old.url} runs an older version of Akamu`, {
     fix: 'upgrade it, or remove it with',
-    command: 'akamu node remove',
+    command: `akamu node remove ${old.node}`,
   });
 }
 

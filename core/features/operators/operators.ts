@@ -91,7 +91,7 @@ export function createOperator(
   if (isFirst && (all.length > 0 || hadOperator(tx))) {
     return refusal('already_exists', 'the first operator already exists', {
       fix: 'log in with a token, or run',
-      command: 'akamu operator create',
+      command: 'akamu operator create NAME --role ROLE',
     });
   }
   if (isFirst && holdsOperator(tx)) return heldRefusal('access without credentials');

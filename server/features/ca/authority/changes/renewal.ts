@@ -7,8 +7,7 @@
 import { resolve } from 'node:path';
 import { Hierarchy } from '../../../../../core/features/ca/hierarchy.ts';
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
-import type { Explanation } from '../../../../../core/lib/explanation.ts';
-import { withContext } from '../../../../../core/lib/explanation.ts';
+import { type Explanation, withContext } from '../../../../../core/lib/explanation.ts';
 import { CLOCK_GRACE_MS } from '../../../../../core/lib/time.ts';
 import {
   type Certificate,
