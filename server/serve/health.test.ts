@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { removalCommand } from '../health/check.ts';
 import { findingTypes } from '../health/monitor.ts';
 import { createChecks } from './health.ts';
 
@@ -21,6 +22,10 @@ test('every code of a finding is named by a test', () => {
     [...findingTypes(CHECKS).keys()].filter((code) => !text.includes(`'${code}'`)),
     [],
   );
+});
+
+test('a node ID that starts with a dash is not printed as an option', () => {
+  assert.is(removalCommand(undefined, '-Ab'), 'akamu node remove -- -Ab');
 });
 
 test.run();

@@ -42,6 +42,19 @@ test('the metrics show how close the root CRL is to its limit', () => {
   assert.match(metrics.render(), /akamu_limit_usage_ratio\{limit="root_crl"\} 0\.00[01]/);
 });
 
+test('a renewal is advised with the options that it needs', async () => {
+  const context = fixture();
+  const commands = async (years: number, rootKey: string) => {
+    const ca = [{ ...context.config.ca[0]!, rootKeyFile: join(directory, rootKey) }];
+    const changes = { config: { ...context.config, ca }, nowMs: NOW_MS + years * YEAR_MS };
+    const findings = await runChecks(CA_CHECKS, { ...context, ...changes });
+    return [...new Set(findings.flatMap(({ command }) => command ?? []))];
+  };
+  assert.equal(await commands(9.6, 'root-key.pem'), ['akamu ca renew']);
+  assert.equal(await commands(9.6, 'absent'), ['akamu ca renew --root-key FILE']);
+  assert.equal(await commands(19.6, 'root-key.pem'), ['akamu ca renew --renew-root']);
+});
+
 test('the expiry of each certificate in the chain is found months ahead', async () => {
   const context = fixture();
   const { ca, authorities } = context;

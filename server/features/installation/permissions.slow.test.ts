@@ -152,6 +152,12 @@ test('the advice for a link of the service user lets root write through it', () 
   sh(`${commandsFrom(line, 1)[0]}; ${line}`);
 });
 
+test('the installer says how to share a file that the service cannot read', async () => {
+  await server!.stop();
+  setPermissions(PASSWORD, 'root:daemon 640');
+  await follow(`akamu service install --config ${CONFIG}`, 1);
+});
+
 test('without a unit, secrets stay readable for the owner of the database', async () => {
   sh(`rm ${UNIT}`);
   exposeSecrets(0);

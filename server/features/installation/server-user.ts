@@ -18,7 +18,11 @@ export function processUser(): ServerUser | undefined {
 }
 
 /** Undefined if the unit's user does not exist. */
-export function serviceUser({ user, group, groups }: InstalledService): ServerUser | undefined {
+export function serviceUser({
+  user,
+  group,
+  groups,
+}: Pick<InstalledService, 'user' | 'group' | 'groups'>): ServerUser | undefined {
   const uid = lookUp('id', '-u', user);
   if (uid === undefined) return undefined;
   const [primary, ...memberships] = lookUp('id', '-G', user)?.split(' ') ?? [];

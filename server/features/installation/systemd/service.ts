@@ -2,10 +2,18 @@
 // Invariant: another installation is never overwritten, and the node's original files are deleted
 // only after the service has durable copies and its user has passed `akamu config check`.
 
-import { chmodSync, existsSync, lstatSync, realpathSync, renameSync, rmSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  lstatSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { errorCode } from '../../../../core/lib/errors.ts';
-import { explainError, withAdvice } from '../../../../core/lib/explanation.ts';
+import { adviceText, explainError, withAdvice } from '../../../../core/lib/explanation.ts';
 import { parseListenAddress } from '../../../../io/address.ts';
 import {
   dropPending,
@@ -16,6 +24,7 @@ import {
   writePending,
 } from '../../../../io/files/durable-files.ts';
 import { isSameInode } from '../../../../io/files/links.ts';
+import { type FileUse, permissionAdvice } from '../../../../io/files/permission-advice.ts';
 import { replaceFiles } from '../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { shellWord } from '../../../../io/printable.ts';
@@ -27,6 +36,7 @@ import { requireFree } from '../../../http/listeners.ts';
 import { isJournalSetting, isNextKeySetting } from '../../ca/settings/cas.ts';
 import { isLogKey } from '../../issuance-log/files.ts';
 import { volumeFailure } from '../journal/volume-check.ts';
+import { serviceUser } from '../server-user.ts';
 import { passwordGrants } from '../service-access.ts';
 import { mountUnitsFor, writablePathFor } from './journal-volume.ts';
 import { installProgram, MAIN, type Program } from './program.ts';
@@ -195,11 +205,22 @@ function grantAccess(
   }
   const denied = needs.filter((need) => runAsService(system, 'test', ...need) !== undefined);
   if (denied.length === 0) return [...writable];
-  const lines = denied.map(([test, path]) => `  ${test === '-r' ? 'read' : 'write to'} ${path}`);
+  const lines = denied.flatMap(([test, path]) => [
+    `  ${test === '-r' ? 'read' : 'write to'} ${path}`,
+    `    ${accessAdvice(system, path, test === '-r' ? 'read' : 'write')}`,
+  ]);
   throw new OperatorError(
     `the user ${SERVICE_USER} cannot:\n${lines.join('\n')}\n` +
-      'grant it access with chown or chmod, then run this command again',
+      'grant it access, then run this command again',
   );
+}
+
+/** Other programs may use a directory too, so only the operator can decide about one. */
+function accessAdvice(system: System, path: string, use: FileUse): string {
+  if (!isReachable(system, path) || !statSync(path).isFile())
+    return `to see the permissions, run: namei -l ${shellWord(path)}`;
+  const user = serviceUser({ user: SERVICE_USER, group: SERVICE_USER, groups: [SERVICE_USER] });
+  return adviceText(permissionAdvice(path, use, user));
 }
 
 /** Returns the directory, with its links resolved unless its volume has failed. */
