@@ -98,11 +98,6 @@ type Definition<Code extends string> =
   | (Check<Code> & { readonly needs?: undefined })
   | (Check<Code, RunningContext> & { readonly needs: 'running' | 'ready' });
 
-/** The next step as one line of text. */
-export function nextStep({ fix, command }: Pick<Finding, 'fix' | 'command'>): string {
-  return command === undefined ? fix : `${fix}: ${command}`;
-}
-
 /** A node's name, or its ID if it has none. A server of an earlier release sends no names. */
 export function nodeName(names: NodeNames | undefined, node: string): string {
   return names?.[node] ?? node;

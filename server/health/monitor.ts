@@ -2,6 +2,7 @@
 // Invariant: a check that fails or hangs neither blocks the others nor counts as passed.
 
 import { errorMessage } from '../../core/lib/errors.ts';
+import { adviceText } from '../../core/lib/explanation.ts';
 import type { Log } from '../../io/log.ts';
 import type { Metrics } from '../../io/metrics.ts';
 import { within } from '../../io/timeout.ts';
@@ -11,7 +12,6 @@ import {
   type CheckContext,
   type Finding,
   type FindingType,
-  nextStep,
   SEVERITIES,
 } from './check.ts';
 
@@ -276,6 +276,6 @@ function isLogged(finding: OpenFinding | undefined): boolean {
 
 function logFinding(log: Log, finding: OpenFinding): void {
   const { severity, message, code, subject, details } = finding;
-  const fields = { code, subject, detail: details?.[0], fix: nextStep(finding) };
+  const fields = { code, subject, detail: details?.[0], fix: adviceText(finding) };
   log[LOG_LEVELS[severity]]('health', message, fields);
 }

@@ -11,8 +11,9 @@ import {
   type Reading,
 } from '../../../core/features/notifications/due.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
+import { adviceText } from '../../../core/lib/explanation.ts';
 import { formatSecond } from '../../../io/printable.ts';
-import { type FindingType, nextStep } from '../../health/check.ts';
+import type { FindingType } from '../../health/check.ts';
 import type { OpenFinding } from '../../health/monitor.ts';
 import type { OperatorView } from '../../node/engine.ts';
 import type { JobContext, Task } from '../../node/jobs.ts';
@@ -159,7 +160,7 @@ export class Notifier {
       id: alertId ?? parts.filter((part) => part !== undefined).join('/'),
       severity,
       title: message,
-      lines: [...details, ...date, `To fix: ${nextStep(finding)}`, ...source],
+      lines: [...details, ...date, `To fix: ${adviceText(finding)}`, ...source],
     };
   }
 
