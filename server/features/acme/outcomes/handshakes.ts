@@ -18,7 +18,8 @@ type Report = (caller: Caller, failure: HandshakeFailure) => void;
 
 const ACME_REQUEST = /^(?:GET|HEAD|POST) \S*\/acme\//;
 /** OpenSSL 3.2 renamed the `SSLV3` in these codes. */
-const CERTIFICATE_ALERT = /_ALERT_(UNKNOWN_CA|\w*CERTIFICATE\w*|DECRYPT_ERROR)$/;
+const CERTIFICATE_ALERT =
+  /_ALERT_(UNKNOWN_CA|(?:BAD|UNSUPPORTED)_CERTIFICATE|CERTIFICATE_[A-Z]+|DECRYPT_ERROR)$/;
 
 export class HandshakeObserver implements ConnectionObserver {
   readonly #tls: Config['tls'];
