@@ -10,7 +10,7 @@ import type { Transaction } from '../app.ts';
 import type { OfferedType, TxtAnswer, ValidationRequest } from '../contract/validation.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { AUTHORIZATION } from '../records/kinds.ts';
-import { isOfOtherChallenge, isSecondOfPair, trackAnswer } from './cached-record.ts';
+import { isOfOtherChallenge, isSecondOfPair, trackAnswer, usesTxtDigest } from './cached-record.ts';
 
 /** From the end of the first attempt to the second. */
 const FIRST_PAUSE_MS = 500;
@@ -20,6 +20,9 @@ const LONGEST_PAUSE_MS = 10_000;
  * answer once more while it fetches the new one.
  */
 const AFTER_TTL_MS = 2 * LONGEST_PAUSE_MS + 2000;
+const LONGEST_WAIT_MS = ACME_LIMITS.dnsCacheMs + AFTER_TTL_MS;
+/** How long lookups may fail after a restart or a takeover, which forgets the cached record. */
+const AFTER_RESTART_MS = 60_000;
 /** lego polls for 100 times the Retry-After of the challenge, so this gives it five minutes. */
 const PAIR_RETRY_AFTER_SECS = 3;
 
@@ -34,15 +37,22 @@ export function nextAttempt(
   const failures = countFailures(authorization) + 1;
   const afterMs = pauseMs(failures);
   const startMonoMs = now.monoMs + afterMs;
+  const runningMs = startMonoMs - attempt.sinceMonoMs;
   // A restart or a takeover resets `sinceMonoMs`, but not the count.
-  const elapsedMs = Math.max(startMonoMs - attempt.sinceMonoMs, pausesMs(failures));
+  const elapsedMs = Math.max(runningMs, pausesMs(failures));
   const cached = trackAnswer(tx, attempt.cached, answer);
   const next = { ...attempt, afterMs, ...(cached && { cached }) };
   if (elapsedMs < policy.validationRetryMs) return next;
-  if (cached === undefined || policy.validationRetryMs === 0) return undefined;
+  if (policy.validationRetryMs === 0 || !usesTxtDigest(attempt.type)) return undefined;
+  if (cached === undefined) {
+    // Only a wait for a cached record takes the count beyond the retry period.
+    const wasWaiting = pausesMs(failures - 1) >= policy.validationRetryMs;
+    const hasTime = runningMs < AFTER_RESTART_MS && elapsedMs <= LONGEST_WAIT_MS;
+    return wasWaiting && hasTime ? next : undefined;
+  }
   const remainingMs = cached.expiresMonoMs - startMonoMs;
   const hasExpired = remainingMs <= -AFTER_TTL_MS;
-  const isTooLong = elapsedMs + Math.max(0, remainingMs) > ACME_LIMITS.dnsCacheMs + AFTER_TTL_MS;
+  const isTooLong = elapsedMs + Math.max(0, remainingMs) > LONGEST_WAIT_MS;
   if (hasExpired || isTooLong) return undefined;
   if (!cached.isRecognized && !isOfOtherChallenge(tx, authorization, cached)) return undefined;
   tx.mark('a validation waited for a cached record to expire');

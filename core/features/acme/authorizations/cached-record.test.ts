@@ -39,7 +39,7 @@ function afterFirst(names = PAIR, policy = {}) {
 }
 
 /** Runs the validation in progress to its end. Returns the time of its last attempt. */
-function runAttempts(start: Rig, answers: Answers, restarts = false): number {
+function runAttempts(start: Rig, answers: Answers, restartsAt = (_secs: number) => false): number {
   let rig = start;
   let secs = 0;
   for (let count = 0; count < 100; count++) {
@@ -51,7 +51,7 @@ function runAttempts(start: Rig, answers: Answers, restarts = false): number {
     secs += afterMs / 1000;
     rig.advance(afterMs);
     const { database, metadata } = rig;
-    if (restarts) rig = new Rig({ database, metadata, validator: () => undefined });
+    if (restartsAt(secs)) rig = new Rig({ database, metadata, validator: () => undefined });
   }
   return Infinity;
 }
@@ -62,10 +62,15 @@ function validate({ rig, client, second }: ReturnType<typeof afterFirst>, answer
   return [client.post(second, undefined).body['status'], secs];
 }
 
-test("a record that is no challenge's fails as usual, and the error mentions the cache", () => {
+function withRestarts(answers: (digest: string) => Answers, restartsAt = (_secs: number) => true) {
+  const { rig, client, second, digest } = afterFirst();
+  client.post(second, {});
+  return runAttempts(rig, answers(digest), restartsAt);
+}
+
+test("a record that is no challenge's fails as usual", () => {
   const state = afterFirst();
   assert.equal(validate(state, cachedFor('A'.repeat(43), 120)), ['invalid', USUAL_SECS]);
-  assert.match(state.client.post(state.second, undefined).body['error'].detail, /cached.*TTL/);
 });
 
 test('a TTL beyond the bound is not waited for', () => {
@@ -77,6 +82,16 @@ test('a record that stays in the zone is waited for only once', () => {
   const state = afterFirst();
   const refreshed: Answers = (secs) => wrong(state.digest, 120 - (secs % 120));
   assert.equal(validate(state, refreshed), ['invalid', 135.5]);
+});
+
+test('a short retry period shortens only the failures', () => {
+  const outcome = (ttlSecs: number, digest?: string) => {
+    const state = afterFirst(PAIR, { validationRetryMs: 1000 });
+    return validate(state, cachedFor(digest ?? state.digest, ttlSecs));
+  };
+  assert.equal(outcome(120), ['valid', 125.5]);
+  assert.equal(outcome(3600), ['invalid', 0.5]);
+  assert.equal(outcome(120, 'A'.repeat(43)), ['invalid', 0.5]);
 });
 
 test('without retries, there is no wait either', () => {
@@ -109,11 +124,6 @@ test('failed lookups do not end the wait', () => {
 });
 
 test('restarts neither end the wait nor extend it beyond the bound', () => {
-  const withRestarts = (answers: (digest: string) => Answers): number => {
-    const { rig, client, second, digest } = afterFirst();
-    client.post(second, {});
-    return runAttempts(rig, answers(digest), true);
-  };
   assert.is(
     withRestarts((digest) => cachedFor(digest, 120)),
     125.5,
@@ -122,6 +132,16 @@ test('restarts neither end the wait nor extend it beyond the bound', () => {
     withRestarts((digest) => () => wrong(digest, 1)),
     615.5,
   );
+});
+
+test('after a restart during the wait, lookups may fail for a minute', () => {
+  const outage = (fromSecs: number, untilSecs: number) => (digest: string) => (secs: number) =>
+    secs >= fromSecs && secs < untilSecs ? SERVFAIL : cachedFor(digest, 300)(secs);
+  const once = (secs: number) => secs === 65.5;
+  assert.is(withRestarts(outage(60, 110), once), 305.5);
+  assert.is(withRestarts(outage(60, Infinity), once), 115.5);
+  assert.is(withRestarts(outage(60, Infinity)), 615.5);
+  assert.is(withRestarts(outage(0, Infinity)), USUAL_SECS);
 });
 
 test('only the second challenge of a pair has a longer Retry-After', () => {

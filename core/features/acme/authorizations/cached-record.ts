@@ -8,7 +8,6 @@ import type { Selection } from '../../../crdt/columns.ts';
 import type { Draft } from '../../../crdt/record.ts';
 import { toBase64Url } from '../../../lib/bytes.ts';
 import { identifierKey } from '../../../lib/names/identifier.ts';
-import { formatDuration } from '../../../lib/time.ts';
 import type { Transaction } from '../app.ts';
 import type { CachedRecord, OfferedType, TxtAnswer } from '../contract/validation.ts';
 import { ACME_LIMITS } from '../limits.ts';
@@ -53,15 +52,14 @@ export function isOfOtherChallenge(
 
 /** Whether this is the second TXT challenge of a domain and its wildcard. Reads no database. */
 export function isSecondOfPair(tx: Transaction, authorization: Draft, type: OfferedType): boolean {
-  if (type !== 'dns-01' && type !== 'dns-account-01') return false;
+  if (!usesTxtDigest(type)) return false;
   const { account, identifier, wildcard } = authorizationSpec(authorization);
   const other = { ...identifier, value: wildcard ? identifier.value : `*.${identifier.value}` };
   return reusableOf(tx.node).find(account, identifierKey(other)) !== undefined;
 }
 
-/** The end of the error for a wrong answer. */
-export function cacheHint({ ttlMs }: TxtAnswer): string {
-  return `; the CA's DNS resolver may have cached this answer (TTL ${formatDuration(ttlMs)})`;
+export function usesTxtDigest(type: OfferedType): boolean {
+  return type === 'dns-01' || type === 'dns-account-01';
 }
 
 /** Each search is bounded, so the narrow ones find what the last would miss on a busy CA. */

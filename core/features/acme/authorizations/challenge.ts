@@ -37,7 +37,6 @@ import {
   challengeBody,
   ownAuthorization,
 } from './authorization.ts';
-import { cacheHint } from './cached-record.ts';
 import { mailRequest } from './mail-reply.ts';
 import {
   chosenDomain,
@@ -114,8 +113,7 @@ export function concludeValidation(
   const failures = countFailures(authorization) + 1;
   const request = result.mayPass && nextAttempt(tx, authorization, attempt, result.txt);
   const isLast = !request;
-  const reason = result.detail + (result.txt ? cacheHint(result.txt) : '');
-  const detail = isLast && failures > 1 ? `${reason} (${failures} attempts)` : reason;
+  const detail = isLast && failures > 1 ? `${result.detail} (${failures} attempts)` : result.detail;
   const error = last(
     AUTHORIZATION.stored(authorization, 'error'),
     at,

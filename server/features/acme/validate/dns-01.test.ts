@@ -33,7 +33,7 @@ test('a name without the record fails with NXDOMAIN', async () => {
   expectFailure(
     await run('absent.test'),
     'dns',
-    /TXT for _acme-challenge\.absent\.test: .*NXDOMAIN/,
+    /TXT for _acme-challenge\.absent\.test: .*NXDOMAIN.*negative caching/,
   );
 });
 
@@ -42,7 +42,7 @@ test('a name that has only other record types fails with that reason', async () 
   expectFailure(
     await run('bare.test'),
     'dns',
-    /no TXT record found at _acme-challenge\.bare\.test/,
+    /no TXT record found at _acme-challenge\.bare\.test; .*negative caching/,
   );
 });
 
@@ -50,7 +50,7 @@ test('failing, refusing and silent DNS servers are distinguished', async () => {
   world.dns.misbehave('_acme-challenge.servfail.test', 'SERVFAIL');
   world.dns.misbehave('_acme-challenge.refused.test', 'REFUSED');
   world.dns.misbehave('_acme-challenge.silent.test', 'silent');
-  expectFailure(await run('servfail.test'), 'dns', /SERVFAIL/);
+  expectFailure(await run('servfail.test'), 'dns', /\(SERVFAIL\)$/);
   expectFailure(await run('refused.test'), 'dns', /REFUSED/);
   const silent = await world
     .validator({ limits: SHORT })
@@ -73,6 +73,7 @@ test('a wrong answer is reported with its digests and TTL, also through a CNAME'
     }),
   ]) {
     assert.equal(!result.ok && result.txt, { digests: [other], ttlMs: 300_000 });
+    expectFailure(result, 'incorrectResponse', /may have cached this answer \(TTL 5/);
   }
 });
 

@@ -4,9 +4,10 @@
 
 import { createHash } from 'node:crypto';
 import type { ValidationRequest } from '../../../../core/features/acme/contract/validation.ts';
+import { formatDuration } from '../../../../core/lib/time.ts';
 import type { Resolver } from '../../../../io/dns/resolver.ts';
 import type { Attempt } from './attempt.ts';
-import { failed, lookupFailed, quoted, refused } from './failure.ts';
+import { CACHE_HINT, failed, quoted, refused, txtLookupFailed } from './failure.ts';
 import { invisibleDifference } from './invisible-characters.ts';
 
 const LISTED_VALUES = 3;
@@ -34,7 +35,7 @@ export async function requireDigest(
   keyAuthorization: string,
 ): Promise<void> {
   attempt.begin('dns', `looking up TXT for ${owner}`);
-  const values = await resolver.texts(owner).catch(lookupFailed);
+  const values = await resolver.texts(owner).catch(txtLookupFailed);
   const expected = createHash('sha256').update(keyAuthorization).digest('base64url');
   if (values.includes(expected)) return;
   const digests = values.filter((value) => DIGEST.test(value));
@@ -43,7 +44,9 @@ export async function requireDigest(
     // The wrong value says more than a failure of this second lookup.
     () => undefined,
   );
-  throw failed('incorrectResponse', `TXT ${owner}: ${describeMismatch(values, expected)}`, txt);
+  const ttl = txt ? ` (TTL ${formatDuration(txt.ttlMs)})` : '';
+  const detail = `TXT ${owner}: ${describeMismatch(values, expected)}; ${CACHE_HINT}${ttl}`;
+  throw failed('incorrectResponse', detail, txt);
 }
 
 function describeMismatch(values: readonly string[], expected: string): string {

@@ -11,7 +11,7 @@ import type {
 } from '../../../../core/features/acme/contract/validation.ts';
 import type { Resolver } from '../../../../io/dns/resolver.ts';
 import type { Attempt } from './attempt.ts';
-import { failed, lookupFailed, ProbeFailure, quoted, refused } from './failure.ts';
+import { failed, ProbeFailure, quoted, refused, txtLookupFailed } from './failure.ts';
 import { findInvisibleCharacter } from './invisible-characters.ts';
 import { type IssueValue, isSameAccount, parameterValues, parseIssueValue } from './issue-value.ts';
 
@@ -54,7 +54,7 @@ async function textsAt(
   wanted: string,
 ): Promise<readonly string[]> {
   try {
-    return await resolver.texts(owner).catch(lookupFailed);
+    return await resolver.texts(owner).catch(txtLookupFailed);
   } catch (error) {
     if (!(error instanceof ProbeFailure)) throw error;
     const { problem, message, final } = error;

@@ -7,11 +7,13 @@ import type {
 } from '../../../../core/features/acme/contract/validation.ts';
 import { errorCode, errorMessage } from '../../../../core/lib/errors.ts';
 import { ownValue } from '../../../../core/lib/json.ts';
-import { LookupError } from '../../../../io/dns/resolver.ts';
+import { LookupError, NoSuchRecord } from '../../../../io/dns/resolver.ts';
 import { sanitizeLine } from '../../../../io/printable.ts';
 
 const DETAIL_CHARACTERS = 700;
 const QUOTE_CHARACTERS = 100;
+
+export const CACHE_HINT = "the CA's DNS resolver may have cached this answer";
 
 /** Thrown by the probes and caught in one place, the validator. */
 export class ProbeFailure extends Error {
@@ -42,6 +44,12 @@ export function refused(problem: ValidationFailure, detail: string): ProbeFailur
 /** Rethrows an error from the resolver as a transient failure. */
 export function lookupFailed(error: unknown): never {
   throw error instanceof LookupError ? failed('dns', error.message) : error;
+}
+
+/** The same for a TXT record, which the client may have only just published (RFC 2308 §5). */
+export function txtLookupFailed(error: unknown): never {
+  if (!(error instanceof NoSuchRecord)) lookupFailed(error);
+  throw failed('dns', `${error.message}; ${CACHE_HINT} (negative caching)`);
 }
 
 /** Untrusted bytes or text, sanitized, truncated and in double quotes. */

@@ -10,6 +10,7 @@ import type { Scene } from '../../outcome.ts';
 import { retryDelayMs } from './documents.ts';
 
 const AFTER_TTL_MS = 22_000;
+const AFTER_RESTART_MS = 60_000;
 
 /** The attempt that must follow this many failures, if any. */
 export function expectedRetry(
@@ -21,14 +22,17 @@ export function expectedRetry(
   const afterMs = retryDelayMs(failures);
   let delaysMs = 0;
   for (let count = 1; count <= failures; count++) delaysMs += retryDelayMs(count);
-  const takenMs = Math.max(delaysMs, now.monoMs + afterMs - attempt.sinceMonoMs);
+  const runningMs = now.monoMs + afterMs - attempt.sinceMonoMs;
+  const takenMs = Math.max(delaysMs, runningMs);
   const seen = txt && { digests: txt.digests.toSorted(), expiresMonoMs: now.monoMs + txt.ttlMs };
   const isNew = seen && seen.digests.join() !== attempt.cached?.digests.join();
   const cached = isNew ? seen : attempt.cached;
   const retry = { ...attempt, afterMs, cached };
   if (takenMs < policy.validationRetryMs) return retry;
-  if (cached === undefined || policy.validationRetryMs === 0) return undefined;
-  const leftMs = cached.expiresMonoMs - now.monoMs - afterMs;
+  if (policy.validationRetryMs === 0 || !/^dns-(account-)?01$/.test(attempt.type)) return undefined;
+  const isResumed = delaysMs - afterMs >= policy.validationRetryMs && runningMs < AFTER_RESTART_MS;
+  if (cached === undefined && !isResumed) return undefined;
+  const leftMs = cached ? cached.expiresMonoMs - now.monoMs - afterMs : 0;
   const fits = takenMs + Math.max(leftMs, 0) <= ACME_LIMITS.dnsCacheMs + AFTER_TTL_MS;
   return fits && leftMs + AFTER_TTL_MS > 0 ? retry : undefined;
 }
