@@ -17,6 +17,11 @@ import { CALLBACK_PATH } from './login.ts';
 import { CONSOLE, logIn, sessionOf, withProvider } from './testing/logins.ts';
 import { CLIENT_SECRET, oidcSettings } from './testing/settings.ts';
 
+const ROLE_IN_USER_INFO: Faults = {
+  claims: { groups: undefined },
+  userInfo: { groups: ['pki-admins'] },
+};
+
 async function asHost(node: Member, path: string): Promise<string> {
   const response = await fetch(node.url + path, { headers: node.asHost('GET', path) });
   assert.is(response.status, 200);
@@ -80,8 +85,7 @@ test('each invalid login is refused with its cause, and without the client secre
 
 test('an outage of any endpoint during a second login ends no session', () =>
   withProvider(async (node, provider) => {
-    const healthy = { claims: { groups: undefined }, userInfo: { groups: ['pki-admins'] } };
-    provider.faults = healthy;
+    provider.faults = ROLE_IN_USER_INFO;
     const first = await logIn(node);
     const json = { 'Content-Type': 'application/json' };
     const failures: readonly ((response: ServerResponse) => void)[] = [
@@ -93,15 +97,35 @@ test('an outage of any endpoint during a second login ends no session', () =>
     ];
     for (const path of ['/.well-known/openid-configuration', '/token', '/keys', '/userinfo']) {
       for (const respond of failures) {
-        provider.faults = { ...healthy, outage: { path, respond } };
+        provider.faults = { ...ROLE_IN_USER_INFO, outage: { path, respond } };
         assert.not.ok((await logIn(node)).ok, `${path} ${respond}`);
         assert.match(await sessionOf(node, first), '"role":"administrator"');
       }
     }
-    provider.faults = { ...healthy, userInfo: {} };
+    provider.faults = { ...ROLE_IN_USER_INFO, userInfo: {} };
     assert.is((await logIn(node)).status, 403);
     assert.match(await sessionOf(node, first), 'invalid_credentials');
   }));
+
+test('a timeout of UserInfo, before or within its response, ends no session', () =>
+  withProvider(async (node, provider) => {
+    const first = await logIn(node);
+    let requests = 0;
+    const respond = (response: ServerResponse) => {
+      if (requests++ > 0) response.writeHead(200).write('{');
+    };
+    provider.faults = { ...ROLE_IN_USER_INFO, outage: { path: '/userinfo', respond } };
+    const unanswered = logIn(node);
+    await until(
+      () => requests > 0,
+      () => 'UserInfo got no request',
+    );
+    for (const login of await Promise.all([unanswered, logIn(node)])) {
+      assert.is(login.status, 503);
+      assert.match(await login.text(), /UserInfo failed .*timed out/);
+    }
+    assert.match(await sessionOf(node, first), '"role":"administrator"');
+  }, ROLE_IN_USER_INFO));
 
 test('a login stays on this site, and its session ends when [oidc] is removed', () =>
   withProvider(async (node, _, start) => {
