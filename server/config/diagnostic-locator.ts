@@ -28,6 +28,14 @@ export class DiagnosticLocator {
     return this.#index.find(path) !== undefined;
   }
 
+  /** Whether this is an empty list over several lines, as deleting its last entry leaves it. */
+  isEmptiedList(path: Path): boolean {
+    const span = this.#index.find(path)?.value;
+    if (span === undefined) return false;
+    const value = this.#text.slice(span.start, span.end).replace(/#.*/g, '');
+    return value.includes('\n') && /^\[\s*\]$/.test(value);
+  }
+
   /** Blames the first of the settings involved that appears in the file. */
   toDiagnostic({ paths, message, fix }: Violation): Diagnostic {
     const path = paths.find((candidate) => this.has(candidate)) ?? paths[0] ?? [];

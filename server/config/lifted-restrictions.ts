@@ -1,9 +1,11 @@
 // Stops a reload from lifting a restriction by omission. Saving on a full disk can truncate the file,
 // and the defaults for the missing settings could admit clients that were restricted.
-// Invariant: an explicit setting is always applied, however permissive it is.
+// Invariant: an explicit setting is always applied, however permissive it is. An empty list is
+// explicit only if it is on one line.
 // Never here: individual settings, which declare `restricts`.
 
 import { isDeepStrictEqual } from 'node:util';
+import type { DiagnosticLocator } from './diagnostic-locator.ts';
 import type { Diagnostic } from './error.ts';
 import type { Path } from './locate.ts';
 import type { Deletion, Restriction } from './setting/restriction.ts';
@@ -16,7 +18,9 @@ import {
   type SettingTable,
 } from './setting/setting.ts';
 
-type Reloading = Pick<Deletion<unknown>, 'current' | 'loaded' | 'isWritten'>;
+interface Reloading extends Pick<Deletion<unknown>, 'current' | 'loaded'> {
+  readonly locator: DiagnosticLocator;
+}
 
 /** A table or a setting in the active configuration and in the new one, with its path in the latter. */
 interface Versions {
@@ -67,21 +71,23 @@ function tablesOf(section: Section, versions: Versions): readonly Versions[] {
 function checkLeaf(
   setting: Leaf,
   versions: Versions,
-  reloading: Reloading,
+  { current, loaded, locator }: Reloading,
 ): Diagnostic | undefined {
   const { path, before, after = setting.default } = versions;
   const restriction: Restriction | undefined = setting.restricts;
-  if (restriction === undefined || reloading.isWritten(path)) return undefined;
-  if (isDeepStrictEqual(before, after)) return undefined;
-  if (!restriction.isLiftedBy({ ...reloading, path, before, after })) return undefined;
+  if (restriction === undefined || isDeepStrictEqual(before, after)) return undefined;
+  const isWritten = (each: Path): boolean => locator.has(each) && !locator.isEmptiedList(each);
+  const deletion = { current, loaded, isWritten, path, before, after };
+  if (isWritten(path) || !restriction.isLiftedBy(deletion)) return undefined;
   const key = path.at(-1);
-  const message = restriction.consequence ?? `deleting ${key} would lift a restriction`;
+  const deleted = locator.has(path) ? `the entries of ${key}` : key;
+  const message = restriction.consequence ?? `deleting ${deleted} would lift a restriction`;
   const line = `${key} = ${JSON.stringify(after ?? false)}`;
-  const fix = `restore ${key}, or confirm the change with ${line} in ${headerOf(path.slice(0, -1))}`;
+  const fix = `restore ${deleted}, or confirm the change with ${line} in ${headerOf(path.slice(0, -1))}`;
   return { path, at: 'key', message, fix };
 }
 
-function headerOf(table: Path): string {
+export function headerOf(table: Path): string {
   const names = table.filter((part) => typeof part === 'string');
   const header = names
     .map((name) => (/^[\w-]+$/.test(name) ? name : JSON.stringify(name)))

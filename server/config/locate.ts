@@ -30,8 +30,8 @@ export interface TomlIndex {
 
 /** Keys nested deeper than this get no position; the reader has the parser reject them. */
 export const MAX_DEPTH: number = 64;
-/** Every path repeats the names of its tables, so a longer name is cut, and is then not found. */
-const MAX_NAME = 128;
+/** The longest key ID. Every path repeats the names of its tables, so a longer name is cut. */
+const MAX_NAME = 255;
 
 /** Indexes the positions of all keys in `text`. */
 export function indexToml(text: string): TomlIndex {

@@ -74,6 +74,7 @@ const RESTRICTING: Cases = [
   ],
   [`${PROFILE}${POLICY}[policy.bindings.k]\n`, ...RULES],
   [`${PROFILE}[policy.accounts.a]\n`, ...RULES],
+  [`${PROFILE}[policy.bindings.${'k'.repeat(255)}]\n`, ...RULES],
   [
     `${POLICY}[policy.bindings.k]\norders_per_account = 99\n[policy.accounts.a]\n`,
     'orders_per_account = 50',
@@ -198,6 +199,48 @@ test('a restriction is not lifted by losing its table, or by lifting another one
       const errors = messages(`${header}\ndenied_names = ["a.test"]\n`, after);
       assert.match(errors.join(), `denied_names = [] in ${header}`);
     }
+  }
+});
+
+test('deleting the last entry of a list fails, unless the list is then written as []', () => {
+  for (const [start, entry] of [
+    ['[policy]\nallowed_names', 'a.test'],
+    ['[policy]\ndenied_names', 'a.test'],
+    ['[policy.bindings.k]\nallowed_names', 'a.test'],
+    ['[attestation]\ndevices', 'C02XK1ABCD'],
+    ['[server]\ncaa_identities', 'ca.test'],
+    [`${CLOSED}[ca]\ncaa_identities`, 'ca.test'],
+    [`${PROFILE}allowed_bindings`, 'k'],
+  ]) {
+    const before = `${start} = [\n  "${entry}",\n]\n`;
+    for (const rest of ['\n', ' # ours\r\n', `\n  # "${entry}",\n`]) {
+      const after = `${start} = [${rest}]\n`;
+      assert.match(messages(before, after).join(), /restore the entries of .* = \[\] in/, after);
+      assert.equal(messages(after, after), []);
+    }
+    assert.equal(messages(before, `${start} = [ ] # none\n`), []);
+  }
+});
+
+test('an entry can be deleted if others remain, or if it only permits', () => {
+  for (const start of [
+    '[policy]\nallowed_names = [\n"a.test",\n',
+    '[policy]\ndenied_names = [\n"a.test",\n',
+    '[policy]\nallowed_names = ["x.b.test"]\n[policy.bindings.k]\nallowed_names = [\n',
+  ]) {
+    assert.equal(messages(`${start}"b.test",\n]`, `${start}]`), []);
+  }
+});
+
+test("deleting a header does not give its table's permissions to the table above", () => {
+  const start = `${POLICY}[policy.bindings.guest]\ndenied_names = ["c.test"]\n`;
+  const header = '[policy.accounts.a]\n';
+  for (const line of ['allowed_names = ["a.test", "10.0.0.0/8"]\n', 'orders_per_account = 50\n']) {
+    const before = start + header + line;
+    assert.match(messages(before, start + line).join(), 'restore the line [policy.accounts.a]');
+    assert.equal(messages(before, start + line + header), []);
+    assert.equal(messages(before, `${start}[policy.accounts.b]\n${line}`), []);
+    assert.equal(messages(before, start), []);
   }
 });
 

@@ -7,7 +7,6 @@ import { effectiveConfig } from './effective.ts';
 import type { ConfigError } from './error.ts';
 import { liftedRestrictions } from './lifted-restrictions.ts';
 import type { LoadedConfig } from './load.ts';
-import type { Path } from './locate.ts';
 import { fieldName, type SettingTable } from './setting/setting.ts';
 import { withoutSettings } from './warnings.ts';
 
@@ -26,9 +25,8 @@ export function reloadErrors(current: Config, loaded: LoadedConfig): readonly Co
   const emptied = withoutSettings(loaded);
   if (emptied !== undefined) return isSame(current, config) ? [] : [emptied];
   const locator = new DiagnosticLocator(config.schema, text, file);
-  const isWritten = (path: Path): boolean => locator.has(path);
   return locator.toErrors([
-    ...liftedRestrictions({ current, loaded: config, isWritten }),
+    ...liftedRestrictions({ current, loaded: config, locator }),
     ...config.schema.parts.flatMap((part) => part.reloadErrors?.(current, config) ?? []),
   ]);
 }

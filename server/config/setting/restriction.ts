@@ -3,7 +3,7 @@
 
 import type { Path } from '../locate.ts';
 
-/** A setting that the new file does not have, and whose value changes for that reason. */
+/** A setting whose value changes because its line, or every line within its list, was deleted. */
 export interface Deletion<T> {
   readonly before: T;
   /** Undefined only for an optional setting. */

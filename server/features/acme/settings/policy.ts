@@ -176,14 +176,17 @@ export function unenforceableProfiles(
   );
 }
 
-function imposedIn({ policy }: Config): readonly Imposed[] {
-  const sections = [
-    [[], policy] as const,
-    ...[...policy.bindings].map(([kid, rules]) => [['bindings', kid], rules] as const),
-    ...[...policy.accounts].map(([id, rules]) => [['accounts', id], rules] as const),
-  ];
-  return sections.flatMap(([below, { profile: name }]) => {
-    const kid = below[0] === 'bindings' ? below[1] : undefined;
-    return name === undefined ? [] : [{ path: ['policy', ...below, 'profile'], name, kid }];
+/** The tables below [policy], each with its path. */
+export function policyTables({ policy }: Config) {
+  return (['bindings', 'accounts'] as const).flatMap((kind) =>
+    [...policy[kind]].map(([name, rules]) => ({ path: ['policy', kind, name], rules })),
+  );
+}
+
+function imposedIn(config: Config): readonly Imposed[] {
+  const tables = [{ path: ['policy'], rules: config.policy }, ...policyTables(config)];
+  return tables.flatMap(({ path, rules: { profile: name } }) => {
+    const kid = path[1] === 'bindings' ? path[2] : undefined;
+    return name === undefined ? [] : [{ path: [...path, 'profile'], name, kid }];
   });
 }

@@ -11,6 +11,7 @@ import { ALLOWLIST, UNLESS_DEFAULT, UPPER_LIMIT } from '../../../config/setting/
 import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import { type Violation, violation } from '../../../config/violation.ts';
 import { CHALLENGE_SECTIONS, emailErrors, emailWarnings } from './challenges.ts';
+import { lostHeaderErrors } from './lost-headers.ts';
 import { completeOutbound, OUTBOUND_SECTIONS, outboundErrors } from './outbound.ts';
 import { imposedProfileErrors, POLICY_SECTIONS } from './policy.ts';
 import { CAA_CHECKS } from './restrictions.ts';
@@ -296,6 +297,7 @@ export const settings: Settings = {
   complete: completeOutbound,
   errors: [outboundErrors, eabKeyErrors, issuerNameErrors, imposedProfileErrors, emailErrors],
   warnings: [networkWarnings, emailWarnings],
+  reloadErrors: lostHeaderErrors,
   rustSettings: RUST_SETTINGS,
 };
 

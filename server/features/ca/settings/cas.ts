@@ -34,9 +34,13 @@ export const SECRET_FILE_NAME = 'cluster-secret.pem';
 
 /** A list that the CA only inherited is guarded in [server]. */
 const OWN_CAA: Restriction<readonly string[]> = {
-  isLiftedBy: (deletion) =>
-    String(deletion.before) !== String(deletion.current.server.caaIdentities) &&
-    ALLOWLIST.isLiftedBy(deletion),
+  isLiftedBy: (deletion) => {
+    const { before, after, current, loaded } = deletion;
+    const isInherited =
+      String(before) === String(current.server.caaIdentities) &&
+      String(after) === String(loaded.server.caaIdentities);
+    return !isInherited && ALLOWLIST.isLiftedBy(deletion);
+  },
 };
 
 const CA = {
