@@ -11,6 +11,8 @@ import type { Member, MemberOptions } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 
 const HOST = '127.0.0.1';
+/** With the PROXY protocol, the server reads the first bytes of every connection. */
+const UNSAMPLED = '[server]\nproxy_protocol = true\ntrusted_proxies = ["10.9.9.9/32"]';
 /** A TLS record with the fatal alert `unknown_ca`, which Node.js itself never sends. */
 const UNKNOWN_CA = Buffer.from('15030300020230', 'hex');
 
@@ -58,7 +60,7 @@ function afterRestart(
 }
 
 test('health checks and scans raise nothing, but clients that stop at the handshake do', () => {
-  const settings = `[server]\nproxy_protocol = true\ntrusted_proxies = ["10.9.9.9/32"]
+  const settings = `${UNSAMPLED}
     [tls]\nprotocols = ["TLSv1.3"]\n[tls.client_auth]\nrequired = true`;
   return afterRestart({ settings, servesTls: true }, async (attempt, member) => {
     for (const data of ['', 'SSH-2.0-scan\r\n', get('/readyz')])
@@ -82,14 +84,14 @@ test('health checks and scans raise nothing, but clients that stop at the handsh
 });
 
 test('a missing directory and TLS on a plain listener count only after a change', () =>
-  afterRestart({}, async (attempt, member) => {
+  afterRestart({ settings: UNSAMPLED }, async (attempt, member) => {
     for (const path of ['/acme/directory', '/directory', '/wp-login.php'])
       assert.is(await attempt(get(path)), '');
     assert.match(await attempt(get('/acme/removed/directory')), /account step.*removed.* 404/);
     await issue(member, 'a.test');
     member.reload({});
     assert.is(await attempt('', {}), '');
-    member.reload({ settings: '[policy]\norders_per_account = 9' });
+    member.reload({ settings: `${UNSAMPLED}\n[policy]\norders_per_account = 9` });
     assert.match(await attempt('', {}), 'the client uses HTTPS, but listen_addr serves HTTP');
   }));
 
