@@ -2,10 +2,17 @@
 // without a stack trace, which would only bury it.
 // Invariant: the message is complete on its own.
 
-import { ExplainedError } from '../core/lib/explanation.ts';
+import { type Explained, ExplainedError } from '../core/lib/explanation.ts';
 
 export class OperatorError extends ExplainedError {
   override readonly name: string = 'OperatorError';
+  /** The file that is at fault, if that is known. */
+  readonly file: string | undefined;
+
+  constructor(explanation: Explained, options?: ErrorOptions & { readonly file?: string }) {
+    super(explanation, options);
+    this.file = options?.file;
+  }
 }
 
 /** Whether the message is enough. Includes system errors, which name the call and the path. */

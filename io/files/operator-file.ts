@@ -18,7 +18,7 @@ const SHELL_PIPES = /^\/dev\/(?:stdin|fd\/\d+)$/;
 /** A file that cannot be used. */
 export class FileError extends OperatorError {
   override readonly name = 'FileError';
-  readonly file: string;
+  declare readonly file: string;
   /** The end of a sentence that begins with the file's name. */
   readonly reason: string;
   declare readonly fix: string;
@@ -26,11 +26,8 @@ export class FileError extends OperatorError {
   readonly code: string | undefined;
 
   constructor(file: string, reason: string, advice: string | Advice, code?: string) {
-    super({
-      ...(typeof advice === 'string' ? { fix: advice } : advice),
-      problem: `${file}: ${reason}`,
-    });
-    this.file = file;
+    const next = typeof advice === 'string' ? { fix: advice } : advice;
+    super({ ...next, problem: `${file}: ${reason}` }, { file });
     this.reason = reason;
     this.code = code;
   }

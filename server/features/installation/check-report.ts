@@ -40,7 +40,7 @@ export class CheckReport {
       return step();
     } catch (error) {
       if (!(error instanceof OperatorError)) throw error;
-      const found = blame(settings, { message: error.problem, fix: adviceText(error) });
+      const found = blame(settings, { message: error.problem, fix: adviceText(error) }, error.file);
       const { hasCredentials } = this.#options;
       if (!needsCredential(error) || hasCredentials === false) this.errors.push(found);
       else if (hasCredentials === undefined) this.warnings.push(found);
@@ -49,9 +49,13 @@ export class CheckReport {
   }
 }
 
-/** Prefers the settings whose files the message names. */
-function blame(settings: Settings, { message, fix }: FileWarning): Violation {
-  const named = settings.filter(([, file]) => message.includes(file));
+/** Prefers the settings that name `file`, which defaults to the file of the first. */
+function blame(
+  settings: Settings,
+  { message, fix }: FileWarning,
+  file = settings[0]?.[1],
+): Violation {
+  const named = settings.filter(([, each]) => each === file);
   return { message, fix, paths: [...named, ...settings].map(([path]) => path) };
 }
 

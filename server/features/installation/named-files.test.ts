@@ -100,6 +100,11 @@ const WRONG: readonly (readonly [text: string, said: RegExp])[] = [
     '[tls]\nkey_file = "@garbage.pem"\ncert_file = "@cert.pem"\n',
     /^error 2 .*contains no private key/,
   ],
+  ['[tls]\nkey_file = "@cert.pem.key"\ncert_file = "@cert.pem"\n', /^error 2 .*no such file/],
+  [
+    '[ca]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\nroot_cert_file = "@garbage.pem"\n',
+    /^error 4 .*contains no certificate/,
+  ],
   ['[tls]\nkey_file = "@none.pem"\ncert_file = "@cert.pem"\n', /^error 2 .*no such file; check/],
   [
     '[tls]\nkey_file = "@key.pem"\ncert_file = "@cert.pem"\n',

@@ -38,7 +38,10 @@ export function openKey(label: string, location: string, access: KeyAccess): Sig
     return openSigner(location, access);
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
-    throw new CaError(withPrefix(`${label} `, error), { cause: error.cause ?? error });
+    throw new CaError(withPrefix(`${label} `, error), {
+      cause: error.cause ?? error,
+      file: location,
+    });
   }
 }
 
@@ -48,7 +51,7 @@ export function readKeyFile(label: string, path: string): CaKey | undefined {
   if (pem === undefined) return undefined;
   const reading = readCaKey(pem);
   if (reading.ok) return reading.value;
-  throw new CaError(withContext(`${label} ${path}`, explainReading(reading)));
+  throw new CaError(withContext(`${label} ${path}`, explainReading(reading)), { file: path });
 }
 
 /** Reads one or more certificates; undefined if the file does not exist. */
@@ -72,7 +75,7 @@ function parseCertFile(label: string, path: string, read: () => string): CertFil
   if (pem === undefined) return undefined;
   const reading = attempt('the certificate', () => parseCertificates(pem));
   if (reading.ok) return { certificates: reading.value, pem };
-  throw new CaError(withContext(`${label} ${path}`, explainReading(reading)));
+  throw new CaError(withContext(`${label} ${path}`, explainReading(reading)), { file: path });
 }
 
 /** Throws Refusal or DerError. */
@@ -94,7 +97,7 @@ function plainPem(label: string, read: () => string): string | undefined {
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
     if (error.code === 'ENOENT') return undefined;
-    throw new CaError(withPrefix(`${label} `, error), { cause: error });
+    throw new CaError(withPrefix(`${label} `, error), { cause: error, file: error.file });
   }
 }
 
