@@ -5,23 +5,11 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { unprivileged } from '../../../io/testing/unprivileged.ts';
 import { readConfig } from '../../testing/config.ts';
 import { resolveDestination } from './backup-destination.ts';
 
-const NOBODY = 65_534;
-
-/** Permissions do not apply to root. */
-function unprivileged(run: () => void): void {
-  const uid = process.geteuid!();
-  process.seteuid!(uid === 0 ? NOBODY : uid);
-  try {
-    run();
-  } finally {
-    process.seteuid!(uid);
-  }
-}
-
-test('missing permissions are explained before the backup starts', () => {
+test('missing permissions are explained before the backup starts', async () => {
   const read = readConfig('', 'akamu.toml');
   assert.ok(read.ok);
   // TMPDIR may be private to root.
@@ -38,9 +26,12 @@ test('missing permissions are explained before the backup starts', () => {
     [0o777, 'old'],
   ] as const) {
     chmodSync(directory, mode);
-    assert.throws(() => resolve(name), /cannot be written \(EACCES\); run this as a user who/);
+    assert.match(
+      await resolve(name).catch(String),
+      /cannot be written \(EACCES\); run this as a user who/,
+    );
   }
-  resolve('new');
+  await resolve('new');
   assert.equal(readdirSync(directory).sort(), ['old', 'sub']);
 });
 

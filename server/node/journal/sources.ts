@@ -21,7 +21,9 @@ import {
   NO_ANCESTRY,
   type StartingNode,
 } from '../../../core/runtime/journal-ancestry.ts';
+import { systemError } from '../../../io/files/operator-file.ts';
 import { VolumeError, volumeOf } from '../../../io/files/volume.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
 import { isMoved } from './file.ts';
 import { type Header, isOfSameCa, type Stamp } from './lines.ts';
 import { emptySummary, readHeader, readJournal, type Summary } from './reader.ts';
@@ -101,13 +103,19 @@ export async function scanJournals(location: Location, caKeyIds: readonly string
         files.push({ file, header, summary: await readJournal(file) });
       } catch (error) {
         if (error instanceof VolumeError) throw error;
-        const reason = `${file}: ${errorMessage(error)}`;
-        if (file === ownFile(location)) throw new Error(reason);
-        errors.push(reason);
+        const failure = readError(file, error);
+        if (file === ownFile(location)) throw failure;
+        errors.push(failure.problem);
       }
     }
   }
   return { location, files, errors };
+}
+
+function readError(path: string, error: unknown): OperatorError {
+  return errorCode(error) === 'EACCES'
+    ? systemError(path, error as NodeJS.ErrnoException)
+    : new OperatorError(`${path}: ${errorMessage(error)}`);
 }
 
 /** Adds what a running node may have failed to write. */
@@ -172,7 +180,7 @@ export async function journalFilesIn(directory: string): Promise<readonly string
     return names.sort().map((name) => join(directory, name));
   } catch (error) {
     if (errorCode(error) === 'ENOENT') return [];
-    throw error;
+    throw errorCode(error) === 'EACCES' ? readError(directory, error) : error;
   }
 }
 

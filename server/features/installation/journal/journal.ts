@@ -11,6 +11,7 @@ import { journalEvent } from '../../../../core/features/installation/events.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import type { Report } from '../../../../core/lib/event.ts';
 import type { Explanation } from '../../../../core/lib/explanation.ts';
+import { explainError } from '../../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { afterRelease, isPredecessor } from '../../../../core/runtime/journal-ancestry.ts';
 import type { Failure, Fallible } from '../../../../io/failure.ts';
@@ -134,7 +135,7 @@ export class Journal implements Fallible {
       this.#opened = await catchUp(parts, store, wasInUse);
     } catch (error) {
       if (error instanceof StoreError) throw error;
-      this.#opened = { kind: 'unreadable', reason: errorMessage(error) };
+      this.#opened = { kind: 'unreadable', reason: explainError(error).problem };
       await recoverWithoutJournal(this.#config, store, this.#writer?.memory.entries);
     }
     this.#store = store;
