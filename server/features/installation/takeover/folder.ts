@@ -3,7 +3,8 @@
 // many thousands.
 
 import { readFileSync, statSync } from 'node:fs';
-import { FileError, systemError } from '../../../../io/files/operator-file.ts';
+import { CRL_LABEL } from '../../../../core/lib/pem.ts';
+import { decodeLeniently, FileError, systemError } from '../../../../io/files/operator-file.ts';
 import { readCertificates, recognizedItems } from '../../../../io/pki/credentials.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import {
@@ -39,6 +40,8 @@ export interface Folder {
   readonly namesakes: Namesakes;
   /** Why files could not be read. They matter only if something is missing. */
   readonly skipped: FileError[];
+  /** Those of them that may be about a CRL, going by the file's path or content. */
+  readonly skippedCrls: FileError[];
 }
 
 const FILES_PER_REPORT = 1000;
@@ -55,18 +58,21 @@ export function readFolder(path: string, report: (files: number) => void): Folde
     leaves: new Leaves(),
     namesakes: new Namesakes(),
     skipped: [],
+    skippedCrls: [],
   };
   let files = 0;
   for (const file of filesBelow(path)) {
     if (++files % FILES_PER_REPORT === 0) report(files);
     if (file === path)
       throw new FileError(path, 'is not a directory', "specify the old CA's directory");
+    let bytes: Buffer | undefined;
     try {
       if (file instanceof FileError) throw file;
-      addFile(folder, file);
+      bytes = readBounded(file);
+      addFile(folder, file, bytes);
     } catch (error) {
       if (!(error instanceof FileError) || error.file === path) throw error;
-      folder.skipped.push(error);
+      skip(folder, error, bytes !== undefined && decodeLeniently(bytes).includes(CRL_LABEL));
     }
   }
   return folder;
@@ -82,8 +88,12 @@ export function skippedLines({ skipped }: Folder): readonly string[] {
   return ['These files were skipped:', ...lines.map((line) => `  ${line}`)];
 }
 
-function addFile(folder: Folder, file: string): void {
-  const bytes = readBounded(file);
+function skip({ skipped, skippedCrls }: Folder, error: FileError, hasCrl: boolean): void {
+  skipped.push(error);
+  if (hasCrl || /crl/i.test(error.file)) skippedCrls.push(error);
+}
+
+function addFile(folder: Folder, file: string, bytes: Buffer): void {
   const items = recognizedItems(file, bytes);
   const certificates: Certificate[] = [];
   for (const { kind, label, der } of items) {
@@ -95,7 +105,8 @@ function addFile(folder: Folder, file: string): void {
       // This throws an error that says how to convert the file.
       else if (kind === 'PKCS#7' || kind === 'PKCS#12') readCertificates(file, bytes);
     });
-    if (!reading.ok) folder.skipped.push(new FileError(file, reading.reason, 'copy it again'));
+    if (!reading.ok)
+      skip(folder, new FileError(file, reading.reason, 'copy it again'), kind === 'CRL');
   }
   const publicPart =
     endOfChain(certificates)?.spki ??

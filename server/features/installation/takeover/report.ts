@@ -105,7 +105,7 @@ function crlWarnings({ folder, found: { ca } }: Outcome): Lines {
     const reading = attempt('the CRL', () => readParentCrl({ der, receivedMs: 0 }, parents));
     return reading.ok ? [] : `${file}: this CRL was not kept: ${reading.reason}`;
   });
-  const unread = folder.skipped.map(({ message }) => message).filter((text) => /crl/i.test(text));
+  const unread = folder.skippedCrls.map(({ message }) => message);
   const names = new Set(parentCrls.map(({ signer }) => formatSubject(signer)));
   const tooLarge =
     keptCrls(ca).length < parentCrls.length &&
