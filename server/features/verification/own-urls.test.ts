@@ -7,6 +7,7 @@ const CONFIG = {
   listenAddr: '0.0.0.0:8443',
   caListenAddr: '0.0.0.0:8080',
   tls: { enabled: true },
+  server: { trustedProxies: [] },
   baseUrl: 'https://ca.example.com/pki',
   formerBaseUrls: ['https://old.example.com'],
   ca: [
@@ -52,6 +53,18 @@ test('a listener that clients reach directly serves only its own scheme and base
   for (const url of ['https://ca.example.com:8080/ca/ocsp', 'http://ca.example.com:8443/ca/ocsp']) {
     assert.is(at(url, direct), 'unserved', url);
     assert.equal(at(url), { path: '/ca/ocsp' }, url);
+  }
+});
+
+test('a proxy on the same ports as the node may strip the path of crl_url', () => {
+  const crlUrl = 'http://ca.example.com:8080/x/ca/crl';
+  const direct = { baseUrl: 'https://ca.example.com:8443', ca: [{ crlUrl }] };
+  assert.equal(at(crlUrl, direct), { path: '/x/ca/crl' });
+  for (const proxied of [
+    { server: { trustedProxies: ['10.0.0.1'] } },
+    { caListenAddr: '127.0.0.1:8080' },
+  ]) {
+    assert.equal(at(crlUrl, { ...direct, ...proxied }), { path: '/ca/crl' });
   }
 });
 

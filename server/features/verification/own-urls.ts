@@ -2,6 +2,7 @@
 // Invariant: a URL that another server may answer, such as a proxy's, is not ours to judge.
 
 import { parseListenAddress } from '../../../io/address.ts';
+import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import type { Config } from '../../config/config.ts';
 import { isBalanced, isBehindProxy, portOf } from '../../config/node/checks.ts';
 import { withoutBasePath } from '../acme/http/base-path.ts';
@@ -50,11 +51,20 @@ function isForwardedOcsp(config: Config, url: URL): boolean {
   return isConfigured && (url.port === '' || !isDirect(config, url));
 }
 
-/** Whether clients reach the URL's host with no proxy in between, as far as `base_url` shows. */
+/** Whether clients reach the URL's host with no proxy in between, as far as the settings show. */
 function isDirect(config: Config, { hostname }: URL): boolean {
   const base = new URL(config.baseUrl);
   if (isBalanced(config) || isBehindProxy(config) || hostname !== base.hostname) return false;
-  return hasPortOf(config.listenAddr, base);
+  const { listenAddr, caListenAddr = '', server } = config;
+  if (server.trustedProxies.length > 0) return false;
+  // A proxy on this host can have the same port on another address.
+  if (!isLoopbackHost(hostname) && [listenAddr, caListenAddr].some(isLoopback)) return false;
+  return hasPortOf(listenAddr, base);
+}
+
+function isLoopback(listenAddr: string): boolean {
+  const address = parseListenAddress(listenAddr);
+  return address?.kind === 'tcp' && isLoopbackHost(address.host);
 }
 
 /** The protocol of this node's listener on the URL's port, if it has one. */
