@@ -6,6 +6,7 @@ import type { Reader } from '../../../../io/store/reader.ts';
 import { found } from '../../../api/search.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
 import { Backfill } from './backfill.ts';
+import { countCertificates } from './certificate-total.ts';
 import { type CertificateSearch, findCertificates } from './certificates.ts';
 import {
   certificateOf,
@@ -120,6 +121,17 @@ onEachDatabase('the back-fill of search terms', {
     assert.match(JSON.stringify(late), /"unavailable".*still indexing.*retry in a minute/);
     resume();
     assert.is(await byGroup, 1);
+  },
+
+  'a subgroup term that 0.6 left behind when it pruned matches nothing': async (database) => {
+    const { reader } = database;
+    await database.write(certificateOf(1, { ...SAMPLE, to: -1 }), certificateOf(2, SAMPLE));
+    await drop(database, "id = '000001' AND term NOT LIKE 'subgroup:%'");
+    await database.exec("DELETE FROM records WHERE id = '000001'");
+    const [row] = await reader.rows("SELECT term FROM search_terms WHERE id = '000001'");
+    const group = String(row![0]).slice('subgroup:'.length);
+    assert.is((await countCertificates(reader, { group, limit: 1 }, NOW)).count, 1);
+    assert.is(await count(reader, { group, limit: 1, soonest: true }), 1);
   },
 
   'a stopped node refuses only the queries that could miss a certificate': async (database) => {

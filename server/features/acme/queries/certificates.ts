@@ -221,7 +221,6 @@ export async function filtersOf(
 /** The conditions on index terms, starting from the most selective one. */
 async function sourceOf(reader: Reader, search: CertificateSearch): Promise<readonly Sql[]> {
   const { name, exactName, account, key, address, group, recall, state, source } = search;
-  const groups = state === 'revoked' ? TERMS.revokedGroup : TERMS.group;
   const exact = [
     ...(source === 'server' ? [TERMS.account + SERVER] : []),
     ...(source === 'manual' ? [TERMS.account + MANUAL] : []),
@@ -229,7 +228,7 @@ async function sourceOf(reader: Reader, search: CertificateSearch): Promise<read
     ...(key === undefined ? [] : [TERMS.key + key]),
     ...(address === undefined ? [] : [TERMS.address + address]),
     ...(recall === undefined ? [] : [TERMS.recall + recall]),
-    ...(group === undefined ? [] : [(parentGroup(group) ? TERMS.subgroup : groups) + group]),
+    ...(group === undefined ? [] : termsOfGroup(group, state === 'revoked')),
     ...(state === 'revoked' ? [TERMS.revoked] : []),
   ];
   const first =
@@ -240,6 +239,13 @@ async function sourceOf(reader: Reader, search: CertificateSearch): Promise<read
         : { sql: 't.term = ?', values: [exact.shift() ?? TERMS.ends] };
   const rest = exact.map((term) => ({ sql: hasTerm('?'), values: [term] }));
   return [first, ...rest];
+}
+
+/** A subgroup needs its group's term too: 0.6 leaves the subgroup's behind when it prunes. */
+function termsOfGroup(id: string, isRevoked: boolean): readonly string[] {
+  const field = isRevoked ? TERMS.revokedGroup : TERMS.group;
+  const parent = parentGroup(id);
+  return parent === undefined ? [field + id] : [TERMS.subgroup + id, field + parent];
 }
 
 /** The index is sorted by expiry, so this looks up when the certificates with a serial prefix expire. */
