@@ -27,8 +27,8 @@ export function readRemoteOptions(values: OptionValues, env: Context['env']): Re
   if (url !== undefined && token === undefined) {
     throw new OperatorError({
       problem: `${url.origin} requires an operator token`,
-      fix: 'pass --token-file FILE or set AKAMU_TOKEN (get a token with',
-      command: 'akamu operator create NAME --role ROLE)',
+      fix: 'pass --token-file FILE or set AKAMU_TOKEN; get a token with',
+      command: 'akamu operator create NAME --role ROLE',
     });
   }
   return {

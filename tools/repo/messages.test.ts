@@ -49,6 +49,10 @@ function unquotedValues({ where, role, texts }: Message): readonly string[] {
     .filter((command) => [...command.matchAll(HOLE)].some(([, source]) => FREE_TEXT.test(source!)));
 }
 
+function punctuatedCommands({ role, texts }: Message): readonly string[] {
+  return role === 'command' ? texts.filter((text) => /[,;.:)]$/.test(text)) : [];
+}
+
 /** The core's problems are for ACME clients, which get a single string. */
 function joinedFixes({ where, role, texts }: Message): readonly string[] {
   if (where.startsWith('core/') || !PROBLEM_ROLE.test(role)) return [];
@@ -69,6 +73,7 @@ for (const [title, check, samples] of [
     ],
   ],
   ['paths and names in commands are quoted', unquotedValues, ["f('run: akamu restore ' + file)"]],
+  ['no command ends in punctuation', punctuatedCommands, ["f({ command: 'akamu reload)' })"]],
   ['no fix is joined into a problem', joinedFixes, ["new CaError('it is bent; straighten it')"]],
 ] as const) {
   test(title, () => {
