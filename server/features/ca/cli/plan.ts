@@ -94,6 +94,6 @@ export function impactWarnings({
     ...stoppedCas.map((id) => {
       return `this stops CA ${id} from issuing until you run: akamu ca renew --new-key --ca ${id}`;
     }),
-    ...(explanations ?? warnings),
+    ...printableData(explanations ?? warnings),
   ];
 }
