@@ -14,7 +14,6 @@ export interface ProblemReport extends Explanation {
   readonly severity: 'error' | 'warning';
   /** The command, or a position in a file. */
   readonly where?: string | undefined;
-
   /** Lines that are printed as they are, between the problem and its fix. */
   readonly excerpt?: readonly string[];
 }

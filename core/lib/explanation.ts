@@ -84,7 +84,7 @@ export function withSuffix(source: Explained, suffix: string): Explanation {
 }
 
 /** Adds a next step, after any that `source` has already. */
-export function withAdvice(source: Explained, advice: Advice): Explanation {
+export function withAdvice(source: Explained, advice: NextStep): Explanation {
   const explanation = toExplanation(source);
   if (explanation.fix === undefined) return { ...explanation, ...advice };
   return { ...withSuffix(explanation, `; ${advice.fix}`), command: advice.command };

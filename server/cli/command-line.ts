@@ -50,7 +50,6 @@ export function parseCommandLine(
     return reader.read(args);
   } catch (error) {
     if (!(error instanceof Misuse)) throw error;
-
     return { kind: 'mistake', error, words: reader.words };
   }
 }

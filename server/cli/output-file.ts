@@ -56,7 +56,7 @@ export function requireWritable(path: string, values: OptionValues): void {
   }
 }
 
-/** Throws if standard output was closed or full. `fix` says how to get what was printed. */
+/** Throws if standard output was closed or full. `advice` says how to get what was printed. */
 export async function requirePrinted(context: Context, advice: Advice): Promise<void> {
   // A stream reports a failed write asynchronously.
   await setImmediate();

@@ -8,9 +8,9 @@ import type { Reader } from '../../../io/store/reader.ts';
 import { countCertificates, type Total } from '../acme/queries/certificate-total.ts';
 import type { CertificateSearch } from '../acme/queries/certificates.ts';
 import type { Sample } from './groups.ts';
-import type { Expiry, Explanation, Failure, Success, Verdict } from './verify.ts';
+import type { Diagnosis, Expiry, Failure, Success, Verdict } from './verify.ts';
 
-export interface Problem extends Explanation {
+export interface Problem extends Diagnosis {
   readonly outcome: Failure['outcome'] | 'expiring' | 'broken-url';
   readonly sample: Sample;
   readonly search: CertificateSearch;

@@ -44,7 +44,7 @@ export interface Crl {
 }
 
 /** `reason` is a clause about a group of certificates, and `fix` is the next step. */
-export interface Explanation {
+export interface Diagnosis {
   readonly reason: string;
   readonly fix: string;
   /** What the fix replaces, if an `akamu ca` command can. Its options depend on the node's files. */
@@ -52,7 +52,7 @@ export interface Explanation {
 }
 
 /** A certificate or CRL that an operator has to replace in time. */
-export interface Expiry extends Explanation {
+export interface Expiry extends Diagnosis {
   readonly fromMs: number;
   readonly untilMs: number;
 }
@@ -61,14 +61,14 @@ export interface Expiry extends Explanation {
  * `rejected`: a valid certificate does not verify. `unlisted`: the CRL omits a revoked one.
  * `unpublished`: there is no CRL that could list it.
  */
-export type Failure = Explanation & { readonly outcome: 'rejected' | 'unlisted' | 'unpublished' };
+export type Failure = Diagnosis & { readonly outcome: 'rejected' | 'unlisted' | 'unpublished' };
 export type Verdict = Failure | Success;
 
 export interface Success {
   readonly outcome: 'ok';
   readonly expiries: readonly Expiry[];
   /** An OCSP or issuer URL that does not work. Most clients do without them. */
-  readonly brokenUrl?: Explanation | undefined;
+  readonly brokenUrl?: Diagnosis | undefined;
 }
 
 /** More than any client builds. */
@@ -163,7 +163,7 @@ function findBrokenUrl(
   leaf: Certificate,
   parents: readonly Certificate[],
   offer: Offer,
-): Explanation | undefined {
+): Diagnosis | undefined {
   for (const [at, issuer] of parents.entries()) {
     const certificate = parents[at - 1] ?? leaf;
     const found = ocspError(certificate, issuer, offer) ?? issuerUrlError(certificate, offer);
@@ -180,7 +180,7 @@ function ocspError(
   certificate: Certificate,
   issuer: Certificate,
   offer: Offer,
-): Explanation | undefined {
+): Diagnosis | undefined {
   const url = ownAccessUrl(certificate, 'accessOcsp', offer);
   if (url === undefined) return undefined;
   const response = offer.responderAt(url)?.(certificate, issuer);
@@ -196,7 +196,7 @@ function ocspError(
   return { reason: `the OCSP URL ${url} responds with "${response}"`, fix };
 }
 
-function issuerUrlError(certificate: Certificate, offer: Offer): Explanation | undefined {
+function issuerUrlError(certificate: Certificate, offer: Offer): Diagnosis | undefined {
   const url = ownAccessUrl(certificate, 'accessCaIssuers', offer);
   if (url === undefined) return undefined;
   const served = offer.certificateAt(url);
@@ -238,7 +238,7 @@ async function findCrl(
   certificate: Certificate,
   issuer: Certificate,
   offer: Offer,
-): Promise<Crl | Pick<Explanation, 'reason'> | undefined> {
+): Promise<Crl | Pick<Diagnosis, 'reason'> | undefined> {
   const url = crlUrlsOf(certificate.extensions).find(offer.isOwn);
   const crl = await (url === undefined ? offer.crlOf(issuer) : offer.crlAt(url));
   if (crl === undefined) return url === undefined ? undefined : { reason: `${url} serves no CRL` };
@@ -288,6 +288,6 @@ function rejected(reason: string, repair: string): Failure {
   return { outcome: 'rejected', reason, fix: `${repair}, or ${REPLACE}` };
 }
 
-function inCaCertificate(reason: string, repair: string): Explanation {
+function inCaCertificate(reason: string, repair: string): Diagnosis {
   return { reason, fix: `${repair}, or replace that CA certificate`, replaces: 'intermediate' };
 }
