@@ -168,7 +168,7 @@ function copyExtendedAttributes(from: number, to: number): boolean {
 }
 
 /** Most versions of `ls` put a plus sign after the mode, but BusyBox's does not. */
-function hasAcl(path: string): boolean {
+export function hasAcl(path: string): boolean {
   const outputOf = (program: string, option: string): string =>
     String(spawnSync(program, [option, '--', path], { timeout: PROGRAM_TIMEOUT_MS }).stdout);
   return /^\S{10}\+/.test(outputOf('/bin/ls', '-ln')) || /^mask::/m.test(outputOf('getfacl', '-n'));

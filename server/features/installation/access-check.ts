@@ -82,13 +82,19 @@ function serviceDenial(
   const parents = [target, realPathOf(target)].flatMap(ancestorsOf);
   const blocker = parents.find((each) => !canAccess('x', each, service)) ?? target;
   const stats = existsSync(blocker) ? statSync(blocker) : undefined;
+  const isOwn = service.managedDirectories.some((directory) =>
+    isWithin(realPathOf(directory), realPathOf(blocker)),
+  );
   if (stats?.isFile() && blocker === target) {
-    const use = isWritten ? 'write' : 'read';
+    const use = !isWritten ? 'read' : isOwn ? 'own' : 'write';
     return { message, fix: adviceText(permissionAdvice(target, use, serviceUser(service))) };
   }
-  const isOwn = (directory: string) => isWithin(realPathOf(directory), realPathOf(blocker));
-  if (stats?.isDirectory() && service.managedDirectories.some(isOwn)) {
-    const advice = permissionAdvice(blocker, 'write', serviceUser(service));
+  if (blocker === dirname(service.installedConfig)) {
+    const command = `akamu service install --config ${shellWord(service.installedConfig)}`;
+    return { message, fix: adviceText({ fix: 'run as root', command }) };
+  }
+  if (stats?.isDirectory() && isOwn) {
+    const advice = permissionAdvice(blocker, 'own', serviceUser(service));
     return { message: `${cannot} write to ${blocker}`, fix: adviceText(advice) };
   }
   const fix = `give that user access to ${blocker}, or use a path in ${service.directory}. To see the permissions, run`;

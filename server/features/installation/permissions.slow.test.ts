@@ -31,8 +31,13 @@ const SECRETS = [
 /** Owners and modes with which the service can read a file, but others can too. */
 const EXPOSED = ['root:root 644', 'root:akamu 664', 'akamu:root 644', 'nobody:daemon 604'];
 
-const canMount = spawnSync('unshare', ['-m', 'sh', '-ec', MOUNTS], { cwd: tempDir() }).status === 0;
-const test = skipIf(suite('permissions'), canMount ? undefined : 'needs root and overlay mounts');
+const canRun =
+  spawnSync('unshare', ['-m', 'sh', '-ec', `${MOUNTS}; setfacl -m u:0:r .`], { cwd: tempDir() })
+    .status === 0;
+const test = skipIf(
+  suite('permissions'),
+  canRun ? undefined : 'needs root, overlay mounts and setfacl',
+);
 const directory = tempDir();
 let holder: ChildProcess | undefined;
 let server: ServerProcess | undefined;
@@ -53,7 +58,7 @@ function sh(script: string): string {
 
 function setPermissions(file: string, ownerAndMode: string): void {
   const [owner, mode] = ownerAndMode.split(' ');
-  sh(`chown ${owner} ${file}; chmod ${mode} ${file}`);
+  sh(`setfacl -b ${file}; chown ${owner} ${file}; chmod ${mode} ${file}`);
 }
 
 /** Each `shift` pairs the secrets with other owners. */
@@ -64,7 +69,8 @@ function exposeSecrets(shift: number): void {
 
 function commandsFrom(line: string, count: number): readonly string[] {
   const output = sh(`${line} 2>&1 || true`);
-  const commands = output.match(/\bch(?:mod|grp|own) .*/g) ?? [];
+  const commands =
+    output.match(/\b(?:chmod|chgrp|chown|setfacl|akamu service install --config) .*/g) ?? [];
   assert.is(commands.length, count, output);
   return commands;
 }
@@ -84,6 +90,7 @@ test('the service is installed, and its keys are encrypted', async () => {
   await once(holder.stdout!, 'data');
   const [port, adminPort] = await freeStablePorts(2);
   sh(`cd ${directory}; mkdir node; cd node
+    mkdir -p -m 700 /etc/akamu; setfacl -d -m u:daemon:r /etc/akamu
     printf 'listen_addr = "127.0.0.1:${port}"\n[admin]\nlisten_addr = "127.0.0.1:${adminPort}"\n[[ca]]\n' > akamu.toml
     '${process.execPath}' '${ENTRY_POINT}' service install`);
   server = await ServerProcess.start({
@@ -156,6 +163,27 @@ test('the installer says how to share a file that the service cannot read', asyn
   await server!.stop();
   setPermissions(PASSWORD, 'root:daemon 640');
   await follow(`akamu service install --config ${CONFIG}`, 1);
+});
+
+test('another service keeps a secret that it reads through its group or an ACL', async () => {
+  for (const [permissions, acl] of [
+    ['root:daemon 640'],
+    ['root:daemon 644'],
+    ['root:root 600', 'u:daemon:r'],
+  ]) {
+    setPermissions(PASSWORD, permissions!);
+    if (acl) sh(`setfacl -m ${acl} ${PASSWORD}`);
+    await follow('akamu config check', 1);
+    sh(`runuser -u daemon -- test -r ${PASSWORD}; runuser -u nobody -- test ! -r ${PASSWORD}`);
+  }
+});
+
+test('the files follow a numeric user and group in a drop-in, and come back', async () => {
+  await server!.stop();
+  sh(`mkdir ${UNIT}.d
+    printf '[Service]\nUser=%s\nGroup=%s\n' $(id -u daemon) $(id -g daemon) > ${UNIT}.d/user.conf
+    akamu service install; runuser -u daemon -- akamu config check; rm -r ${UNIT}.d`);
+  await follow('akamu config check', 3);
 });
 
 test('without a unit, secrets stay readable for the owner of the database', async () => {

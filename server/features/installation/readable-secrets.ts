@@ -4,7 +4,11 @@
 import { type Stats, statSync } from 'node:fs';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { isSameInode } from '../../../io/files/links.ts';
-import { permissionAdvice, type ServerUser } from '../../../io/files/permission-advice.ts';
+import {
+  isSystemGroup,
+  permissionAdvice,
+  type ServerUser,
+} from '../../../io/files/permission-advice.ts';
 import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Config } from '../../config/config.ts';
 import { fileSettings } from '../../config/file-settings.ts';
@@ -42,7 +46,7 @@ export function readableSecretCheck(): Check {
       'secret-readable': {
         severity: 'warning',
         scope: 'node',
-        doc: "Other users of the host can read a private key, a password or the cluster secret. Run the command shown, so that only the file's owner and the server can read it.",
+        doc: "Other users of the host can read a private key, a password or the cluster secret. Run the command shown, which keeps the server's access. For a file in another service's group, it uses `setfacl`, from the `acl` package.",
       },
     },
     run: ({ config, self }) => {
@@ -65,12 +69,13 @@ export function readableSecrets(
 ): readonly ReadableSecret[] {
   // Windows has access control lists, and reports a made-up mode.
   if (process.platform === 'win32') return [];
-  return files
-    .filter(({ file }) => !isCredential(file) && isExposed(file, server?.gids))
-    .map((secret) => {
-      const use = isIdleRootKey(config, secret) ? 'unused secret' : 'secret';
-      return { ...secret, ...permissionAdvice(secret.file, use, server) };
-    });
+  return files.flatMap((secret) => {
+    const stats = isCredential(secret.file) ? undefined : statIfVisible(secret.file);
+    if (!stats?.isFile() || !isExposed(stats, server?.gids)) return [];
+    const use = isIdleRootKey(config, secret) ? 'unused secret' : 'secret';
+    if (use === 'secret' && belongsToOtherService(stats, server)) return [];
+    return { ...secret, ...permissionAdvice(secret.file, use, server) };
+  });
 }
 
 /** Each file once. */
@@ -104,11 +109,14 @@ function pinFiles({ ca }: Config): readonly SecretFile[] {
  * The server's groups may read, because that is how a service or a Kubernetes pod gets at a file that
  * root owns. If they are unknown, any group may.
  */
-function isExposed(file: string, gids: readonly number[] | undefined): boolean {
-  const stats = statIfVisible(file);
-  if (!stats?.isFile()) return false;
+function isExposed(stats: Stats, gids: readonly number[] | undefined): boolean {
   const isForeignGroup = gids?.includes(stats.gid) === false;
   return (stats.mode & (isForeignGroup ? GROUP_READ | WORLD_READ : WORLD_READ)) !== 0;
+}
+
+/** Such as a key of `root:ssl-cert` with mode 0640, which the server reads through an ACL. */
+function belongsToOtherService({ uid, gid, mode }: Stats, server: ServerUser | undefined): boolean {
+  return uid !== server?.uid && isSystemGroup(gid) && (mode & WORLD_READ) === 0;
 }
 
 function isIdleRootKey(config: Config, { path, file }: SecretFile): boolean {

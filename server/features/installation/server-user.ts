@@ -1,15 +1,13 @@
 // Finds out which user a node's server runs as, for advice about file permissions.
 // Invariant: the answer does not depend on who runs the command.
 
-import { spawnSync } from 'node:child_process';
 import { existsSync, statSync } from 'node:fs';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import type { ServerUser } from '../../../io/files/permission-advice.ts';
 import type { Config } from '../../config/config.ts';
 import { secretDirectory } from '../ca/settings/cas.ts';
 import type { InstalledService } from './systemd/installed-service.ts';
-
-const LOOKUP_TIMEOUT_MS = 10_000;
+import { lookUp } from './systemd/system.ts';
 
 /** For the server itself. Undefined on Windows. */
 export function processUser(): ServerUser | undefined {
@@ -18,19 +16,16 @@ export function processUser(): ServerUser | undefined {
 }
 
 /** Undefined if the unit's user does not exist. */
-export function serviceUser({
-  user,
-  group,
-  groups,
-}: Pick<InstalledService, 'user' | 'group' | 'groups'>): ServerUser | undefined {
+export function serviceUser({ user, group, groups }: InstalledService): ServerUser | undefined {
   const uid = lookUp('id', '-u', user);
   if (uid === undefined) return undefined;
-  const [primary, ...memberships] = lookUp('id', '-G', user)?.split(' ') ?? [];
   // The unit's group takes the place of the user's primary one.
-  const own = group === undefined ? [primary, ...memberships] : memberships;
-  const ofUnit = groups.map((name) => lookUp('getent', 'group', name)?.split(':')[2]);
-  const gids = [...own, ...ofUnit].filter((gid) => gid !== undefined).map(Number);
-  return { uid: Number(uid), name: user, group: group ?? primary, gids };
+  const memberships = lookUp('id', '-G', user)?.split(' ').slice(1) ?? [];
+  const ofUnit = [group, ...groups].map(
+    (name) => lookUp('getent', 'group', name)?.split(':')[2] ?? name,
+  );
+  const gids = [...memberships, ...ofUnit].map(Number).filter(Number.isInteger);
+  return { uid: Number(uid), name: user, group, gids };
 }
 
 /**
@@ -42,9 +37,4 @@ export function dataOwner(config: Config): ServerUser | undefined {
   const path = database?.kind === 'sqlite' ? database.path : secretDirectory(config);
   const uid = existsSync(path) ? statSync(path).uid : 0;
   return uid === 0 ? undefined : { uid };
-}
-
-function lookUp(program: string, ...args: readonly string[]): string | undefined {
-  const result = spawnSync(program, args, { encoding: 'utf8', timeout: LOOKUP_TIMEOUT_MS });
-  return result.status === 0 ? result.stdout.trim() : undefined;
 }

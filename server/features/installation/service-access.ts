@@ -3,6 +3,7 @@
 
 import { chmodSync, existsSync, lstatSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { hasAcl } from '../../../io/files/replace.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { AccessGrant } from '../../cli/command.ts';
@@ -10,12 +11,11 @@ import type { Config } from '../../config/config.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { thisMachine } from '../../host/machine.ts';
 import { accessErrors } from './access-check.ts';
-import { InstalledService } from './systemd/installed-service.ts';
+import { InstalledService, runAsService } from './systemd/installed-service.ts';
 import {
   isCredential,
   isHidden,
   mustRun,
-  runAsService,
   SERVICE_USER,
   type System,
   servicePaths,
@@ -65,14 +65,15 @@ export function passwordGrants(
 function readGrant(system: System, file: string): AccessGrant | undefined {
   if (isCredential(file) || isHidden(system, file)) return undefined;
   const stats = lstatSync(file, { throwIfNoEntry: false });
-  if (!stats?.isFile() || (stats.mode & 0o077) !== 0) return undefined;
+  if (!stats?.isFile() || (stats.mode & 0o077) !== 0 || hasAcl(file)) return undefined;
   const passes = (...test: string[]) => runAsService(system, 'test', ...test) === undefined;
   if (passes('-r', file) || !passes('-x', dirname(file))) return undefined;
+  const { group } = InstalledService.planned(system);
   return {
     file,
-    step: `let the group ${SERVICE_USER} read ${file}`,
+    step: `let the group ${group} read ${file}`,
     apply: () => {
-      mustRun(system, 'chgrp', SERVICE_USER, file);
+      mustRun(system, 'chgrp', group, file);
       chmodSync(file, stats.mode | 0o040);
     },
   };

@@ -257,6 +257,15 @@ test('a journal among other files makes only its own directory writable', async 
   assert.equal(unit().match(/^ReadWritePaths=.*/gm), ['ReadWritePaths=-/var/journal']);
 });
 
+test('the files go to the user and group of a drop-in', async () => {
+  put({ [`${root}/etc/systemd/system/akamu.service.d/user.conf`]: 'User=pki\nGroup=keys' });
+  assert.match(await install({ failing: /^id pki/ }), 'the user pki, which does not exist');
+  await install();
+  assert.ok(calls.includes('chown -R -h pki:keys /var/lib/akamu'));
+  assert.ok(calls.includes('chown root:keys /etc/akamu/akamu.toml'));
+  assert.not.match(calls.join('\n'), 'runuser -u akamu');
+});
+
 test('another installation is never overwritten', async () => {
   for (const [path, message, force] of [
     ['etc/akamu/akamu.toml', 'already exists, and akamu.toml would replace it', true],

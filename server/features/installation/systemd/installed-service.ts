@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { DEFAULT_CONFIG_FILE } from '../../../config/load.ts';
-import { HIDDEN, isWithin, type System, servicePaths } from './system.ts';
+import { HIDDEN, isWithin, lookUp, SERVICE_USER, type System, servicePaths } from './system.ts';
 
 /** The settings for which systemd creates a directory, and where. */
 const MANAGED = {
@@ -26,7 +26,7 @@ export class InstalledService {
   static find(configFile: string, system: System): InstalledService | undefined {
     const { unit } = servicePaths(system);
     if (!existsSync(unit) || !existsSync(configFile)) return undefined;
-    const service = new InstalledService(system, readUnit(unit));
+    const service = new InstalledService(system, readUnit(unit, textOf(unit)));
     return service.#uses(configFile) ? service : undefined;
   }
 
@@ -44,22 +44,35 @@ export class InstalledService {
     });
   }
 
+  /** The user and groups that the installer's unit has, once the host's drop-ins apply. */
+  static planned(system: System): InstalledService {
+    const stock = `User=${SERVICE_USER}\nGroup=${SERVICE_USER}`;
+    return new InstalledService(system, readUnit(servicePaths(system).unit, stock));
+  }
+
   private constructor(system: System, settings: ReadonlyMap<string, readonly string[]>) {
     this.#system = system;
     this.#settings = settings;
   }
 
   get user(): string {
-    return this.#words('User').at(-1) ?? 'root';
+    return nameOf('passwd', this.#words('User').at(-1) ?? 'root');
   }
 
-  get group(): string | undefined {
-    return this.#words('Group').at(-1);
+  get group(): string {
+    return this.#words('Group').at(-1) ?? lookUp('id', '-g', this.user) ?? this.user;
   }
 
   /** Those that the unit names. */
   get groups(): readonly string[] {
-    return [...this.#words('Group').slice(-1), ...this.#words('SupplementaryGroups')];
+    return [...this.#words('Group').slice(-1), ...this.#words('SupplementaryGroups')].map((group) =>
+      nameOf('group', group),
+    );
+  }
+
+  /** Where the installer puts the config file. */
+  get installedConfig(): string {
+    return servicePaths(this.#system).config;
   }
 
   get isOtherUser(): boolean {
@@ -154,15 +167,27 @@ export class InstalledService {
   }
 }
 
+/** Like `System.run`, but as the service's user. */
+export function runAsService(system: System, ...command: readonly string[]): string | undefined {
+  return InstalledService.planned(system).run(...command);
+}
+
+/** systemd accepts a numeric ID, but runuser does not. */
+function nameOf(table: 'passwd' | 'group', id: string): string {
+  return /^\d+$/.test(id) ? (lookUp('getent', table, id)?.split(':')[0] ?? id) : id;
+}
+
+function textOf(file: string): string {
+  return ifReadable(() => readFileSync(file, 'utf8')) ?? '';
+}
+
 /** The words of each setting. Assignments add up, and an empty one resets the setting. */
-function readUnit(unit: string): ReadonlyMap<string, readonly string[]> {
+function readUnit(unit: string, unitText: string): ReadonlyMap<string, readonly string[]> {
   const names = ifReadable(() => readdirSync(`${unit}.d`).sort()) ?? [];
   const dropIns = names
     .filter((name) => name.endsWith('.conf'))
     .map((name) => join(`${unit}.d`, name));
-  const text = [unit, ...dropIns]
-    .map((file) => ifReadable(() => readFileSync(file, 'utf8')) ?? '')
-    .join('\n');
+  const text = [unitText, ...dropIns.map(textOf)].join('\n');
   const settings = new Map<string, readonly string[]>();
   for (const line of text.replaceAll('\\\n', ' ').split('\n')) {
     const [, name, value = ''] = /^(\w+) *=(.*)/.exec(line.trim()) ?? [];

@@ -15,14 +15,8 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { OperatorError } from '../../../../io/operator-error.ts';
-import {
-  isHidden,
-  isWithin,
-  makeDirectory,
-  runAsService,
-  type System,
-  servicePaths,
-} from './system.ts';
+import { runAsService } from './installed-service.ts';
+import { isHidden, isWithin, makeDirectory, type System, servicePaths } from './system.ts';
 
 export type Program = Pick<System, 'node' | 'package'>;
 

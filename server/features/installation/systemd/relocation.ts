@@ -208,7 +208,7 @@ function requireFreeDestination({ from, to, certificates }: Move, config: string
   if (digestOf(from) === digestOf(to)) return;
   throw new OperatorError({
     problem: `${to} already exists and belongs to another installation`,
-    fix: 'move it away first',
+    fix: 'a host has only one akamu service; if the other installation is no longer in use, move its files away',
   });
 }
 

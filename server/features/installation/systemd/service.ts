@@ -25,7 +25,7 @@ import {
 } from '../../../../io/files/durable-files.ts';
 import { isSameInode } from '../../../../io/files/links.ts';
 import { type FileUse, permissionAdvice } from '../../../../io/files/permission-advice.ts';
-import { replaceFiles } from '../../../../io/files/replace.ts';
+import { hasAcl, replaceFiles } from '../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
@@ -38,6 +38,7 @@ import { isLogKey } from '../../issuance-log/files.ts';
 import { volumeFailure } from '../journal/volume-check.ts';
 import { serviceUser } from '../server-user.ts';
 import { passwordGrants } from '../service-access.ts';
+import { InstalledService, runAsService } from './installed-service.ts';
 import { mountUnitsFor, writablePathFor } from './journal-volume.ts';
 import { installProgram, MAIN, type Program } from './program.ts';
 import { copyFiles, type Move, planRelocation, requireNothingLeftBehind } from './relocation.ts';
@@ -47,7 +48,6 @@ import {
   isWithin,
   makeDirectory,
   mustRun,
-  runAsService,
   SERVICE_USER,
   type System,
   servicePaths,
@@ -62,8 +62,6 @@ export interface Installation {
   readonly report: (line: string) => void;
 }
 
-const OWNER = `${SERVICE_USER}:${SERVICE_USER}`;
-
 export async function installService(system: System, installation: Installation): Promise<void> {
   const { loaded, report } = installation;
   const paths = servicePaths(system);
@@ -76,6 +74,10 @@ export async function installService(system: System, installation: Installation)
   }
 
   if (createUser(system)) report(`created the user ${SERVICE_USER}`);
+  requireUser(system);
+  // The files that are checked next may be in this directory.
+  makeDirectory(dirname(paths.config));
+  shareReadOnly(system, dirname(paths.config));
   for (const { step, apply } of passwordGrants(system, loaded.config, paths.state)) {
     apply();
     report(step);
@@ -94,7 +96,7 @@ export async function installService(system: System, installation: Installation)
   const newCopies = plan.moves.filter(({ to }) => !existsSync(to));
   try {
     copyFiles(plan.moves);
-    mustRun(system, 'chown', '-R', '-h', OWNER, paths.state);
+    mustRun(system, 'chown', '-R', '-h', ownerOf(system), paths.state);
     for (const { to, isPassword } of plan.moves) if (isPassword) shareReadOnly(system, to);
     installConfig(system, program, plan.text, loaded.config);
   } catch (error) {
@@ -201,7 +203,7 @@ function grantAccess(
     if (existsSync(directory)) continue;
     makeDirectory(directory);
     chmodSync(directory, 0o750);
-    mustRun(system, 'chown', OWNER, directory);
+    mustRun(system, 'chown', ownerOf(system), directory);
   }
   const denied = needs.filter((need) => runAsService(system, 'test', ...need) !== undefined);
   if (denied.length === 0) return [...writable];
@@ -210,7 +212,7 @@ function grantAccess(
     `    ${accessAdvice(system, path, test === '-r' ? 'read' : 'write')}`,
   ]);
   throw new OperatorError(
-    `the user ${SERVICE_USER} cannot:\n${lines.join('\n')}\n` +
+    `the user ${InstalledService.planned(system).user} cannot:\n${lines.join('\n')}\n` +
       'grant it access, then run this command again',
   );
 }
@@ -219,7 +221,7 @@ function grantAccess(
 function accessAdvice(system: System, path: string, use: FileUse): string {
   if (!isReachable(system, path) || !statSync(path).isFile())
     return `to see the permissions, run: namei -l ${shellWord(path)}`;
-  const user = serviceUser({ user: SERVICE_USER, group: SERVICE_USER, groups: [SERVICE_USER] });
+  const user = serviceUser(InstalledService.planned(system));
   return adviceText(permissionAdvice(path, use, user));
 }
 
@@ -241,9 +243,6 @@ async function grantJournalAccess(
 /** The service can read its config file but not change it. */
 function installConfig(system: System, program: Program, text: string, config: Config): void {
   const { config: file } = servicePaths(system);
-  makeDirectory(dirname(file));
-  chmodSync(dirname(file), 0o750);
-  mustRun(system, 'chown', `root:${SERVICE_USER}`, dirname(file));
   // NAME.new could be the operator's draft.
   const trial = `${file}.${process.pid}.trial`;
   try {
@@ -282,9 +281,25 @@ function isReachable(system: System, file: string): boolean {
   );
 }
 
-function shareReadOnly(system: System, file: string): void {
-  mustRun(system, 'chown', `root:${SERVICE_USER}`, file);
-  chmodSync(file, 0o640);
+function shareReadOnly(system: System, path: string): void {
+  mustRun(system, 'chown', `root:${InstalledService.planned(system).group}`, path);
+  chmodSync(path, statSync(path).isDirectory() ? 0o750 : 0o640);
+  // With an ACL, chmod has set only the mask. If setfacl is missing, the group may have access anyway.
+  if (hasAcl(realpathSync(path))) system.run('setfacl', '-n', '-m', 'g::rX', path);
+}
+
+function ownerOf(system: System): string {
+  const { user, group } = InstalledService.planned(system);
+  return `${user}:${group}`;
+}
+
+function requireUser(system: System): void {
+  const { user } = InstalledService.planned(system);
+  if (user === SERVICE_USER || system.run('id', user) === undefined) return;
+  throw new OperatorError({
+    problem: `a drop-in in ${servicePaths(system).unit}.d names the user ${user}, which does not exist`,
+    fix: 'create that user, or delete the User= line',
+  });
 }
 
 /** Puts `akamu` on the PATH, unless a package manager has. Returns whether it did. */

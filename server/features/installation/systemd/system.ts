@@ -70,9 +70,10 @@ export function isWithin(directory: string, path: string): boolean {
   return path === directory || path.startsWith(`${directory}/`);
 }
 
-/** Like `System.run`, but as the service's user. */
-export function runAsService(system: System, ...command: readonly string[]): string | undefined {
-  return system.run('runuser', '-u', SERVICE_USER, '--', ...command);
+/** The output of a query about users or groups, or undefined if it fails. */
+export function lookUp(program: 'id' | 'getent', ...args: readonly string[]): string | undefined {
+  const result = spawnSync(program, args, { encoding: 'utf8', timeout: TIMEOUT_MS });
+  return result.status === 0 ? result.stdout.trim() : undefined;
 }
 
 /** Like `System.run`, but throws an OperatorError on failure. */
