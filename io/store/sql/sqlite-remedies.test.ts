@@ -1,10 +1,11 @@
 // The messages that operators get for SQLite errors.
 
-import { writeFileSync } from 'node:fs';
+import { chownSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { explanationText } from '../../../core/lib/explanation.ts';
+import { skipIf } from '../../../core/testing/skip.ts';
 import { tempDir } from '../../testing/temp-dir.ts';
 import { StoreError } from '../store.ts';
 import { explainSqlite } from './sqlite-remedies.ts';
@@ -34,6 +35,16 @@ test('an error names the file, what happened, and what to do', () => {
 test('an error that already has a remedy is unchanged', () => {
   const error = new StoreError('locked', 'by somebody');
   assert.is(explainSqlite('/x', error), error);
+});
+
+const rootTest = skipIf(test, process.geteuid?.() === 0 ? undefined : 'needs root');
+
+rootTest('a write-ahead log that another user left behind is named', () => {
+  const path = join(tempDir(), 'akamu.db');
+  for (const file of [path, `${path}-wal`]) writeFileSync(file, '');
+  chownSync(`${path}-wal`, 33, 33);
+  const { detail } = explainSqlite(path, new Error('unable to open database file'));
+  assert.match(explanationText(detail), `${path}-wal belongs to user 33`);
 });
 
 test.run();

@@ -24,11 +24,14 @@ export function explainSqlite(path: string, error: unknown): StoreError {
 
 /** Names the file's owner and the current user. The usual cause is a command run as root. */
 function ownerOf(path: string): string {
-  const found = [path, dirname(path)].flatMap((each) => {
+  const user = process.getuid?.();
+  const foreign = [path, `${path}-wal`, `${path}-shm`].filter((each) => {
+    return statSync(each, { throwIfNoEntry: false })?.uid !== user;
+  });
+  const found = [...foreign, path, dirname(path)].flatMap((each) => {
     const stat = statSync(each, { throwIfNoEntry: false });
     return stat === undefined ? [] : [`${each} belongs to user ${stat.uid}`];
   });
-  const user = process.getuid?.();
   return (
     `${found[0] ?? 'its directory is missing'}, but Akamu runs as user ${user}: ` +
     'make it writable for that user'
