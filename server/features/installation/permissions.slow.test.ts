@@ -3,6 +3,7 @@
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { dirname } from 'node:path';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../core/testing/skip.ts';
@@ -17,6 +18,7 @@ const MOUNTS = `for each in /etc /var/lib /var/log /usr/local; do
 done
 mount -t tmpfs tmpfs /run`;
 const AS_SERVICE = 'setpriv --reuid akamu --regid akamu --init-groups';
+const NODE_PREFIX = '/var/lib/test-node';
 const CONFIG = '/etc/akamu/akamu.toml';
 const UNIT = '/etc/systemd/system/akamu.service';
 const DATA = '/var/lib/akamu/data';
@@ -89,10 +91,12 @@ test('the service is installed, and its keys are encrypted', async () => {
   holder = spawn('unshare', ['-m', 'sh', '-ec', `${MOUNTS}; echo; exec cat`], { cwd: directory });
   await once(holder.stdout!, 'data');
   const [port, adminPort] = await freeStablePorts(2);
+  // The installer would copy a Node.js in a private directory, but not its shared libraries.
+  sh(`mkdir -p ${NODE_PREFIX}; mount --bind '${dirname(process.execPath)}/..' ${NODE_PREFIX}`);
   sh(`cd ${directory}; mkdir node; cd node
     mkdir -p -m 700 /etc/akamu; setfacl -d -m u:daemon:r /etc/akamu
     printf 'listen_addr = "127.0.0.1:${port}"\n[admin]\nlisten_addr = "127.0.0.1:${adminPort}"\n[[ca]]\n' > akamu.toml
-    '${process.execPath}' '${ENTRY_POINT}' service install`);
+    ${NODE_PREFIX}/bin/node '${ENTRY_POINT}' service install`);
   server = await ServerProcess.start({
     name: 'the service',
     command: 'nsenter',
