@@ -49,7 +49,7 @@ export const COMMAND_ERRORS: CommandErrors = {
     'not_replicated',
     'the change is saved on this node, but no peer has confirmed it',
     {
-      fix: 'it replicates when a peer is back; check the nodes with',
+      fix: 'it replicates when a peer is back or joins; check the nodes with',
       command: 'akamu cluster status',
     },
   ),

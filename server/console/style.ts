@@ -143,7 +143,7 @@ a.tile:hover { border-color: var(--accent); text-decoration: none; }
 .findings li > span { width: 4.5rem; }
 .findings li > div { flex: 1 1 20rem; min-width: 0; }
 .findings h3 { margin: 0; font-size: inherit; }
-.findings p { max-width: none; margin: 0; }
+.findings p { max-width: none; margin: .2rem 0 0; }
 .findings .code { color: var(--soft); font-size: .8rem; line-height: 1.3rem; }
 .findings .code code { padding: 0; background: none; }
 .nodes { display: flex; flex-wrap: wrap; gap: .2rem 1.3rem; margin: 0; padding: 0; list-style: none; overflow-wrap: anywhere; }

@@ -192,7 +192,8 @@ export const TEXT_PARSERS: readonly Parser[] = [
   ...['[', '{a=', '"', "'", '"""', 'a.', 'a=[', '\\', 'a="'].map((unit) => {
     return built(`broken TOML (${unit})`, indexToml, (n) => unit.repeat(n));
   }),
-  text('TOML index', indexToml, '[«a»]\n«b§ = 1\n»'),
+  // Even the small sample's table name must reach the length at which names are cut.
+  text('TOML index', indexToml, '[«aaaa»]\n«b§ = 1\n»'),
   text('TOML table', parseTable, '[«a»]\n«b§ = 1\n»'),
   text('listen address', parseListenAddress, '«a»:«8»'),
   text('host and port', parseHostPort, '[«1:»:]:«8»'),

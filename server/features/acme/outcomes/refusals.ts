@@ -19,7 +19,7 @@ const STEP_BY_ROUTE: ReadonlyMap<string, Step> = new Map([
 ]);
 /** Clients retry at once after these. */
 const ROUTINE_PROBLEMS = new Set(['badNonce', 'alreadyReplaced']);
-const FIRST_REQUEST = /\/acme\/(?:.+\/)?(?:directory|new-nonce)$/;
+const FIRST_REQUEST = /\/(?:directory|new-nonce)$/;
 
 export function refusedStep(
   { message, target }: ObservedRequest,
@@ -30,7 +30,7 @@ export function refusedStep(
   // Many clients look for an existing account before they register.
   if (problem === 'accountDoesNotExist') return route === 'new-account' ? undefined : 'account';
   if (isSigned(message)) return STEP_BY_ROUTE.get(route);
-  return FIRST_REQUEST.test(target) ? 'account' : undefined;
+  return target.includes('/acme/') && FIRST_REQUEST.test(target) ? 'account' : undefined;
 }
 
 export function isSigned({ method, headers }: IncomingMessage): boolean {
