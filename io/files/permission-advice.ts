@@ -4,6 +4,7 @@
 // root is about to change.
 
 import { realpathSync, type Stats, statSync } from 'node:fs';
+import type { NextStep } from '../../core/lib/explanation.ts';
 import { shellWord } from '../printable.ts';
 import { hasAcl } from './replace.ts';
 
@@ -35,7 +36,7 @@ export function permissionAdvice(
   file: string,
   use: FileUse,
   server: ServerUser | undefined,
-): { readonly fix: string; readonly command: string } {
+): Required<NextStep> {
   const stats = statSync(file);
   const target = realpathSync.native(file);
   const name = shellWord(target);

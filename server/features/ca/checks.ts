@@ -5,12 +5,13 @@ import { readdir } from 'node:fs/promises';
 import { basename, join, parse } from 'node:path';
 import { unlistedSerials } from '../../../core/features/ca/hierarchy.ts';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import type { NextStep } from '../../../core/lib/explanation.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { type Certificate, isSelfIssued } from '../../../io/pki/x509/certificate.ts';
 import { formatDate, truncateList } from '../../../io/printable.ts';
 import { type Check, check, type Finding } from '../../health/check.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
-import { caOption, hasRootKey, revocationStep, type Step, signingOptions } from './next-steps.ts';
+import { caOption, hasRootKey, revocationStep, signingOptions } from './next-steps.ts';
 import type { CaConfig } from './settings/cas.ts';
 import { isInUse } from './start-warnings.ts';
 import type { CaWatch } from './watch.ts';
@@ -223,7 +224,7 @@ function expiryStep(
   settings: CaConfig,
   ca: OpenedCa,
   issuing: CertificateAuthority,
-): Step {
+): Required<NextStep> {
   const hasNewRoot = (issuing.alternate?.expiresMs ?? 0) > issuing.rootExpiresMs;
   if (role === 'root' && hasNewRoot) {
     const command = `akamu ca switch-root${caOption(settings)}`;

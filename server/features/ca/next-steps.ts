@@ -3,6 +3,7 @@
 
 import { existsSync } from 'node:fs';
 import { equalBytes } from '../../../core/lib/bytes.ts';
+import type { NextStep } from '../../../core/lib/explanation.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { isSelfIssued } from '../../../io/pki/x509/certificate.ts';
 import type { OpenedCa } from './authority/ca.ts';
@@ -11,13 +12,8 @@ import { latestGeneration } from './authority/history/key-history.ts';
 import { hasRetiredRoot, mustSwitchRoot } from './authority/history/revoked-key.ts';
 import type { CaConfig } from './settings/cas.ts';
 
-export interface Step {
-  readonly fix: string;
-  readonly command: string;
-}
-
 /** How a CA whose intermediate was revoked gets to issue again. */
-export function revocationStep(settings: CaConfig, ca: OpenedCa): Step {
+export function revocationStep(settings: CaConfig, ca: OpenedCa): Required<NextStep> {
   const { history } = ca;
   if (history && mustSwitchRoot(history)) {
     const command = `akamu ca switch-root${caOption(settings)}`;

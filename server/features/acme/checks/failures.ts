@@ -34,7 +34,7 @@ const STALLS: { readonly [step in Step]: Omit<Finding<Code>, 'message'> } = {
   },
   challenge: {
     code: 'validations-failing',
-    fix: 'check challenge_types, that the node can resolve and reach the clients, and their own logs. List their orders',
+    fix: "check challenge_types, the node's resolver and firewall, and the clients' logs. List their orders",
     ...ORDERS,
   },
   certificate: {

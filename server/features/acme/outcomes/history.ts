@@ -8,6 +8,7 @@ import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { loadRecords } from '../../../api/find.ts';
 import { isTrustedProxy } from '../../../http/client-address.ts';
+import { termPattern } from '../queries/patterns.ts';
 import type { History } from './attempts.ts';
 
 const MAX_CERTIFICATES = 100;
@@ -25,10 +26,11 @@ export function clientHistory(reader: Reader | undefined, proxies: readonly stri
 }
 
 async function hasIssued(reader: Reader): Promise<boolean> {
+  const { from, until } = termPattern(TERMS.account, '*');
   const others = [SERVER, MANUAL, IMPORTED].map((account) => termOf(TERMS.account, account));
   const rows = await reader.rows(
     'SELECT id FROM search_terms WHERE term > ? AND term < ? AND term NOT IN (?, ?, ?) LIMIT 1',
-    [TERMS.account, `${TERMS.account}~`, ...others],
+    [from, until, ...others],
   );
   return rows.length > 0;
 }
