@@ -100,6 +100,10 @@ export class Ledger implements LedgerView {
     return (this.#world.schema.expiresMsOf(record) ?? Infinity) + LIMITS.expiredRetentionMs;
   }
 
+  mayBeSwept(record: StoredRecord): boolean {
+    return this.sweepDueMs(record) <= Math.max(trueMs(this.#world.nowUs), this.#clocks.latestMs);
+  }
+
   wasPruned(record: StoredRecord): boolean {
     const { schema } = this.#world;
     if (this.#prunedBeforeMs === 0) return false;
@@ -113,8 +117,7 @@ export class Ledger implements LedgerView {
   mayLack(node: number, record: StoredRecord, { isOnDisk = false } = {}): boolean {
     const world = this.#world;
     const { disk } = world.nodes[node]!;
-    const nowMs = Math.max(trueMs(world.nowUs), this.#clocks.latestMs);
-    if (world.excused('swept', this.sweepDueMs(record) <= nowMs)) return true;
+    if (world.excused('swept', this.mayBeSwept(record))) return true;
     if (world.excused('pruned', this.wasPruned(record))) return true;
     // Peers adopt the vector of a damaged disk, so they can lack its lost row too.
     const isDamaged = this.isUnrepaired(keyText(record));

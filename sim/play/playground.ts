@@ -172,10 +172,10 @@ export class Playground {
     const requests = new Requests(this.#setup.tracers ?? []);
     const setup: Setup = {
       ...this.#setup,
-      traceSink: (seen, index, hash) => {
+      traceSink: (seen, index, hash, world) => {
         activity.observe(seen);
-        requests.sink(seen, index, hash);
-        this.#setup.traceSink?.(seen, index, hash);
+        requests.sink(seen, index, hash, world);
+        this.#setup.traceSink?.(seen, index, hash, world);
       },
     };
     const run = withLimits(APPLICATION, plan.options, () => new Run(plan, setup));

@@ -2,18 +2,23 @@
 // to converge and what was checked. It only observes the run, and never affects it.
 
 import type { Result } from '../check/verdict.ts';
-import { MS, SECOND } from '../lib/clock.ts';
+import { EPOCH_MS, MS, SECOND } from '../lib/clock.ts';
 import { LIMIT_NAMES } from '../options/limits.ts';
 import { OPTION_NAMES, optionSpec } from '../options/table.ts';
 import { PERMANENT_FAULTS } from '../outage.ts';
 import { isByzantine, isJoiner } from '../plan/members.ts';
 import { flagOf, type OptionName } from '../plan/options.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { Diagram } from '../trace/diagram.ts';
 import { failuresOf } from '../trace/failure.ts';
 import type { TraceSink } from '../trace/recorder.ts';
-import { countText, listRow, row } from './layout.ts';
+import type { WorldView } from '../world/world.ts';
+import { Divergence } from './divergence.ts';
+import { countText, listRow, numberText, row } from './layout.ts';
+import { Replication } from './replication.ts';
 import { Tally } from './tally.ts';
-import { roughDuration, Timeline } from './timeline.ts';
+import { roughDuration } from './time-axis.ts';
+import { Timeline } from './timeline.ts';
 
 export interface Ending {
   readonly result: Result;
@@ -21,15 +26,16 @@ export interface Ending {
   readonly isCutShort: boolean;
 }
 
-/** The timeline gets at least this many lines, even if the rest is unusually long. */
-const MIN_TIMELINE = 7;
 /** If more internal limits than this are changed, they are only counted. */
 const MAX_NAMED_LIMITS = 3;
 
 export class Story {
+  readonly divergence: Divergence = new Divergence();
   readonly #plan: Plan;
   readonly #timeline: Timeline;
   readonly #tally = new Tally();
+  readonly #replication = new Replication();
+  #skewMs = 0;
   #outageUs: number | undefined;
   /** The node of a permanent fault that hits only one. */
   #outageNode: number | undefined;
@@ -41,41 +47,60 @@ export class Story {
   }
 
   get sink(): TraceSink {
-    return (seen) => {
+    return (seen, _index, _hash, world) => {
+      if (seen.kind === 'phase' && seen.phase === 'safety') this.#skewMs = initialSkewMs(world);
       if (seen.kind === 'phase' && seen.phase === 'liveness') this.#healedUs = seen.atUs;
       if (seen.kind === 'phase' && seen.phase === 'outage') this.#outageUs = seen.atUs;
       if (seen.kind === 'fault' && seen.atUs === this.#outageUs && !seen.isOver)
         this.#outageNode = 'node' in seen.decision ? seen.decision.node : undefined;
-      if ((this.#outageUs ?? this.#healedUs) === undefined) this.#timeline.observe(seen);
+      this.#timeline.observe(seen);
       this.#tally.observe(seen);
+      this.#replication.observe(seen, world);
+      this.divergence.observe(seen, world);
     };
   }
 
-  /** The timeline shrinks so that the story fits into `height` lines. */
-  lines(ending: Ending, height: number): readonly string[] {
+  lines(ending: Ending): readonly string[] {
     const { result } = ending;
-    const { options, workload = 'acme' } = this.#plan;
-    const before = [
-      ...listRow('Cluster', clusterOf(this.#plan)),
+    return [
+      ...listRow('Cluster', clusterOf(this.#plan, this.#skewMs)),
       ...listRow('Settings', settingsOf(this.#plan)),
-    ];
-    const after = [
-      ...listRow('Network', [
-        `${roughDuration(options.delayUs)} latency`,
-        ...this.#tally.messages(),
-      ]),
-      ...listRow('Clients', this.#tally.clients(workload)),
+      ...this.#timeline.lines(result.virtualUs, this.divergence.series, failuresOf(result)[0]),
+      ...this.#activity().flatMap(([label, items]) => listRow(label, items)),
       ...this.#outage(result),
       ...row('Recovery', this.#recovery(ending)),
       ...row('Checked', checkedText(ending)),
     ];
-    const remaining = Math.max(MIN_TIMELINE, height - before.length - after.length);
-    const untilUs = this.#outageUs ?? this.#healedUs ?? result.virtualUs;
-    return [
-      ...before,
-      ...this.#timeline.lines(untilUs, remaining, failuresOf(result)[0]),
-      ...after,
-    ];
+  }
+
+  /** The rows that the `--html` page repeats. */
+  facts(): Diagram['facts'] {
+    const rows = [['Cluster', clusterOf(this.#plan, this.#skewMs)] as const, ...this.#activity()];
+    return rows.map(([label, items]) => [label.toLowerCase(), items.join(', ')]);
+  }
+
+  #activity(): readonly (readonly [label: string, items: readonly string[]])[] {
+    const { options, workload = 'acme' } = this.#plan;
+    const counts = this.#replication;
+    return Object.entries({
+      Network: [`${roughDuration(options.delayUs)} latency`, ...this.#tally.messages()],
+      Gossip: [
+        `${roughDuration(options.gossipIntervalMs * MS)} interval`,
+        `${countText(counts.syncs, 'sync')} completed`,
+        `${numberText(counts.failedSyncs)} failed`,
+      ],
+      Merges: [
+        `${countText(counts.merges, 'update')} from peers`,
+        `${countText(counts.concurrentWrites, 'concurrent write')} merged`,
+      ],
+      Leases: [
+        `${roughDuration(options.ownershipTtlSecs * SECOND)} TTL`,
+        countText(counts.claims, 'claim'),
+        countText(counts.renewals, 'renewal'),
+        countText(counts.takeovers, 'takeover'),
+      ],
+      Clients: this.#tally.clients(workload),
+    });
   }
 
   #outage({ virtualUs }: Result): readonly string[] {
@@ -101,7 +126,14 @@ export class Story {
   }
 }
 
-function clusterOf({ options, workload }: Plan): readonly string[] {
+/** The spread of the nodes' clocks at the start. A single node is compared with true time. */
+function initialSkewMs({ nodes }: WorldView): number {
+  const clocks = nodes.map((node) => node.now().wallMs);
+  if (clocks.length === 1) clocks.push(EPOCH_MS);
+  return Math.max(...clocks) - Math.min(...clocks);
+}
+
+function clusterOf({ options, workload }: Plan, skewMs: number): readonly string[] {
   const { nodes, clients } = options;
   const indexes = Array.from({ length: nodes }, (_, index) => index);
   const byzantine = indexes.filter((index) => isByzantine(index, options)).length;
@@ -111,6 +143,7 @@ function clusterOf({ options, workload }: Plan): readonly string[] {
     ...(older > 0 ? [`${older} on an older version`] : []),
     ...(byzantine > 0 ? [`${byzantine} Byzantine`] : []),
     countText(clients, workload === 'kv' ? 'client' : 'ACME client'),
+    ...(skewMs > 0 ? [`${roughDuration(skewMs * MS)} clock skew`] : []),
   ];
 }
 
@@ -122,11 +155,8 @@ function settingsOf({ options }: Plan): readonly string[] {
   const limits = varied.map((name) => `${flagOf(name)} ${options[name]}`);
   const tombstoneTtl = roughDuration(options.tombstoneTtlSecs * SECOND);
   return [
-    `gossip every ${roughDuration(options.gossipIntervalMs * MS)}`,
-    `leases of ${roughDuration(options.ownershipTtlSecs * SECOND)}`,
     ...(isChanged('tombstoneTtlSecs') ? [`tombstones kept for ${tombstoneTtl}`] : []),
     ...(limits.length > MAX_NAMED_LIMITS ? [`${limits.length} internal limits changed`] : limits),
-    ...(options.skewMs > 0 ? [`clock skew up to ${roughDuration(options.skewMs * MS)}`] : []),
     ...OPTION_NAMES.filter((name) => options[name] > 0).flatMap(
       (name) => optionSpec(name).summary ?? [],
     ),

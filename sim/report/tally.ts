@@ -44,7 +44,7 @@ export class Tally {
       countText(this.#of('sent'), 'message'),
       ...this.#unlessZero('dropped lost', 'lost'),
       ...this.#unlessZero('dropped damaged', 'corrupted'),
-      ...this.#unlessZero('dropped cut', 'blocked by partitions'),
+      ...this.#unlessZero('dropped cut', 'cut off'),
     ];
   }
 

@@ -7,9 +7,11 @@ import { OPTION_NAMES } from '../options/table.ts';
 import { planFaults } from '../plan/faults.ts';
 import type { Decision } from '../plan/plan.ts';
 import { Disk } from '../world/disk.ts';
-import { roughDuration, Timeline } from './timeline.ts';
+import { roughDuration } from './time-axis.ts';
+import { Timeline } from './timeline.ts';
 
 const DISK = new Disk(SCHEMA);
+const IN_SYNC = { atUs: [0], count: [0] };
 
 function started(nodes: number): Timeline {
   const timeline = new Timeline(nodes);
@@ -34,13 +36,35 @@ test('each fault is drawn on its lane at its time, and counted unless it had no 
   start(timeline, 0, 13 * SECOND);
   const cut = { from: [0], to: [1], bothWays: true, forUs: 99 * SECOND };
   inject(timeline, { kind: 'partition', atUs: 60 * SECOND, ...cut });
-  assert.equal(timeline.lines(70 * SECOND, 10, { nodes: [1], atUs: 65 * SECOND }), [
-    'Faults    |0s                                |35s                         1m10s|',
-    '  n0      ..........X___........................................................',
-    '  n1      .................................................................!....',
-    '  network ............................................................P~~~~~~~~~',
-    '          X 1 crash  P 1 partition  _ down  ~ impaired  ! failure',
+  const divergence = { atUs: [0, 60 * SECOND, 63 * SECOND], count: [0, 1, 8] };
+  assert.equal(timeline.lines(68 * SECOND, divergence, { nodes: [1], atUs: 65 * SECOND }), [
+    'Faults    |0s                               |34s                          1m8s|',
+    '  n0      ..........X__...............................................========|',
+    '  n1      .................................................................!..|',
+    '  network ............................................................P=======|',
+    'Diverged  ............................................................▁▁▁█████|8',
+    '          █ 8 records differ between nodes (peak)  X 1 crash  P 1 partition',
+    '          = cut off  _ down  ! failure',
   ]);
+});
+
+test('seconds of outage and recovery stay visible after a day of faults', () => {
+  const timeline = started(2);
+  const dayUs = 86_400 * SECOND;
+  const cut = { from: [0], to: [1], bothWays: true, forUs: dayUs };
+  timeline.observe({ kind: 'phase', atUs: dayUs, phase: 'outage' });
+  inject(timeline, { kind: 'partition', atUs: dayUs, ...cut });
+  timeline.observe({ kind: 'phase', atUs: dayUs + 10 * SECOND, phase: 'liveness' });
+  const atUs = [0, ...[5, 12, 14].map((secs) => dayUs + secs * SECOND)];
+  const lines = timeline.lines(dayUs + 22 * SECOND, { atUs, count: [0, 900, 1, 0] });
+  assert.equal(
+    [lines[0], lines[3], lines[4]],
+    [
+      'Faults    |0s                   |12h                1d|outage 10s|recovery 12s|',
+      '  network ............................................|P=========|............|',
+      'Diverged  ............................................|.....█████|██▁▁........|0',
+    ],
+  );
 });
 
 test('a node that has not joined yet is not drawn as down', () => {
@@ -48,9 +72,9 @@ test('a node that has not joined yet is not drawn as down', () => {
   start(timeline, 0, 0);
   inject(timeline, { kind: 'join', atUs: 5 * SECOND, node: 1 });
   start(timeline, 1, 5 * SECOND);
-  const lines = timeline.lines(70 * SECOND, 10);
-  assert.match(lines[2]!, /^ {2}n1 +-{5}J\.{64}$/);
-  assert.match(lines.at(-1)!, '- not joined');
+  const lines = timeline.lines(68 * SECOND, IN_SYNC);
+  assert.match(lines[2]!, /^ {2}n1 +-{5}J\.{62}\|$/);
+  assert.match(lines.at(-1)!, 'J 1 join  - not joined');
 });
 
 test('thousands of faults on 32 nodes over nine days fit, and a rare one stays visible', () => {
@@ -63,8 +87,8 @@ test('thousands of faults on 32 nodes over nine days fit, and a rare one stays v
   const timeline = started(32);
   inject(timeline, { kind: 'empty', atUs: 0, node: 31, downUs: SECOND });
   for (const decision of decisions) inject(timeline, decision);
-  const lines = timeline.lines(safetySecs * SECOND, 12);
-  assert.ok(lines.length <= 12 && lines.every((line) => line.length <= 80), lines.join('\n'));
+  const lines = timeline.lines(safetySecs * SECOND, IN_SYNC);
+  assert.ok(lines.length <= 14 && lines.every((line) => line.length <= 80), lines.join('\n'));
   assert.match(lines[0]!, /\|4d12h +9d\|$/);
   assert.match(lines.join('\n'), /^ {2}n\d\d-n31 EX/m);
 });

@@ -1,12 +1,12 @@
-// Draws the faults of a run as text: one lane for each node and one for the network, with a legend
-// that counts them. Its size does not depend on the run. Nodes share a lane if there are too many,
-// and where faults share a cell the rarest kind is shown, so that it is not hidden by a common one.
+// Draws a run as text: a lane of faults for each node and for the network, a row of the records that
+// differ between nodes, and a legend. Nodes share a lane if there are too many, and where faults
+// share a cell the rarest kind is shown, so that it is not hidden by a common one.
 
-import { SECOND } from '../lib/clock.ts';
 import { type Decision, endUs, type Fault } from '../plan/plan.ts';
-import { durationText } from '../plan/text.ts';
+import type { Series } from '../trace/diagram.ts';
 import type { Observation } from '../world/observation.ts';
-import { countText, LABEL_WIDTH, listRow, TEXT_WIDTH } from './layout.ts';
+import { countText, LABEL_WIDTH, listRow, numberText, TEXT_WIDTH } from './layout.ts';
+import { type LaterPhase, TimeAxis } from './time-axis.ts';
 
 type Kind = Fault['kind'] | 'stop' | 'remove';
 
@@ -32,10 +32,13 @@ const KINDS: { readonly [K in Kind]: readonly [symbol: string, one: string, many
 
 const UP = '.';
 const IMPAIRED = '~';
+const CUT_OFF = '=';
 const DOWN = '_';
 const NOT_JOINED = '-';
 const FAILED = '!';
+const BARS = '.▁▂▃▄▅▆▇█';
 const NETWORK = -1;
+const MAX_LANES = 8;
 
 interface Span {
   readonly lane: number;
@@ -56,8 +59,11 @@ export interface FailurePoint {
 
 export class Timeline {
   readonly #nodes: number;
+  readonly #phases: LaterPhase[] = [];
   readonly #faults = new Map<Kind, Point[]>();
   readonly #impairments: Span[] = [];
+  /** Partitions, on the lanes of the network and of the smaller side. */
+  readonly #cuts: Span[] = [];
   readonly #outages: Span[] = [];
   /** For each node that joins later, the time before its first start. */
   readonly #beforeJoin: Span[] = [];
@@ -74,7 +80,9 @@ export class Timeline {
   observe(seen: Observation): void {
     const { atUs } = seen;
     if (seen.kind === 'fault' && !seen.isOver) this.#fault(seen.decision, atUs);
-    if (seen.kind === 'start') this.#latest[seen.node]!.toUs = atUs;
+    if (seen.kind === 'start') this.#start(seen.node, atUs);
+    if (seen.kind === 'phase' && seen.phase === 'outage') this.#heal('outage', atUs);
+    if (seen.kind === 'phase' && seen.phase === 'liveness') this.#heal('recovery', atUs);
     if (seen.kind === 'crash' || seen.kind === 'stop') this.#down(seen.node, atUs);
     if (seen.kind === 'stop') this.#add('stop', seen.node, atUs);
     if (seen.kind === 'mark' && seen.name.startsWith('a node was removed')) {
@@ -82,34 +90,59 @@ export class Timeline {
     }
   }
 
-  /** The time from 0 to `untilUs`, in at most `height` lines if that leaves a lane for nodes. */
-  lines(untilUs: number, height: number, failure?: FailurePoint): readonly string[] {
-    const shown = failure !== undefined && failure.atUs <= untilUs ? failure : undefined;
-    const legend = this.#legend(shown !== undefined);
-    const perLane = Math.ceil(this.#nodes / Math.max(1, height - legend.length - 2));
+  /** The row of `divergence` ends with its last count. */
+  lines(untilUs: number, divergence: Series, failure?: FailurePoint): readonly string[] {
+    const lastCount = numberText(divergence.count.at(-1)!);
+    const axis = new TimeAxis(this.#phases, untilUs, TEXT_WIDTH - lastCount.length);
+    const peaks = peaksOf(divergence, axis);
+    const peak = Math.max(...peaks);
+    const bars = peaks.map(
+      (count) => BARS[count && Math.ceil((count / peak) * (BARS.length - 1))]!,
+    );
+    const perLane = Math.ceil(this.#nodes / MAX_LANES);
     const lanes: string[] = [];
     for (let first = 0; first < this.#nodes; first += perLane) {
       const last = Math.min(first + perLane, this.#nodes) - 1;
       const name = first === last ? `n${first}` : `n${first}-n${last}`;
-      const cells = this.#cells((lane) => lane >= first && lane <= last, untilUs, shown);
+      const cells = this.#cells((lane) => lane >= first && lane <= last, axis, failure);
       lanes.push(`  ${name}`.padEnd(LABEL_WIDTH) + cells);
     }
-    const network = this.#cells((lane) => lane === NETWORK, untilUs, shown);
+    const network = this.#cells((lane) => lane === NETWORK, axis, failure);
     return [
-      'Faults'.padEnd(LABEL_WIDTH) + axis(untilUs),
+      'Faults'.padEnd(LABEL_WIDTH) + axis.heading,
       ...lanes,
       '  network'.padEnd(LABEL_WIDTH) + network,
-      ...legend,
+      'Diverged'.padEnd(LABEL_WIDTH) + axis.line(bars) + lastCount,
+      ...this.#legend(peak, failure !== undefined),
     ];
   }
 
+  /** A join is drawn when the node starts, which needs no decision once the faults have ended. */
+  #start(node: number, atUs: number): void {
+    const span = this.#latest[node]!;
+    if (this.#beforeJoin.includes(span)) this.#add('join', node, atUs);
+    span.toUs = atUs;
+  }
+
+  /** A new phase ends every fault, regardless of its planned duration. */
+  #heal(name: string, fromUs: number): void {
+    this.#phases.push({ name, fromUs });
+    for (const span of [...this.#impairments, ...this.#cuts])
+      span.toUs = Math.min(span.toUs, fromUs);
+  }
+
   #fault(decision: Decision, atUs: number): void {
-    if (!Object.hasOwn(KINDS, decision.kind)) return;
+    if (!Object.hasOwn(KINDS, decision.kind) || decision.kind === 'join') return;
     const lane = 'node' in decision ? decision.node : NETWORK;
     const needsProcess = decision.kind === 'crash' || decision.kind === 'pause';
     if (needsProcess && this.#latest[lane]!.toUs > atUs) return;
     this.#add(decision.kind as Kind, lane, atUs);
-    if ('forUs' in decision) this.#impairments.push({ lane, fromUs: atUs, toUs: endUs(decision) });
+    const span = { lane, fromUs: atUs, toUs: endUs(decision) };
+    if (decision.kind === 'partition') {
+      const { from, to } = decision;
+      const side = from.length <= to.length ? from : to;
+      this.#cuts.push(span, ...side.map((node) => ({ ...span, lane: node })));
+    } else if ('forUs' in decision) this.#impairments.push(span);
   }
 
   #add(kind: Kind, lane: number, atUs: number): void {
@@ -126,51 +159,60 @@ export class Timeline {
     return [...this.#faults].sort(([, a], [, b]) => b.length - a.length);
   }
 
-  #cells(has: (lane: number) => boolean, untilUs: number, failure?: FailurePoint): string {
-    const cells = Array<string>(TEXT_WIDTH).fill(UP);
-    const cellOf = (atUs: number): number => {
-      return Math.min(TEXT_WIDTH - 1, Math.floor((atUs * TEXT_WIDTH) / Math.max(1, untilUs)));
-    };
-    const paint = (spans: readonly Span[], symbol: string): void => {
+  #cells(has: (lane: number) => boolean, axis: TimeAxis, failure?: FailurePoint): string {
+    const cells = Array<string>(axis.cells).fill(UP);
+    for (const [symbol, , spans] of this.#states()) {
       for (const { lane, fromUs, toUs } of spans) {
-        const isShown = has(lane) && fromUs < Math.min(toUs, untilUs);
-        if (isShown) cells.fill(symbol, cellOf(fromUs), cellOf(toUs) + 1);
+        if (has(lane)) cells.fill(symbol, axis.cellOf(fromUs), axis.cellOf(toUs - 1) + 1);
       }
-    };
-    paint(this.#impairments, IMPAIRED);
-    paint(this.#beforeJoin, NOT_JOINED);
-    paint(this.#outages, DOWN);
-    for (const [kind, points] of this.#commonestFirst()) {
-      for (const { lane, atUs } of points) if (has(lane)) cells[cellOf(atUs)] = KINDS[kind][0];
+    }
+    const kinds = this.#commonestFirst();
+    // These change the shape of the cluster, so they are drawn over the rest.
+    const onTop = kinds.filter(([kind]) => kind === 'partition' || kind === 'join');
+    for (const [kind, points] of [...kinds, ...onTop]) {
+      for (const { lane, atUs } of points) if (has(lane)) cells[axis.cellOf(atUs)] = KINDS[kind][0];
     }
     const failed = failure?.nodes.length === 0 ? [NETWORK] : failure?.nodes;
-    if (failed?.some(has)) cells[cellOf(failure!.atUs)] = FAILED;
-    return cells.join('');
+    if (failed?.some(has)) cells[axis.cellOf(failure!.atUs)] = FAILED;
+    return axis.line(cells);
   }
 
-  #legend(hasFailure: boolean): readonly string[] {
+  /** Each state is drawn over those before it. */
+  #states(): readonly (readonly [symbol: string, name: string, spans: readonly Span[]])[] {
+    const lasts = ({ fromUs, toUs }: Span): boolean => fromUs < toUs;
+    return [
+      [IMPAIRED, 'impaired', this.#impairments.filter(lasts)],
+      [CUT_OFF, 'cut off', this.#cuts.filter(lasts)],
+      [DOWN, 'down', this.#outages.filter(lasts)],
+      [NOT_JOINED, 'not joined', this.#beforeJoin.filter(lasts)],
+    ];
+  }
+
+  #legend(peak: number, hasFailure: boolean): readonly string[] {
     const counts = this.#commonestFirst().map(([kind, { length }]) => {
       const [symbol, one, many] = KINDS[kind];
       return `${symbol} ${countText(length, one, many)}`;
     });
-    const states =
-      counts.length === 0 ? ['no faults injected'] : [`${DOWN} down`, `${IMPAIRED} impaired`];
-    if (this.#beforeJoin.length > 0) states.push(`${NOT_JOINED} not joined`);
-    return listRow('', [...counts, ...states, ...(hasFailure ? [`${FAILED} failure`] : [])], '  ');
+    const states = this.#states().filter(([, , spans]) => spans.length > 0);
+    const differ = countText(peak, 'record differs', 'records differ');
+    const items = [
+      peak === 0 ? 'no records differ' : `${BARS.at(-1)} ${differ} between nodes (peak)`,
+      ...(counts.length === 0 ? ['no faults injected'] : counts),
+      ...states.map(([symbol, name]) => `${symbol} ${name}`),
+      ...(hasFailure ? [`${FAILED} failure`] : []),
+    ];
+    return listRow('', items, '  ');
   }
 }
 
-/** A duration cut to its two largest units, such as `4d12h`. */
-export function roughDuration(us: number): string {
-  const roundedUs = us < 10 * SECOND ? us : us - (us % SECOND);
-  const [first = '', second = ''] = durationText(roundedUs).match(/\d+[a-z]+/g) ?? [];
-  if (/^\d+s$/.test(first)) return `${Math.floor(roundedUs / (SECOND / 10)) / 10}s`;
-  return /[mu]s$/.test(first) ? first : first + second;
-}
-
-function axis(untilUs: number): string {
-  const half = TEXT_WIDTH / 2;
-  const middle = `|${roughDuration(Math.floor(untilUs / 2))}`;
-  const end = `${roughDuration(untilUs)}|`;
-  return '|0s'.padEnd(half) + middle + end.padStart(half - middle.length);
+/** The highest count in each cell. */
+function peaksOf({ atUs, count }: Series, axis: TimeAxis): readonly number[] {
+  const peaks = Array<number>(axis.cells).fill(0);
+  for (const [row, fromUs] of atUs.entries()) {
+    const last = axis.cellOf((atUs[row + 1] ?? Number.POSITIVE_INFINITY) - 1);
+    for (let cell = axis.cellOf(fromUs); cell <= last; cell++) {
+      peaks[cell] = Math.max(peaks[cell]!, count[row]!);
+    }
+  }
+  return peaks;
 }

@@ -75,9 +75,9 @@ function judgeRun(
   const matcher = new TraceMatcher(scenario);
   const result = run(scenario.plan, {
     ...setup,
-    traceSink: (seen, index, hash) => {
-      matcher.sink(seen, index, hash);
-      setup.traceSink?.(seen, index, hash);
+    traceSink: (seen, index, hash, world) => {
+      matcher.sink(seen, index, hash, world);
+      setup.traceSink?.(seen, index, hash, world);
     },
   });
   const golden = matcher.goldenOf(result);

@@ -246,3 +246,14 @@ export function refusal(route: string, code: number, type: string): WebResponse 
     ['Cache-Control', 'no-store'],
   ]);
 }
+
+/** A history for an observer of steps and disks that is not a checker. */
+export function observedBy(observer: {
+  observe(seen: Observation, world: WorldView): void;
+}): History {
+  return new History({
+    name: 'observer',
+    watches: ['start', 'step', 'durable', 'disk'],
+    observe: (seen, world) => void observer.observe(seen, world),
+  });
+}

@@ -33,7 +33,8 @@ function diagramOf(events: readonly Observation[], result: Partial<Result> = {})
   const recorder = new Recorder([], builder.sink);
   for (const event of events) recorder.observe(event);
   const failures = (result.violations ?? []).map((one) => diagnose(one, new Requests([])));
-  return builder.finish({ ...RESULT, ...result }, failures);
+  const summary = { facts: [], divergence: { atUs: [0], count: [0] } };
+  return builder.finish({ ...RESULT, ...result }, failures, summary);
 }
 
 function message(id: number, from: number, to: number): Message {

@@ -30,12 +30,20 @@ export interface Diagram {
   readonly messages: MessageColumns;
   readonly bands: readonly Band[];
   readonly outages: readonly Outage[];
+  /** How many records differ between nodes, over the whole run. */
+  readonly divergence: Series;
   /** Includes a crash of the core. The viewer opens at the first. */
   readonly violations: readonly Diagnosis[];
   /** The number of events dropped because there were too many. */
   readonly omitted: number;
   /** The numbers of the first and last event of the part that is complete. */
   readonly window: readonly [first: number, last: number];
+}
+
+/** A step function from time 0. Each count holds until the next. */
+export interface Series {
+  readonly atUs: number[];
+  readonly count: number[];
 }
 
 export interface EventColumns {
@@ -147,7 +155,11 @@ export class DiagramBuilder {
   }
 
   /** Call once the run has ended. */
-  finish(result: Result, violations: readonly Diagnosis[]): Diagram {
+  finish(
+    result: Result,
+    violations: readonly Diagnosis[],
+    { facts, divergence }: Pick<Diagram, 'facts' | 'divergence'>,
+  ): Diagram {
     const { options, seed } = this.#plan;
     const end = result.virtualUs;
     for (const [lane, { atUs, why }] of this.#downSince) {
@@ -157,6 +169,7 @@ export class DiagramBuilder {
       title: `seed ${seed}`,
       verdict: result.verdict,
       facts: [
+        ...facts,
         ['events', String(result.events)],
         ['virtual time', `${Math.round(end / 1_000_000)} s`],
         ['trace hash', result.traceHash],
@@ -172,6 +185,7 @@ export class DiagramBuilder {
       messages: byNumber(this.#messages),
       bands: this.#bands.map((band) => ({ ...band, toUs: Math.min(band.toUs, end) })),
       outages: this.#outages,
+      divergence,
       violations,
       omitted: this.#omitted,
       window: [this.#first, Math.min(this.#last, result.events)],

@@ -57,10 +57,13 @@ button:hover { border-color: var(--accent); }
 :focus-visible { outline: 2px solid var(--accent); outline-offset: 1px; }
 .tools { display: flex; gap: 4px; margin-left: auto; }
 main { display: grid; grid-template-columns: 1fr 372px; min-height: 0; }
-#stage { position: relative; display: grid; grid-template-rows: 1fr 64px auto; min-width: 0; min-height: 0; }
+#stage { position: relative; display: grid; grid-template-rows: 1fr auto min(14vh, 130px) 44px auto; min-width: 0; min-height: 0; }
 canvas { display: block; width: 100%; height: 100%; min-height: 0; touch-action: none; }
 #picture { cursor: grab; background: var(--surface); outline-offset: -2px; }
 #picture.dragging { cursor: grabbing; }
+#caption { margin: 0; padding: 6px 14px 2px; border-top: 1px solid var(--line); }
+#caption, #chart { background: var(--surface); }
+#differing { color: var(--muted); margin-left: 8px; white-space: nowrap; }
 #overview { border-top: 1px solid var(--line); background: var(--page); cursor: pointer; }
 #tip {
   position: absolute; pointer-events: none; max-width: 460px; background: var(--raised); z-index: 2;
@@ -120,7 +123,7 @@ kbd {
   aside { display: contents; }
   aside section { flex: none; padding: 0 14px 8px; }
   #violations { order: -1; }
-  #stage { flex: none; height: 75vh; }
+  #stage { flex: none; height: 90vh; }
   header { flex-wrap: wrap; }
 }
 `;

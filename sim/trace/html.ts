@@ -46,6 +46,8 @@ const BODY = `<header>
 <main>
   <div id="stage">
     <canvas id="picture" tabindex="0" role="img" aria-label="Space-time diagram: time from left to right, one lane for each node and client"></canvas>
+    <p id="caption"><b>Records that differ between nodes</b> <span id="differing"></span></p>
+    <canvas id="chart" role="img" aria-labelledby="caption"></canvas>
     <canvas id="overview" aria-hidden="true"></canvas>
     <section id="legend" aria-label="Legend"></section>
     <div id="tip" role="tooltip" hidden></div>

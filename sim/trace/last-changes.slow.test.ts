@@ -25,9 +25,9 @@ function stuck(who: string, options: string, changes: Partial<Setup>, more = '')
   const { violations } = run(plan, {
     ...workloadOf(plan),
     ...changes,
-    traceSink: (seen, index, hash) => {
+    traceSink: (seen, index, hash, world) => {
       trace.push(seen);
-      sink(seen, index, hash);
+      sink(seen, index, hash, world);
     },
   });
   const violation = violations.find(({ checker }) => checker === `liveness: ${who}`);

@@ -13,7 +13,12 @@ import { LastChanges } from './last-changes.ts';
 import type { Tracer } from './tracer.ts';
 
 /** Sees each observation with its number, from 0, after it was added to the hash. */
-export type TraceSink = (observation: Observation, index: number, hash: RunningHash) => void;
+export type TraceSink = (
+  observation: Observation,
+  index: number,
+  hash: RunningHash,
+  world: WorldView,
+) => void;
 
 const RECENT = 4096;
 /** A run stops at its first violation, because later ones are mostly its consequences. */
@@ -82,7 +87,7 @@ export class Recorder {
     this.count(observation.kind);
     const index = this.#events++;
     this.lastChanges.observe(observation, index + 1, this.#world?.nodes ?? []);
-    this.#sink?.(observation, index, this.hash);
+    this.#sink?.(observation, index, this.hash, this.#world);
     if (this.isOver && index === this.violations[this.#limit - 1]!.event + MAX_OVERRUN) {
       throw new Error('a process must return to its event loop instead of stepping forever');
     }

@@ -10,6 +10,8 @@ import { AXIS_PX, clockText, firstAt, GUTTER_PX, type Viewport } from './viewpor
 
 /** A lower row has no room for its lane's name. */
 const NAME_PX = 11;
+/** The label shows in the chart. In the diagram, the axis covers it. */
+const PHASE_LABEL_PX = 14;
 /** With more messages in view, their names would only clutter it. */
 const MAX_LABELS = 40;
 const LOUD: ReadonlySet<string> = new Set(['crash', 'stop', 'start', 'disk', 'fault']);
@@ -48,7 +50,7 @@ export function drawPicture(
   drawNames(pen, size, state, view, colours);
 }
 
-function drawPhases(
+export function drawPhases(
   pen: CanvasRenderingContext2D,
   { height }: { readonly height: number },
   { diagram }: State,
@@ -60,24 +62,24 @@ function drawPhases(
   const from = view.x(healed.fromUs);
   const to = view.x(diagram.endUs);
   pen.fillStyle = colours('phase');
-  pen.fillRect(from, AXIS_PX, to - from, height);
+  pen.fillRect(from, 0, to - from, height);
   pen.fillStyle = colours('good');
   pen.font = '600 11px system-ui';
   pen.textAlign = 'left';
   const label = 'faults have ended';
   if (to - from > pen.measureText(label).width + 6)
-    pen.fillText(label, Math.max(from, GUTTER_PX) + 6, height - 8);
-  pen.fillRect(from, AXIS_PX, 1, height);
+    pen.fillText(label, Math.max(from, GUTTER_PX) + 6, PHASE_LABEL_PX);
+  pen.fillRect(from, 0, 1, height);
 }
 
-function drawGrid(
+export function drawGrid(
   pen: CanvasRenderingContext2D,
   { height }: { readonly height: number },
   view: Viewport,
   colours: Colours,
 ): void {
   pen.fillStyle = colours('line');
-  for (const atUs of ticks(view)) pen.fillRect(Math.round(view.x(atUs)), AXIS_PX, 1, height);
+  for (const atUs of ticks(view)) pen.fillRect(Math.round(view.x(atUs)), 0, 1, height);
 }
 
 function ticks(view: Viewport): readonly number[] {

@@ -4,6 +4,7 @@
 import type { Diagnosis } from '../trace/diagnosis.ts';
 import type { Diagram } from '../trace/diagram.ts';
 import type { TracedRequest } from '../trace/requests.ts';
+import { drawChart } from './chart.ts';
 import { drawPicture } from './draw.ts';
 import { itemAt, numbered, search } from './find.ts';
 import { drawOverview, overviewUs } from './overview.ts';
@@ -35,6 +36,7 @@ const state: State = {
 };
 const view = new Viewport(diagram);
 const picture = byId<HTMLCanvasElement>('picture');
+const chart = byId<HTMLCanvasElement>('chart');
 const overview = byId<HTMLCanvasElement>('overview');
 const tip = byId('tip');
 const colourCache = new Map<string, string>();
@@ -60,6 +62,7 @@ function redraw(): void {
       view.resize(size.width, size.height);
       drawPicture(pen, size, state, view, colours);
     });
+    paint(chart, (pen, size) => drawChart(pen, size, state, view, colours));
     paint(overview, (pen, size) => drawOverview(pen, size, state, view, colours));
   });
 }

@@ -217,6 +217,9 @@ export function showRunDetails({ diagram }: State): void {
     list.append(element('dt', 'omitted'), element('dd', text));
   }
   byId('facts').replaceChildren(element('h2', 'Run'), list);
+  const { count } = diagram.divergence;
+  const peak = count.reduce((a, b) => Math.max(a, b));
+  byId('differing').textContent = `${peak} at the peak, ${count.at(-1)} at the end`;
 }
 
 /** The kinds that are hidden initially. */

@@ -62,6 +62,8 @@ export interface LedgerView {
   wasDisplaced(id: string): boolean;
   /** When a record's retention ends, Unix ms; infinite if it never expires. */
   sweepDueMs(record: StoredRecord): number;
+  /** Whether its retention has ended, in true time or by a clock that a node may have trusted. */
+  mayBeSwept(record: StoredRecord): boolean;
   /** Whether this version, or a later one, has been below the pruning watermark of some disk. */
   wasPruned(record: StoredRecord): boolean;
   /**

@@ -5,11 +5,13 @@ import { pathToFileURL } from 'node:url';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { type Chromium, suiteInChromium } from '../../../server/console/testing/chromium.ts';
+import { on } from '../../check/checker.ts';
 import { SECOND } from '../../lib/clock.ts';
 import { RunningHash } from '../../lib/hash.ts';
 import { MUTANTS } from '../../mutants/all.ts';
 import { quiet } from '../../options/table.ts';
 import { clientEndpoint } from '../../plan/plan.ts';
+import { History } from '../../testing/history.ts';
 import { runAndReport, runOne } from '../run/single-run.ts';
 import type { Execute } from '../run/watch.ts';
 import { printedBy, reportOf } from '../testing/session.ts';
@@ -19,6 +21,7 @@ const madeUpRun =
   (count: number, failing: number, from: number): Execute =>
   ({ traceSink, maxEvents = count }) => {
     const hash = new RunningHash();
+    const { world } = new History({ name: 'none', ...on({}) });
     const events = Math.min(count, maxEvents);
     for (let index = 0; index < events; index++) {
       const message = {
@@ -31,6 +34,7 @@ const madeUpRun =
         { kind: index % 2 === 0 ? 'sent' : 'delivered', atUs: index * SECOND, message },
         index,
         hash,
+        world,
       );
     }
     const found = {
@@ -75,9 +79,9 @@ suiteInChromium('the diagram', (test, start) => {
   }
 
   /** The texts that the canvas shows when it is redrawn. */
-  function drawnTexts(): Promise<string[]> {
+  function drawnTexts(id = 'picture'): Promise<string[]> {
     return browser.run<string[]>(`new Promise((resolve) => {
-      const [canvas, texts] = [document.getElementById('picture'), []];
+      const [canvas, texts] = [document.getElementById('${id}'), []];
       canvas.getContext('2d').fillText = (text, x, y) => y < canvas.clientHeight && texts.push(text);
       document.getElementById('theme').click();
       requestAnimationFrame(() => resolve(texts));
@@ -96,6 +100,19 @@ suiteInChromium('the diagram', (test, start) => {
     assert.match(selected, new RegExp(`\\bevent\\s+${event}\\s`));
     const card = await browser.run<string>(`document.querySelector('.violation').innerText`);
     assert.match(selected, new RegExp(`at event ${event}, (\\S+)`).exec(card)![1]!);
+  });
+
+  test('the chart has the peak and the last count of the summary', async () => {
+    const file = join(directory, 'chart.html');
+    const options = quiet({ nodes: 2, clients: 0, safetySecs: 2 });
+    const { text } = printedBy(['--html', file], (session) =>
+      runAndReport(session, { seed: 1, options, decisions: [] }),
+    );
+    const peak = /^Diverged .*\|0\n +█ (\d+) /m.exec(text)![1]!;
+    await selectedIn(file);
+    assert.ok((await drawnTexts('chart')).includes(peak));
+    const caption = await browser.run<string>(`document.getElementById('caption').innerText`);
+    assert.match(caption, `${peak} at the peak, 0 at the end`);
   });
 
   test('the page opens with the event of the failure report selected', async () => {

@@ -8,7 +8,17 @@ import { renderPage } from '../../trace/html.ts';
 import { writeOutput } from '../command/output-file.ts';
 
 /** The viewer's modules, in dependency order. */
-const MODULES = ['viewport', 'state', 'shapes', 'draw', 'overview', 'find', 'panel', 'main'];
+const MODULES = [
+  'viewport',
+  'state',
+  'shapes',
+  'draw',
+  'chart',
+  'overview',
+  'find',
+  'panel',
+  'main',
+];
 
 export function writePage(file: string, diagram: Diagram): void {
   writeOutput('--html', file, renderPage(diagram, viewerScript()));

@@ -68,6 +68,13 @@ test('a run fits on one screen, and its replay command gives the same run', () =
   );
 });
 
+test('the summary states the actual spread of the clocks, if there is one', () => {
+  const start = (skewMs: string) => simulate(...SMALL, '--max-events', '1', '--skew-ms', skewMs);
+  const spreadMs = Number(/^Cluster .* (\d+)ms clock skew$/m.exec(start('400').text)![1]);
+  assert.ok(spreadMs > 0 && spreadMs < 800 && spreadMs !== 400);
+  assert.not.match(start('0').text, 'clock skew');
+});
+
 test('the key-value workload counts its own operations', () => {
   const printed = simulate(...SMALL, '--workload', 'kv', '--flows-per-hour', '3600');
   assertFits(printed, 'pass');

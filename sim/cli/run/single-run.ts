@@ -23,8 +23,6 @@ import { type Execute, watch } from './watch.ts';
 
 /** Exit code when two runs of one plan differ. */
 export const NOT_DETERMINISTIC = 5;
-/** The lines of a standard terminal. */
-const SCREEN_LINES = 24;
 
 export const runOne: Command = (session) => {
   const { values, flags, overrides, workload } = session.arguments;
@@ -69,8 +67,6 @@ export function runAndReport(
     ? check(plan, result, isComplete, attended(session, plan, 'Second run'))
     : undefined;
 
-  const head = headline(plan);
-  const replay = replayLines(session);
   const closing = [
     ...(values.html === undefined ? [] : row('Diagram', `saved to ${values.html}`)),
     ...(flags.has('check') ? determinismLines(divergence) : []),
@@ -81,9 +77,9 @@ export function runAndReport(
   const ending = { result, isCutShort: result.events > maxEvents };
   const lines = [
     ...(flags.has('verbose') ? detailLines(result, hostMs) : []),
-    ...head,
-    ...story.lines(ending, SCREEN_LINES - head.length - replay.length - closing.length),
-    ...replay,
+    ...headline(plan),
+    ...story.lines(ending),
+    ...replayLines(session),
     ...failureLines(
       failures,
       (event) => traceLines.get(event) ?? String(event),

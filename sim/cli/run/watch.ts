@@ -57,9 +57,9 @@ export function watch(session: Session, plan: Plan, setup: Setup, execute: Execu
   const isDrawn = diagram === undefined || diagram.covers(events[0] ?? 1);
   const focused = isDrawn ? undefined : new DiagramBuilder(plan, TRACERS, events[0]);
   if (focused !== undefined || [...traceLines.values()].includes(undefined)) {
-    const collect: TraceSink = (seen, index, hash) => {
+    const collect: TraceSink = (seen, index, hash, world) => {
       if (traceLines.has(index + 1)) traceLines.set(index + 1, formatLine(seen, index, TRACERS));
-      focused?.sink(seen, index, hash);
+      focused?.sink(seen, index, hash, world);
     };
     const traceSink = together([
       collect,
@@ -67,12 +67,15 @@ export function watch(session: Session, plan: Plan, setup: Setup, execute: Execu
     ]);
     execute({ ...setup, traceSink, ...(isDrawn && { maxEvents: Math.max(...events) }) });
   }
-  if (diagram !== undefined) writePage(values.html!, (focused ?? diagram).finish(result, failures));
+  if (diagram !== undefined) {
+    const summary = { facts: story.facts(), divergence: story.divergence.series };
+    writePage(values.html!, (focused ?? diagram).finish(result, failures, summary));
+  }
   return { result, notes, story, failures, traceLines, hostMs };
 }
 
 function together(sinks: readonly TraceSink[]): TraceSink {
-  return (seen, index, hash) => {
-    for (const sink of sinks) sink(seen, index, hash);
+  return (seen, index, hash, world) => {
+    for (const sink of sinks) sink(seen, index, hash, world);
   };
 }

@@ -3,7 +3,7 @@
 
 import { MARKS } from '../../check/marks.ts';
 import { commandRow, countText, listRow, numberText, row } from '../../report/layout.ts';
-import { roughDuration } from '../../report/timeline.ts';
+import { roughDuration } from '../../report/time-axis.ts';
 import { add } from '../../trace/recorder.ts';
 import { seedCommand } from '../command/command-lines.ts';
 import type { Session } from '../command/session.ts';
