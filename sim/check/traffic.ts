@@ -66,11 +66,6 @@ export class Traffic {
     return !membership.isPassive && !membership.isOffline && source === undefined;
   }
 
-  /** Includes former peers, because a sync stays in flight when its peer is displaced. */
-  get allLinks(): Iterable<PeerTraffic> {
-    return this.#peers.values();
-  }
-
   to(peer: string): PeerTraffic {
     if (!this.#peers.has(peer)) this.#peers.set(peer, new PeerTraffic(peer));
     return this.#peers.get(peer)!;

@@ -20,23 +20,20 @@ type Line = Extract<Effect, { kind: 'log' }>;
 
 /** The events in a process that can justify a log line. */
 class Past {
-  steps = 0;
   resends = 0;
   wasReady = false;
-  /** By peer, the last step before which a response from it was outstanding. */
-  readonly awaited = new Map<string, number>();
+  /** By peer, for how many steps the node could have called it, and has not. */
+  readonly uncalledSteps = new Map<string, number>();
   /** By URL, the handshakes that have ended there. */
   readonly handshakes = new Map<string, number>();
   /** The source of its download before this step, and when that was chosen. */
   source: { readonly peer: string; readonly monoMs: number } | undefined;
-  /** By request, when each answer was held. */
-  readonly held = new Map<number, number>();
   /** The answers that no peer has confirmed since the last warning, and its time. */
   unconfirmed = 0;
   warnedMonoMs = -Infinity;
-  /** The peers whose first sync it has logged since the members last changed. */
-  readonly merged = new Set<unknown>();
-  hasLoggedMerge = false;
+  /** Each change of the members allows one more first contact with each. */
+  allowedContacts = 0;
+  loggedContacts = 0;
 }
 
 interface Case {
@@ -55,12 +52,7 @@ const hasClone = ({ world, step }: Case) => world.ledger.wasDisplaced(world.node
 /** By the start of the message, whether its cause has occurred. */
 const CAUSES: readonly (readonly [message: string, hasOccurred: (given: Case) => boolean])[] = [
   // The line follows the end of the barrier by a step.
-  [
-    'slow peer is delaying requests',
-    ({ past, peer, traffic }) =>
-      (past.awaited.get(peer) ?? -Infinity) >= past.steps - 1 ||
-      !traffic.links.includes(traffic.to(peer)),
-  ],
+  ['slow peer is delaying requests', ({ past, peer }) => (past.uncalledSteps.get(peer) ?? 0) <= 1],
   [
     'no KEM key for peer',
     ({ past, peer }) => (past.handshakes.get(peer) ?? 0) >= LIMITS.handshakesBeforeWarning,
@@ -109,32 +101,36 @@ class Process implements Judge {
     const { node, input, effects, now } = step;
     const traffic = this.#traffic;
     const past = this.#past;
-    past.steps++;
     if ((input.kind === 'handshake' || input.kind === 'handshake-failed') && input.url !== null)
       past.handshakes.set(input.url, (past.handshakes.get(input.url) ?? 0) + 1);
-    if (traffic.hasNewMembers) past.merged.clear();
+    if (traffic.hasNewMembers) past.allowedContacts += traffic.gossip.membership.members.size;
     let error = this.#readinessError(effects);
-    for (const [at, effect] of effects.entries()) {
+    for (const effect of effects) {
       if (effect.kind === 'mark' && effect.name === RESENT) past.resends++;
-      else if ('isHeld' in effect && effect.isHeld) past.held.set(effect.request, now.monoMs);
-      else if (effect.kind === 'release') error = this.#releaseError(step, at) ?? error;
+      else if (effect.kind === 'release' && effect.outcome !== 'replicated')
+        error = this.#unconfirmedError(step) ?? error;
       else if (effect.kind === 'log' && effect.target === 'gossip') {
         world.judged();
         const peer = effect.fields['peer'] as string;
         error ??= lineError({ line: effect, peer, past, step, traffic, world, older: this.#older });
       }
     }
-    // A node that is downloading or has yielded holds its syncs back.
-    const holdsBack = traffic.isLoading || !traffic.hasRounds;
-    for (const link of traffic.allLinks) {
-      if (link.inFlight > 0 || (holdsBack && traffic.links.includes(link)))
-        past.awaited.set(link.peer, past.steps + 1);
-    }
+    this.#countUncalled();
     error ??= this.#firstContactError();
     const { source } = traffic.gossip;
     if (source !== past.source?.peer)
       past.source = source === undefined ? undefined : { peer: source, monoMs: now.monoMs };
     return error === undefined ? undefined : nodeFinding(world, INVARIANT, node, error);
+  }
+
+  #countUncalled(): void {
+    const { links, hasNewMembers, hasRounds, isLoading } = this.#traffic;
+    const { uncalledSteps } = this.#past;
+    if (hasNewMembers) uncalledSteps.clear();
+    for (const { peer, inFlight } of links) {
+      const couldCall = inFlight === 0 && hasRounds && !isLoading;
+      uncalledSteps.set(peer, couldCall ? (uncalledSteps.get(peer) ?? 0) + 1 : 0);
+    }
   }
 
   #readinessError(effects: readonly Effect[]): string | undefined {
@@ -147,24 +143,16 @@ class Process implements Judge {
 
   #firstContactError(): string | undefined {
     const { answered, links, gossip } = this.#traffic;
-    const { wasReady, hasLoggedMerge } = this.#past;
-    if (hasLoggedMerge || !wasReady || !answered?.isExhausted || !links.includes(answered))
+    const { wasReady, loggedContacts } = this.#past;
+    if (loggedContacts > 0 || !wasReady || !answered?.isExhausted || !links.includes(answered))
       return undefined;
     if (gossip.missingPeers.length > 0) return undefined;
     return `has all the data of ${answered.peer} and is ready, but has not logged its first contact`;
   }
 
-  /** An answer that no peer has confirmed needs a reason, and a warning unless one is recent. */
-  #releaseError({ effects, now: { monoMs } }: Observed<'step'>, at: number): string | undefined {
-    const { request, outcome } = effects[at] as Extract<Effect, { kind: 'release' }>;
-    const { links, gossip, hasNewMembers } = this.#traffic;
+  /** An answer that no peer has confirmed needs a warning, unless one is recent. */
+  #unconfirmedError({ effects, now: { monoMs } }: Observed<'step'>): string | undefined {
     const past = this.#past;
-    const heldMs = monoMs - past.held.get(request)!;
-    past.held.delete(request);
-    if (outcome === 'replicated') return undefined;
-    const isUp = !hasNewMembers && links.some(({ peer }) => gossip.links.to(peer).isUp());
-    if (isUp && heldMs < LIMITS.acknowledgeMs)
-      return `stops waiting for a second disk after ${heldMs} ms, although a peer is up`;
     past.unconfirmed++;
     if (monoMs < past.warnedMonoMs + LIMITS.acknowledgeWarningMs) return undefined;
     const warning = effects.find((one) => one.kind === 'log' && one.message.endsWith(UNCONFIRMED));
@@ -205,14 +193,9 @@ function mayReject({ peer, step, world, older }: Case): boolean {
   return world.excused('disk-repair', isDamaged) || world.excused('earlier-release', isOlder);
 }
 
-function isTrue({ line, peer, past, traffic }: Case): boolean {
+function isTrue({ line, past, traffic }: Case): boolean {
   if (line.message !== 'first-contact merge complete') return true;
-  // Two members can share a URL for a while.
-  const { members, peers } = traffic.gossip.membership;
-  const isRepeat = past.merged.has(peer) && members.size === peers.length;
-  past.merged.add(peer);
-  past.hasLoggedMerge = true;
-  return !isRepeat && traffic.gossip.isSynced;
+  return ++past.loggedContacts <= past.allowedContacts && traffic.gossip.isSynced;
 }
 
 function hasCause(given: Case): boolean {

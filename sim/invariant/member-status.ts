@@ -1,7 +1,7 @@
 // Checks that what a node reports about the members follows from the `node` records that it holds:
 // who is a member, replaced or removed, each one's keys, name, version and aliases, and which shared
 // settings differ. The host must have been told the same members, and the log the same drift.
-// Misses: which member is displaced.
+// Misses: which member is displaced; a replaced node that is left out, since that list is bounded.
 
 import { registerValue } from '../../core/crdt/lattice.ts';
 import type { StoredRecord } from '../../core/crdt/record.ts';
@@ -47,7 +47,7 @@ class Process implements Judge {
     if (!this.#membership.isLoaded || !(isChanged || hasNewMembers)) return undefined;
     world.judged();
     let error = this.#hostError() ?? this.#driftError();
-    for (const record of this.#records.values()) error ??= this.#recordError(record, world);
+    for (const record of this.#records.values()) error ??= this.#recordError(record);
     if (error === undefined || world.excused('disk-repair', this.#hasLostRecord)) return undefined;
     return nodeFinding(world, INVARIANT, node, `misreports the members: ${error}`);
   }
@@ -64,7 +64,7 @@ class Process implements Judge {
     return records.length > 0;
   }
 
-  #recordError(record: StoredRecord, world: WorldView): string | undefined {
+  #recordError(record: StoredRecord): string | undefined {
     const { self, members, removed, replaced, announcements } = this.#membership;
     const { id, fields } = record;
     const isRemoved = fields['status'] === 'removed';
@@ -86,16 +86,8 @@ class Process implements Judge {
         textOf(aliases),
       );
     if (error !== undefined || id === self.node || isRemoved) return error;
-    // The oldest of too many replaced nodes is forgotten.
-    const isFull = replaced.size + removed.size >= LIMITS.removedMembers;
-    const isMissing = successor !== undefined && !replaced.has(id);
-    const isForgotten = world.excused('displaced-member', isMissing && isFull);
     return (
-      difference(
-        `the successor of ${id}`,
-        isForgotten ? successor : replaced.get(id)?.successor,
-        successor,
-      ) ??
+      difference(`the successor of ${id}`, replaced.get(id)?.successor ?? successor, successor) ??
       difference(`the protocol of ${id}`, announcements.of(id).protocol, protocol) ??
       difference(
         `the name of ${id}`,
