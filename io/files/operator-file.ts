@@ -3,7 +3,7 @@
 // immediately, with its name and the fix.
 
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
-import { errorCode } from '../../core/lib/errors.ts';
+import { errorCode, errorMessage } from '../../core/lib/errors.ts';
 import type { Advice } from '../../core/lib/explanation.ts';
 import { block } from '../block.ts';
 import { OperatorError } from '../operator-error.ts';
@@ -145,6 +145,13 @@ function lineOfBrokenUtf8(bytes: Uint8Array): number {
     line++;
   }
   return line;
+}
+
+/** Names the file in an error from reading or parsing it, with advice if permission was denied. */
+export function readError(file: string, error: unknown): OperatorError {
+  return errorCode(error) === 'EACCES'
+    ? systemError(file, error as NodeJS.ErrnoException)
+    : new OperatorError(`${file}: ${errorMessage(error)}`);
 }
 
 /** Translates a system error into a readable FileError. */

@@ -19,8 +19,9 @@ import {
 } from '../../../core/crdt/shape.ts';
 import { CA_FILE, caFileId } from '../../../core/features/ca/files.ts';
 import { CA_REVOCATION, revocationId } from '../../../core/features/ca/records.ts';
-import { type Explained, explainError, withContext } from '../../../core/lib/explanation.ts';
+import { type Explained, withContext } from '../../../core/lib/explanation.ts';
 import { type Json, parseJson } from '../../../core/lib/json.ts';
+import { readError } from '../../../io/files/operator-file.ts';
 import type { Config } from '../../config/config.ts';
 import { isOfSameCa, unboundedList } from '../../node/journal/lines.ts';
 import { installedName } from './installed-certificates.ts';
@@ -80,9 +81,8 @@ export function readMarker(
     const fingerprint = `marker/${hash('sha256', text, 'base64url')}`;
     return isOfSameCa(saved.caKeyIds, caKeyIds) ? { ...saved, file, fingerprint } : undefined;
   } catch (error) {
-    warn(
-      withContext(`cannot check the database for lost revocations: ${file}`, explainError(error)),
-    );
+    const { path = file } = error as NodeJS.ErrnoException;
+    warn(withContext('cannot check the database for lost revocations', readError(path, error)));
     return undefined;
   }
 }

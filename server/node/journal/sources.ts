@@ -11,7 +11,7 @@ import {
   joinVectors,
   type VersionVector,
 } from '../../../core/crdt/version-vector.ts';
-import { errorCode, errorMessage } from '../../../core/lib/errors.ts';
+import { errorCode } from '../../../core/lib/errors.ts';
 import { addEntry, type JournalEntries } from '../../../core/runtime/journal.ts';
 import {
   type Candidate,
@@ -21,9 +21,8 @@ import {
   NO_ANCESTRY,
   type StartingNode,
 } from '../../../core/runtime/journal-ancestry.ts';
-import { systemError } from '../../../io/files/operator-file.ts';
+import { readError } from '../../../io/files/operator-file.ts';
 import { VolumeError, volumeOf } from '../../../io/files/volume.ts';
-import { OperatorError } from '../../../io/operator-error.ts';
 import { isMoved } from './file.ts';
 import { type Header, isOfSameCa, type Stamp } from './lines.ts';
 import { emptySummary, readHeader, readJournal, type Summary } from './reader.ts';
@@ -110,12 +109,6 @@ export async function scanJournals(location: Location, caKeyIds: readonly string
     }
   }
   return { location, files, errors };
-}
-
-function readError(path: string, error: unknown): OperatorError {
-  return errorCode(error) === 'EACCES'
-    ? systemError(path, error as NodeJS.ErrnoException)
-    : new OperatorError(`${path}: ${errorMessage(error)}`);
 }
 
 /** Adds what a running node may have failed to write. */

@@ -20,11 +20,12 @@ import { CA_FILE, caFileId, readCaFile } from '../../../../core/features/ca/file
 import { CA_CHAIN, CA_ISSUER } from '../../../../core/features/ca/records.ts';
 import { SOME_OPERATOR } from '../../../../core/features/operators/journal-rule.ts';
 import { OPERATOR } from '../../../../core/features/operators/operator.ts';
-import { explainError, withContext } from '../../../../core/lib/explanation.ts';
+import { withPrefix } from '../../../../core/lib/explanation.ts';
 import { ownValue } from '../../../../core/lib/json.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { entriesFor } from '../../../../core/runtime/journal.ts';
+import { readError } from '../../../../io/files/operator-file.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import type { Store } from '../../../../io/store/store.ts';
 import type { Config } from '../../../config/config.ts';
@@ -170,7 +171,7 @@ function knownRevocations(
       const { revoked } = parseCrl(readFileSync(path));
       for (const { serial, atMs, reason } of revoked) known.set(serial, { ca, atMs, reason });
     } catch (error) {
-      warn(withContext(`cannot read the saved CRL ${path}`, explainError(error)));
+      warn(withPrefix('cannot read the saved CRL ', readError(path, error)));
     }
   }
   for (const { type, id, label, atMs = Date.now(), expiresMs } of entries) {
