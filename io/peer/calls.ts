@@ -11,6 +11,7 @@ import type { Introduction, SyncCall } from '../../core/runtime/host/peer-calls.
 import type { Members } from '../../core/runtime/host/ports.ts';
 import { isReversePoll } from '../../core/runtime/host/reverse-sync.ts';
 import type { Call, CallOutcome, Unanswered } from '../../core/runtime/peer-call.ts';
+import { putLatest } from '../bounded-map.ts';
 import type { PeerPort } from '../driver/driver.ts';
 import { hostNow } from '../host.ts';
 import type { Metrics } from '../metrics.ts';
@@ -277,10 +278,7 @@ export class Calls implements PeerPort {
 
   /** Records a node's boot id from its handshake, for use in our first message to it. */
   noteHandshake(node: string, boot: string | undefined): void {
-    this.#newBoots.delete(node);
-    this.#newBoots.set(node, boot);
-    if (this.#newBoots.size > MAX_NEW_BOOTS)
-      this.#newBoots.delete(this.#newBoots.keys().next().value!);
+    putLatest(this.#newBoots, node, boot, MAX_NEW_BOOTS);
     this.#channel.noteBoot(node, boot);
   }
 

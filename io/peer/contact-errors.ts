@@ -1,6 +1,8 @@
 // Keeps the latest reason why each peer URL cannot be contacted, worded so that an operator knows
 // what to do. An entry is cleared once the expected node responds.
 
+import { putLatest } from '../bounded-map.ts';
+
 /** More than a configuration can list. */
 const MAX_URLS = 512;
 
@@ -46,9 +48,7 @@ export class ContactErrors {
   }
 
   noteFailure(url: string, reason: string): void {
-    this.#reasons.delete(url);
-    this.#reasons.set(url, reason);
-    if (this.#reasons.size > MAX_URLS) this.#reasons.delete(this.#reasons.keys().next().value!);
+    putLatest(this.#reasons, url, reason, MAX_URLS);
   }
 
   clear(url: string): void {

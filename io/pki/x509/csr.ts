@@ -16,6 +16,7 @@ import {
 import { canonicalIp } from '../../../core/lib/names/ip-address.ts';
 import { ACME_TYPES } from '../../../core/lib/names/name-types.ts';
 import type { CsrInfo } from '../../../core/lib/primitives.ts';
+import { putLatest } from '../../bounded-map.ts';
 import {
   type CsrParts,
   type Field,
@@ -69,13 +70,8 @@ export function readFullCsr(der: Uint8Array, devices: readonly DeviceName[] = []
   if (known !== undefined) return { ok: true, value: known };
   // Copy it, so that the cached value does not change if the caller reuses its buffer.
   const reading = attempt('the CSR', () => parseCsr(der.slice(), devices));
-  if (reading.ok) remember(key, reading.value);
+  if (reading.ok) putLatest(remembered, key, reading.value, MAX_REMEMBERED);
   return reading;
-}
-
-function remember(key: string, csr: Csr): void {
-  if (remembered.size >= MAX_REMEMBERED) remembered.delete(remembered.keys().next().value!);
-  remembered.set(key, csr);
 }
 
 /**

@@ -4,6 +4,8 @@
 // triggers a query to all nodes, and a lockout stops those queries. Invariant: counts are local to
 // this process, for a bounded number of IDs (the oldest is evicted first).
 
+import { putLatest } from '../../../io/bounded-map.ts';
+
 export interface LockoutSettings {
   readonly maxFailures: number;
   readonly durationMs: number;
@@ -31,10 +33,8 @@ export class Lockouts {
     const startsOver = before === undefined || (before.untilMs > 0 && before.untilMs <= nowMs);
     const failures = (startsOver ? 0 : before.failures) + 1;
     const isOut = failures >= maxFailures;
-    this.#entries.delete(operator);
-    this.#entries.set(operator, { failures, untilMs: isOut ? nowMs + durationMs : 0 });
-    const [oldest] = this.#entries.keys();
-    if (this.#entries.size > MAX_ENTRIES) this.#entries.delete(oldest!);
+    const untilMs = isOut ? nowMs + durationMs : 0;
+    putLatest(this.#entries, operator, { failures, untilMs }, MAX_ENTRIES);
     return isOut;
   }
 

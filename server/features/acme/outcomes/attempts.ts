@@ -2,7 +2,8 @@
 // Invariant: a client counts once, a certificate ends the finding, and memory is bounded.
 
 import { DAY_MS } from '../../../../core/lib/time.ts';
-import { type Failure, MAX_CLIENTS, mostCommon, putLatest } from './tally.ts';
+import { putLatest } from '../../../../io/bounded-map.ts';
+import { type Failure, MAX_CLIENTS, mostCommon } from './tally.ts';
 
 export type Step = 'handshake' | 'account' | 'order' | 'challenge' | 'certificate';
 

@@ -1,6 +1,7 @@
 // The latest outcome of each recent client, for one kind of request or validation.
 // Invariant: a client counts once however often it tries, and memory is bounded.
 
+import { putLatest } from '../../../../io/bounded-map.ts';
 import { sanitizeLine } from '../../../../io/printable.ts';
 import { groupBy } from '../../../api/find.ts';
 
@@ -119,13 +120,6 @@ export class ClientTally {
       .filter(({ atMs, isSettled }) => !isSettled && isRecent(atMs, nowMs))
       .reverse();
   }
-}
-
-/** Moves an entry to the end of a map, and drops the oldest one if there are more than `max`. */
-export function putLatest<K, V>(map: Map<K, V>, key: K, value: V, max: number): void {
-  map.delete(key);
-  map.set(key, value);
-  if (map.size > max) map.delete(map.keys().next().value!);
 }
 
 /** A client that keeps no state registers a new account for each attempt, but wants the same names. */

@@ -1,7 +1,8 @@
 // Counts passed and failed validations by node and challenge type.
 
 import { OFFERED_TYPES } from '../../../../core/features/acme/contract/validation.ts';
-import { ClientTally, type FailingRun, type Failure, putLatest, type Threshold } from './tally.ts';
+import { putLatest } from '../../../../io/bounded-map.ts';
+import { ClientTally, type FailingRun, type Failure, type Threshold } from './tally.ts';
 
 interface Validation {
   readonly account: string;
