@@ -6,7 +6,8 @@ import { backdatingMs, DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { check } from '../../../health/check.ts';
 import { listDetails } from '../../../health/details.ts';
-import { MAX_KEPT, type RefusedRequest, UNKNOWN_ACCOUNT } from '../http/refused-clients.ts';
+import { MAX_KEPT, type RefusedRequest } from '../http/refused-clients.ts';
+import { UNKNOWN_ACCOUNT } from '../http/unverified.ts';
 
 /** Clients choose this text, and it goes into mail and chat. */
 const MAX_LISTED = 5;

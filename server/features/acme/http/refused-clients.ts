@@ -10,7 +10,13 @@ import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import { type LogRate, RateLimitedLog } from '../../../../io/peer/rate-limited-log.ts';
 import { sanitizeLine } from '../../../../io/printable.ts';
 import type { RequestHandler } from '../../../node/engine.ts';
-import { claimedAccount, claimedNames, MAX_CHARACTERS, problemDetail } from './unverified.ts';
+import {
+  claimsOf,
+  isAccountLookup,
+  MAX_CHARACTERS,
+  problemDetail,
+  UNKNOWN_ACCOUNT,
+} from './unverified.ts';
 
 declare module '../../../health/check.ts' {
   interface CheckContext {
@@ -46,7 +52,6 @@ const deniedEvent = defineEvents({
   >('info', 'acme: request denied'),
 });
 
-export const UNKNOWN_ACCOUNT = 'accountDoesNotExist';
 /** The steps at which a refusal leaves no failed order behind. */
 const ROUTES = new Set(['new-account', 'new-order', 'new-authz', 'finalize']);
 /** The core raises these only after it has verified the signature. */
@@ -133,9 +138,9 @@ export class RefusedClients {
   }
 }
 
-function isRefusal({ route, problem = '' }: WebResponse): boolean {
-  // Many clients look for an existing account before they register.
-  if (problem === UNKNOWN_ACCOUNT) return route !== 'new-account';
+function isRefusal(response: WebResponse): boolean {
+  const { route, problem = '' } = response;
+  if (problem === UNKNOWN_ACCOUNT) return !isAccountLookup(response);
   return ROUTES.has(route) && (problem === 'unauthorized' || POLICY_PROBLEMS.has(problem));
 }
 
@@ -152,7 +157,7 @@ function keyOf({ problem, account, from, names }: RefusedRequest): string {
 }
 
 function describe(web: WebRequest, { route, problem = '', body }: WebResponse): RefusedRequest {
-  const account = claimedAccount(web.body);
+  const { account, names } = claimsOf(web.body);
   const atMs = Date.now();
   return {
     route,
@@ -160,7 +165,7 @@ function describe(web: WebRequest, { route, problem = '', body }: WebResponse): 
     detail: sanitizeLine(problemDetail(body) ?? problem, MAX_CHARACTERS),
     account,
     isAuthenticated: account !== undefined && POLICY_PROBLEMS.has(problem),
-    names: claimedNames(web.body),
+    names,
     firstMs: atMs,
     atMs,
     ...web.sender,

@@ -2,49 +2,62 @@
 // it never decides what a client may do, and no input makes it throw.
 
 import { isJsonObject, type Json, parseJson } from '../../../../core/lib/json.ts';
-import type { WebRequest } from '../../../../core/lib/web.ts';
+import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import { sanitizeLine } from '../../../../io/printable.ts';
 
 const MAX_NAMES = 3;
 /** The length of a DNS name. */
 export const MAX_CHARACTERS = 253;
+export const UNKNOWN_ACCOUNT = 'accountDoesNotExist';
 
-/** The protected header or the payload of a request's JWS. */
-function jwsPart(
-  body: WebRequest['body'] | undefined,
-  name: 'protected' | 'payload',
-): Json | undefined {
-  const part = typeof body === 'string' ? member(parseJson(body), name) : undefined;
-  if (typeof part !== 'string') return undefined;
-  return parseJson(Buffer.from(part, 'base64url').toString());
+/** What a request says about itself. */
+export interface Claims {
+  /** The account URL or the public key that it is signed with. */
+  readonly signer: string | undefined;
+  /** The ID of its account. */
+  readonly account: string | undefined;
+  /** The first few identifiers of a new order or authorization. */
+  readonly names: readonly string[];
 }
 
-/** The account URL or the public key that a request claims to be signed with. */
-export function claimedSigner(body: WebRequest['body'] | undefined): string | undefined {
-  const header = jwsPart(body, 'protected');
-  const key = ['x', 'n', 'pub'].map((name) => member(member(header, 'jwk'), name));
-  return [member(header, 'kid'), ...key].find((value) => typeof value === 'string');
+/** The observers of a request run one after another, so one entry lets them share the work. */
+let latest: { readonly jws: string; readonly claims: Claims } | undefined;
+
+export function claimsOf(body: WebRequest['body'] | undefined): Claims {
+  const jws = typeof body === 'string' ? body : '';
+  if (latest?.jws !== jws) latest = { jws, claims: readClaims(parseJson(jws)) };
+  return latest.claims;
 }
 
-/** The ID of the account that a request claims to be signed by. */
-export function claimedAccount(body: WebRequest['body'] | undefined): string | undefined {
-  return text(member(jwsPart(body, 'protected'), 'kid'))
-    ?.split('/')
-    .at(-1);
-}
-
-/** The first few identifiers of a new order or authorization. */
-export function claimedNames(body: WebRequest['body'] | undefined): readonly string[] {
-  const payload = jwsPart(body, 'payload');
-  const identifiers = member(payload, 'identifiers');
-  const wanted = Array.isArray(identifiers) ? identifiers : [member(payload, 'identifier')];
-  return wanted.slice(0, MAX_NAMES).flatMap((each) => text(member(each, 'value')) ?? []);
+/** Many clients look for an existing account before they register, so this is not a refusal. */
+export function isAccountLookup({ route, problem }: WebResponse): boolean {
+  return route === 'new-account' && problem === UNKNOWN_ACCOUNT;
 }
 
 /** The `detail` of a problem document. */
 export function problemDetail(body: string | Uint8Array): string | undefined {
   const detail = member(parseJson(Buffer.from(body).toString()), 'detail');
   return typeof detail === 'string' ? detail : undefined;
+}
+
+function readClaims(jws: Json | undefined): Claims {
+  const header = decodePart(jws, 'protected');
+  const kid = member(header, 'kid');
+  const key = ['x', 'n', 'pub'].map((name) => member(member(header, 'jwk'), name));
+  const payload = decodePart(jws, 'payload');
+  const identifiers = member(payload, 'identifiers');
+  const wanted = Array.isArray(identifiers) ? identifiers : [member(payload, 'identifier')];
+  return {
+    signer: [kid, ...key].find((value) => typeof value === 'string'),
+    account: text(kid)?.split('/').at(-1),
+    names: wanted.slice(0, MAX_NAMES).flatMap((each) => text(member(each, 'value')) ?? []),
+  };
+}
+
+function decodePart(jws: Json | undefined, name: 'protected' | 'payload'): Json | undefined {
+  const part = member(jws, name);
+  if (typeof part !== 'string') return undefined;
+  return parseJson(Buffer.from(part, 'base64url').toString());
 }
 
 function text(value: Json | undefined): string | undefined {

@@ -18,7 +18,7 @@ import type { Config } from '../../../config/config.ts';
 import { clientAddress } from '../../../http/client-address.ts';
 import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
 import { clientKey } from '../http/client.ts';
-import { claimedAccount, claimedNames } from '../http/unverified.ts';
+import { claimsOf } from '../http/unverified.ts';
 import { parseFailure } from '../queries/problems.ts';
 import { Attempts, type Caller, type Step, type Stop } from './attempts.ts';
 import type { HandshakeFailure } from './handshakes.ts';
@@ -76,11 +76,12 @@ export class ClientOutcomes {
     if (step === undefined) return;
     const { message, target, body } = request;
     const address = clientAddress(message, this.#config().server.trustedProxies) ?? '';
-    const from: string | Caller = claimedAccount(body) ?? {
+    const claims = claimsOf(body);
+    const from: string | Caller = claims.account ?? {
       address,
       kind: isSigned(message) ? 'acme-client' : 'unknown',
     };
-    const names = shorten(claimedNames(body).join(' '));
+    const names = shorten(claims.names.join(' '));
     const cause = `${response.route} ${response.status} ${response.problem}`;
     const text = shorten(`${target}: ${errorText(response)}`);
     this.attempts.noteRefusal(from, { step, atMs, cause, text, ...(names && { names, address }) });

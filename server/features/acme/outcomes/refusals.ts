@@ -3,6 +3,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
+import { isAccountLookup, UNKNOWN_ACCOUNT } from '../http/unverified.ts';
 import type { Step } from './attempts.ts';
 
 const STEP_BY_ROUTE: ReadonlyMap<string, Step> = new Map([
@@ -23,12 +24,12 @@ const FIRST_REQUEST = /\/(?:directory|new-nonce)$/;
 
 export function refusedStep(
   { message, target }: ObservedRequest,
-  { status, route, problem = '' }: ObservedResponse,
+  response: ObservedResponse,
 ): Step | undefined {
+  const { status, route, problem = '' } = response;
   // A 503 asks the client to try again. If it lasts, requests.ts reports it.
   if (status < 400 || status === 503 || ROUTINE_PROBLEMS.has(problem)) return undefined;
-  // Many clients look for an existing account before they register.
-  if (problem === 'accountDoesNotExist') return route === 'new-account' ? undefined : 'account';
+  if (problem === UNKNOWN_ACCOUNT) return isAccountLookup(response) ? undefined : 'account';
   if (isSigned(message)) return STEP_BY_ROUTE.get(route);
   return target.includes('/acme/') && FIRST_REQUEST.test(target) ? 'account' : undefined;
 }

@@ -4,7 +4,7 @@
 import { hash } from 'node:crypto';
 import { routeName } from '../../../../core/features/acme/routes.ts';
 import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
-import { claimedSigner, problemDetail } from '../http/unverified.ts';
+import { claimsOf, problemDetail } from '../http/unverified.ts';
 import { ClientTally, type FailingRun, shorten, type Threshold } from './tally.ts';
 
 export interface FailingService extends FailingRun {
@@ -65,7 +65,7 @@ export class RequestOutcomes {
 
   /** Accounts tell clients apart even behind a proxy. Hashed, because the client chose its length. */
   #clientOf(request: ObservedRequest): string {
-    return hash('sha256', claimedSigner(request.body) ?? this.#senderOf(request));
+    return hash('sha256', claimsOf(request.body).signer ?? this.#senderOf(request));
   }
 }
 
