@@ -8,8 +8,9 @@ import type { Simulator } from '../../server/cli/command.ts';
 import { widthOf } from '../../server/cli/layout.ts';
 import { USAGE_CODE } from '../check/verdict.ts';
 import { type Arguments, OPTIONS, readArguments, usageText } from './command/arguments.ts';
-import { commandFor, ignoredFlags, isInterruptible } from './command/commands.ts';
+import { commandFor, ignoredFlags, isInterruptible, isSweep } from './command/commands.ts';
 import { runInterruptibly } from './command/interruptible.ts';
+import { catchSignals } from './command/interruption.ts';
 import { printLine } from './command/output.ts';
 import { UsageError } from './command/output-file.ts';
 import { terminal } from './command/terminal.ts';
@@ -44,6 +45,7 @@ async function start(parsed: Arguments, called: string): Promise<number> {
     const warning = { problem: `${flag} has no effect here`, fix: `see ${called} --help` };
     process.stderr.write(problemText({ severity: 'warning', ...warning }, widthOf(process.stderr)));
   }
+  if (isInterruptible(parsed) || isSweep(parsed)) catchSignals();
   const command = isInterruptible(parsed) ? runInterruptibly : commandFor(parsed);
   const output = terminal(printLine, process.stderr, process.env['TERM']);
   try {

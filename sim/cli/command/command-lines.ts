@@ -36,6 +36,17 @@ export function seedCommand(
   return [called, ...`--seed ${seed}${flagsText(given)}`.split(/ (?=--)/)];
 }
 
+/** Runs other seeds in the same way as this session's swarm. */
+export function swarmCommand(session: Session, from: number, count: number): readonly string[] {
+  const { values, flags } = session.arguments;
+  return [
+    session.called,
+    ...`--seeds ${count} --from ${from}${flagsText(session.arguments)}`.split(/ (?=--)/),
+    ...(values.jobs === undefined ? [] : [`--jobs ${values.jobs}`]),
+    ...[...flags].map((flag) => `--${flag}`),
+  ];
+}
+
 function sameRun(session: Session): readonly string[] {
   const { values, flags } = session.arguments;
   if (values.replay === undefined) return seedCommand(session, Number(values.seed ?? 1));

@@ -31,6 +31,11 @@ export function isInterruptible(given: Arguments): boolean {
   return command === replay ? given.flags.has('shrink') : [shrinkSeed, keep].includes(command);
 }
 
+/** Whether the command collects results from threads, and so can report them at any time. */
+export function isSweep(given: Arguments): boolean {
+  return [runSwarm, runHunt, runMutants, shrinkMutants, runExhaustive].includes(commandFor(given));
+}
+
 /** The flags that have no effect on the chosen command. */
 export function ignoredFlags(given: Arguments): readonly string[] {
   const [command, reads] = modeOf(given);

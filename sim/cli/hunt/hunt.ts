@@ -5,6 +5,7 @@
 import { EXIT_CODES, USAGE_CODE } from '../../check/verdict.ts';
 import { Chooser, featuresOf } from '../../hunt/chooser.ts';
 import { Tally, type Trial } from '../../hunt/tally.ts';
+import { interruption, signalCode } from '../command/interruption.ts';
 import type { Command, Session } from '../command/session.ts';
 import {
   failureLines,
@@ -19,8 +20,6 @@ import { type HuntSettings, huntSettings } from './settings.ts';
 import { type HuntTask, planFor } from './work.ts';
 import { HuntWorker } from './worker.ts';
 
-/** The status that a shell reports for Ctrl-C (128 + SIGINT). */
-const INTERRUPTED_CODE = 130;
 const MINUTE_MS = 60_000;
 
 export const runHunt: Command = (session) => {
@@ -39,7 +38,6 @@ export class Hunt {
   readonly #tally = new Tally();
   readonly #startMs = performance.now();
   #started = 0;
-  #isInterrupted = false;
 
   constructor(
     session: Session,
@@ -55,12 +53,7 @@ export class Hunt {
 
   /** Returns the exit code. */
   async run(): Promise<number> {
-    const interrupt = (): void => {
-      this.#isInterrupted = true;
-      this.#stop();
-    };
-    // Not `once`: npm forwards the terminal's signal, so it can arrive twice.
-    process.on('SIGINT', interrupt);
+    interruption.addEventListener('abort', () => this.#stop());
     const ticker = process.stderr.isTTY
       ? setInterval(() => this.#session.progress(this.#status()), 1000)
       : setInterval(() => this.#session.print(this.#status()), MINUTE_MS);
@@ -72,10 +65,9 @@ export class Hunt {
     } finally {
       clearInterval(ticker);
       this.#stop();
-      process.off('SIGINT', interrupt);
     }
     if (this.#tally.code !== 0) return this.#tally.code;
-    if (this.#isInterrupted) return INTERRUPTED_CODE;
+    if (interruption.aborted) return signalCode();
     return this.#tally.outcomes.has('pass') ? 0 : USAGE_CODE;
   }
 
@@ -85,7 +77,7 @@ export class Hunt {
       const candidate = this.#chooser.pick();
       const task = this.#task(candidate.seed);
       const result = await worker.trial(task);
-      if (this.#isInterrupted) return;
+      if (interruption.aborted) return;
       if (!(result instanceof Error)) this.#chooser.record(candidate, result);
       const trial = result instanceof Error ? simulatorError(task.seed, result) : result;
       if (!this.#tally.add(trial)) continue;
@@ -121,7 +113,7 @@ export class Hunt {
       tally: this.#tally,
       saved: this.#scenarios.saved,
       elapsedMs: performance.now() - this.#startMs,
-      isInterrupted: this.#isInterrupted,
+      isInterrupted: interruption.aborted,
     };
   }
 

@@ -6,6 +6,7 @@ import { MARKS } from '../../check/marks.ts';
 import type { Seeds, Tally } from '../../hunt/tally.ts';
 import { countText } from '../../report/layout.ts';
 import { flagsText } from '../command/arguments.ts';
+import { interruptedVerdict } from '../command/interruption.ts';
 import type { Session } from '../command/session.ts';
 import type { Saved } from './scenarios.ts';
 import type { HuntSettings } from './settings.ts';
@@ -115,7 +116,7 @@ function neverReachedLines(tally: Tally): readonly string[] {
 
 function verdictLine({ tally, isInterrupted }: Progress): string {
   if (tally.failed > 0) return `verdict: ${tally.failed} failed`;
-  if (isInterrupted) return 'verdict: interrupted, no failure so far';
+  if (isInterrupted) return interruptedVerdict(0);
   return tally.outcomes.has('pass')
     ? 'verdict pass'
     : 'verdict: every run was capped; raise --max-events';

@@ -1,8 +1,8 @@
 // `--jobs` changes only the run time, not the output or the exit codes.
 
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import type { Worker } from 'node:worker_threads';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Explanation } from '../../../core/lib/explanation.ts';
@@ -44,7 +44,7 @@ async function all<K extends keyof Work>(
   tasks: readonly Task<K>[],
 ): Promise<readonly WorkResult<K>[]> {
   const outcomes: WorkResult<K>[] = [];
-  for await (const outcome of inOrder(jobs, kind, tasks)) outcomes.push(outcome);
+  for await (const [outcome] of inOrder(jobs, kind, tasks)) outcomes.push(outcome);
   return outcomes;
 }
 
@@ -82,7 +82,7 @@ test('an error on a thread is thrown in result order', async () => {
   const known = { name: SMALL_WORLDS[0]!.name, maxStates: 2000 };
   const tasks = [known, { name: 'unknown', maxStates: 1 }, known];
   const outcomes = inOrder(2, 'smallWorld', tasks);
-  assert.is((await outcomes.next()).value?.broken, undefined);
+  assert.is((await outcomes.next()).value?.[0].broken, undefined);
   const error = await outcomes.next().then(
     () => undefined,
     (reason: Error) => reason,
@@ -90,13 +90,18 @@ test('an error on a thread is thrown in result order', async () => {
   assert.instance(error, TypeError);
 });
 
-test('an interrupt ends all threads', async () => {
-  const args = [PROGRAM, '--seeds', '1000000', '--jobs', '2', ...SMALL];
-  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  const closed = once(child, 'close');
-  await once(child.stdout, 'data');
-  child.kill('SIGINT');
-  assert.equal(await closed, [null, 'SIGINT']);
+test('an interrupt keeps the results that were waiting behind an unfinished task', async () => {
+  const tasks = [86_400, 1, 86_400].map((safetySecs) => {
+    return { seed: 1, overrides: { nodes: 2, clients: 1, safetySecs }, isChecked: false };
+  });
+  const controller = new AbortController();
+  const abortAfterResult = (thread: Worker) =>
+    thread.on('message', () => setImmediate(() => controller.abort()));
+  process.on('worker', abortAfterResult);
+  const finished: number[] = [];
+  for await (const [, index] of inOrder(2, 'seed', tasks, controller.signal)) finished.push(index);
+  process.off('worker', abortAfterResult);
+  assert.equal(finished, [1]);
 });
 
 test('an invalid thread count is rejected', () => {

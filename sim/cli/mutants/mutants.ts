@@ -10,6 +10,7 @@ import { CHECKERS } from '../../features.ts';
 import { MUTANTS } from '../../mutants/all.ts';
 import type { Proof } from '../../mutants/prove.ts';
 import { threadCount } from '../command/arguments.ts';
+import { interruptedVerdict, signalCode } from '../command/interruption.ts';
 import type { Command, Session } from '../command/session.ts';
 import { inOrder } from '../jobs/jobs.ts';
 
@@ -36,14 +37,24 @@ export const runMutants: Command = async (session) => {
   });
   let done = 0;
   session.progress(`0/${chosen.length} mutants`);
-  for await (const proofs of inOrder(threadCount(session.arguments.values), 'defect', tasks)) {
+  for await (const [proofs, index] of inOrder(
+    threadCount(session.arguments.values),
+    'defect',
+    tasks,
+  )) {
     for (const proof of proofs) for (const name of proof.catchers) catchers.add(name);
     catches += proofs.filter(({ seeds }) => seeds !== undefined).length;
     session.progress('');
-    if (!printRow(session, chosen[done++]!, proofs)) failures++;
-    session.progress(`${done}/${chosen.length} mutants`);
+    if (!printRow(session, chosen[index]!, proofs)) failures++;
+    session.progress(`${++done}/${chosen.length} mutants`);
   }
   session.progress('');
+  const code = failures === 0 ? signalCode() : EXIT_CODES.safety;
+  if (done < chosen.length) {
+    session.print(`${done} of ${chosen.length} mutants tried; choose others with --only NAME`);
+    session.print(interruptedVerdict(failures));
+    return code;
+  }
   const idle = CHECKERS.map((make) => make().name).filter((name) => {
     return ![...catchers].some((catcher) => catcher === name || catcher === `liveness: ${name}`);
   });
@@ -58,7 +69,7 @@ export const runMutants: Command = async (session) => {
     `${((60 * catches) / cpuSecs).toFixed(1)} mutants caught per CPU-minute ` +
       `(${catches} catches in ${cpuSecs.toFixed(1)} s of CPU)`,
   );
-  return failures === 0 ? 0 : EXIT_CODES.safety;
+  return code;
 };
 
 /** Prints a mutant's row. Returns true if every range caught it within its declared seeds. */

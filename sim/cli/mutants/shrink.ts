@@ -5,6 +5,7 @@ import { EXIT_CODES, USAGE_CODE } from '../../check/verdict.ts';
 import { MUTANTS } from '../../mutants/all.ts';
 import type { ShrunkDefect } from '../../mutants/shrink.ts';
 import { threadCount } from '../command/arguments.ts';
+import { interruptedVerdict, signalCode } from '../command/interruption.ts';
 import type { Command, Session } from '../command/session.ts';
 import { inOrder } from '../jobs/jobs.ts';
 
@@ -24,10 +25,10 @@ export const shrinkMutants: Command = async (session) => {
   const percents: number[] = [];
   session.progress(`0/${chosen.length} mutants`);
   const tasks = chosen.map(({ name }) => ({ name }));
-  for await (const shrunk of inOrder(threadCount(values), 'smallestRun', tasks)) {
+  for await (const [shrunk, index] of inOrder(threadCount(values), 'smallestRun', tasks)) {
     session.progress('');
-    percents.push(...report(session, chosen[done++]!.name, shrunk));
-    session.progress(`${done}/${chosen.length} mutants`);
+    percents.push(...report(session, chosen[index]!.name, shrunk));
+    session.progress(`${++done}/${chosen.length} mutants`);
   }
   session.progress('');
   const average = percents.reduce((sum, each) => sum + each, 0) / Math.max(1, percents.length);
@@ -36,7 +37,9 @@ export const shrinkMutants: Command = async (session) => {
     `${percents.length} of ${chosen.length} runs shrunk, with the same violations, ` +
       `on average to ${average.toFixed(1)} % of their steps`,
   );
-  return isGood ? 0 : EXIT_CODES.safety;
+  if (done === chosen.length) return isGood ? 0 : EXIT_CODES.safety;
+  session.print(interruptedVerdict(done - percents.length));
+  return percents.length === done ? signalCode() : EXIT_CODES.safety;
 };
 
 /** Prints a row. Returns the percentage of events left, or nothing if shrinking failed. */

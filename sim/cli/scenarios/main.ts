@@ -5,6 +5,7 @@
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { isMainThread, workerData } from 'node:worker_threads';
 import { explanationText } from '../../../core/lib/explanation.ts';
 import { wrap } from '../../../io/printable.ts';
 import { EXIT_CODES, type Result, USAGE_CODE } from '../../check/verdict.ts';
@@ -19,8 +20,11 @@ import {
 import { UNDO_SEEDS } from '../../scenario/undo.ts';
 import { workloadOf } from '../../workloads.ts';
 import { readArguments } from '../command/arguments.ts';
+import { mainThread, runThread } from '../command/interruptible.ts';
+import { catchSignals, interruptedVerdict, signalCode } from '../command/interruption.ts';
 import { printLine } from '../command/output.ts';
 import { UsageError } from '../command/output-file.ts';
+import { terminal } from '../command/terminal.ts';
 import { trySeed } from '../swarm/seed.ts';
 import { Totals } from '../swarm/totals.ts';
 import { withBrokenBuild } from './broken-build.ts';
@@ -53,9 +57,11 @@ interface Outcome {
   readonly excused?: Result['excused'];
 }
 
+const { print, progress, isInterrupted } = mainThread;
+
 async function main(argv: readonly string[]): Promise<number> {
   if (argv.includes('--help')) {
-    printLine(USAGE);
+    print(USAGE);
     return 0;
   }
   const isRewriting = argv.includes('--rewrite');
@@ -75,14 +81,18 @@ async function main(argv: readonly string[]): Promise<number> {
   const allowances = new Totals();
   const codes: number[] = [];
   for (const { name, replay } of cases) {
+    progress(`${codes.length}/${cases.length} scenarios`);
     const outcome = await replay();
+    // A run that was cut short proves nothing.
+    if (isInterrupted()) break;
     allowances.add(outcome.excused ?? {});
-    for (const line of outcomeLines(name, outcome)) printLine(line);
+    for (const line of outcomeLines(name, outcome)) print(line);
     codes.push(outcome.code);
   }
-  if (argv.includes('--verbose')) for (const row of allowances.rows('excused by ')) printLine(row);
+  if (argv.includes('--verbose')) for (const row of allowances.rows('excused by ')) print(row);
   const good = codes.filter((code) => code === 0).length;
-  printLine(`${good} of ${codes.length} as expected`);
+  print(`${good} of ${cases.length} as expected`);
+  if (codes.length < cases.length) print(interruptedVerdict(codes.length - good));
   return codes.find((code) => code !== 0) ?? 0;
 }
 
@@ -155,10 +165,10 @@ async function replayScenario(file: string, isRewriting: boolean): Promise<Outco
   const startMs = performance.now();
   try {
     const scenario = readScenario(text, file);
-    const setup = workloadOf(scenario.plan);
+    const setup = { ...workloadOf(scenario.plan), isInterrupted };
     let judged = judge(scenario, setup);
     let isNew = false;
-    if (isRewriting && judged.golden !== undefined) {
+    if (isRewriting && judged.golden !== undefined && !isInterrupted()) {
       const renewed = writeGolden(text, judged.golden);
       isNew = renewed !== text;
       if (isNew) writeFileSync(file, renewed);
@@ -175,9 +185,11 @@ async function replayScenario(file: string, isRewriting: boolean): Promise<Outco
 
 /** Returns an error message if the scenario is a kept bug that no longer reproduces. */
 async function checkUndo(file: string, { plan, undo }: Scenario): Promise<string | undefined> {
-  if (undo === undefined) return undefined;
+  if (undo === undefined || isInterrupted()) return undefined;
   const isReproduced = await withBrokenBuild(undo.edits, (broken) => {
-    return withSeeds(plan, UNDO_SEEDS).some((one) => reproduces(broken, one, undo.violates));
+    return withSeeds(plan, UNDO_SEEDS).some(
+      (one) => !isInterrupted() && reproduces(broken, one, undo.violates),
+    );
   });
   return isReproduced ? undefined : driftText(file, undo);
 }
@@ -210,4 +222,11 @@ function filesUnder(folder: string): readonly string[] {
     .map((name) => join(folder, name));
 }
 
-process.exitCode = await main(process.argv.slice(2));
+if (isMainThread) {
+  catchSignals();
+  const output = terminal(printLine, process.stderr, process.env['TERM']);
+  const code = await runThread(new URL(import.meta.url), process.argv.slice(2), output);
+  process.exitCode = code || signalCode();
+} else {
+  process.exitCode = await main(workerData.input);
+}

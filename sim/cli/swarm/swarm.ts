@@ -1,11 +1,14 @@
 // `--seeds`: runs a swarm of seeds and prints a summary. The exit code is that of the first failure.
+// Invariant: an interrupted swarm reports every seed that has finished, and never passes.
 
 import { checksInvariant } from '../../check/checker.ts';
 import { EXIT_CODES } from '../../check/verdict.ts';
 import type { WorkloadChoice } from '../../options/workload.ts';
-import { listRow, row } from '../../report/layout.ts';
+import { commandRow, listRow, row } from '../../report/layout.ts';
 import { REQUIRED_MARKS_SEEDS, WORKLOADS, workloadOf } from '../../workloads.ts';
 import { flagsText, overridesText, threadCount } from '../command/arguments.ts';
+import { swarmCommand } from '../command/command-lines.ts';
+import { interruptedVerdict, signalCode } from '../command/interruption.ts';
 import type { Command, Session } from '../command/session.ts';
 import { inOrder } from '../jobs/jobs.ts';
 import { revisionText } from '../revision.ts';
@@ -26,17 +29,26 @@ export const runSwarm: Command = async (session) => {
   const startMs = performance.now();
   const tasks = seedTasks(session, from, count);
   let code = 0;
-  for await (const outcome of inOrder(threadCount(values), 'seed', tasks)) {
+  let done = 0;
+  let firstUnfinished = from;
+  for await (const [outcome] of inOrder(threadCount(values), 'seed', tasks)) {
     report.add(outcome);
     code ||= outcome.code;
-    session.progress(`${outcome.seed - from + 1}/${count} seeds, ${report.failed.length} failed`);
+    if (outcome.seed === firstUnfinished) firstUnfinished++;
+    session.progress(`${++done}/${count} seeds, ${report.failed.length} failed`);
   }
   session.progress('');
+  for (const line of report.lines(session, performance.now() - startMs)) session.print(line);
+  if (done < count) {
+    const rest = swarmCommand(session, firstUnfinished, from + count - firstUnfinished);
+    for (const line of commandRow('Continue', rest)) session.print(line);
+    session.print(interruptedVerdict(report.failed.length));
+    return code || signalCode();
+  }
   // A small swarm, or one with overridden options, need not reach every required probe.
   const isFullRun = count >= REQUIRED_MARKS_SEEDS && overridesText(overrides) === '';
   const gaps = isFullRun ? coverageGaps(report, workload) : [];
-  for (const line of [...report.lines(session, performance.now() - startMs), ...gaps])
-    session.print(line);
+  for (const line of gaps) session.print(line);
   if (code !== 0) session.print(`verdict: ${report.failed.length} failed`);
   else session.print(gaps.length === 0 ? 'verdict pass' : 'verdict: a required probe was missed');
   return code || (gaps.length === 0 ? 0 : EXIT_CODES.safety);
