@@ -70,10 +70,12 @@ test('akamu sim is the simulator, with its options and exit codes', () => {
   );
 });
 
-test('the help of the simulator fits into 80 columns', () => {
+test('the help of the simulator fits two screens, and --help-all has the rest', () => {
   const { status, stdout } = akamu('sim', '--help');
   assert.is(status, 0);
-  assert.match(stdout, '--replay FILE');
+  assert.match(stdout, /--replay FILE.*--help-all/s);
+  assert.ok(stdout.split('\n').length <= 48);
+  assert.match(akamu('sim', '--help-all').stdout, '--exhaustive');
   assert.equal(
     stdout.split('\n').filter((line) => line.length > 80),
     [],

@@ -35,6 +35,7 @@ const LINES: readonly (readonly [words: readonly string[], offered: readonly str
   [['revoke', '--reason', 'key'], ['keyCompromise']],
   [['completion', ''], Object.keys(SHELLS)],
   [['sim', '--seed', '1', '--rep'], ['--replay']],
+  [['sim', '--help-'], ['--help-all']],
 ];
 
 const quoted = (text: string): string => `'${text}'`;

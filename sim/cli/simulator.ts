@@ -7,8 +7,9 @@ import { problemText } from '../../io/problem-text.ts';
 import type { Simulator } from '../../server/cli/command.ts';
 import { widthOf } from '../../server/cli/layout.ts';
 import { USAGE_CODE } from '../check/verdict.ts';
-import { type Arguments, OPTIONS, readArguments, usageText } from './command/arguments.ts';
+import { type Arguments, OPTIONS, readArguments } from './command/arguments.ts';
 import { commandFor, ignoredFlags, isInterruptible, isSweep } from './command/commands.ts';
+import { helpText } from './command/help.ts';
 import { runInterruptibly } from './command/interruptible.ts';
 import { catchSignals } from './command/interruption.ts';
 import { printLine } from './command/output.ts';
@@ -25,8 +26,9 @@ export function simulator(called: string): Simulator {
 async function simulate(args: readonly string[], called: string): Promise<number> {
   const parsed = readArguments(args);
   if ('problem' in parsed) return usageError(called, parsed);
-  if (!parsed.flags.has('help')) return start(parsed, called);
-  printLine(usageText(called));
+  const listsAll = parsed.flags.has('help-all');
+  if (!listsAll && !parsed.flags.has('help')) return start(parsed, called);
+  printLine(helpText(called, listsAll));
   return 0;
 }
 
@@ -42,7 +44,7 @@ function usageError(called: string, cause: Explained): number {
 /** Catches errors, so that a crash does not exit with the code for a usage error. */
 async function start(parsed: Arguments, called: string): Promise<number> {
   for (const flag of ignoredFlags(parsed)) {
-    const warning = { problem: `${flag} has no effect here`, fix: `see ${called} --help` };
+    const warning = { problem: `${flag} has no effect here`, fix: `see ${called} --help-all` };
     process.stderr.write(problemText({ severity: 'warning', ...warning }, widthOf(process.stderr)));
   }
   if (isInterruptible(parsed) || isSweep(parsed)) catchSignals();

@@ -83,9 +83,9 @@ function accepts(command: string, flag: string, testbed: Testbed): Promise<boole
 
 /** Runs in this process, except for the simulator, which writes directly to standard output. */
 async function runHelp(line: string, { directory }: Testbed): Promise<string> {
-  const args = [...line.split(' '), '--help'];
-  if (args[0] === 'sim') return runAkamu(args, directory);
-  const { code, out, err } = await runCommand(args);
+  const args = line.split(' ');
+  if (args[0] === 'sim') return runAkamu([...args, '--help-all'], directory);
+  const { code, out, err } = await runCommand([...args, '--help']);
   if (code !== 0) throw new Error(err);
   return out;
 }

@@ -4,8 +4,6 @@
 import type { Explanation } from '../../../core/lib/explanation.ts';
 import { nearest } from '../../../core/lib/suggest.ts';
 import type { Option } from '../../../server/cli/command.ts';
-import { columns, definitions } from '../../../server/cli/layout.ts';
-import { LIMIT_NAMES, LIMIT_OPTIONS } from '../../options/limits.ts';
 import { OPTION_NAMES, optionSpec, refuseOptions } from '../../options/table.ts';
 import { type WorkloadChoice, workloadError } from '../../options/workload.ts';
 import { flagOf, type OptionName, type Options } from '../../plan/options.ts';
@@ -43,6 +41,7 @@ const BARE = [
   'plan',
   'quiet',
   'help',
+  'help-all',
 ] as const;
 
 type Valued = keyof typeof VALUED;
@@ -54,72 +53,6 @@ export interface Arguments {
   readonly workload: WorkloadChoice;
   /** Options given on the command line. The rest come from the seed. */
   readonly overrides: Partial<Options>;
-}
-
-const EXAMPLES = [
-  [
-    '--seed 42 --nodes 5',
-    'Run one simulation. The same seed and options always give the same run.',
-  ],
-  ['--seeds 200 [--from 1]', 'Run one simulation for each of 200 consecutive seeds.'],
-  ['--workload kv', 'Simulate only a key-value store (kv), or only the CA (acme).'],
-  ['--jobs 4', 'Use 4 cores for --seeds, --mutants or --exhaustive. Default: 1.'],
-  ['--check', 'Run each seed twice and report the first difference.'],
-  ['--trace', 'Print one line per event.'],
-  ['--verbose', 'Also print every option, count, probe and violation.'],
-  ['--plan', "Print the seed's faults and client actions without running them."],
-  ['--max-events 5000', 'Stop after 5000 events.'],
-  ['--html FILE', 'Save the run as a space-time diagram.'],
-  ['--play FILE.html', 'Write a page that runs an interactive cluster in the browser.'],
-  ['--shrink [--out FILE]', 'Reduce a failing run to a small scenario file.'],
-  ['--replay FILE', 'Run a scenario file.'],
-  ['--replay FILE --undo', "Show a kept bug again, by running the code in the file's [undo]."],
-  [
-    '--keep FILE [--seed 7]',
-    'Turn a seed or scenario that failed before your uncommitted fix into a kept bug. If FILE ' +
-      'is one already, find a new run for it.',
-  ],
-  [
-    '--hunt [--minutes 10]',
-    'Search fresh seeds on all cores, favouring those that reach rare probes. Also takes ' +
-      '--seeds, --from, --jobs and --max-events.',
-  ],
-  ['       [--out DIR]', 'Save shrunk failures in DIR. Default: hunt-failures.'],
-  ['--capsule FILE', "Replay a real server's recording (see [debug] record_dir)."],
-  ['--mutants [--seeds-per 20]', 'Inject deliberate bugs (mutants) and check that each is caught.'],
-  ['          [--only NAME]', 'Run only the mutants whose name contains NAME.'],
-  ['--mutants --shrink', "Report how far each mutant's failing run can be reduced."],
-  ['--exhaustive [--only NAME]', 'Visit every state of a few small models.'],
-] as const;
-
-/** `called` is the command that runs the simulator. */
-export function usageText(called: string): string {
-  const faults = OPTION_NAMES.filter((name) => !(name in LIMIT_OPTIONS)).map((name) => {
-    const { about, min, max } = optionSpec(name);
-    return [`${flagOf(name)} ${min}…${max}`, about] as const;
-  });
-  const limits = LIMIT_NAMES.map((name) => `${flagOf(name)} ${optionSpec(name).default}`);
-  const half = Math.ceil(limits.length / 2);
-  const limitRows = limits.slice(0, half).map((left, at) => [left, limits[half + at] ?? '']);
-  return [
-    `Usage: ${called} [OPTIONS]`,
-    '',
-    ...definitions(EXAMPLES),
-    '',
-    'Workload and fault options, with their ranges. An option that you omit gets its',
-    'value from the seed or a default. Set a fault to 0 to turn it off. Options that',
-    'end in -ppm are in parts per million, and those in -us are in microseconds.',
-    '',
-    ...definitions(faults),
-    '',
-    'Internal limits, with their defaults. They are explained in core/lib/limits.ts',
-    'and core/features/*/limits.ts.',
-    '',
-    ...columns(limitRows).map((line) => `  ${line}`),
-    '',
-    'Exit codes: 0 pass, 1 usage error, 2 crash, 3 safety failure,',
-    '4 liveness failure, 5 nondeterminism.',
-  ].join('\n');
 }
 
 /** All flags, for shell completion. */
@@ -198,7 +131,10 @@ function flagError(name: string): Explanation {
   const flags = OPTIONS.map((option) => `--${option.name}`);
   if (flags.includes(`--${name}`)) return { problem: `--${name} takes no value` };
   const close = nearest(`--${name}`, flags);
-  return { problem: `unknown option --${name}`, fix: close && `did you mean ${close}?` };
+  return {
+    problem: `unknown option --${name}`,
+    fix: close ? `did you mean ${close}?` : '--help-all lists every option',
+  };
 }
 
 function splitFlag(text: string): readonly [name: string | undefined, inline?: string] {
