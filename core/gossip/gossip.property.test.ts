@@ -202,7 +202,8 @@ const move = fc.record({
   id: fc.constantFrom(...'pqrstuvw'),
   amount: fc.integer({ min: 1, max: INTERVAL_MS }),
 });
-const moves = fc.array(move, { minLength: 50, maxLength: 200, size: 'max' });
+/** A minimum length would keep a counterexample from shrinking. */
+const moves = fc.array(move, { maxLength: 300, size: 'max' });
 
 test('one sync per peer is in flight, vectors only grow, and a healed network converges', () => {
   fc.assert(

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { atExit } from '../rig/scope.ts';
 import type { Counts } from '../rig/verdict.ts';
-import type { PropertyOptions } from './options.ts';
+import type { WorkerOptions } from './options.ts';
 
 export interface FileResult extends Counts {
   readonly file: string;
@@ -25,7 +25,7 @@ const SILENCE_LIMIT_MS = getPriority() > 0 ? 1_800_000 : 600_000;
 /** Calls `report` as each file ends. After a crash, the remaining files run in a new process. */
 export async function runBatch(
   files: readonly string[],
-  options: PropertyOptions,
+  options: WorkerOptions,
   report: (result: FileResult) => void,
 ): Promise<void> {
   const pending = [...files];
@@ -35,13 +35,13 @@ export async function runBatch(
 /** Removes from `pending` each file that it reports: at least one. */
 async function runWorker(
   pending: string[],
-  { seed, runs, listsLaws }: PropertyOptions,
+  { seed, runs, listsLaws, only }: WorkerOptions,
   report: (result: FileResult) => void,
 ): Promise<void> {
   const last = pending.at(-1)!;
   const child = spawn(
     process.execPath,
-    [WORKER, JSON.stringify({ seed, runs, listsLaws }), ...pending],
+    [WORKER, JSON.stringify({ seed, runs, listsLaws, only }), ...pending],
     {
       env: {
         ...process.env,

@@ -12,9 +12,7 @@ export type Selection = (typeof SELECTIONS)[number];
 const IS_SELECTED: { readonly [S in Selection]: (file: string) => boolean } = {
   quick: (file) => !file.endsWith('.slow.test.ts'),
   all: () => true,
-  laws: (file) =>
-    /^core\/(?:crdt|gossip|lease)\//.test(file) &&
-    readFileSync(file, 'utf8').includes('fast-check'),
+  laws: isLawFile,
 };
 
 export interface Chosen {
@@ -42,6 +40,12 @@ export function chooseTests(selection: Selection, patterns: readonly string[]): 
     throw new Error(`no test file matches "${pattern}"${hint}`);
   }
   return { files, leftOut };
+}
+
+export function isLawFile(file: string): boolean {
+  return (
+    /^core\/(?:crdt|gossip|lease)\//.test(file) && readFileSync(file, 'utf8').includes('fast-check')
+  );
 }
 
 export function compiledPath(file: string): string {

@@ -1,7 +1,7 @@
 // Runs the test runner on small made-up projects.
 
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
@@ -10,7 +10,7 @@ import { tempDir } from '../../io/testing/temp-dir.ts';
 import { compiledPath } from './files.ts';
 
 const MAIN = fileURLToPath(new URL('./main.js', import.meta.url));
-const IMPORTS = `import { test } from '${import.meta.resolve('uvu')}';
+const IMPORTS = `import { suite, test } from 'uvu';
 import { skip } from '${import.meta.resolve('../../core/testing/skip.js')}';`;
 const PASSING = `test('passes', () => {});`;
 const LAW = `import * as fc from '${import.meta.resolve('fast-check')}';
@@ -20,6 +20,7 @@ test('draws', () => console.log('\\ndrew', fc.sample(fc.nat(), runs(3)).join(' '
 function runOn(files: Record<string, string>, ...args: string[]) {
   const cwd = tempDir();
   writeFileSync(join(cwd, 'package.json'), '{ "type": "module" }');
+  symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(cwd, 'node_modules'));
   for (const [file, body] of Object.entries(files)) {
     for (const path of [join(cwd, file), join(cwd, compiledPath(file))]) {
       mkdirSync(dirname(path), { recursive: true });
@@ -98,6 +99,58 @@ test('the laws are listed with the number of cases that each ran', () => {
   const law = `${LAW}\ntest('max commutes', () => fc.assert(fc.property(fc.nat(), () => true), runs(12)));`;
   const { stdout } = runOn({ 'core/crdt/law.test.ts': law }, '--select', 'laws');
   assert.equal(stdout.match(/\d+ cases .*/g), ['12 cases  max commutes']);
+});
+
+function assertOneScreen(stdout: string): void {
+  assert.ok(stdout.split('\n').length <= 24, stdout);
+  assert.not.match(stdout, /.{81}/);
+}
+
+test('dozens of failed laws print the smallest counterexample, and a command that repeats it', () => {
+  const name = `a node's "join" costs $0 ${'and commutes '.repeat(6)}`;
+  const laws = (from: number) => `${LAW}
+    const laws = suite('laws');
+    for (let max = ${from + 20}; max >= ${from}; max--) {
+      laws(${JSON.stringify(name)} + max, () => fc.assert(fc.property(fc.nat(), (n) => n < max)));
+    }
+    laws.run();`;
+  const files = {
+    'core/crdt/a.test.ts': laws(1000),
+    'core/gossip/b.slow.test.ts': laws(9),
+    'core/lease/c.test.ts': laws(99),
+    'io/example.test.ts': `test('fails', () => { throw new Error('a consequence'); });`,
+  };
+  const { status, stdout } = runOn(files, '--select', 'laws', '--seed', '7');
+  assert.is(status, 1);
+  assertOneScreen(stdout);
+  assert.match(stdout, /^Input 1 +9\n.*^Also +62 other failures/ms);
+  const [failure, typed] = /^FAIL.*^Repeat +npm run test:laws --(.*)\n(?=Also)/ms.exec(stdout)!;
+  const args = spawnSync('sh', ['-c', `printf '%s|' ${typed}`], { encoding: 'utf8' }).stdout;
+  const repeated = runOn(files, '--select', 'laws', ...args.split('|').slice(0, -1)).stdout;
+  assert.match(repeated, failure);
+  assert.match(repeated, '0 passed, 1 failed');
+  const quick = runOn(files).stdout;
+  assertOneScreen(quick);
+  assert.match(quick, /^Input 1 +99\n.*^Repeat +npm test --/ms);
+  const all = runOn(files, '--select', 'all').stdout;
+  for (const text of ['a consequence', 'Input 1   1020']) assert.match(all, text);
+});
+
+test('a long counterexample is cut to one screen, unless --verbose is given', () => {
+  const law = `${LAW}\nimport * as assert from 'uvu/assert';
+    const long = fc.constant([...Array(1000).keys()]);
+    test('long', () => fc.assert(fc.asyncProperty(long, async (list) => assert.equal(list, []))));`;
+  const files = { 'core/crdt/law.test.ts': law };
+  const { stdout } = runOn(files);
+  assertOneScreen(stdout);
+  assert.match(stdout, /more lines with --verbose\nExpected +\[\]\nAt +\S+law\.test\.js:8\n/);
+  assert.match(runOn(files, '--verbose').stdout, '999]');
+});
+
+test('--only fails if no test has the whole name', () => {
+  const { status, stdout } = runOn({ 'io/a.test.ts': PASSING }, '--only', 'pass');
+  assert.is(status, 1);
+  assert.match(stdout, 'No test ran with the name "pass"');
 });
 
 test.run();

@@ -1,18 +1,22 @@
 // Runs a batch of test files with uvu, one after another: `worker.js OPTIONS_JSON FILE...`.
 // Invariant: uvu's totals end the output of each file; batch.ts splits the output there.
 
+import { register } from 'node:module';
 import { resolve } from 'node:path';
 import { configureGlobal, readConfigureGlobal } from 'fast-check';
 import { run } from 'uvu/run';
 import { compiledPath } from './files.ts';
-import type { PropertyOptions } from './options.ts';
+import type { WorkerOptions } from './options.ts';
+import { reportProperty } from './property-reporter.ts';
 
 /** uvu's list of loaded files. It runs all of them each time, so it is emptied after each. */
 declare const UVU_QUEUE: unknown[];
 
 const [options = '', ...files] = process.argv.slice(2);
-const { seed, runs, listsLaws }: PropertyOptions = JSON.parse(options);
-configureGlobal({ seed, includeErrorInReport: true, ...(runs !== undefined && { numRuns: runs }) });
+const { seed, runs, listsLaws, only }: WorkerOptions = JSON.parse(options);
+configureGlobal({ seed, reporter: reportProperty, ...(runs !== undefined && { numRuns: runs }) });
+if (only !== undefined)
+  register(`./only.js?${new URLSearchParams({ name: only })}`, import.meta.url);
 
 for (const file of files) {
   if (listsLaws) await countCases();

@@ -1,0 +1,45 @@
+// Replaces fast-check's report of a failed property with one line of JSON. uvu prints that line under
+// the name of the test, where counterexample.ts finds it.
+
+import { existsSync, readFileSync } from 'node:fs';
+import { SourceMap } from 'node:module';
+import { relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { defaultReportMessage, type RunDetails, stringify } from 'fast-check';
+import { Assertion } from 'uvu/assert';
+import { errorMessage } from '../../core/lib/errors.ts';
+import type { Evidence } from './counterexample.ts';
+
+const FRAME = /(file:\S+\.js):(\d+):(\d+)/g;
+const LIBRARY = /\/node_modules\/|\/assert\.js$/;
+
+export function reportProperty(details: RunDetails<unknown>): void {
+  if (!details.failed) return;
+  const { counterexample, errorInstance: error } = details;
+  // Too many cases were skipped, or the time ran out.
+  if (!Array.isArray(counterexample)) throw new Error(defaultReportMessage(details));
+  const isComparison = error instanceof Assertion && ['is', 'equal'].includes(error.operator);
+  const evidence: Evidence = {
+    inputs: counterexample.map(valueText),
+    error: errorMessage(error),
+    ...(isComparison && { actual: valueText(error.actual), expected: valueText(error.expects) }),
+    stack: error instanceof Error ? sourceLines(error) : [],
+  };
+  throw Object.assign(new Error(`counterexample: ${JSON.stringify(evidence)}`), { stack: '' });
+}
+
+function valueText(value: unknown): string {
+  return stringify(value).replace(/\{__proto__:null,?/g, '{');
+}
+
+/** Reads source maps on demand, because enabling them would slow every test process down. */
+function sourceLines({ stack = '' }: Error): readonly string[] {
+  const frames = [...stack.matchAll(FRAME)].filter(([, url]) => !LIBRARY.test(url!));
+  return frames.map(([, url, line, column]) => {
+    const file = fileURLToPath(url!);
+    const map = existsSync(`${file}.map`) && JSON.parse(readFileSync(`${file}.map`, 'utf8'));
+    const entry = map && new SourceMap(map).findEntry(Number(line) - 1, Number(column) - 1);
+    if (entry.originalLine === undefined) return `${relative('.', file)}:${line}`;
+    return `${relative('dist', file).replace(/js$/, 'ts')}:${entry.originalLine + 1}`;
+  });
+}
