@@ -60,6 +60,8 @@ export interface Checker {
   readonly name: string;
   /** The kinds of observation that `observe` receives. */
   readonly watches: readonly ObservationKind[];
+  /** `observe` does not receive idle steps (idle-steps.ts). */
+  readonly skipsIdleSteps?: boolean;
   /** Once a forged message has reached a node, `forged-data` excuses each of its findings. */
   readonly assumesHonestPeers?: boolean;
   observe(observation: Observation, world: WorldView): Finding | undefined;
@@ -83,15 +85,15 @@ export function checksInvariant({ name }: Checker): boolean {
   return name !== 'situations';
 }
 
-export type Hooks = Pick<Checker, 'watches' | 'observe'>;
+export type Hooks = Pick<Checker, 'watches' | 'skipsIdleSteps' | 'observe'>;
 type Handler<Seen> = (seen: Seen, world: WorldView) => Finding | void;
 
 /** The hooks of a checker with one handler for each kind of observation that it watches. */
 export function on(handlers: { readonly [K in ObservationKind]?: Handler<Observed<K>> }): Hooks {
+  const byKind = new Map(Object.entries(handlers) as [ObservationKind, Checker['observe']][]);
   return {
-    watches: Object.keys(handlers) as ObservationKind[],
-    observe: (seen, world) =>
-      (handlers[seen.kind] as Checker['observe'] | undefined)?.(seen, world),
+    watches: [...byKind.keys()],
+    observe: (seen, world) => byKind.get(seen.kind)?.(seen, world),
   };
 }
 
@@ -101,12 +103,14 @@ export function perProcess<State>(
   step: (state: State, observation: Observed<'step'>, world: WorldView) => Finding | undefined,
 ): Hooks {
   const states: State[] = [];
-  return on({
-    start: (seen, world) => {
-      states[seen.node] = start(seen, world);
+  return {
+    watches: ['start', 'step'],
+    observe: (seen, world) => {
+      if (seen.kind === 'step') return step(states[seen.node]!, seen, world);
+      if (seen.kind === 'start') states[seen.node] = start(seen, world);
+      return undefined;
     },
-    step: (seen, world) => step(states[seen.node]!, seen, world),
-  });
+  };
 }
 
 /** The hooks of a checker that judges each row that a commit changes. */

@@ -18,6 +18,7 @@ export function situationsChecker(
   };
   return {
     name: 'situations',
+    skipsIdleSteps: true,
     watches: ['start', 'step', 'durable', 'crash', 'stop', 'disk', 'replayed', 'dropped', 'reply'],
     observe: (observation, world) => {
       see(observation, count);

@@ -2,7 +2,7 @@
 
 import { keyText, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
-import type { DiskView } from '../world/observation.ts';
+import type { Changes, DiskView } from '../world/observation.ts';
 import type { Effect, Input } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 import { type Commit, type Finding, type Hooks, type Observed, perProcess } from './checker.ts';
@@ -38,11 +38,11 @@ export interface WriteJudge {
 
 const MERGED = 'records merged from a peer';
 
-/** `start` creates the judge of one process. */
+/** `start` creates the judge of one process. It skips idle steps, unless its checker overrides that. */
 export function perWrite(start: (node: number, world: WorldView) => WriteJudge): Hooks {
-  return perProcess(
+  const hooks = perProcess(
     ({ node, disk }, world) => ({ judge: start(node, world), open: new Map(), ...overlayOn(disk) }),
-    ({ judge, open, written, held }, step) => {
+    ({ judge, open, store, held }, step) => {
       let finding = judge.step?.(step, held) ?? undefined;
       const { input, effects } = step;
       if (judge.reply && (input.kind === 'request' || input.kind === 'command'))
@@ -62,16 +62,16 @@ export function perWrite(start: (node: number, world: WorldView) => WriteJudge):
         const { records, forget } = effect;
         const found = judge.write?.({ records, isMerge: isMergeAt(effects, at) }, held, step);
         finding ??= found;
-        if (open.size > 0) {
+        if (open.size > 0 && effects.some(({ kind }) => kind === 'respond')) {
           const old = new Map([...records, ...forget].map((key) => [keyText(key), held(key)]));
           before = (key) => (old.has(keyText(key)) ? old.get(keyText(key)) : held(key));
         }
-        for (const record of records) written.set(keyText(record), record);
-        for (const key of forget) written.set(keyText(key), null);
+        store(effect);
       }
       return finding;
     },
   );
+  return { ...hooks, skipsIdleSteps: true };
 }
 
 /** The records that a step or a commit stores. */
@@ -82,17 +82,29 @@ export function storedBy(seen: Observed<'step'> | Commit): readonly StoredRecord
   return stored;
 }
 
-/** `written` takes each version that a process emits, and null for a removal. */
-export function overlayOn(disk: DiskView): {
-  written: Map<string, StoredRecord | null>;
-  held: Held;
-} {
-  const written = new Map<string, StoredRecord | null>();
-  const held: Held = (key) => {
-    const record = written.get(keyText(key));
-    return record === undefined ? disk.get(key.kind, key.id) : (record ?? undefined);
+/** A disk, and the commits that its process has emitted. */
+export interface Overlay {
+  readonly store: (commit: Pick<Changes, 'records' | 'forget'>) => void;
+  readonly held: Held;
+}
+
+export function overlayOn(disk: DiskView): Overlay {
+  /** By kind and ID; null after a removal. */
+  const written = new Map<string, Map<string, StoredRecord | null>>();
+  const set = ({ kind, id }: RecordKey, record: StoredRecord | null): void => {
+    if (!written.has(kind)) written.set(kind, new Map());
+    written.get(kind)!.set(id, record);
   };
-  return { written, held };
+  return {
+    store: ({ records, forget }) => {
+      for (const record of records) set(record, record);
+      for (const key of forget) set(key, null);
+    },
+    held: ({ kind, id }) => {
+      const record = written.get(kind)?.get(id);
+      return record === undefined ? disk.get(kind, id) : (record ?? undefined);
+    },
+  };
 }
 
 /** The marks of a transaction follow its `persist` effect. */

@@ -70,6 +70,7 @@ export function caches(): Checker {
   });
   return {
     name: 'caches',
+    skipsIdleSteps: true,
     ...hooks,
     atEnd: (world) =>
       world.nodes.flatMap(({ index, isClean }) => (isClean && compareAll(world, index)) || []),

@@ -38,9 +38,9 @@ export function deltaCost(): Checker {
 
 /** Records that share a dot count as one, because a delta must not end between them. */
 function oversized(delta: JsonObject, records: readonly StoredRecord[], { options }: WorldView) {
-  const isNewcomer = countNodes(delta) === 1;
   const dots = new Set(records.map(({ dot }) => dotText(dot))).size;
-  if (isNewcomer || dots === 1) return undefined;
+  // A new node gets larger deltas.
+  if (dots === 1 || countNodes(delta) === 1) return undefined;
   if (dots > options.pageRecords) return `sends a delta of ${dots} records`;
   // The core only estimates the size.
   const bytes = dots < records.length ? 0 : JSON.stringify(delta['records']).length;

@@ -11,7 +11,7 @@ import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CONTRACT } from '../check/contract.ts';
 import { nodeFinding, recordFinding, recordText } from '../check/explanation.ts';
 import { Syncs } from '../check/syncs.ts';
-import { overlayOn } from '../check/writes.ts';
+import { type Overlay, overlayOn } from '../check/writes.ts';
 import { endUs } from '../plan/plan.ts';
 import { durabilityOf } from '../world/build.ts';
 import { hasFeature } from '../world/release.ts';
@@ -44,7 +44,7 @@ interface Unsent {
   mayBeOnOneDisk: boolean;
 }
 
-interface Process extends ReturnType<typeof overlayOn> {
+interface Process extends Overlay {
   readonly startUs: number;
   readonly syncs: Syncs;
   readonly open: Map<number, Request>;
@@ -125,8 +125,7 @@ function follow(
   for (const effect of step.effects) {
     if (effect.kind === 'persist') {
       written = effect.records;
-      for (const record of written) server.written.set(keyText(record), record);
-      for (const key of effect.forget) server.written.set(keyText(key), null);
+      server.store(effect);
     } else if (effect.kind === 'call' && 'request' in effect) {
       const request = open.get(effect.request);
       if (request !== undefined) request.call = 'sent';

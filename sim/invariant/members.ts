@@ -15,7 +15,7 @@ const INVARIANT = 'nodes accept messages only from members';
 
 export function members(): Checker {
   const hooks = perWrite((_, world) => ({ step: (seen, held) => judge(seen, held, world) }));
-  return { name: 'members', ...hooks };
+  return { name: 'members', ...hooks, skipsIdleSteps: false };
 }
 
 function judge(
@@ -36,11 +36,12 @@ function judge(
   if (isCall && !held({ kind: 'node', id: from })) {
     return found(`accepts a call from ${from}, which never sent a handshake`);
   }
+  if (status !== 'removed') return undefined;
   const own = originOf(disk);
   const isAccepted = effects.some((effect) => {
     if (effect.kind === 'persist') return effect.records.some(({ dot }) => dot.origin !== own);
     return isCall && (effect.kind === 'reply' || effect.kind === 'load');
   });
-  if (status !== 'removed' || !isAccepted) return undefined;
+  if (!isAccepted) return undefined;
   return found(`accepts a message from ${from}, which was removed`);
 }

@@ -18,7 +18,7 @@ import type { WorldView } from '../world/world.ts';
 const INVARIANT = 'a merge stores the join of both versions';
 
 export function merges(): Checker {
-  return { name: 'merges', assumesHonestPeers: true, ...perWrite(judgeOf) };
+  return { name: 'merges', assumesHonestPeers: true, ...perWrite(judgeOf), skipsIdleSteps: false };
 }
 
 function judgeOf(node: number, world: WorldView): WriteJudge {

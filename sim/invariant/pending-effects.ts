@@ -42,7 +42,8 @@ export function pendingEffects(): Checker {
     step: ({ node, effects }, world) => {
       const at = nodes[node]!;
       const { isClean, isStalled } = world.nodes[node]!;
-      const [left] = isClean && at.unsynced.length === 0 ? at.pending.keys() : [];
+      const isOverdue = at.pending.size > 0 && isClean && at.unsynced.length === 0;
+      const left = isOverdue ? at.pending.keys().next().value : undefined;
       for (const effect of effects) emit(at, effect);
       if (isStalled) return nodeFinding(world, PROMPT, node, 'steps while its storage is stalled');
       if (left === undefined) return undefined;

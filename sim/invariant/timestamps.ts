@@ -53,7 +53,7 @@ export function timestamps(): Checker {
       },
     };
   });
-  return { name: 'timestamps', assumesHonestPeers: true, ...hooks };
+  return { name: 'timestamps', assumesHonestPeers: true, ...hooks, skipsIdleSteps: false };
 }
 
 /** What is wrong with a new timestamp, if anything. `replaced` is the field's previous content. */

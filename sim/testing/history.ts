@@ -8,6 +8,7 @@ import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
 import type { Effect, Input } from '../../core/modules.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Checker, Finding } from '../check/checker.ts';
+import { isIdleStep } from '../check/idle-steps.ts';
 import { Ledger } from '../check/ledger.ts';
 import { cheapCrypto } from '../features/acme/crypto.ts';
 import { POLICY } from '../features/acme/policy.ts';
@@ -102,6 +103,7 @@ export class History {
     this.#seen.push(observation);
     this.#ledger.observe(observation);
     if (!this.#checker.watches.includes(observation.kind)) return;
+    if (this.#checker.skipsIdleSteps && isIdleStep(observation)) return;
     const finding = this.#checker.observe(observation, this.world);
     if (finding !== undefined) this.findings.push(finding);
   }

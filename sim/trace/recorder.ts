@@ -3,6 +3,7 @@
 // observations in order, regardless of which checkers or sinks are attached.
 
 import type { Checker, CheckerFactory, Finding, Violation } from '../check/checker.ts';
+import { isIdleStep } from '../check/idle-steps.ts';
 import { RunningHash } from '../lib/hash.ts';
 import type { Allowance } from '../world/allowances.ts';
 import type { Observation, ObservationKind } from '../world/observation.ts';
@@ -26,24 +27,31 @@ const MAX_VIOLATIONS = 1;
 /** A run stops between two events of the queue. One that yields this many more is an endless loop. */
 const MAX_OVERRUN = 100_000;
 
+/** Checkers have many shapes. Calling them through one is much faster. */
+interface Watcher {
+  readonly checker: Checker;
+  readonly observe: Checker['observe'];
+  judged: number;
+}
+
 export class Recorder {
   readonly hash: RunningHash = new RunningHash();
   readonly counts: Map<string, number> = new Map();
   readonly marks: Map<string, number> = new Map();
-  /** How many cases each checker has judged, and how many each allowance has excused. */
-  readonly judged: Map<string, number> = new Map();
+  /** How many cases each allowance has excused. */
   readonly excused: Map<Allowance, number> = new Map();
   readonly violations: Violation[] = [];
   readonly checkers: readonly Checker[];
   readonly tracers: readonly Tracer[];
   readonly lastChanges: LastChanges;
-  readonly #watching = new Map<ObservationKind, Checker[]>();
+  readonly #watchers: readonly Watcher[];
+  readonly #watching = new Map<ObservationKind | 'idle step', Watcher[]>();
   readonly #sink: TraceSink | undefined;
   readonly #recent: Observation[] = [];
   #world!: WorldView;
   #events = 0;
   /** The checker that is being called. */
-  #current!: Checker;
+  #current!: Watcher;
 
   readonly #limit: number;
 
@@ -58,13 +66,18 @@ export class Recorder {
     this.#limit = maxViolations;
     this.checkers = factories.map((make) => make());
     this.#sink = sink;
-    for (const checker of this.checkers) {
-      for (const kind of checker.watches) {
-        const others = this.#watching.get(kind);
-        if (others === undefined) this.#watching.set(kind, [checker]);
-        else others.push(checker);
-      }
+    this.#watchers = this.checkers.map((checker) => ({
+      checker,
+      observe: checker.observe,
+      judged: 0,
+    }));
+    for (const watcher of this.#watchers) {
+      for (const kind of watcher.checker.watches)
+        this.#watching.set(kind, [...(this.#watching.get(kind) ?? []), watcher]);
     }
+    const ofSteps = this.#watching.get('step') ?? [];
+    const ofIdleSteps = ofSteps.filter(({ checker }) => !checker.skipsIdleSteps);
+    this.#watching.set('idle step', ofIdleSteps);
   }
 
   /** Separate from the constructor, because the simulation is created after its recorder. */
@@ -74,6 +87,12 @@ export class Recorder {
 
   get events(): number {
     return this.#events;
+  }
+
+  /** How many cases each checker has judged, if any. */
+  get judged(): ReadonlyMap<string, number> {
+    const active = this.#watchers.filter(({ judged }) => judged > 0);
+    return new Map(active.map(({ checker, judged }) => [checker.name, judged]));
   }
 
   /** Whether the violation limit has been reached. */
@@ -91,22 +110,23 @@ export class Recorder {
     if (this.isOver && index === this.violations[this.#limit - 1]!.event + MAX_OVERRUN) {
       throw new Error('a process must return to its event loop instead of stepping forever');
     }
-    const watching = this.#watching.get(observation.kind);
+    const watching = this.#watching.get(isIdleStep(observation) ? 'idle step' : observation.kind);
     if (watching === undefined) return;
-    for (const checker of watching) {
-      this.#current = checker;
+    for (const watcher of watching) {
+      const { checker, observe } = watcher;
+      this.#current = watcher;
       if (this.isExcusedByForgery(checker)) {
-        this.excuseFindings(() => [checker.observe(observation, this.#world)]);
+        this.excuseFindings(() => [observe(observation, this.#world)]);
         continue;
       }
-      const finding = checker.observe(observation, this.#world);
+      const finding = observe(observation, this.#world);
       if (finding !== undefined) this.report(checker.name, finding);
     }
   }
 
   /** Whether a checker assumes honest peers, although a forged message has reached a node. */
-  isExcusedByForgery({ assumesHonestPeers = false }: Checker): boolean {
-    return assumesHonestPeers && this.#world.ledger.hasForgery;
+  isExcusedByForgery(checker: Checker): boolean {
+    return this.#world.ledger.hasForgery && checker.assumesHonestPeers === true;
   }
 
   /** Counts what such a checker finds. It may also throw on malformed data, which counts as one. */
@@ -120,12 +140,12 @@ export class Recorder {
 
   /** Yields each checker, and credits it with what is judged until the next. */
   *eachChecker(): Generator<Checker, void> {
-    for (this.#current of this.checkers) yield this.#current;
+    for (this.#current of this.#watchers) yield this.#current.checker;
   }
 
   /** A case counts only if it could have failed the run. */
   countJudged(): void {
-    if (!this.isExcusedByForgery(this.#current)) add(this.judged, this.#current.name, 1);
+    if (!this.isExcusedByForgery(this.#current.checker)) this.#current.judged++;
   }
 
   countExcused(allowance: Allowance): void {

@@ -152,7 +152,7 @@ export function auditedActions(): Checker {
       return undefined;
     },
   });
-  return { name: 'audited-actions', assumesHonestPeers: true, ...hooks };
+  return { name: 'audited-actions', skipsIdleSteps: true, assumesHonestPeers: true, ...hooks };
 }
 
 /** Whether a commit holds a line for this event and second, in a chain or in the backlog. */

@@ -28,7 +28,7 @@ export function auditLines(): Checker {
       return nodeFinding(world, INVARIANT, step.node, wrong);
     },
   });
-  return { name: 'audit-lines', assumesHonestPeers: true, ...hooks };
+  return { name: 'audit-lines', skipsIdleSteps: true, assumesHonestPeers: true, ...hooks };
 }
 
 /** The lines on the pages and in the backlogs that a commit stores. */

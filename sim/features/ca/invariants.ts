@@ -84,6 +84,7 @@ export function rollover(): Checker {
       'a new CA key takes over when it is due, on the nodes that have it',
       judge,
     ),
+    skipsIdleSteps: false,
     unsettled: (world) => {
       const { cluster, nodes } = world;
       const waiting = storedFiles({ cluster })

@@ -55,6 +55,7 @@ export function caChecker(name: string, invariant: Invariant, judge: Judge): Che
   return {
     name,
     assumesHonestPeers: true,
+    skipsIdleSteps: true,
     watches: ['start', 'disk', 'durable', 'step', 'fault', 'phase'],
     observe: (seen, world) => {
       if (!hasCaChanges(world.options)) return undefined;

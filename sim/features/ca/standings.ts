@@ -32,7 +32,7 @@ export function standings(): Checker {
       return nodeFinding(world, INVARIANT, node, wrong);
     },
   });
-  return { name: 'standings', assumesHonestPeers: true, ...hooks };
+  return { name: 'standings', skipsIdleSteps: true, assumesHonestPeers: true, ...hooks };
 }
 
 /** `isIntact`: no operator has revoked or withdrawn anything yet. */

@@ -15,6 +15,7 @@ const INVARIANT = 'a new cluster secret reaches the members, and no other node';
 export function exclusion(): Checker {
   return {
     name: 'exclusion',
+    skipsIdleSteps: true,
     assumesHonestPeers: true,
     ...perProcess(
       ({ disk }) =>

@@ -63,6 +63,7 @@ export function featureGates(): Checker {
 
   return {
     name: 'feature-gates',
+    skipsIdleSteps: true,
     assumesHonestPeers: true,
     ...on({
       // A lost revocation returns as its serial number whatever the gates say. Earlier releases

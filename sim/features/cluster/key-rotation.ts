@@ -11,6 +11,7 @@ const INVARIANT = 'a rotated key is durable and supersedes the previous key';
 export function keyRotation(): Checker {
   return {
     name: 'key-rotation',
+    skipsIdleSteps: true,
     ...perProcess(
       ({ disk }) => ({ keys: keysOn(disk.metadata) }),
       (state, { node, input }, world) => {

@@ -24,6 +24,7 @@ export function kvHolders(): Checker {
   let disturbedUs = Number.NEGATIVE_INFINITY;
   return {
     name: 'kv-holders',
+    skipsIdleSteps: true,
     watches: ['step', 'visible', 'fault', 'dropped', 'mark'],
     observe: (observation, world) => {
       const { options, nowUs } = world;

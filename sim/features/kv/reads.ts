@@ -27,6 +27,7 @@ export function kvReads(): Checker {
   const history = new History();
   return {
     name: 'kv-reads',
+    skipsIdleSteps: true,
     watches: ['step', 'visible'],
     observe: (observation, world) => {
       if (observation.kind === 'step') history.step(observation, world);

@@ -70,7 +70,7 @@ export function commandChecker<K extends Command['kind']>(
       );
     },
   }));
-  return { name, assumesHonestPeers: true, ...hooks };
+  return { name, assumesHonestPeers: true, ...hooks, skipsIdleSteps: false };
 }
 
 function lookupIn(held: Held, { release }: NodeView): Lookup {

@@ -65,6 +65,7 @@ export function pruning(): Checker {
 
   return {
     name: 'pruning',
+    skipsIdleSteps: true,
     assumesHonestPeers: true,
     ...on({
       durable,

@@ -37,7 +37,7 @@ export function absence(): Checker {
       },
     };
   });
-  return { name: 'absence', assumesHonestPeers: true, ...hooks };
+  return { name: 'absence', assumesHonestPeers: true, ...hooks, skipsIdleSteps: false };
 }
 
 /** Describes the record that a command's final response reports as missing, if there is one. */

@@ -43,6 +43,7 @@ export function answers(): Checker {
   const responses: ResponseHistory = new WeakMap();
   return {
     name: 'answers',
+    skipsIdleSteps: true,
     // Nodes act on records from Byzantine peers, which the model does not account for.
     assumesHonestPeers: true,
     ...perProcess(

@@ -16,6 +16,7 @@ export function availability(): Checker {
   const retries = new Set<number>();
   return {
     name: 'availability',
+    skipsIdleSteps: true,
     watches: ['call', 'reply', 'step'],
     observe: (seen, world) => {
       const fromUs = world.options.availableFromSecs * SECOND;

@@ -23,6 +23,7 @@ export function control(): Checker {
   const proven = new Set<string>();
   return {
     name: 'control',
+    skipsIdleSteps: true,
     assumesHonestPeers: true,
     ...on({ step: (seen, world) => judge(proven, seen, world) }),
   };

@@ -4,7 +4,7 @@
 // A renewal keeps its profile, and is denied if the node knows that the old certificate is revoked.
 // Other checkers cover its audit line, its second disk, its feature gate, the issuance log and CRLs.
 
-import { keyText, type StoredRecord } from '../../../../core/crdt/record.ts';
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { certificateSpec, MANUAL } from '../../../../core/features/acme/records/records.ts';
@@ -18,7 +18,7 @@ import { type Checker, type Observed, perProcess } from '../../../check/checker.
 import { nodeFinding } from '../../../check/explanation.ts';
 import { readField } from '../../../check/read-field.ts';
 import { bodyOf } from '../../../check/response-body.ts';
-import { overlayOn } from '../../../check/writes.ts';
+import { type Overlay, overlayOn } from '../../../check/writes.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { isInvalidCommand } from '../../results.ts';
 import { hasIdentityPatterns, hasPattern, hostnameIn, isIdentity } from '../model/identities.ts';
@@ -40,7 +40,7 @@ interface Open {
 }
 
 /** One process. */
-interface AtNode extends ReturnType<typeof overlayOn> {
+interface AtNode extends Overlay {
   policy: Policy;
   readonly open: Map<number, Open>;
   readonly reported: Set<string>;
@@ -51,6 +51,7 @@ export function manualIssuance(): Checker {
   const known = new Set<string>();
   return {
     name: 'manual-issuance',
+    skipsIdleSteps: true,
     assumesHonestPeers: true,
     ...perProcess(
       ({ node, disk }, world): AtNode => {
@@ -90,7 +91,7 @@ function follow(
   for (const effect of effects) {
     if (effect.kind === 'issue' && lacksCaa(effect)) return 'signs without checking CAA';
     for (const record of effect.kind === 'persist' ? effect.records : []) {
-      if (record.kind === 'certificate') at.written.set(keyText(record), record);
+      if (record.kind === 'certificate') at.store({ records: [record], forget: [] });
       if (record.kind === 'compromised-key') at.reported.add(record.id);
       if (!isManual(record) || known.has(record.id)) continue;
       known.add(record.id);

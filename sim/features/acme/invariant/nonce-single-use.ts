@@ -72,6 +72,7 @@ export function nonceSingleUse(): Checker {
   const nonces = new Nonces();
   return {
     name: 'nonce-single-use',
+    skipsIdleSteps: true,
     ...perProcess(
       ({ node, id }): Book => ({ node, id, issued: 0, fresh: new Map(), open: new Map() }),
       (book, step, world) => judge(nonces, book, step, world),

@@ -66,7 +66,7 @@ export function oneCertificate(): Checker {
         : finding;
     },
   });
-  return { name: 'one-certificate', ...hooks };
+  return { name: 'one-certificate', skipsIdleSteps: true, ...hooks };
 }
 
 /** How many machines were the first to store one of this order's CSRs. */

@@ -12,6 +12,7 @@ const INVARIANT = 'an unavailable signer never fails an order';
 export function signerOutages(): Checker {
   return {
     name: 'signer-outages',
+    skipsIdleSteps: true,
     watches: ['step'],
     observe: (seen, world) => {
       if (seen.kind !== 'step' || seen.input.kind !== 'unsigned') return undefined;

@@ -40,6 +40,7 @@ export function perJournalWrite(judge: Judge): Hooks {
   });
   return {
     watches: [...replays.watches, ...commands.watches],
+    skipsIdleSteps: true,
     observe: (seen, world) => replays.observe(seen, world) ?? commands.observe(seen, world),
   };
 }

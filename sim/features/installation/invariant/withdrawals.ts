@@ -101,6 +101,7 @@ export function withdrawals(): Checker {
   }));
   return {
     name: 'withdrawals',
+    skipsIdleSteps: true,
     assumesHonestPeers: true,
     watches: [...new Set([...disks.watches, ...logins.watches])],
     observe: (seen, world) => logins.observe(seen, world) ?? disks.observe(seen, world),

@@ -29,5 +29,5 @@ export function crlCost(): Checker {
       return undefined;
     },
   );
-  return { name: 'crl-cost', ...hooks };
+  return { name: 'crl-cost', skipsIdleSteps: true, ...hooks };
 }

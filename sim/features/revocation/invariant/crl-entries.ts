@@ -30,6 +30,7 @@ export function crlEntries(): Checker {
   const pending = new Map<string, Ordered>();
   return {
     name: 'crl-entries',
+    skipsIdleSteps: true,
     watches: ['visible', 'step'],
     observe: (seen, world) => {
       if (seen.kind === 'visible' && seen.effect.kind === 'build-crl') {

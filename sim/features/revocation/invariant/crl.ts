@@ -41,6 +41,7 @@ export function crl(): Checker {
   const revoking: Map<number, string>[] = [];
   return {
     name: 'crl',
+    skipsIdleSteps: true,
     ...on({
       start: ({ node }) => {
         revoking[node] = new Map();
