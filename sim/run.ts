@@ -94,8 +94,7 @@ export class Run {
       setup.tracers,
     );
     const crypto = cryptoOf(plan, setup);
-    const correct = application.build(crypto);
-    const build = setup.build?.(correct) ?? correct;
+    const build = setup.build?.(application.build) ?? application.build;
     const world = new Simulation(seed, options, recorder, {
       crypto,
       build,

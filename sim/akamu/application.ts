@@ -19,12 +19,11 @@ import { rotationPorts } from '../features/cluster/ports.ts';
 import { followSecret } from '../features/cluster/rekey.ts';
 import { settleHeld } from '../features/installation/held.ts';
 import { rehearse } from '../features/installation/rehearsal.ts';
-import { issueOrLog } from '../features/issuance-log/ca.ts';
 import { signLog } from '../features/issuance-log/key.ts';
 import { LOG_LIES } from '../features/issuance-log/lies.ts';
 import { withLog, withVoteFile } from '../features/issuance-log/policy.ts';
 import { oldExpiries, retentionOf } from '../features/retention/plan.ts';
-import { buildCrl } from '../features/revocation/build-crl.ts';
+import { crlPort } from '../features/revocation/build-crl.ts';
 import { FEATURE_LIMITS } from '../options/limits.ts';
 import { WINDOWS } from '../races/windows.ts';
 import { registryOf } from '../release/modules.ts';
@@ -44,18 +43,19 @@ export const APPLICATION: Application = {
   pollLies: LOG_LIES,
   windows: new Map(Object.entries(WINDOWS)),
   crypto: cheapCrypto,
-  build: (crypto) => ({
-    createNode,
-    issue: (request) => issueOrLog(crypto, request),
-    buildCrl: (order, disk, options) => buildCrl(crypto, order, disk, options),
-  }),
+  build: { createNode },
   services: (running, machine, env) => {
     if (env.options.secretsPerHour > 0 && hasFeature(machine, 'cluster-rekey'))
       followSecret(running, machine, env);
     if (hasCaChanges(env.options)) watchCa(running, machine);
     settleHeld(running, machine, env);
     return {
-      effects: effectHandlers({ ...acmePorts(running, machine, env), signLog, audited: () => {} }),
+      effects: effectHandlers({
+        ...acmePorts(running, machine, env),
+        buildCrl: crlPort(running, machine, env),
+        signLog,
+        audited: () => {},
+      }),
       isInternal: (effect) => isInternal(effect, running),
       rotation: new Rotation(rotationPorts(running, machine, env)),
     };

@@ -1,5 +1,5 @@
 // A mutant is a seeded defect: a small, named change to one part of a node's build, which proves
-// that the simulator finds it. The helpers here wrap the node's `step`, disk, primitives and CA;
+// that the simulator finds it. The helpers here wrap the node's `step`, disk and primitives;
 // the core has no branch for any mutant.
 // Invariant: a mutant's state lasts for one run, so two runs of one seed are identical. The mutants
 // themselves are in sim/mutants and in the folders of the features.
@@ -16,25 +16,22 @@ import type { Environment } from '../world/environment.ts';
 import type { Build, Machine } from '../world/machine.ts';
 import type { Changes } from '../world/observation.ts';
 import type { Command, Cryptography, Effect, Input } from '../world/types.ts';
+import type { Invariant } from './invariants.ts';
 
 export interface Mutant {
   /** The mistake in the code, as a verb phrase: "accepts a nonce twice". */
   readonly name: string;
   /** The details of the mistake, or its effect. */
   readonly what: string;
-  /** Checkers that should catch it, likeliest first; one is enough. */
-  readonly catchers: readonly string[];
+  /** The invariant that it must violate. No other mutant names the same one. */
+  readonly violates: Invariant;
   /** It must be caught within this many consecutive seeds, from any starting seed. */
   readonly seeds: number;
   /** Overrides of `WORLD` that make the defect likely to show. */
   readonly options?: Partial<Options>;
   /** Decisions to add to those of each seed, for a defect that needs exact faults. */
   readonly script?: readonly Decision[];
-  /** The number of the known failure in our users' earlier system that this mutant reproduces. */
-  readonly failure?: number;
-  /** A change that applies to both the correct and the mutated build. */
-  readonly basis?: Mutation;
-  readonly build: Mutation;
+  readonly build?: Mutation;
   readonly workload?: WorkloadName;
   /** Methods of the core that are replaced for the duration of a defective run. */
   readonly patches?: readonly Patch[];
@@ -45,7 +42,6 @@ export type Patch = () => () => void;
 
 export type Mutation = (base: Build) => Build;
 export type Step = (now: Now, input: Input) => readonly Effect[];
-export type Persist = Extract<Effect, { kind: 'persist' }>;
 type Primitives = Cryptography['primitives'];
 export type Members = { readonly [member: string]: Json };
 
@@ -55,7 +51,6 @@ export interface ProcessContext {
   readonly env: Environment;
 }
 
-/** Leaves the build unchanged, for mutants that consist only of patches. */
 export const UNCHANGED: Mutation = (build) => build;
 
 /** Replaces a method on a class's prototype; `make` receives the original. */
@@ -104,6 +99,18 @@ export function onRecord(
     if (effect.kind !== 'persist') return [effect];
     const records = effect.records.flatMap((record) => edit(record, input, context) ?? []);
     return [{ ...effect, records }];
+  });
+}
+
+/** Leaves metadata with this prefix out of commits. */
+export function withoutMetadata(
+  prefix: string,
+  isAffected: (input: Input) => boolean = () => true,
+): Mutation {
+  return onEffect(() => (effect, input) => {
+    if (effect.kind !== 'persist' || !isAffected(input)) return [effect];
+    const kept = [...effect.metadata].filter(([name]) => !name.startsWith(prefix));
+    return [{ ...effect, metadata: new Map(kept) }];
   });
 }
 

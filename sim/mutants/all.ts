@@ -1,33 +1,23 @@
 // All mutants (seeded defects), and the small base configuration in which they run.
-// Invariant: names are unique.
+// Invariant: no two mutants have the same name, or violate the same invariant.
 
 import type { Mutant } from '../check/mutant.ts';
 import { KV_MUTANTS } from '../features/kv/mutants.ts';
 import { FEATURES } from '../features.ts';
 import { quiet } from '../options/table.ts';
 import type { Options } from '../plan/options.ts';
-import { ACKNOWLEDGEMENTS } from './acknowledgements.ts';
-import { CLOCK } from './clock.ts';
-import { COMMITS } from './commits.ts';
-import { COST } from './cost.ts';
+import { DELETIONS } from './deletions.ts';
 import { EXCHANGE } from './exchange.ts';
 import { LEASES } from './leases.ts';
 import { MEMBERS } from './members.ts';
-import { REBUILT_NODES } from './rebuilt-nodes.ts';
-import { RELEASES } from './releases.ts';
 import { STORAGE } from './storage.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   ...STORAGE,
   ...EXCHANGE,
   ...MEMBERS,
-  ...REBUILT_NODES,
-  ...CLOCK,
-  ...COMMITS,
-  ...RELEASES,
-  ...ACKNOWLEDGEMENTS,
+  ...DELETIONS,
   ...LEASES,
-  ...COST,
   ...FEATURES.flatMap(({ mutants = [] }) => mutants),
   ...KV_MUTANTS,
 ];

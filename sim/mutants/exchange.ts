@@ -1,78 +1,34 @@
-// Mutants of anti-entropy: deltas with missing records or wrong vectors, vectors that advance too
-// far, missing responses, and timestamps that differ by receiver.
-// The rules in sim/check/mutant.ts apply.
+// Mutants of replication: wrong deltas and merges, early acknowledgements, and wasted work.
 
-import { HLC_ZERO, nextTimestamp, timestampMs, timestampNode } from '../../core/crdt/hlc.ts';
-import type { StoredRecord } from '../../core/crdt/record.ts';
-import {
-  covers,
-  joinVectors,
-  type VersionVector,
-  vectorToJson,
-} from '../../core/crdt/version-vector.ts';
-import { originalVector } from '../../core/gossip/sync/vector-codec.ts';
-import { assert } from '../../core/lib/assert.ts';
+import { Acknowledgements } from '../../core/gossip/consistency/acknowledgements.ts';
+import { Barrier } from '../../core/gossip/consistency/barrier.ts';
 import type { Json } from '../../core/lib/json.ts';
-import type { Now } from '../../core/lib/time.ts';
-import type { Effect } from '../../core/modules.ts';
 import { ReverseSync } from '../../core/runtime/host/reverse-sync.ts';
-import { vectorOfDisk } from '../check/explanation.ts';
 import {
   asObject,
   editRecords,
-  everyNth,
   incomingDelta,
-  type Members,
   type Mutant,
-  onDeltaReceived,
+  onCommit,
   onDeltaSent,
-  onEffect,
-  onInput,
+  onRecord,
   onStep,
-  type ProcessContext,
   patch,
-  type Step,
-  UNCHANGED,
 } from '../check/mutant.ts';
-import { HOUR, MS } from '../lib/clock.ts';
-import type { DiskView } from '../world/observation.ts';
+import { SECOND } from '../lib/clock.ts';
+import type { Options } from '../plan/options.ts';
+import type { Decision } from '../plan/plan.ts';
+
+/** A sync is nearly always in flight. */
+const BARRIERS: Partial<Options> = { delayUs: 100_000, gossipIntervalMs: 200, flowsPerHour: 3600 };
+/** Node 1 starts empty, and needs about 20 seconds to download the certificates of node 0. */
+const DOWNLOAD = { clients: 0, archive: 120, pageRecords: 2, delayUs: 150_000, safetySecs: 15 };
 
 export const EXCHANGE: readonly Mutant[] = [
   {
-    name: 'marks a partial delta as complete',
-    what: "every delta carries the sender's vector, even if more records follow",
-    catchers: ['vector', 'convergence'],
-    seeds: 2,
-    options: { pageRecords: 3 },
-    build: onDeltaSent(completedEarly),
-  },
-  {
-    name: 'sends a checkpoint that is ahead of the transfer',
-    what: 'a resumed transfer skips one write of each origin',
-    catchers: ['vector'],
-    seeds: 4,
-    options: {
-      nodes: 2,
-      clients: 0,
-      safetySecs: 40,
-      archive: 100,
-      pageRecords: 1,
-      delayUs: 150_000,
-      crashesPerHour: 300,
-      faultSecs: 1,
-    },
-    build: onDeltaSent((page) => {
-      const next = asObject(page['next']);
-      const checkpoint = asObject(next?.['checkpoint']);
-      if (checkpoint === undefined) return page;
-      const sent = inflated(checkpoint['sent']!);
-      return { ...page, next: { ...next, checkpoint: { ...checkpoint, sent } } };
-    }),
-  },
-  {
     name: 'omits a record from a complete delta',
     what: 'the sender leaves out the last record, but still sends its vector',
-    catchers: ['vector'],
+    violates: 'a node has every write that its version vector covers',
     seeds: 1,
     build: onDeltaSent((page) => {
       const records = page['records'] as readonly Json[];
@@ -80,135 +36,9 @@ export const EXCHANGE: readonly Mutant[] = [
     }),
   },
   {
-    name: "reads a delta's vector after its records",
-    what: 'writes made while the delta was being built count as sent',
-    catchers: ['self-repair', 'vector', 'durable-before-visible'],
-    seeds: 10,
-    failure: 7,
-    // A fresh process has no cached recent records, so it reads from disk while writes continue.
-    options: { readUs: 200_000, flowsPerHour: 2400, crashesPerHour: 120, partitionsPerHour: 30 },
-    build: onDeltaSent(claimsTheLatest),
-  },
-  {
-    name: 'advances its vector past the delta it received',
-    what: 'the receiver counts one extra write of each origin as seen',
-    catchers: ['vector', 'durable-before-visible', 'convergence', 'liveness: convergence'],
-    seeds: 3,
-    build: onDeltaReceived((page) => {
-      const complete = asObject(page['complete']);
-      if (complete === undefined) return page;
-      return { ...page, complete: { ...complete, vector: inflated(complete['vector']!) } };
-    }),
-  },
-  {
-    name: 'corrupts a received record',
-    what: 'a pending order in a delta is stored as invalid',
-    catchers: ['dots', 'vector'],
-    seeds: 2,
-    build: onDeltaReceived((page) => {
-      return editRecords(page, (record) => {
-        const isOpen = record.kind === 'order' && record.fields['status'] === 'pending';
-        return isOpen ? { ...record, fields: { ...record.fields, status: 'invalid' } } : record;
-      });
-    }),
-  },
-  {
-    name: 'advances its vector without storing the records',
-    what: 'the commit of a delta has only the metadata',
-    catchers: ['digests', 'vector'],
-    seeds: 1,
-    build: onEffect(() => (effect, input) => {
-      if (effect.kind !== 'persist' || incomingDelta(input) === undefined) return [effect];
-      return [{ ...effect, records: [] }];
-    }),
-  },
-  {
-    name: 'uses received records before they are durable',
-    what: 'deltas are committed only at every tenth tick',
-    catchers: ['durable-before-visible', 'vector'],
-    seeds: 1,
-    failure: 16,
-    build: onStep(persistsLate),
-  },
-  {
-    name: 'omits the requested records from a repair',
-    what: "the sender skips every record that the requester's vector covers",
-    catchers: ['liveness: convergence'],
-    seeds: 3,
-    options: { damagesPerHour: 200 },
-    build: onDeltaSent((page) => {
-      if (page['repair'] === undefined) return page;
-      const base = decodedVector(page['base']!);
-      const records = page['records'] as readonly [string, string, string, number][];
-      return {
-        ...page,
-        records: records.filter(([, , origin, seq]) => !covers(base, { origin, seq })),
-      };
-    }),
-  },
-  {
-    name: 'omits the sketch from a repair response',
-    what: 'the requester waits for a sketch that never arrives',
-    catchers: ['repair-waits'],
-    seeds: 3,
-    options: { damagesPerHour: 200 },
-    build: onDeltaSent(({ repair: _, ...page }) => page),
-  },
-  {
-    name: 'never responds to peers',
-    what: 'every response to a peer is dropped',
-    catchers: ['liveness: convergence', 'liveness: nodes'],
-    seeds: 1,
-    // A client could be stuck too, and would be reported first.
-    options: { clients: 0 },
-    build: onEffect(() => (effect) => (effect.kind === 'reply' ? [] : [effect])),
-  },
-  {
-    name: 'assumes that a peer already has all its records',
-    what: 'the responder joins its own vector into that of each sync request',
-    catchers: ['storms', 'liveness: convergence', 'liveness: nodes', 'liveness: clients', 'vector'],
-    seeds: 4,
-    // Pushed records still arrive, as long as they fit in one delta.
-    options: { pageRecords: 2 },
-    build: onInput((input, { machine }) => {
-      if (input.kind !== 'sync-request') return input;
-      const request = input.ask as Members;
-      return { ...input, ask: { ...request, vector: joined(request['vector']!, machine.disk) } };
-    }),
-  },
-  {
-    name: 'compares timestamps only by the hour',
-    what: 'if two contact updates fall in the same hour, the receiver keeps its own',
-    catchers: ['dots', 'vector', 'convergence'],
-    seeds: 2,
-    failure: 5,
-    build: onDeltaReceived((page, { machine }) => {
-      return editRecords(page, (record) => {
-        return keepsFirst(record, machine.disk.get(record.kind, record.id));
-      });
-    }),
-  },
-  {
-    name: 'clamps received timestamps to its own clock',
-    what: "timestamps ahead of the receiver's wall clock are replaced with its current time",
-    catchers: ['merges', 'dots', 'vector', 'convergence'],
-    seeds: 3,
-    failure: 6,
-    options: { skewMs: 600_000 },
-    build: onDeltaReceived((page, _, now) => editRecords(page, (record) => clamped(record, now))),
-  },
-  {
-    name: 'replicates certificates without their DER',
-    what: 'each certificate in a delta has an empty DER field',
-    catchers: ['durable-before-visible', 'dots', 'vector', 'answers'],
-    seeds: 1,
-    failure: 14,
-    build: onDeltaSent((page) => editRecords(page, withoutDer)),
-  },
-  {
     name: 'drops a field from the records in a delta',
     what: 'accounts are sent without their contacts',
-    catchers: ['vector', 'dots'],
+    violates: 'nodes with equal vectors hold equal records',
     seeds: 1,
     build: onDeltaSent((page) => {
       return editRecords(page, (record) => {
@@ -218,88 +48,104 @@ export const EXCHANGE: readonly Mutant[] = [
     }),
   },
   {
+    name: 'keeps the local status in a merge',
+    what: 'all other fields of the peer’s version are merged',
+    violates: 'a merge stores the join of both versions',
+    seeds: 1,
+    build: onRecord((record, input, { machine }) => {
+      const status =
+        incomingDelta(input) && machine.disk.get(record.kind, record.id)?.fields['status'];
+      return status ? { ...record, fields: { ...record.fields, status } } : record;
+    }),
+  },
+  {
+    name: 'sends a wrong digest in a delta',
+    what: 'equal replicas look diverged, and a needless full sync finds nothing',
+    violates: 'a healthy replica never needs repair',
+    seeds: 1,
+    build: onDeltaSent((page) => {
+      const complete = asObject(page['complete']);
+      const digest = { ...asObject(complete?.['digest']), sum: '1'.repeat(32) };
+      return complete === undefined ? page : { ...page, complete: { ...complete, digest } };
+    }),
+  },
+  {
+    name: 'omits the sketch from a repair response',
+    what: 'the requester waits for a sketch that never arrives',
+    violates: 'every wait of gossip ends within its bound',
+    seeds: 3,
+    options: { damagesPerHour: 200 },
+    build: onDeltaSent(({ repair: _, ...page }) => page),
+  },
+  {
     name: 'does not invite a reverse sync on a failed link',
     what: 'a node that cannot call a peer responds to its syncs without an invitation',
-    catchers: ['reverse-syncs'],
+    violates: 'a node that cannot call a peer invites reverse syncs',
     seeds: 4,
     options: { nodes: 3, partitionsPerHour: 240, exchangeTimeoutMs: 3000 },
-    build: UNCHANGED,
     patches: [patch(ReverseSync, 'withInvitation', () => (_, page) => page)],
+  },
+  {
+    name: 'acknowledges writes before a peer has them',
+    what: 'no response is held, so acknowledged writes are lost with a destroyed machine',
+    violates: 'an acknowledged write is on two disks',
+    seeds: 2,
+    options: { nodes: 3, destroy: 1 },
+    patches: [patch(Acknowledgements, 'mustWait', () => () => false)],
+  },
+  {
+    name: 'counts an in-flight sync toward a new barrier',
+    what: 'the response may have been built before the client’s write',
+    violates: 'a record is reported missing only after fresh answers from all reachable members',
+    seeds: 6,
+    options: BARRIERS,
+    patches: [
+      patch(Barrier, 'begin', (real) => {
+        return function (this: Barrier, monoMs, coverage, peers) {
+          real.call(this, monoMs, coverage, peers, peers);
+        };
+      }),
+    ],
+  },
+  {
+    name: 'reschedules its timer with no delay',
+    what: 'each tick schedules the next one immediately, so virtual time stops',
+    violates: 'nodes do not exchange messages or take steps without progress',
+    seeds: 1,
+    build: onStep((step) => (now, input) => {
+      const effects = step(now, input);
+      return input.kind === 'tick' ? [...effects, { kind: 'wake', monoMs: now.monoMs }] : effects;
+    }),
+  },
+  {
+    name: 'sends sketches that cannot be decoded',
+    what: 'every repair falls back to a full sync',
+    violates: 'a repair fetches only the records that differ',
+    seeds: 1,
+    options: { clients: 0, archive: 20, safetySecs: 10 },
+    script: [
+      { kind: 'damage', atUs: 5 * SECOND, node: 1, loses: 'certificate', pick: 0, downUs: SECOND },
+    ],
+    build: onDeltaSent((delta) => {
+      const cells = asObject(delta['repair'])?.['cells'];
+      if (!Array.isArray(cells)) return delta;
+      return { ...delta, repair: { kind: 'sketch', cells: ['1', ...cells.slice(1)] } };
+    }),
+  },
+  {
+    name: 'does not store its download cursor',
+    what: 'a download starts over when the new node restarts',
+    violates: 'an interrupted download resumes',
+    seeds: 1,
+    options: DOWNLOAD,
+    script: [restart(1)],
+    build: onCommit((apply, changes) => {
+      const kept = [...changes.metadata].filter(([name]) => !name.startsWith('cursor/'));
+      apply({ ...changes, metadata: new Map(kept) });
+    }),
   },
 ];
 
-function completedEarly(page: Members, { machine }: ProcessContext): Members {
-  if (page['complete'] !== null) return page;
-  const vector = vectorToJson(vectorOfDisk(machine.disk));
-  return { ...page, next: null, complete: { vector, digest: { day: 1_000_000, sum: null } } };
-}
-
-function claimsTheLatest(page: Members, { machine }: ProcessContext): Members {
-  const complete = asObject(page['complete']);
-  if (complete === undefined) return page;
-  const vector = vectorToJson(vectorOfDisk(machine.disk));
-  return { ...page, complete: { ...complete, vector } };
-}
-
-/** Advances each origin by one event. */
-function inflated(vector: Json): Json {
-  return vectorToJson(
-    new Map([...decodedVector(vector)].map(([origin, seq]) => [origin, seq + 1])),
-  );
-}
-
-/** Joins the disk's vector into this one. A diff that was decoded from the wire counts as empty. */
-function joined(vector: Json, disk: DiskView): Json {
-  return vectorToJson(joinVectors(originalVector(vector) ?? new Map(), vectorOfDisk(disk)));
-}
-
-/** A vector with its delta encoding resolved. */
-function decodedVector(vector: Json): VersionVector {
-  const found = originalVector(vector);
-  assert(found !== undefined, 'a version vector from an honest node must be decodable');
-  return found;
-}
-
-function persistsLate(step: Step): Step {
-  const isDue = everyNth(10);
-  let late: Effect[] = [];
-  return (now, input) => {
-    const effects = step(now, input);
-    if (input.kind === 'tick' && isDue()) return [...late.splice(0), ...effects];
-    if (incomingDelta(input) === undefined) return effects;
-    late = [...late, ...effects.filter(({ kind }) => kind === 'persist')];
-    return effects.filter(({ kind }) => kind !== 'persist');
-  };
-}
-
-function keepsFirst(record: StoredRecord, held: StoredRecord | undefined): StoredRecord {
-  const theirs = record.fields['contact'];
-  const ours = held?.fields['contact'];
-  if (record.kind !== 'account' || theirs === undefined || ours === undefined) return record;
-  if (hourOf(theirs) !== hourOf(ours)) return record;
-  return { ...record, fields: { ...record.fields, contact: ours } };
-}
-
-function hourOf(register: Json): number {
-  return Math.floor(timestampMs(String(asObject(register)?.['at'])) / (HOUR / MS));
-}
-
-function clamped(record: StoredRecord, now: Now): StoredRecord {
-  const fields = Object.entries(record.fields).map(([name, value]) => {
-    const at = asObject(value)?.['at'];
-    if (typeof at !== 'string' || timestampMs(at) <= now.wallMs) return [name, value];
-    const [stamp] = nextTimestamp(HLC_ZERO, now.wallMs, timestampNode(at));
-    return [name, { ...asObject(value), at: stamp }];
-  });
-  return { ...record, fields: Object.fromEntries(fields) as Members };
-}
-
-function withoutDer(record: StoredRecord): StoredRecord {
-  const register = asObject(record.fields['made']);
-  const value = asObject(register?.['value']);
-  if (record.kind !== 'certificate' || value === undefined) return record;
-  return {
-    ...record,
-    fields: { ...record.fields, made: { ...register, value: { ...value, der: '' } } },
-  };
+function restart(node: number): Decision {
+  return { kind: 'crash', atUs: 8 * SECOND, node, boundary: 0, downUs: SECOND };
 }

@@ -1,27 +1,31 @@
-// Mutants of membership: which peers are accepted or readmitted, when a new node starts serving,
-// and which origin its writes get.
-// The rules in sim/check/mutant.ts apply.
+// Mutants of membership and clocks: which peers are accepted, and when a node serves.
 
-import { Rotation } from '../../core/features/cluster/key-rotator.ts';
+import { HLC_ZERO, nextTimestamp } from '../../core/crdt/hlc.ts';
 import { Bootstrap } from '../../core/gossip/bootstrap/bootstrap.ts';
 import { Download } from '../../core/gossip/bootstrap/download.ts';
-import { Membership } from '../../core/gossip/members/membership.ts';
-import {
-  type Mutant,
-  type Mutation,
-  onEffect,
-  type Patch,
-  patch,
-  UNCHANGED,
-} from '../check/mutant.ts';
-import type { Environment } from '../world/environment.ts';
-import type { Machine } from '../world/machine.ts';
+import { PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
+import { State } from '../../core/runtime/state.ts';
+import { type Mutant, onEffect, type Patch, patch } from '../check/mutant.ts';
+import { SECOND } from '../lib/clock.ts';
+import type { Decision } from '../plan/plan.ts';
+
+/** Too far for a tolerance of 30 seconds, but not so far that the gap alone stops a node. */
+const SMALL_JUMP: Decision = {
+  kind: 'clock',
+  atUs: 5 * SECOND,
+  node: 0,
+  forUs: 60 * SECOND,
+  wallByUs: 300 * SECOND,
+  monoByUs: 0,
+  wallPpm: 0,
+  monoPpm: 0,
+};
 
 export const MEMBERS: readonly Mutant[] = [
   {
     name: 'accepts messages from non-members',
     what: 'the host is given every node as a member, and none as removed',
-    catchers: ['members'],
+    violates: 'nodes accept messages only from members',
     seeds: 2,
     options: { nodes: 4, joins: 2 },
     build: onEffect(({ env }) => (effect) => {
@@ -35,73 +39,65 @@ export const MEMBERS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'treats a removed node as a member',
-    what: 'the status of every other node is read as "member"',
-    catchers: ['members'],
-    seeds: 6,
-    failure: 12,
-    options: { nodes: 4, removals: 2, ownershipTtlSecs: 10 },
-    build: UNCHANGED,
+    name: 'starts serving after its first delta',
+    what: 'a new node ends its initial sync as soon as any delta arrives',
+    violates: 'a new node waits for every listed peer',
+    seeds: 3,
+    options: { nodes: 3, joins: 1, pageRecords: 2, flowsPerHour: 2400 },
+    patches: servesEarly(),
+  },
+  {
+    name: 'ignores the clocks of its peers',
+    what: 'a node whose clock is wrong keeps serving',
+    violates: 'a node with a wrong clock serves no clients',
+    seeds: 24,
+    options: { nodes: 3, skewMs: 1_000_000, clockCheck: 1, safetySecs: 15 },
+    patches: [patch(PeerClocks, 'observe', () => () => {})],
+  },
+  {
+    name: "counts each peer's clock twice",
+    what: 'one peer with a wrong clock can take a node out of service',
+    violates: 'one peer cannot take a node out of service',
+    seeds: 8,
+    options: { skewMs: 3_000_000, clockCheck: 1, safetySecs: 15 },
     patches: [
-      patch(Membership, 'observe', (real) => {
-        return function (this: Membership, record) {
-          const { status: _, ...fields } = record.fields;
-          const isOther = record.id !== this.self.node;
-          real.call(
-            this,
-            isOther ? { ...record, fields: { ...fields, status: 'member' } } : record,
-          );
+      patch(PeerClocks, 'observe', (real) => {
+        return function (this: PeerClocks, peer, theirMs, now) {
+          for (const name of [peer, `${peer} again`]) real.call(this, name, theirMs, now);
         };
       }),
     ],
   },
   {
-    name: 'starts serving after its first delta',
-    what: 'a new node ends its initial sync as soon as any delta arrives',
-    catchers: ['founding', 'first-contact'],
+    name: 'keeps serving when peers reject its timestamps',
+    what: 'syncs that fail because of a timestamp are not recorded',
+    violates: 'a node isolated by its clock serves no clients',
     seeds: 3,
-    options: { nodes: 3, joins: 1, pageRecords: 2, flowsPerHour: 2400 },
-    build: UNCHANGED,
-    patches: servesEarly(),
-  },
-  {
-    name: "reuses the source's origin on a cloned disk",
-    what: 'a clone numbers its writes like the first process of the node that it was copied from',
-    catchers: ['dots', 'nonce-single-use', 'vector', 'convergence'],
-    seeds: 12,
     options: {
-      livenessSecs: 900,
-      nodes: 3,
-      clonesPerHour: 200,
-      faultSecs: 1,
-      ownershipTtlSecs: 10,
+      nodes: 2,
+      clockCheck: 1,
+      clockToleranceSecs: 30,
+      gossipIntervalMs: 1000,
+      safetySecs: 40,
     },
-    build: sharesNames,
+    script: [SMALL_JUMP],
+    patches: [patch(PeerClocks, 'checked', () => () => {})],
   },
   {
-    name: 'keeps its old KEM key after a restore',
-    what: 'the node ignores reports that peers know a later key',
-    catchers: ['liveness: convergence', 'liveness: clients', 'liveness: nodes'],
-    seeds: 8,
-    options: { nodes: 4, rotationsPerHour: 240, restoresPerHour: 240, livenessSecs: 900 },
-    build: UNCHANGED,
-    patches: [patch(Rotation, 'renew', () => () => {})],
-  },
-  {
-    name: 'omits the node tag from CRL numbers',
-    what: 'two nodes can give different CRLs the same number',
-    catchers: ['crl'],
-    seeds: 16,
-    options: {
-      nodes: 3,
-      partitionsPerHour: 600,
-      faultSecs: 5,
-      operatorsPerHour: 3600,
-      livenessSecs: 900,
-    },
-    build: onEffect(() => (effect) => {
-      return effect.kind === 'build-crl' ? [{ ...effect, tag: 1 }] : [effect];
-    }),
+    name: 'takes timestamps from the wall clock alone',
+    what: 'a write can get an earlier timestamp than one that its node has merged',
+    violates: 'the hybrid logical clock never goes back',
+    seeds: 2,
+    workload: 'kv',
+    options: { skewMs: 2_000 },
+    patches: [
+      patch(State, 'nextTimestamp', () => {
+        return function (this: State<never>) {
+          const { node } = this.options as { readonly node: string };
+          return nextTimestamp(HLC_ZERO, this.now.wallMs, node)[0];
+        };
+      }),
+    ],
   },
 ];
 
@@ -128,22 +124,4 @@ function servesEarly(): readonly Patch[] {
       };
     }),
   ];
-}
-
-/** A clone starts with the same origin and random draws as the first process of its source. */
-function sharesNames(base: Parameters<Mutation>[0]): ReturnType<Mutation> {
-  return {
-    ...base,
-    createNode: (machine, env) => {
-      const source = env.nodeIndex(machine.id);
-      if (source === machine.index) return base.createNode(machine, env);
-      const own = {
-        boot: { value: 1 },
-        index: { value: source },
-        descriptor: { value: machine.descriptor },
-      };
-      const same = Object.create(machine, own) as Machine;
-      return base.createNode(same, Object.create(env) as Environment);
-    },
-  };
 }

@@ -160,7 +160,7 @@ export const FORMAT_6: AkamuRelease = {
 };
 
 /** This release records every failed challenge in the challenge's own status. */
-export function failuresAsStatus(fields: Fields): Fields {
+function failuresAsStatus(fields: Fields): Fields {
   const { failed, ...others } = fields;
   if (!Array.isArray(failed)) return fields;
   return { ...others, ...Object.fromEntries(failed.map((type) => [type, 'invalid'])) };

@@ -27,7 +27,7 @@ import {
   afterRelease,
   type Candidate,
   type Choice,
-  chooseJournals,
+  type chooseJournals,
   isPredecessor,
   type Lineage,
   NO_ANCESTRY,
@@ -43,7 +43,7 @@ const LINEAGE = 'journal/lineage';
 const NO_LINEAGE: Lineage = { named: undefined, database: undefined, earlier: [] };
 
 /** The steps of a replay, which a mutant may replace. */
-export const REPLAY_STEPS = { chooseJournals, beginReplay, planReplay, replay };
+export const REPLAY_STEPS = { planReplay, replay };
 export type ReplaySteps = typeof REPLAY_STEPS;
 
 export interface JournalFile extends Omit<Candidate, 'place'> {
@@ -69,7 +69,7 @@ export type Directory = Map<string, JournalFile>;
 export interface Start extends StartingNode {
   /** Unique in the run. It is also the ID of the journal, if that is new. */
   readonly boot: string;
-  readonly choose: ReplaySteps['chooseJournals'];
+  readonly choose: typeof chooseJournals;
 }
 
 /** The journal as one process has it open. */
@@ -207,7 +207,7 @@ export function replayInto(
 ): readonly Changes[] {
   const commits: Changes[] = [];
   let committed = stored;
-  let state = steps.beginReplay(stored);
+  let state = beginReplay(stored);
   for (let at = 0; at < entries.length; at += PAGE_ENTRIES) {
     const page = entries.slice(at, at + PAGE_ENTRIES);
     const writes = steps.planReplay(stored.schema, page, disk.load(page), nowMs);

@@ -10,6 +10,7 @@ import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { ownClock } from '../../core/runtime/clock-guard.ts';
 import type { Boundary } from '../../core/runtime/executor.ts';
+import { chooseJournals } from '../../core/runtime/journal-ancestry.ts';
 import { EPOCH_MS, MS, type NodeClock } from '../lib/clock.ts';
 import type { Limits } from '../plan/limits.ts';
 import type { Options } from '../plan/options.ts';
@@ -36,7 +37,7 @@ import type { Services } from './shell.ts';
 import { type Platform, Process } from './shell.ts';
 import { DISK_FAILURE } from './storage.ts';
 import type { Window } from './triggers.ts';
-import type { Cryptography, Input, Parts, Policy, Release } from './types.ts';
+import type { Cryptography, Input, Policy, Release } from './types.ts';
 import type { NodeView } from './world.ts';
 
 /** A crash that waits for its boundary. */
@@ -47,11 +48,11 @@ type Death =
   | { readonly kind: 'stop'; readonly reason: string };
 
 /** The parts that a mutant may replace. */
-export type Build = Parts & {
+export interface Build {
   /** Creates a node from the contents of the machine's disk. */
   createNode(machine: Machine, env: Environment): SimNode;
   readonly replaySteps?: ReplaySteps;
-};
+}
 
 /** What the engine needs to know about the software on its nodes, such as sim/akamu/application.ts. */
 export interface Application {
@@ -67,7 +68,7 @@ export interface Application {
   /** Fake cryptography, for runs that do not ask for the real one. */
   crypto(): Cryptography;
   /** The build without defects. */
-  build(crypto: Cryptography): Build;
+  readonly build: Build;
   /** Called as a process starts, before its host and storage exist. */
   services(running: Process, machine: Machine, env: Environment): Services;
   /** Fills disks before the first node starts. */
@@ -343,7 +344,7 @@ export class Machine implements NodeView, Platform {
     if (env.options.journal === 0 || !hasFeature(this, 'journal')) return undefined;
     const atUs = env.queue.nowUs;
     const steps = env.build.replaySteps ?? REPLAY_STEPS;
-    const choose = release ? chooseByName : steps.chooseJournals;
+    const choose = release ? chooseByName : chooseJournals;
     const start = { role: roleOf(node, env), boot: `${node}-${this.boot}`, choose };
     if (move && !release && this.#host.move(move, disk, start))
       env.mark(`a node started on a ${move.change} host`, node);

@@ -69,8 +69,6 @@ export type SimApp = Of<'app', PlainApp>;
 export type Command = Of<'command', { readonly kind: string }>;
 export type Cryptography = Of<'crypto', Pick<Options, 'primitives'>>;
 export type Release = Of<'release', WireRelease>;
-/** The parts outside the core that a mutant may replace. */
-export type Parts = Of<'parts', unknown>;
 
 export type Input = RuntimeInput<SimApp, Command> | SimApp['input'];
 export type Effect = RuntimeEffect<SimApp>;

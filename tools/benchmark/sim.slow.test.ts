@@ -1,6 +1,5 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { UNCHANGED } from '../../sim/check/mutant.ts';
 import { MUTANTS } from '../../sim/mutants/all.ts';
 import { quiet } from '../../sim/options/table.ts';
 import { renderSim, runSim } from './sim.ts';
@@ -19,7 +18,7 @@ test('the report gives the median rate and every failure', () => {
 test('a mutant that survives is a failure and does not count as caught', () => {
   const real = MUTANTS[0]!;
   const short = { safetySecs: 2 };
-  const harmless = { ...real, name: 'harmless', seeds: 1, build: UNCHANGED, patches: [] };
+  const harmless = { ...real, name: 'harmless', seeds: 1, patches: [] };
   const mutants = [real, { ...harmless, options: short }];
   const { rounds, failures } = runSim(options, () => {}, mutants, quiet(short));
   assert.is(rounds[0]!.caught, 1);

@@ -1,12 +1,11 @@
-// `--mutants`: mutation testing. Runs each mutant on several seed ranges, and prints which checkers
-// caught it and after how many seeds. It fails if a mutant survives or needs more seeds than it
+// `--mutants`: mutation testing. Runs each mutant on several seed ranges, and prints how many seeds
+// it took to violate its invariant. It fails if a mutant survives or needs more seeds than it
 // declares. The last line gives the catches per minute of CPU time, over all threads.
 
 import { wrap } from '../../../io/printable.ts';
 import { WIDTH } from '../../../server/cli/layout.ts';
 import type { Mutant } from '../../check/mutant.ts';
 import { EXIT_CODES, USAGE_CODE } from '../../check/verdict.ts';
-import { CHECKERS } from '../../features.ts';
 import { MUTANTS } from '../../mutants/all.ts';
 import type { Proof } from '../../mutants/prove.ts';
 import { threadCount } from '../command/arguments.ts';
@@ -30,7 +29,6 @@ export const runMutants: Command = async (session) => {
   session.print('median  worst  limit  mutant');
   const startCpu = process.cpuUsage();
   let catches = 0;
-  const catchers = new Set<string>();
   let failures = 0;
   const tasks = chosen.map(({ name, seeds }) => {
     return { name, ranges: RANGES, maxSeeds: Math.max(seeds, Number(seedsPer ?? 0)) };
@@ -42,7 +40,6 @@ export const runMutants: Command = async (session) => {
     'defect',
     tasks,
   )) {
-    for (const proof of proofs) for (const name of proof.catchers) catchers.add(name);
     catches += proofs.filter(({ seeds }) => seeds !== undefined).length;
     session.progress('');
     if (!printRow(session, chosen[index]!, proofs)) failures++;
@@ -54,12 +51,6 @@ export const runMutants: Command = async (session) => {
     session.print(`${done} of ${chosen.length} mutants tried; choose others with --only NAME`);
     session.print(interruptedVerdict(failures));
     return code;
-  }
-  const idle = CHECKERS.map((make) => make().name).filter((name) => {
-    return ![...catchers].some((catcher) => catcher === name || catcher === `liveness: ${name}`);
-  });
-  if (only === undefined) {
-    printWrapped(session, '', `checkers that caught nothing: ${idle.join(', ') || 'none'}`);
   }
   const verdict = failures === 0 ? 'all caught' : `${failures} survived or took too long`;
   session.print(`${chosen.length} mutant${chosen.length === 1 ? '' : 's'}: ${verdict}`);
@@ -81,10 +72,9 @@ function printRow(session: Session, mutant: Mutant, proofs: readonly Proof[]): b
   const columns = [median, worst, mutant.seeds].map((count) => {
     return (Number.isFinite(count) ? String(count) : 'never').padStart(6);
   });
-  const failure = mutant.failure === undefined ? '' : ` [failure ${mutant.failure}]`;
-  printWrapped(session, columns.join(' ').padEnd(COUNTS_WIDTH), `${mutant.name}${failure}`);
+  printWrapped(session, columns.join(' ').padEnd(COUNTS_WIDTH), mutant.name);
   const margin = ' '.repeat(COUNTS_WIDTH + 2);
-  printWrapped(session, margin, `checker: ${checkersOf(proofs)}`);
+  printWrapped(session, margin, `violates: ${mutant.violates}`);
   const baselineFailures = proofs.flatMap((proof) => proof.baselineFailures);
   if (baselineFailures.length > 0) {
     printWrapped(
@@ -94,15 +84,6 @@ function printRow(session: Session, mutant: Mutant, proofs: readonly Proof[]): b
     );
   }
   return worst <= mutant.seeds;
-}
-
-/** Lists the checkers that caught the mutant first, then the others. */
-function checkersOf(proofs: readonly Proof[]): string {
-  const first = [...new Set(proofs.flatMap((proof) => proof.first ?? []))];
-  const all = new Set(proofs.flatMap(({ catchers }) => catchers));
-  const others = [...all].filter((name) => !first.includes(name)).sort();
-  const also = others.length > 0 ? ` (also ${others.join(', ')})` : '';
-  return (first.join(', ') || 'none') + also;
 }
 
 /** Prints `text` to the right of `left`, wrapped to fit the terminal. */

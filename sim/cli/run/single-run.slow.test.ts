@@ -22,7 +22,7 @@ const UNSYNCED = MUTANTS.find(({ name }) => name === 'responds before its commit
 const THROWING: Mutant = {
   name: 'throws after issuing a certificate',
   what: 'throws',
-  catchers: ['assertion'],
+  violates: 'the core never throws',
   seeds: 1,
   build: onInput((input) => {
     if (input.kind === 'issued') throw new Error('planted');

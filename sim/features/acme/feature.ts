@@ -24,14 +24,7 @@ import { takeovers } from './invariant/takeovers.ts';
 import { transactions } from './invariant/transactions.ts';
 import { ACME_MODELS } from './model/results.ts';
 import { AVAILABILITY } from './mutants/availability.ts';
-import { CLUSTER } from './mutants/cluster.ts';
-import { GRANTS } from './mutants/grants.ts';
-import { GUARDS } from './mutants/guards.ts';
-import { HISTORY } from './mutants/history.ts';
-import { ISSUING } from './mutants/issuing.ts';
-import { MANUAL_MUTANTS } from './mutants/manual.ts';
 import { PROTOCOL } from './mutants/protocol.ts';
-import { RULES } from './mutants/rules.ts';
 import { ACME_OPERATIONS } from './operations.ts';
 import { situations } from './situations.ts';
 import { TRACER } from './tracer.ts';
@@ -61,17 +54,7 @@ export const ACME: Feature = {
     transactions,
     searchIndex,
   ],
-  mutants: [
-    ...HISTORY,
-    ...PROTOCOL,
-    ...ISSUING,
-    ...CLUSTER,
-    ...GUARDS,
-    ...AVAILABILITY,
-    ...RULES,
-    ...GRANTS,
-    ...MANUAL_MUTANTS,
-  ],
+  mutants: [...PROTOCOL, ...AVAILABILITY],
   operations: ACME_OPERATIONS,
   tracer: TRACER,
   models: ACME_MODELS,

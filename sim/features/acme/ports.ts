@@ -6,12 +6,15 @@ import type { Environment } from '../../world/environment.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Process } from '../../world/shell.ts';
 import type { Effect } from '../../world/types.ts';
+import { issueOrLog } from '../issuance-log/ca.ts';
 import type { Internet, InternetActor } from './internet.ts';
 import { signingOutcome } from './signer.ts';
 
-const CRL_US = 3000;
-
-export function acmePorts(running: Process, machine: Machine, env: Environment): AcmePorts {
+export function acmePorts(
+  running: Process,
+  machine: Machine,
+  env: Environment,
+): Omit<AcmePorts, 'buildCrl'> {
   const { index } = machine;
   return {
     validate: (request, done) => {
@@ -26,15 +29,9 @@ export function acmePorts(running: Process, machine: Machine, env: Environment):
     issue: (request, done) => {
       const signing = signingOutcome(env, machine, request.ca);
       const fails = signing?.fails || running.distrustsClock;
-      const finish = (): void => done(fails ? 'unavailable' : env.build.issue(request, index));
+      const finish = (): void => done(fails ? 'unavailable' : issueOrLog(env.crypto, request));
       if (signing === undefined) finish();
       else running.later(signing.afterUs, finish);
-    },
-    buildCrl: (order, done) => {
-      const built = env.build.buildCrl(order, machine.disk, env.options);
-      const signing = signingOutcome(env, machine, order.ca);
-      const fails = signing?.fails || running.distrustsClock;
-      running.later(CRL_US + (signing?.afterUs ?? 0), () => done(fails ? 'unavailable' : built));
     },
   };
 }

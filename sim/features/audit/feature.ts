@@ -7,12 +7,14 @@ import { auditLog } from './audit-log.ts';
 import { auditedActions } from './audited-actions.ts';
 import { keptAuditLines } from './kept-lines.ts';
 import { auditLines } from './lines.ts';
+import { MUTANTS } from './mutants.ts';
 
 const LONGEST = '{"line":"long"}'.padEnd(AUDIT_LIMITS.auditLineLength);
 
 export const AUDIT: Feature = {
   name: 'audit',
   checkers: [auditLog, auditedActions, auditLines, keptAuditLines],
+  mutants: MUTANTS,
   tracer: {
     details: (event) =>
       event.kind === 'audited' ? `${event.chain} ${event.passage.first}` : undefined,

@@ -1,11 +1,11 @@
-// Defects in the replay of the journal. The rules in sim/check/mutant.ts apply.
+// Mutants of the journal's replay.
 
-import { type Mutant, type Mutation, onCommand, onInput } from '../../check/mutant.ts';
+import { type Mutant, type Mutation, onInput } from '../../check/mutant.ts';
 import { SECOND } from '../../lib/clock.ts';
 import type { Decision, HostChange } from '../../plan/plan.ts';
-import { chooseByName, REPLAY_STEPS, type ReplaySteps } from '../../world/journal.ts';
+import { REPLAY_STEPS, type ReplaySteps } from '../../world/journal.ts';
 
-const { chooseJournals, planReplay, replay } = REPLAY_STEPS;
+const { planReplay, replay } = REPLAY_STEPS;
 const COMMON = {
   nodes: 3,
   clients: 2,
@@ -14,7 +14,6 @@ const COMMON = {
   faultSecs: 2,
   livenessSecs: 200,
 };
-const RESTORES = { ...COMMON, restoresPerHour: 240 };
 /** Only a node without peers replays into an empty database: here n0, which the others join. */
 const WIPES = { ...COMMON, joins: 2, emptiesPerHour: 120 };
 const SCRIPTED = {
@@ -24,10 +23,70 @@ const SCRIPTED = {
   safetySecs: 25,
   ownershipTtlSecs: 10,
 };
-
 /** Values of `pick`: see sim/features/operators/accounts.ts. */
 const NEW_TOKEN = 1;
 const FIRST_TOKEN = 3;
+
+export const MUTANTS: readonly Mutant[] = [
+  {
+    name: 'replays a live operator that the database lacks',
+    what: 'a deleted administrator comes back once the peers have purged the tombstone',
+    violates: 'a replay never grants access',
+    seeds: 4,
+    options: { ...WIPES, tombstoneTtlSecs: 10 },
+    build: onReplay({
+      planReplay: (schema, entries, rows, nowMs) => {
+        const created = entries.flatMap((entry, at) => {
+          if (entry.kind !== 'operator' || rows[at] !== undefined) return [];
+          // The journal has no token hashes, but a new token would make the operator usable.
+          const { credential: _, certificate: __, ...fields } = entry.fields;
+          return 'made' in fields ? [{ ...entry, fields, entry }] : [];
+        });
+        return [...planReplay(schema, entries, rows, nowMs), ...created];
+      },
+    }),
+  },
+  {
+    name: 'marks an emptied database as established in a replay',
+    what: 'the node serves with only the replayed records, before its initial sync',
+    violates: 'a new node serves only after its initial sync',
+    seeds: 4,
+    options: WIPES,
+    build: onReplay({
+      replay: (...given) => {
+        const { state, ...rest } = replay(...given);
+        const isEstablished = state.isEstablished || rest.put.length > 0;
+        return { ...rest, state: { ...state, isEstablished } };
+      },
+    }),
+  },
+  {
+    name: 'does not lock an operator in a replay',
+    what: 'a replaced token works again until a peer supplies the new one',
+    violates: 'nothing withdrawn comes back',
+    seeds: 1,
+    options: { nodes: 1, clients: 0, journal: 1 },
+    script: [
+      act(1, 'create-operator', 7),
+      act(10, 'change-operator', NEW_TOKEN),
+      { kind: 'restore', atUs: 20 * SECOND, node: 0, backupUs: 5 * SECOND, downUs: SECOND },
+      act(30, 'identify', FIRST_TOKEN),
+    ],
+    build: skipping('operator.lock'),
+  },
+  {
+    name: 'applies held entries in a comparison',
+    what: "a rehearsal's withdrawals spread before the operator can discard them",
+    violates: 'only this cluster withdraws',
+    seeds: 1,
+    options: SCRIPTED,
+    script: [restore('shared')],
+    build: onInput((input) => {
+      if (input.kind !== 'command' || input.command.kind !== 'compare-entries') return input;
+      return { ...input, command: { ...input.command, kind: 'apply-entries' } };
+    }),
+  },
+];
 
 function act(atSecs: number, operation: string, pick: number): Decision {
   return { kind: 'operator', atUs: atSecs * SECOND, node: 0, operation, with: { pick } };
@@ -47,125 +106,3 @@ function skipping(kind: string): Mutation {
     planReplay: (...given) => planReplay(...given).filter((write) => write.kind !== kind),
   });
 }
-
-export const MUTANTS: readonly Mutant[] = [
-  {
-    name: 'replays a live operator that the database lacks',
-    what: 'a deleted administrator comes back once the peers have purged the tombstone',
-    catchers: ['replay-grants'],
-    seeds: 4,
-    options: { ...WIPES, tombstoneTtlSecs: 10 },
-    build: onReplay({
-      planReplay: (schema, entries, rows, nowMs) => {
-        const created = entries.flatMap((entry, at) => {
-          if (entry.kind !== 'operator' || rows[at] !== undefined) return [];
-          // The journal has no token hashes, but a new token would make the operator usable.
-          const { credential: _, certificate: __, ...fields } = entry.fields;
-          return 'made' in fields ? [{ ...entry, fields, entry }] : [];
-        });
-        return [...planReplay(schema, entries, rows, nowMs), ...created];
-      },
-    }),
-  },
-  {
-    name: 'marks an emptied database as established in a replay',
-    what: 'the node serves with only the replayed records, before its initial sync',
-    catchers: ['first-contact'],
-    seeds: 4,
-    options: WIPES,
-    build: onReplay({
-      replay: (...given) => {
-        const { state, ...rest } = replay(...given);
-        const isEstablished = state.isEstablished || rest.put.length > 0;
-        return { ...rest, state: { ...state, isEstablished } };
-      },
-    }),
-  },
-  {
-    name: 'reuses the stored origin in a replay',
-    what: 'the replayed writes take dots that the node had used after its backup',
-    catchers: ['dots'],
-    seeds: 6,
-    options: RESTORES,
-    build: onReplay({ beginReplay: (state) => state }),
-  },
-  {
-    name: 'does not replay the revocation of a lost certificate',
-    what: 'a certificate that is newer than the backup leaves the CRL',
-    catchers: ['withdrawals'],
-    seeds: 6,
-    options: { ...WIPES, nodes: 1, joins: 0, clients: 5, emptiesPerHour: 240 },
-    build: skipping('revoked-serial'),
-  },
-  {
-    name: 'does not lock an operator in a replay',
-    what: 'a replaced token works again until a peer supplies the new one',
-    catchers: ['withdrawals'],
-    seeds: 1,
-    options: { nodes: 1, clients: 0, journal: 1 },
-    script: [
-      act(1, 'create-operator', 7),
-      act(10, 'change-operator', NEW_TOKEN),
-      { kind: 'restore', atUs: 20 * SECOND, node: 0, backupUs: 5 * SECOND, downUs: SECOND },
-      act(30, 'identify', FIRST_TOKEN),
-    ],
-    build: skipping('operator.lock'),
-  },
-  {
-    name: 'chooses a journal by its file name',
-    what: "a restore on a standby replays the rehearsal's withdrawals into the cluster",
-    catchers: ['foreign-withdrawals'],
-    seeds: 1,
-    options: SCRIPTED,
-    script: [restore('standby')],
-    build: onReplay({ chooseJournals: chooseByName }),
-  },
-  {
-    name: 'applies held entries in a comparison',
-    what: "a rehearsal's withdrawals spread before the operator can discard them",
-    catchers: ['foreign-withdrawals'],
-    seeds: 1,
-    options: SCRIPTED,
-    script: [restore('shared')],
-    build: onInput((input) => {
-      if (input.kind !== 'command' || input.command.kind !== 'compare-entries') return input;
-      return { ...input, command: { ...input.command, kind: 'apply-entries' } };
-    }),
-  },
-  {
-    name: "ignores the journals of a host's former names",
-    what: 'a restore in a new container undoes all withdrawals since the backup',
-    catchers: ['withdrawals'],
-    seeds: 3,
-    options: SCRIPTED,
-    script: [restore('renamed')],
-    build: onReplay({
-      chooseJournals: (node, lineage, journals) =>
-        chooseJournals(
-          node,
-          lineage,
-          journals.filter(({ place }) => place !== 'other'),
-        ),
-    }),
-  },
-  {
-    name: 'does not report a missing journal',
-    what: "a rehearsal's journal hides that a restore has undone withdrawals",
-    catchers: ['withdrawals'],
-    seeds: 1,
-    options: SCRIPTED,
-    script: [restore('standby')],
-    build: onReplay({
-      chooseJournals: (...given) => ({ ...chooseJournals(...given), isMissing: false }),
-    }),
-  },
-  {
-    name: 'releases a held journal without comparing its entries',
-    what: 'after the loss of all databases, withdrawals are undone without a finding',
-    catchers: ['withdrawals'],
-    seeds: 3,
-    options: SCRIPTED,
-    script: [0, 1].map((node) => ({ kind: 'empty', atUs: 20 * SECOND, node, downUs: SECOND })),
-    build: onCommand('compare-entries', () => ({ entries: [] })),
-  },
-];

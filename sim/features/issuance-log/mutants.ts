@@ -1,18 +1,7 @@
-// Mutants of the issuance log: counting and persisting votes, appending entries, and signing.
-// The rules in sim/check/mutant.ts apply.
+// Mutants of the issuance log: persisting votes, appending entries, and signing.
 
-import { IssuanceLog } from '../../../core/features/issuance-log/issuance-log.ts';
 import type { Json } from '../../../core/lib/json.ts';
-import {
-  asObject,
-  everyNth,
-  type Members,
-  type Mutant,
-  onEffect,
-  onInput,
-  patch,
-  UNCHANGED,
-} from '../../check/mutant.ts';
+import { asObject, everyNth, type Mutant, onEffect, onInput } from '../../check/mutant.ts';
 import type { Options } from '../../plan/options.ts';
 
 const OPTIONS: Partial<Options> = { nodes: 3, logSecs: 1, ownershipTtlSecs: 5 };
@@ -21,7 +10,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'does not persist a Paxos promise',
     what: 'a promise reaches the disk only once a batch is accepted',
-    catchers: ['log-votes'],
+    violates: 'a batch is proposed only after a majority has promised its ballot',
     seeds: 2,
     options: { nodes: 3, logSecs: 1 },
     build: onEffect(() => (effect) => {
@@ -34,25 +23,9 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'counts a rejection as a Paxos vote',
-    what: 'every response from a voter is read as agreement',
-    catchers: ['log-votes', 'log-majority', 'log-content'],
-    seeds: 10,
-    options: { ...OPTIONS, partitionsPerHour: 400, crashesPerHour: 200, faultSecs: 3 },
-    build: onInput((input, { machine }) => {
-      if (!('answer' in input) || input.method !== 'poll') return input;
-      const { kind, place, epoch, batch } = input.body.question as Members;
-      if (kind !== 'promise' && kind !== 'accept') return input;
-      const ballot = { epoch: epoch!, node: machine.id };
-      const accepted = kind === 'accept' ? { ...ballot, batch: batch! } : null;
-      const votes = { place: place!, promised: ballot, accepted, forgottenFrom: null };
-      return { ...input, answer: { ...(input.answer as Members), votes } };
-    }),
-  },
-  {
     name: 'does not persist an accepted log batch',
     what: 'an accepted batch stays in memory until it is chosen',
-    catchers: ['log-majority', 'log-content'],
+    violates: 'a signed log entry is on a majority of disks',
     seeds: 2,
     options: OPTIONS,
     build: onEffect(() => (effect) => {
@@ -64,32 +37,9 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'trusts its stored Paxos votes after a restore',
-    what: 'the votes in the database count as complete, even if they come from a backup',
-    catchers: ['log-content', 'log-consistency', 'log-majority', 'log-votes'],
-    seeds: 10,
-    options: {
-      ...OPTIONS,
-      restoresPerHour: 400,
-      partitionsPerHour: 400,
-      flowsPerHour: 2400,
-      faultSecs: 2,
-      livenessSecs: 900,
-    },
-    build: UNCHANGED,
-    patches: [
-      patch(IssuanceLog, 'begin', (real) => {
-        return function (this: IssuanceLog, node, durable, signed) {
-          const votes = { ...durable.votes, forgottenFrom: null };
-          real.call(this, node, { ...durable, votes }, signed);
-        };
-      }),
-    ],
-  },
-  {
     name: 'skips an entry when it catches up with the log',
     what: 'each batch that a node learns from a peer is missing its last entry',
-    catchers: ['log-content', 'log-consistency'],
+    violates: 'each log index has the same entry on all nodes',
     seeds: 3,
     options: { ...OPTIONS, crashesPerHour: 200 },
     build: onInput((input) => {
@@ -105,7 +55,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'signs the wrong hash for the issuance log',
     what: 'every third signature covers a hash with one bit flipped',
-    catchers: ['log-consistency'],
+    violates: 'a checkpoint is consistent with every later one',
     seeds: 2,
     options: OPTIONS,
     build: onEffect(() => {
@@ -116,20 +66,5 @@ export const MUTANTS: readonly Mutant[] = [
         return [{ ...effect, order: { ...effect.order, hash } }];
       };
     }),
-  },
-  {
-    name: 'leaves some certificates out of the issuance log',
-    what: 'serial numbers that end with 0, 1, 2 or 3 are skipped',
-    catchers: ['liveness: log-completeness'],
-    seeds: 2,
-    options: OPTIONS,
-    build: UNCHANGED,
-    patches: [
-      patch(IssuanceLog, 'enqueue', (real) => {
-        return function (this: IssuanceLog, serial, monoMs) {
-          if (!/[0-3]$/.test(serial)) real.call(this, serial, monoMs);
-        };
-      }),
-    ],
   },
 ];

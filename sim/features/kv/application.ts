@@ -6,7 +6,7 @@ import { Node } from '../../../core/runtime/node.ts';
 import { Registry } from '../../../core/runtime/registry.ts';
 import { fakeSha256 } from '../../lib/hash.ts';
 import { BOOT, runtimeOptions } from '../../world/build.ts';
-import type { Application, Build } from '../../world/machine.ts';
+import type { Application } from '../../world/machine.ts';
 import type { Services } from '../../world/shell.ts';
 import type { Command, Cryptography, Policy, SimApp } from '../../world/types.ts';
 
@@ -16,13 +16,13 @@ const REGISTRY = new Registry<SimApp>([kv], COMMAND_ERRORS);
 export const APPLICATION: Application = {
   schema: REGISTRY.schema,
   crypto: () => ({ primitives: { sha256: fakeSha256 } }) as Cryptography,
-  build: ({ primitives }) => {
-    const createNode: Build['createNode'] = (machine, env) => {
+  build: {
+    createNode: (machine, env) => {
+      const { primitives } = env.crypto;
       const options = { ...runtimeOptions(machine, env), policy: machine.policy, primitives };
       const seed = env.draws.below(2 ** 31, BOOT, machine.index, machine.boot);
       return new Node<SimApp, Command>(REGISTRY, options as SimApp['options'], seed);
-    };
-    return { createNode } as Build;
+    },
   },
   limits: [],
   services: () => ({ effects: {} }) as Services,

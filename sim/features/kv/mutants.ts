@@ -8,9 +8,9 @@ export const KV_MUTANTS: readonly Mutant[] = [
   {
     name: 'applies a kv delete to the wrong key',
     what: 'the delete is acknowledged, but its key keeps its value',
-    workload: 'kv',
-    catchers: ['kv-reads'],
+    violates: 'an acknowledged write is visible until it is superseded',
     seeds: 2,
+    workload: 'kv',
     build: onInput((input) => {
       if (input.kind !== 'command' || String(input.command.kind) !== 'kv-delete') return input;
       return { ...input, command: { ...input.command, key: 'other' } } as Input;
@@ -19,9 +19,9 @@ export const KV_MUTANTS: readonly Mutant[] = [
   {
     name: 'reports every kv lease as its own',
     what: 'a node reports that it holds a lease, even if another node does',
-    workload: 'kv',
-    catchers: ['kv-holders'],
+    violates: 'two nodes do not keep holding one lease',
     seeds: 2,
+    workload: 'kv',
     options: { ownershipTtlSecs: 10, flowsPerHour: 3600 },
     build: onEffect(() => (effect) => {
       const isLease =

@@ -1,5 +1,6 @@
 // Operator accounts in the simulator.
 
+import { reading } from '../../check/mutant.ts';
 import type { Feature } from '../feature.ts';
 import { ACCOUNT_OPERATIONS } from './accounts.ts';
 import { OPERATOR_EDGE_CASES } from './edge-cases.ts';
@@ -10,6 +11,16 @@ import { tokenlessAccess } from './tokenless.ts';
 export const OPERATORS: Feature = {
   name: 'operators',
   checkers: [disabledOperators, tokenlessAccess],
+  mutants: [
+    {
+      name: 'admits a disabled operator',
+      what: 'handlers read every operator as active',
+      violates: 'a disabled operator is refused',
+      seeds: 10,
+      options: { nodes: 1, clients: 0, operatorsPerHour: 1200 },
+      patches: [reading('operator', (fields) => ({ ...fields, status: 'active' }))],
+    },
+  ],
   operations: ACCOUNT_OPERATIONS,
   tracer: {
     commandDetails: (command) => {

@@ -1,26 +1,23 @@
-// Mutants of CRLs, OCSP and the recall job.
+// Mutants of CRLs, OCSP, imports and the recall job.
 
-import type { CrlEntry } from '../../../core/features/revocation/crl-entries.ts';
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { CrlScan } from '../../../core/features/revocation/crl-entries.ts';
-import { fromUtf8, toUtf8 } from '../../../core/lib/bytes.ts';
 import {
-  asObject,
   type Mutant,
   onAnswer,
   onCommand,
+  onEffect,
   onRecord,
   onStep,
   patch,
   type Step,
-  UNCHANGED,
 } from '../../check/mutant.ts';
-import type { DiskView } from '../../world/observation.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   {
     name: 'reports a revoked certificate as good in OCSP',
     what: 'the status of a single certificate ignores its revocation',
-    catchers: ['ocsp'],
+    violates: 'OCSP reports the status that a certificate has',
     seeds: 2,
     options: { lookupsPerHour: 3600, operatorsPerHour: 1200 },
     build: onAnswer((response) => {
@@ -29,47 +26,10 @@ export const MUTANTS: readonly Mutant[] = [
     }),
   },
   {
-    name: 'omits the newest revocation from a CRL',
-    what: 'each CRL is built without the most recently revoked certificate',
-    catchers: ['crl-entries', 'crl'],
-    seeds: 2,
-    build: (base) => ({
-      ...base,
-      buildCrl: (order, disk, options) => ({
-        der: shortened(base.buildCrl(order, disk, options).der, disk),
-      }),
-    }),
-  },
-  {
-    name: 'decrements the CRL number',
-    what: 'each CRL gets a number one lower than the previous one',
-    catchers: ['crl'],
-    seeds: 2,
-    build: onStep(numbersBack),
-  },
-  {
-    name: 'ends a CRL after the first page of rows',
-    what: 'the scan of revoked certificates runs only one query',
-    catchers: ['crl', 'crl-entries'],
-    seeds: 4,
-    options: { pageRecords: 2, operatorsPerHour: 1200 },
-    build: UNCHANGED,
-    patches: [
-      patch(CrlScan, 'take', (real) => {
-        return function (this: CrlScan, page) {
-          const entries = real.call(this, page);
-          this.query = undefined;
-          return entries;
-        };
-      }),
-    ],
-  },
-  {
     name: 'omits revocation reasons from a CRL',
     what: 'every entry has the reason "unspecified"',
-    catchers: ['crl-entries'],
+    violates: 'a CRL lists exactly the revoked certificates of its CA',
     seeds: 4,
-    build: UNCHANGED,
     patches: [
       patch(CrlScan, 'take', (real) => {
         return function (this: CrlScan, page) {
@@ -79,25 +39,39 @@ export const MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    name: "lists another CA's certificates in a CRL",
-    what: 'after a CA rollover, the scan attributes every certificate to the old CA',
-    catchers: ['crl-entries'],
-    seeds: 24,
-    options: { rekeySecs: 1, safetySecs: 180, flowsPerHour: 300, operatorsPerHour: 1200 },
-    build: UNCHANGED,
-    patches: [
-      patch(CrlScan, 'take', (real) => {
-        return function (this: CrlScan, page) {
-          const text = JSON.stringify(page).replaceAll(/"default\.[\w-]{1,30}"/g, '"default"');
-          return real.call(this, JSON.parse(text));
-        };
-      }),
-    ],
+    name: 'acknowledges a revocation without storing it',
+    what: 'a revoked certificate is stored as valid',
+    violates: 'a CRL lists every revocation that its node has acknowledged',
+    seeds: 2,
+    build: onRecord(unrevoked),
+  },
+  {
+    name: 'omits the node tag from CRL numbers',
+    what: 'two nodes can give different CRLs the same number',
+    violates: 'CRL numbers are unique',
+    seeds: 16,
+    options: {
+      nodes: 3,
+      partitionsPerHour: 600,
+      faultSecs: 5,
+      operatorsPerHour: 3600,
+      livenessSecs: 900,
+    },
+    build: onEffect(() => (effect) => {
+      return effect.kind === 'build-crl' ? [{ ...effect, tag: 1 }] : [effect];
+    }),
+  },
+  {
+    name: 'decrements the CRL number',
+    what: 'each CRL gets a number one lower than the previous one',
+    violates: 'CRL numbers increase',
+    seeds: 2,
+    build: onStep(numbersBack),
   },
   {
     name: 'discards the dates of imported revocations',
     what: 'every imported revocation gets the same date',
-    catchers: ['imports'],
+    violates: 'an import stores what it accepts, and undoes nothing',
     seeds: 2,
     options: { clients: 0, importsPerHour: 3600 },
     build: onCommand('import', ({ items }) => ({
@@ -107,59 +81,22 @@ export const MUTANTS: readonly Mutant[] = [
     })),
   },
   {
-    name: 'revokes a shortened serial number',
-    what: 'a revocation without the certificate skips the checks for mistakes',
-    catchers: ['results'],
-    seeds: 4,
-    options: { clients: 0, importsPerHour: 3600 },
-    build: onCommand('revoke-serial', () => ({ force: true })),
-  },
-  {
     name: 'keeps a base CRL as a complete one',
     what: 'the evidence of a CRL loses its need for a delta CRL',
-    catchers: ['results'],
+    violates: 'a node does exactly what the reference model says',
     seeds: 2,
     options: { clients: 0, importsPerHour: 3600 },
     build: onCommand('add-crl-evidence', ({ crl }) => ({ crl: { ...crl, namesDelta: false } })),
   },
   {
-    name: 'acknowledges a recall without storing it',
-    what: 'a recalled certificate is stored without its recall',
-    catchers: ['recall-answers', 'dots'],
-    seeds: 2,
-    options: { operatorsPerHour: 1800 },
-    build: onRecord((record) => {
-      const { recall: _, ...fields } = record.fields;
-      return record.kind === 'certificate' ? { ...record, fields } : record;
-    }),
-  },
-  {
-    name: 'revokes recalled certificates an hour early',
-    what: 'deadlines and the grace period after a replacement are cut short',
-    catchers: ['recalls'],
-    seeds: 3,
-    options: { jobsPerHour: 7200 },
-    build: onCommand('advance-recalls', ({ aheadMs }) => ({ aheadMs: aheadMs + 3_600_000 })),
-  },
-  {
     name: 'treats every recalled certificate as replaced',
     what: 'the recall job does not check for a successor',
-    catchers: ['recalls'],
+    violates: 'a recall revokes a certificate when it is due, and not before',
     seeds: 2,
     options: { jobsPerHour: 7200 },
     build: onCommand('advance-recalls', ({ serials }) => ({ replaced: serials })),
   },
 ];
-
-/** The CRL without the most recently revoked certificate. */
-function shortened(der: Uint8Array, disk: DiskView): Uint8Array {
-  const list = JSON.parse(fromUtf8(der)!) as { readonly revoked: readonly CrlEntry[] };
-  const momentOf = ({ serial }: CrlEntry): string => {
-    return String(asObject(disk.get('certificate', serial)?.fields['revocation'])?.['at']);
-  };
-  const [newest] = [...list.revoked].sort((a, b) => (momentOf(a) < momentOf(b) ? 1 : -1));
-  return toUtf8(JSON.stringify({ ...list, revoked: list.revoked.filter((s) => s !== newest) }));
-}
 
 function numbersBack(step: Step): Step {
   const real = new Map<number, number>();
@@ -175,4 +112,10 @@ function numbersBack(step: Step): Step {
       return { ...effect, number: last };
     });
   };
+}
+
+function unrevoked(record: StoredRecord): StoredRecord {
+  if (record.kind !== 'certificate' || record.fields['status'] !== 'revoked') return record;
+  const { revocation: _, ...fields } = record.fields;
+  return { ...record, fields: { ...fields, status: 'valid' } };
 }

@@ -13,17 +13,13 @@ const PLANS = Array.from({ length: 40 }, (_, index) => defaultPlan(index + 1, {}
   )
   .sort((a, b) => a.options.nodes - b.options.nodes);
 
-for (const name of [
-  'rejects new orders while a member is unreachable',
-  'never responds to finalize',
-]) {
+for (const [name, verdict] of Object.entries({
+  'rejects new orders while a member is unreachable': 'safety',
+  'never responds to finalize': 'liveness',
+})) {
   test(`default seeds catch the mutant that ${name}`, () => {
     const mutant = AVAILABILITY.find((each) => each.name === name)!;
-    const isCaught = PLANS.some((plan) => {
-      const { violations } = runDefective(mutant, plan, {});
-      return violations.some(({ checker }) => mutant.catchers.includes(checker));
-    });
-    assert.ok(isCaught);
+    assert.ok(PLANS.some((plan) => runDefective(mutant, plan, {}).verdict === verdict));
   });
 }
 

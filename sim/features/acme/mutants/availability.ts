@@ -1,17 +1,10 @@
-// Defects that keep clients from being served. The rules in sim/check/mutant.ts apply.
+// Mutants that keep clients from being served.
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import { rejectRequest } from '../../../../core/features/acme/routes.ts';
 import { busyAnswer } from '../../../../core/features/acme/web/answer.ts';
-import { Bootstrap } from '../../../../core/gossip/bootstrap/bootstrap.ts';
 import { Throttle } from '../../../../core/runtime/throttle.ts';
-import {
-  type Mutant,
-  onInput,
-  onStep,
-  type ProcessContext,
-  patch,
-  UNCHANGED,
-} from '../../../check/mutant.ts';
+import { type Mutant, onInput, onStep, type ProcessContext, patch } from '../../../check/mutant.ts';
 import { SECOND } from '../../../lib/clock.ts';
 import type { ClientDecision } from '../../../plan/plan.ts';
 import type { Machine } from '../../../world/machine.ts';
@@ -34,21 +27,9 @@ const CONGESTED = {
 
 export const AVAILABILITY: readonly Mutant[] = [
   {
-    name: 'ignores the TTL of a cached TXT record',
-    what: "a domain fails validation while the resolver still has its wildcard's record",
-    catchers: ['transactions'],
-    seeds: 2,
-    options: { ...SMALL, safetySecs: 30, flowsPerHour: 0, dnsTtlSecs: 80 },
-    build: onInput((input) => {
-      if (input.kind !== 'validated' || input.result.ok) return input;
-      const { txt: _, ...result } = input.result;
-      return { ...input, result };
-    }),
-  },
-  {
     name: 'rejects new orders while a member is unreachable',
     what: 'every new order gets a 503 until the partition ends',
-    catchers: ['reasons-for-503'],
+    violates: 'every 503 has a reason',
     seeds: 1,
     options: { ...SMALL, permanentFault: 1 },
     build: onStep((step, { machine }) => (now, input) => {
@@ -59,7 +40,7 @@ export const AVAILABILITY: readonly Mutant[] = [
   {
     name: 'awaits a lost peer, so finalize is refused for ten minutes',
     what: 'each 503 has a reason, because that peer may know more about the order',
-    catchers: ['liveness: clients'],
+    violates: 'nodes serve clients despite a permanent fault',
     seeds: 1,
     options: LONG_OUTAGE,
     build: onStep((step, context) => (now, input) => {
@@ -72,7 +53,7 @@ export const AVAILABILITY: readonly Mutant[] = [
   {
     name: 'stays unready for ten minutes after losing a peer',
     what: 'the node fails /readyz, which would excuse every 503',
-    catchers: ['readiness'],
+    violates: 'a node is unready only for a reason',
     seeds: 1,
     options: LONG_OUTAGE,
     build: (base) => ({
@@ -88,20 +69,9 @@ export const AVAILABILITY: readonly Mutant[] = [
     }),
   },
   {
-    name: 'never responds as the last node of a strict cluster',
-    what: 'the node cannot serve its clients, but must still send them an error',
-    catchers: ['liveness: liveness'],
-    seeds: 1,
-    options: { ...SMALL, durability: 1, livenessSecs: 30, clientTimeoutMs: 600_000 },
-    script: [{ kind: 'destroy', atUs: 8 * SECOND, node: 1, boundary: 0 }],
-    build: onInput((input, { env }) => {
-      return env.phase === 'liveness' && input.kind === 'request' ? undefined : input;
-    }),
-  },
-  {
     name: 'never responds to finalize',
     what: 'ordinary orders hang, which a stalled issuance log must not excuse',
-    catchers: ['liveness: clients'],
+    violates: 'the cluster recovers after the faults end',
     seeds: 1,
     options: { ...SMALL, nodes: 1, safetySecs: 60 },
     build: onInput((input, { env }) => {
@@ -109,34 +79,9 @@ export const AVAILABILITY: readonly Mutant[] = [
     }),
   },
   {
-    name: 'issues only while every member is reachable',
-    what: 'a signature is discarded while a member is down, so orders finish only once it is back',
-    catchers: ['liveness: clients'],
-    seeds: 1,
-    options: { ...SMALL, permanentFault: 2 },
-    build: onInput((input, { machine }) => {
-      return input.kind === 'issued' && missesMember(machine) ? undefined : input;
-    }),
-  },
-  {
-    name: 'waits forever for a peer after a restart',
-    what: 'its side of a partition is left without a ready node',
-    catchers: ['readiness', 'liveness: nodes'],
-    seeds: 6,
-    options: { ...SMALL, safetySecs: 30, permanentFault: 1, crashesPerHour: 240, faultSecs: 60 },
-    build: UNCHANGED,
-    patches: [
-      patch(Bootstrap, 'advance', (real) => {
-        return function (this: Bootstrap, isEstablished, membership) {
-          return real.call(this, isEstablished, membership, 0);
-        };
-      }),
-    ],
-  },
-  {
     name: 'admits queued orders in the order of their arrival',
     what: 'an account waits for all orders that a busy one has queued before it',
-    catchers: ['fair-queue'],
+    violates: 'a busy account does not hold up the others',
     seeds: 2,
     options: CONGESTED,
     // Both clients register. Then client 1 takes the token, and queues behind three other orders.
@@ -147,7 +92,6 @@ export const AVAILABILITY: readonly Mutant[] = [
       ...[20.1, 20.2, 20.3].map((secs) => orderAt(secs, 0)),
       orderAt(20.4, 1),
     ],
-    build: UNCHANGED,
     patches: [
       patch(Throttle, 'enqueue', (real) => {
         return function (this: Throttle, request, memory, work) {
@@ -155,6 +99,24 @@ export const AVAILABILITY: readonly Mutant[] = [
         };
       }),
     ],
+  },
+  {
+    name: 'fails an order when the signer is unavailable',
+    what: 'a temporary signer error counts as a failed issuance',
+    violates: 'an unavailable signer never fails an order',
+    seeds: 2,
+    options: { signerFailPpm: 500_000 },
+    build: onInput((input, { machine }) => {
+      const order = input.kind === 'unsigned' ? machine.disk.get('order', input.order) : undefined;
+      if (order === undefined) return input;
+      const result = { ok: false, problem: 'serverInternal', detail: 'no signer' } as const;
+      return {
+        kind: 'issued',
+        order: order.id,
+        csr: String(registerMember(order, 'csr', 'csr')),
+        result,
+      };
+    }),
   },
 ];
 

@@ -1,86 +1,67 @@
-// Mutants of the ACME front end: nonces, signatures, response contents and unanswered requests.
-// The rules in sim/check/mutant.ts apply.
+// Mutants of nonces, responses, and the checks that precede issuance.
 
+import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
+import type { Effect } from '../../../../core/modules.ts';
+import { Transaction } from '../../../../core/runtime/transaction.ts';
 import {
-  everyNth,
+  asObject,
   type Members,
   type Mutant,
-  onAnswer,
   onEffect,
   onInput,
   onPrimitives,
   onStep,
+  patch,
+  reading,
   type Step,
 } from '../../../check/mutant.ts';
-import type { Environment } from '../../../world/environment.ts';
 
-const MINUTE_MS = 60_000;
+/** Clients use any node, so they often send another node's nonce. */
+const ANYWHERE = { sticky: 0, flowsPerHour: 2400 } as const;
+/** All nodes are legacy peers, which redeem nonces with their issuer instead of forwarding. */
+const OLDER = { ...ANYWHERE, older: 32 } as const;
+/** A single node under heavy load. */
+const ALONE = { nodes: 1, flowsPerHour: 2400, livenessSecs: 600 } as const;
+const BUSY = { grants: 1, nodes: 1, clients: 10, flowsPerHour: 3600, safetySecs: 20 } as const;
 
 export const PROTOCOL: readonly Mutant[] = [
   {
     name: 'accepts a nonce twice',
     what: 'a replayed request gets the same successful response as the original',
-    catchers: ['nonce-single-use'],
+    violates: 'a nonce is valid exactly once',
     seeds: 2,
     options: { duplicatePpm: 100_000 },
     build: onStep(answersAgain),
   },
   {
-    name: 'reuses its boot ID after a restart',
-    what: 'a process treats the nonces of the previous one as its own',
-    catchers: ['nonce-single-use'],
-    seeds: 3,
-    options: { crashesPerHour: 600, faultSecs: 1 },
-    build: (base) => ({
-      ...base,
-      createNode: (machine, env) => {
-        const bytes: Environment['draws']['bytes'] = (count, of, entity) => {
-          return env.draws.bytes(count, of, entity, 1);
-        };
-        const draws = { value: { bytes } };
-        return base.createNode(machine, Object.create(env, { draws }) as Environment);
-      },
+    name: 'discards the delta in a nonce redemption',
+    what: "a node keeps only the verdict from the issuer's response",
+    violates: 'a nonce carries its session to every node',
+    seeds: 2,
+    options: OLDER,
+    build: onInput((input) => {
+      if (!('answer' in input) || input.method !== 'redeem' || asObject(input.answer) === undefined)
+        return input;
+      const answer = input.answer as Members;
+      const verdicts = (answer['verdicts'] as readonly Members[]).map((each) => {
+        return { ...each, upTo: null };
+      });
+      return { ...input, answer: { ...answer, verdicts, page: null } };
     }),
   },
   {
-    name: 'rejects valid nonces',
-    what: 'the nonce key changes every minute, which invalidates the outstanding nonces',
-    catchers: ['nonce-single-use'],
+    name: 'acknowledges a contact change without storing it',
+    what: 'an account is always stored with its first contacts',
+    violates: 'a response reflects every write that its node had stored',
     seeds: 2,
-    build: onPrimitives((real, machine) => ({
-      hmac: (hash, key, data) => {
-        const minute = Math.floor(machine.now().monoMs / MINUTE_MS);
-        return real.hmac(
-          hash,
-          key.map((byte) => byte ^ (minute & 0xff)),
-          data,
-        );
-      },
-    })),
-  },
-  {
-    name: 'omits the Replay-Nonce header',
-    what: 'no response carries a nonce for the next request',
-    catchers: ['answers', 'liveness: clients'],
-    seeds: 1,
-    build: onAnswer((response) => ({
-      ...response,
-      headers: response.headers.filter(([name]) => name !== 'Replay-Nonce'),
-    })),
-  },
-  {
-    name: 'accepts invalid signatures',
-    what: 'every signature verifies',
-    catchers: ['answers'],
-    seeds: 16,
-    build: onPrimitives(() => ({ verify: () => true })),
+    build: onStep(keepsContacts),
   },
   {
     name: 'ignores the last name in a CSR',
     what: 'the CSR parser returns one name too few',
-    catchers: ['answers'],
+    violates: 'responses match the reference model',
     seeds: 1,
     build: onPrimitives((real) => ({
       readCsr: (der) => {
@@ -91,99 +72,63 @@ export const PROTOCOL: readonly Mutant[] = [
     })),
   },
   {
-    name: 'shows an order as valid before it has a certificate',
-    what: 'orders that are ready or processing are reported as valid',
-    catchers: ['answers', 'durable-before-visible'],
-    options: { flowsPerHour: 2400 },
-    seeds: 12,
-    build: onAnswer((response) => {
-      return editBody(response, ['order', 'finalize'], (body) => {
-        const isEarly = body['status'] === 'ready' || body['status'] === 'processing';
-        return isEarly ? { ...body, status: 'valid' } : body;
-      });
-    }),
-  },
-  {
-    name: 'shows a valid order as processing again',
-    what: 'every second poll of a valid order returns the earlier status',
-    catchers: ['history', 'answers'],
-    options: { flowsPerHour: 2400 },
-    seeds: 8,
-    build: (base) => {
-      const isDue = everyNth(2);
-      return onAnswer((response) => {
-        return editBody(response, ['order'], (body) => {
-          return body['status'] === 'valid' && isDue() ? { ...body, status: 'processing' } : body;
-        });
-      })(base);
-    },
-  },
-  {
-    name: "lists another account's order",
-    what: "an account's order list ends with the newest order of any account",
-    catchers: ['transactions'],
-    seeds: 4,
-    build: (base) => {
-      let last: readonly Json[] = [];
-      return onAnswer((response) => {
-        const header = response.headers.find(([name]) => name === 'Location')?.[1];
-        if (response.route === 'new-order' && header !== undefined) last = [header];
-        return editBody(response, ['orders'], (body) => {
-          return { ...body, orders: [...(body['orders'] as readonly Json[]), ...last] };
-        });
-      })(base);
-    },
-  },
-  {
-    name: 'returns 404 for an existing order',
-    what: 'every second poll of an order gets a 404',
-    catchers: ['history', 'answers'],
-    seeds: 3,
-    options: { flowsPerHour: 2400 },
-    build: (base) => {
-      const isDue = everyNth(2);
-      return onAnswer((response) => {
-        const isHit = response.route === 'order' && response.status === 200 && isDue();
-        return isHit ? notFound(response) : response;
-      })(base);
-    },
-  },
-  {
-    name: 'never sets a timer',
-    what: 'every wake effect is dropped',
-    catchers: ['liveness: convergence', 'liveness: clients', 'liveness: nodes'],
-    seeds: 1,
-    build: onEffect(() => (effect) => (effect.kind === 'wake' ? [] : [effect])),
-  },
-  {
-    name: 'never responds to parked requests',
-    what: 'a request that had to wait gets no response',
-    catchers: ['liveness: clients', 'liveness: liveness'],
+    name: 'treats a failed validation as a success',
+    what: 'every validation result is replaced with a success',
+    violates: 'an authorization needs a successful validation',
     seeds: 2,
-    build: onEffect(() => (effect, input) => {
-      const isParked = effect.kind === 'respond' && input.kind !== 'request';
-      return isParked ? [] : [effect];
+    options: { serverFailPpm: 200_000 },
+    build: onInput((input) => {
+      return input.kind === 'validated' ? { ...input, result: { ok: true } } : input;
     }),
   },
   {
-    name: 'loses the results of some database reads',
-    what: 'every seventh load never completes',
-    catchers: [
-      'liveness: clients',
-      'liveness: nodes',
-      'liveness: convergence',
-      'first-contact',
-      'readiness',
+    name: 'certifies a compromised key',
+    what: 'the lookup of compromised keys never finds one',
+    violates: 'a compromised key is never certified again',
+    seeds: 8,
+    options: { ...ALONE, operatorsPerHour: 1200 },
+    patches: [
+      patch(Transaction, 'get', (real) => {
+        return function get(this: Transaction, kind, id) {
+          return kind === 'compromised-key' ? undefined : real.call(this, kind, id);
+        };
+      }),
     ],
+  },
+  {
+    name: 'enforces the policy rules on the first node only',
+    what: 'the other nodes start without rules, and so allow requests that the first rejects',
+    violates: 'every node enforces the name policy and rate limits',
+    seeds: 4,
+    options: { rules: 1, sticky: 0 },
+    build: onStep((step, { machine }) => (now, input) => {
+      const effects = step(now, input);
+      if (input.kind !== 'boot' || machine.index === 0) return effects;
+      const { rules: _, ...policy } = machine.policy;
+      return [...effects, ...step(now, { kind: 'configure', policy })];
+    }),
+  },
+  {
+    name: 'lets any grant cover every name',
+    what: 'an account with any grant gets all names and addresses without a challenge',
+    violates: 'names are granted only by an active EAB key of the account',
     seeds: 3,
-    // Clients retry, but a node requests its startup loads only once.
-    options: { crashesPerHour: 600, faultSecs: 1 },
-    build: (base) => {
-      const isLost = everyNth(7);
-      return onInput((input) => {
-        return input.kind === 'loaded' && isLost() ? undefined : input;
-      })(base);
-    },
+    options: BUSY,
+    patches: [
+      reading('account', (fields) => {
+        const { grants } = valueIn(fields['eab']);
+        if (grants === undefined) return fields;
+        return { ...fields, eab: edited(fields['eab']!, { grants: ['*.example', '0.0.0.0/0'] }) };
+      }),
+    ],
+  },
+  {
+    name: 'skips CAA in manual issuance',
+    what: 'no CAA check is requested for names that were never validated',
+    violates: 'manual issuance follows the policy',
+    seeds: 1,
+    options: { clients: 0, manualPerHour: 7200 },
+    build: onEffect(() => (effect) => [effect.kind === 'issue' ? { ...effect, caa: [] } : effect]),
   },
 ];
 
@@ -202,25 +147,25 @@ function answersAgain(step: Step): Step {
   };
 }
 
-function notFound({ headers, route }: WebResponse): WebResponse {
-  const type = 'urn:ietf:params:acme:error:malformed';
-  const kept = headers.filter(([name]) => name !== 'Content-Type');
-  return {
-    status: 404,
-    headers: [...kept, ['Content-Type', 'application/problem+json']],
-    body: JSON.stringify({ type, detail: 'order not found', status: 404 }),
-    route,
-    problem: 'malformed',
+function keepsContacts(step: Step): Step {
+  const first = new Map<string, Members[string]>();
+  const kept = (record: StoredRecord): StoredRecord => {
+    const { contact } = record.fields;
+    if (record.kind !== 'account' || contact === undefined) return record;
+    if (!first.has(record.id)) first.set(record.id, contact);
+    return { ...record, fields: { ...record.fields, contact: first.get(record.id)! } };
+  };
+  return (now, input) => {
+    return step(now, input).map((effect): Effect => {
+      return effect.kind === 'persist' ? { ...effect, records: effect.records.map(kept) } : effect;
+    });
   };
 }
 
-/** Edits the JSON body of a successful response from one of these routes. */
-function editBody(
-  response: WebResponse,
-  routes: readonly string[],
-  edit: (body: Members) => Members,
-): WebResponse {
-  const { body, route, status } = response;
-  if (status >= 300 || !routes.includes(route) || typeof body !== 'string') return response;
-  return { ...response, body: JSON.stringify(edit(JSON.parse(body) as Members)) };
+function valueIn(register: Json | undefined): Members {
+  return asObject(asObject(register)?.['value']) ?? {};
+}
+
+function edited(register: Json, changes: Members): Json {
+  return { ...asObject(register), value: { ...valueIn(register), ...changes } };
 }

@@ -1,0 +1,17 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { MUTANTS } from './all.ts';
+
+function repeated(values: readonly string[]): readonly string[] {
+  return values.filter((value, index) => values.indexOf(value) < index);
+}
+
+test('no invariant has two mutants', () => {
+  assert.equal(repeated(MUTANTS.map(({ violates }) => violates)), []);
+});
+
+test('mutants have unique names', () => {
+  assert.equal(repeated(MUTANTS.map(({ name }) => name)), []);
+});
+
+test.run();
