@@ -10,8 +10,6 @@ import { AXIS_PX, clockText, firstAt, GUTTER_PX, type Viewport } from './viewpor
 
 /** A lower row has no room for its lane's name. */
 const NAME_PX = 11;
-/** The label shows in the chart. In the diagram, the axis covers it. */
-const PHASE_LABEL_PX = 14;
 /** With more messages in view, their names would only clutter it. */
 const MAX_LABELS = 40;
 const LOUD: ReadonlySet<string> = new Set(['crash', 'stop', 'start', 'disk', 'fault']);
@@ -64,11 +62,6 @@ export function drawPhases(
   pen.fillStyle = colours('phase');
   pen.fillRect(from, 0, to - from, height);
   pen.fillStyle = colours('good');
-  pen.font = '600 11px system-ui';
-  pen.textAlign = 'left';
-  const label = 'faults have ended';
-  if (to - from > pen.measureText(label).width + 6)
-    pen.fillText(label, Math.max(from, GUTTER_PX) + 6, PHASE_LABEL_PX);
   pen.fillRect(from, 0, 1, height);
 }
 
@@ -176,8 +169,8 @@ function drawMessages(
   const last = new Map<number, number>();
   const drawn: number[] = [];
   // When zoomed out, messages fade to a background texture behind the faults.
-  const isFar = view.usPerPx > 200_000;
-  const alpha = isFar ? 0.2 : view.usPerPx > 50_000 ? 0.32 : 0.75;
+  const isFar = view.usPerPx > 50_000;
+  const alpha = isFar ? 0.13 : view.usPerPx > 10_000 ? 0.32 : 0.75;
   const fromUs = view.fromUs;
   const toUs = view.toUs;
   const end = firstAt(messages.sentUs, toUs);

@@ -37,7 +37,7 @@ export const SHAPES = {
 } as const;
 
 /** Legend entries that are off by default. */
-export const QUIET: readonly string[] = ['visible', 'note'];
+export const QUIET: readonly string[] = ['visible', 'note', 'mark'];
 
 /** The colour variable of each kind of band. */
 export const BAND_COLOURS: { readonly [kind: string]: string } = {
@@ -49,6 +49,7 @@ export const BAND_COLOURS: { readonly [kind: string]: string } = {
   empty: 'disk',
   clone: 'disk',
   partition: 'cut',
+  join: 'start',
   link: 'link',
   message: 'lost',
   reload: 'reload',

@@ -6,7 +6,7 @@ import type { Diagram } from '../trace/diagram.ts';
 export const GUTTER_PX = 64;
 export const AXIS_PX = 34;
 const NODE_ROW_PX = 84;
-const CLIENT_ROW_PX = 36;
+const CLIENT_ROW_PX = 28;
 /** Rows shrink this far before the lanes scroll. */
 const MIN_STRETCH = 0.4;
 const SMALLEST_WINDOW_US = 20;
