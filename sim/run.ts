@@ -212,7 +212,8 @@ export class Run {
     for (const wait of pending) {
       const found = recorder.lastChanges.explain(wait);
       const explanation = [...found.explanation, `after ${period}: ${wait.reason}`];
-      recorder.report(`liveness: ${wait.who}`, { ...found, invariant, nodes: [], explanation });
+      const finding = { ...found, invariant, nodes: [], explanation };
+      recorder.report(`liveness: ${wait.who}`, { ...finding, difference: wait.difference?.() });
     }
   }
 

@@ -5,7 +5,7 @@
 import type { Dot } from '../../core/crdt/record.ts';
 import type { RowChange, Volume } from '../world/ledger-view.ts';
 import type { DiskView, Observation, ObservationKind } from '../world/observation.ts';
-import type { Moment, Unsettled, Wait } from '../world/wait.ts';
+import type { Difference, Moment, Unsettled, Wait } from '../world/wait.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Invariant } from './invariants.ts';
 
@@ -30,6 +30,7 @@ export interface Finding {
   readonly record?: string;
   /** The version of that record, if one in particular was lost or is wrong. */
   readonly write?: Dot;
+  readonly difference?: Difference | undefined;
   /** Set if the final check found it, so that the last event is not to blame. */
   readonly isFinal?: true;
   /** A short explanation of how it happened, oldest event first. */

@@ -32,6 +32,7 @@ export function explainRecord(
   world: WorldView,
   subject: StoredRecord | RecordKey | string,
   end: string,
+  describe: (version: StoredRecord) => string = versionText,
 ): Pick<Finding, 'record' | 'write' | 'explanation'> {
   const isId = typeof subject === 'string';
   const id = isId ? subject : subject.id;
@@ -42,7 +43,7 @@ export function explainRecord(
   return {
     ...(key !== undefined && { record: keyText(key) }),
     ...(!isId && 'dot' in subject && { write: subject.dot }),
-    explanation: [...history.map((seen) => lineOf(seen, id)), end],
+    explanation: [...history.map((seen) => lineOf(seen, id, describe)), end],
   };
 }
 
@@ -55,23 +56,6 @@ export function recordFinding(
   what: string,
 ): Finding {
   return { invariant, nodes: [node], ...explainRecord(world, subject, `n${node} ${what}`) };
-}
-
-/** Says in the symptom what clients would see, if `held` is missing or has the wrong status. */
-export function withStaleSymptom(
-  finding: Finding,
-  expected: StoredRecord,
-  held: StoredRecord | undefined,
-): Finding {
-  const [right, shown] = [expected, held].map((record) => {
-    if (record === undefined) return 'missing';
-    return 'deleted' in record.fields ? 'deleted' : record.fields['status'];
-  });
-  if (typeof right !== 'string' || typeof shown !== 'string' || right === shown) return finding;
-  return {
-    ...finding,
-    symptom: `Clients of {node} would see {record} as ${shown}, although it is ${right}.`,
-  };
 }
 
 function storedWithId({ nodes, schema }: WorldView, id: string): StoredRecord | undefined {
@@ -204,7 +188,7 @@ function isDisruption(seen: Observation): seen is Observed<'start' | 'crash' | '
   );
 }
 
-function lineOf(observation: Observation, id: string): string {
+function lineOf(observation: Observation, id: string, describe = versionText): string {
   const time = timeText(observation.atUs);
   const node = 'node' in observation ? ` n${observation.node}` : '';
   switch (observation.kind) {
@@ -213,8 +197,8 @@ function lineOf(observation: Observation, id: string): string {
     case 'step': {
       const record = storedBy(observation).findLast((one) => one.id === id);
       if (record === undefined) return `${time}${node} deletes the record`;
-      if (observation.kind === 'durable') return `${time}${node} commits ${versionText(record)}`;
-      if (observation.kind === 'replayed') return `${time}${node} replays ${versionText(record)}`;
+      if (observation.kind === 'durable') return `${time}${node} commits ${describe(record)}`;
+      if (observation.kind === 'replayed') return `${time}${node} replays ${describe(record)}`;
       const verb = observation.effects.some((one, at) => {
         return (
           one.kind === 'persist' &&
@@ -224,7 +208,7 @@ function lineOf(observation: Observation, id: string): string {
       })
         ? 'merges'
         : 'writes';
-      return `${time}${node} ${verb} ${versionText(record)}`;
+      return `${time}${node} ${verb} ${describe(record)}`;
     }
     case 'call': {
       const { client, web } = observation;

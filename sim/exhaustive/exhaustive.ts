@@ -10,6 +10,7 @@ import { keyText } from '../../core/crdt/record.ts';
 import { vectorOf } from '../../core/crdt/replica.ts';
 import { covers, sameVector } from '../../core/crdt/version-vector.ts';
 import { SCHEMA } from '../../core/modules.ts';
+import { fieldTexts } from '../check/versions.ts';
 import { type Explored, visit } from './breadth-first.ts';
 import { type Engine, Nodes, REAL_ENGINE, type SmallNode } from './node.ts';
 import {
@@ -148,7 +149,11 @@ function sameContents(nodes: readonly SmallNode[]): string | undefined {
         const other = b.records.get(keyText(record));
         if (other === undefined && SCHEMA.isTombstone(record)) continue;
         if (other !== undefined && sameJson(record.fields, other.fields)) continue;
-        return `settled nodes differ in ${keyText(record)}`;
+        const { path, texts } = fieldTexts({ record, other });
+        const values = [record, other].map((one, at) =>
+          one ? `${texts[at]} from ${one.dot.origin}` : texts[at],
+        );
+        return `settled nodes differ in ${keyText(record)}, at ${path}: ${values.join(' and ')}`;
       }
     }
   }

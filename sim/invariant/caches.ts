@@ -15,6 +15,7 @@ import type { Persist } from '../../core/runtime/contract.ts';
 import type { State } from '../../core/runtime/state.ts';
 import { type Checker, countPersists, type Finding, on } from '../check/checker.ts';
 import { nodeFinding, recordFinding, versionText } from '../check/explanation.ts';
+import { explainVersions } from '../check/versions.ts';
 import { isMergeAt } from '../check/writes.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { SimApp } from '../world/types.ts';
@@ -128,10 +129,12 @@ function compareRows(world: WorldView, node: number, keys: Iterable<RecordKey>) 
   for (const key of keys) {
     const row = disk.get(key.kind, key.id);
     const cached = state.cache.peek(key);
-    const isStale = cached !== undefined && !isSame(cached ?? undefined, row);
-    const wrong = isStale
-      ? `caches ${textOf(cached)} of ${keyText(key)}, but its disk has ${textOf(row)}`
-      : row && !isLocal(row) && misindexed(state, disk, row);
+    if (cached !== undefined && !isSame(cached ?? undefined, row)) {
+      const versions = { 'the disk has': row, 'the cache has': cached ?? undefined };
+      const end = `n${node} caches ${textOf(cached)} of ${keyText(key)}, but its disk has ${textOf(row)}`;
+      return { invariant: INVARIANT, nodes: [node], ...explainVersions(world, versions, end) };
+    }
+    const wrong = row && !isLocal(row) && misindexed(state, disk, row);
     if (wrong) return recordFinding(world, INVARIANT, node, key, wrong);
   }
   return undefined;

@@ -8,7 +8,8 @@ import { keyText, type StoredRecord } from '../../core/crdt/record.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
 import { type Checker, type Finding, on } from '../check/checker.ts';
 import { deletedMs, trueMs } from '../check/content.ts';
-import { explainRecord, recordText, seenSeq, vectorOfDisk } from '../check/explanation.ts';
+import { seenSeq, vectorOfDisk } from '../check/explanation.ts';
+import { compareVersions, explainVersions, versionsOn } from '../check/versions.ts';
 import type { Unsettled } from '../world/wait.ts';
 import type { NodeView, WorldView } from '../world/world.ts';
 
@@ -37,25 +38,29 @@ function waitsFor(world: WorldView): Unsettled {
   const odd = others.find(({ disk }) => !sameVector(vector, vectorOfDisk(disk)));
   if (odd !== undefined) {
     const reason = `the vectors of n${first!.index} and n${odd.index} differ: ${difference(first!, odd)}`;
-    return { reason, records: firstMissing(first!, odd) };
+    const record = firstMissing(first!, odd);
+    if (record === undefined) return reason;
+    const compare = () => compareVersions(world, versionsOn([first!, odd], record));
+    return { reason, records: [keyText(record)], difference: compare };
   }
   // Damage and Byzantine nodes cause a divergence that is repaired only once the vectors are equal.
   const mayBeApart = world.ledger.replacements.has('damaged') || world.ledger.hasForgery;
   for (const node of mayBeApart ? others : []) {
-    const record = different(world, node, true)?.record;
+    const found = different(world, node, true);
     const reason = `n${first!.index} and n${node.index} have not noticed that they differ`;
-    if (record !== undefined) return { reason, records: [record] };
+    if (found?.record)
+      return { reason, records: [found.record], difference: () => found.difference };
   }
   return undefined;
 }
 
 /** The record of the first write that only one of two vectors covers, if a disk holds it. */
-function firstMissing(a: NodeView, b: NodeView): readonly string[] {
+function firstMissing(a: NodeView, b: NodeView): StoredRecord | undefined {
   const beyond = ({ disk }: NodeView, behind: NodeView): readonly StoredRecord[] =>
     [...vectorOfDisk(disk).keys()].flatMap((origin) => {
       return disk.range({ origin, afterSeq: seenSeq(behind.disk, origin), limit: 1 });
     });
-  return [...beyond(a, b), ...beyond(b, a)].slice(0, 1).map(keyText);
+  return [...beyond(a, b), ...beyond(b, a)][0];
 }
 
 function difference(a: NodeView, b: NodeView): string {
@@ -80,9 +85,13 @@ function different(world: WorldView, node: NodeView, isLiveOnly = false): Findin
       if (other && (sameJson(record.fields, other.fields) || mayDiffer(world, record, other)))
         continue;
       if (world.ledger.mayLack(to.index, record, { isOnDisk: true })) continue;
-      const end = `the vectors are equal, but n${from.index} has ${recordText(record)} and n${to.index} has ${other ? recordText(other) : 'no such record'}`;
+      const end = `the vectors are equal, but n${from.index} and n${to.index} differ in ${keyText(record)}`;
       const nodes = pair.map(({ index }) => index);
-      return { invariant: INVARIANT, nodes, ...explainRecord(world, record, end) };
+      return {
+        invariant: INVARIANT,
+        nodes,
+        ...explainVersions(world, versionsOn([from, to], record), end),
+      };
     }
   }
   return undefined;

@@ -8,13 +8,8 @@ import { keyText } from '../../core/crdt/record.ts';
 import { sameVector } from '../../core/crdt/version-vector.ts';
 import type { Checker, Commit, Finding, Observed } from '../check/checker.ts';
 import { DigestModel, NEVER, type Term, ZERO } from '../check/digest-model.ts';
-import {
-  explainRecord,
-  horizonOf,
-  nodeHistory,
-  recordText,
-  vectorOfDisk,
-} from '../check/explanation.ts';
+import { explainRecord, horizonOf, nodeHistory, vectorOfDisk } from '../check/explanation.ts';
+import { explainVersions } from '../check/versions.ts';
 import { AHEAD, SEEN } from '../world/disk.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
@@ -177,14 +172,13 @@ function difference(a: Replica, b: Replica, day: number, world: WorldView): Find
     if (world.excused('disk-repair', world.ledger.isUnrepaired(key))) continue;
     if (world.excused('pruned', world.ledger.wasPruned(term.record))) continue;
     if (world.excused('forged-data', world.ledger.hasForgery)) return undefined;
-    const [left, right] = [a, b].map(({ node, disk }) => {
-      const record = disk.get(term.record.kind, term.record.id);
-      return `n${node} has ${record === undefined ? 'no such record' : recordText(record)}`;
-    });
+    const held = b.disk.get(term.record.kind, term.record.id);
+    const versions = { [`n${a.node} has`]: term.record, [`n${b.node} has`]: held };
+    const end = `the vectors are equal, but n${a.node} and n${b.node} differ in ${key}`;
     return {
       invariant: 'nodes with equal vectors hold equal records',
       nodes: [a.node, b.node],
-      ...explainRecord(world, term.record, `the vectors are equal, but ${left} and ${right}`),
+      ...explainVersions(world, versions, end),
     };
   }
   return undefined;

@@ -5,6 +5,7 @@
 import type { StoredRecord } from '../../core/crdt/record.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { originOf, recordFinding, recordText, seenSeq } from '../check/explanation.ts';
+import { compareVersions } from '../check/versions.ts';
 import type { WorldView } from '../world/world.ts';
 
 export function dots(): Checker {
@@ -41,7 +42,10 @@ function reused(world: WorldView, node: number): Finding | undefined {
   const { after, clash } = world.ledger.lastCommit.find(({ clash }) => clash) ?? {};
   if (after === undefined || clash === undefined) return undefined;
   const what = `has ${recordText(after)}, but that dot already belongs to ${recordText(clash)}`;
-  return recordFinding(world, 'no dot is used twice', node, after, what);
+  const finding = recordFinding(world, 'no dot is used twice', node, after, what);
+  if (after.kind !== clash.kind || after.id !== clash.id) return finding;
+  const versions = { 'the dot had': clash, [`n${node} has`]: after };
+  return { ...finding, difference: compareVersions(world, versions) };
 }
 
 /** Reports a gap: local events must become durable in sequence. */

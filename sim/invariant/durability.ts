@@ -6,7 +6,8 @@
 import type { StoredRecord } from '../../core/crdt/record.ts';
 import { type Checker, type Finding, perRow } from '../check/checker.ts';
 import { includes, regressedField } from '../check/content.ts';
-import { recordFinding, recordText, versionText, withStaleSymptom } from '../check/explanation.ts';
+import { recordFinding, recordText, versionText } from '../check/explanation.ts';
+import { staleFinding } from '../check/versions.ts';
 import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'nothing acknowledged is lost';
@@ -59,5 +60,5 @@ function loss(world: WorldView, node: number, record: StoredRecord): Finding {
   const field = now && regressedField(world.schema, record.kind, record.fields, now.fields);
   const end = now === undefined ? 'lacks it' : `has an older ${field} in ${versionText(now)}`;
   const what = `must have ${recordText(record)}, but ${end}`;
-  return withStaleSymptom(recordFinding(world, INVARIANT, node, record, what), record, now);
+  return staleFinding(world, INVARIANT, node, { expected: record, held: now }, what);
 }

@@ -11,7 +11,7 @@ import type { Json } from '../../core/lib/json.ts';
 import type { Checker, Finding } from '../check/checker.ts';
 import { missingField } from '../check/content.ts';
 import { recordsIn } from '../check/deltas.ts';
-import { recordFinding, recordText, versionText } from '../check/explanation.ts';
+import { explainVersions } from '../check/versions.ts';
 import { perWrite, type WriteJudge } from '../check/writes.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -51,9 +51,17 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
         world.judged();
         const wrong = errorIn(schema, stored, ours, versions, left);
         if (!wrong) continue;
-        const inputs = `${recordText(versions.at(-1)!)} into ${versionText(ours)}`;
-        const what = `merges ${inputs} and stores ${versionText(stored)}, ${wrong}`;
-        finding ??= recordFinding(world, INVARIANT, node, stored, what);
+        const sides = {
+          'the result has': stored,
+          [`n${node} had`]: ours,
+          'the peer sent': versions.at(-1),
+        };
+        const end = `n${node} merges two versions of ${key} into one ${wrong.error}`;
+        finding ??= {
+          invariant: INVARIANT,
+          nodes: [node],
+          ...explainVersions(world, sides, end, wrong.field),
+        };
       }
       return finding;
     },
@@ -67,17 +75,19 @@ function errorIn(
   ours: StoredRecord,
   versions: readonly StoredRecord[],
   left: readonly StoredRecord[],
-): string | undefined {
+): { readonly field: string; readonly error: string } | undefined {
   if (left.length === versions.length) {
-    return `which loses the peer's ${missingField(schema, stored, left.at(-1)!)}`;
+    const field = missingField(schema, stored, left.at(-1)!)!;
+    return { field, error: `that loses the peer's ${field}` };
   }
   const inputs = [ours, ...versions];
   for (const [field, value] of Object.entries(stored.fields)) {
     if (schema.isTombstone(stored) && field !== 'deleted' && field !== 'born') {
-      return `a tombstone that keeps its ${field}`;
+      return { field, error: `that is deleted, but keeps its ${field}` };
     }
     const sources = inputs.map(({ fields }) => fields[field]);
-    if (!isDerivedFrom(value, sources)) return `whose ${field} comes from neither`;
+    if (!isDerivedFrom(value, sources))
+      return { field, error: `whose ${field} comes from neither` };
   }
   return undefined;
 }

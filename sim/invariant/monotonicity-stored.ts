@@ -3,10 +3,12 @@
 // dropped field, a tombstone replaced by a later one, a record stored and removed in the same commit.
 // Misses: what clients are shown (history.ts).
 
-import type { StoredRecord } from '../../core/crdt/record.ts';
 import { type Checker, perRow } from '../check/checker.ts';
 import { missingField } from '../check/content.ts';
-import { recordFinding, recordText, versionText, withStaleSymptom } from '../check/explanation.ts';
+import { recordFinding, recordText, versionText } from '../check/explanation.ts';
+import { staleFinding } from '../check/versions.ts';
+
+const INVARIANT = 'a stored record never regresses';
 
 export function monotonicityStored(): Checker {
   return {
@@ -14,25 +16,18 @@ export function monotonicityStored(): Checker {
     ...perRow(({ key, before, after }, { node, changes }, world) => {
       if (before === undefined) return undefined;
       world.judged();
-      const found = (stored: StoredRecord, what: string) =>
-        recordFinding(
-          world,
-          'a stored record never regresses',
-          node,
-          key,
-          `stores ${recordText(stored)}${what}`,
-        );
       const field = after && missingField(world.schema, after, before);
       if (field) {
-        const finding = found(
-          after,
-          `, which undoes the field "${field}" of ${versionText(before)}`,
-        );
-        return withStaleSymptom(finding, before, after);
+        const what = `stores ${recordText(after)}, which undoes the field "${field}" of ${versionText(before)}`;
+        return {
+          ...staleFinding(world, INVARIANT, node, { expected: before, held: after }, what),
+          write: after.dot,
+        };
       }
       const commit = after ? undefined : changes.find(({ forget }) => forget.includes(key));
       if (!commit?.records.includes(before)) return undefined;
-      return found(before, ' and deletes it in the same commit');
+      const what = `stores ${recordText(before)} and deletes it in the same commit`;
+      return recordFinding(world, INVARIANT, node, key, what);
     }),
   };
 }

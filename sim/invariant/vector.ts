@@ -6,13 +6,8 @@
 import type { Dot } from '../../core/crdt/record.ts';
 import { type Checker, type Finding, perDisk } from '../check/checker.ts';
 import { includes } from '../check/content.ts';
-import {
-  recordFinding,
-  recordText,
-  vectorOfDisk,
-  versionText,
-  withStaleSymptom,
-} from '../check/explanation.ts';
+import { recordText, vectorOfDisk, versionText } from '../check/explanation.ts';
+import { staleFinding } from '../check/versions.ts';
 import { SEEN } from '../world/disk.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -50,5 +45,5 @@ function judge(world: WorldView, node: number, dot: Dot): Finding | undefined {
   const has = held === undefined ? 'no such record' : versionText(held);
   const what = `has a vector that covers ${recordText(record)}, but its disk has ${has}`;
   const invariant = 'a node has every write that its version vector covers';
-  return withStaleSymptom(recordFinding(world, invariant, node, record, what), record, held);
+  return staleFinding(world, invariant, node, { expected: record, held }, what);
 }

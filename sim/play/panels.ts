@@ -117,12 +117,15 @@ function renderFailure({
   checker,
   request,
   cause,
+  difference,
   history,
 }: Diagnosis): string {
   const rows = Object.entries({
     Violated: `${invariant} (checker ${checker})`,
     Request: request?.summary,
     Cause: cause,
+    Field: difference?.field,
+    Values: difference?.values.join('; '),
   }).map(([name, text]) => (text ? `<dt>${name}</dt><dd>${escapeHtml(text)}</dd>` : ''));
   const lines = escapeHtml(history.join('\n'));
   return `<p><b>${escapeHtml(symptom)}</b></p>

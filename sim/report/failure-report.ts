@@ -47,13 +47,15 @@ export function failureLines(
 }
 
 function linesOf(failure: Diagnosis, traceLine: string, isVerbose: boolean): readonly string[] {
-  const { invariant, checker, nodes, record } = failure;
+  const { invariant, checker, nodes, record, difference } = failure;
   const names = nodes.map((node) => `n${node}`);
   return [
     ...row('Failure', failure.symptom),
     ...row('Violated', invariant === THROWS ? invariant : `${invariant} (checker ${checker})`),
     ...row('Request', failure.request?.summary ?? 'none found'),
     ...row('Cause', failure.cause),
+    ...(difference === undefined ? [] : row('Field', difference.field)),
+    ...bulletRow('Values', difference?.values ?? []),
     ...eventLines(failure, traceLine.trim()),
     ...listRow(nodes.length === 1 ? 'Node' : 'Nodes', names),
     ...(record === undefined ? [] : row('Record', record)),

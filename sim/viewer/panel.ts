@@ -53,7 +53,7 @@ export function showViolations({ diagram }: State, host: PanelHost): void {
   }
   section.replaceChildren(element('h2', violations.length === 1 ? 'Failure' : 'Failures'));
   for (const [index, violation] of violations.entries()) {
-    const { symptom, invariant, checker, request, cause, history } = violation;
+    const { symptom, invariant, checker, request, cause, difference, history } = violation;
     const list = element('dl');
     const add = (name: string, content: string | HTMLElement): void => {
       const value = element('dd');
@@ -67,6 +67,8 @@ export function showViolations({ diagram }: State, host: PanelHost): void {
         jumpButton(request.summary, () => host.showRequest(request)),
       );
     add('Cause', cause);
+    if (difference) add('Field', difference.field);
+    for (const value of difference?.values ?? []) add('Value', value);
     add(
       'Found',
       jumpButton(whenText(violation), () => host.showViolation(index)),

@@ -7,6 +7,13 @@ export interface Moment {
   readonly atUs: number;
 }
 
+/** How the versions of a record differ (sim/check/versions.ts). */
+export interface Difference {
+  readonly field: string;
+  /** For each version: its holder, its value and its writer. */
+  readonly values: readonly string[];
+}
+
 /** Why something has not settled, and where a report looks for its last progress. */
 export interface Wait {
   /** If there is nothing else to go by, one that begins with a node's name blames that node. */
@@ -15,6 +22,8 @@ export interface Wait {
   readonly records?: readonly string[];
   /** The event that began the work, for work that has no record. */
   readonly since?: Moment | undefined;
+  /** Called only if the deadline passes. */
+  readonly difference?: () => Difference | undefined;
 }
 
 /** A wait or only its reason; undefined once there is none. */
