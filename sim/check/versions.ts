@@ -13,7 +13,7 @@ import { explainRecord, timeText, versionText } from './explanation.ts';
 import type { Invariant } from './invariants.ts';
 
 /** Each version by the words that introduce it, such as `n1 has`. At least one must exist. */
-export type Versions = { readonly [label: string]: StoredRecord | undefined };
+type Versions = { readonly [label: string]: StoredRecord | undefined };
 
 type Value = Json | undefined;
 

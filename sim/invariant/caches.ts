@@ -123,7 +123,11 @@ function compareAll(world: WorldView, node: number): Finding | undefined {
   return compareRows(world, node, disk.records()) ?? unfiltered(world, node);
 }
 
-function compareRows(world: WorldView, node: number, keys: Iterable<RecordKey>) {
+function compareRows(
+  world: WorldView,
+  node: number,
+  keys: Iterable<RecordKey>,
+): Finding | undefined {
   const { disk } = world.nodes[node]!;
   const state = stateOf(world, node);
   for (const key of keys) {

@@ -5,8 +5,8 @@
 
 import type { StoredRecord } from '../../core/crdt/record.ts';
 import { type Checker, type Finding, perRow } from '../check/checker.ts';
-import { includes, regressedField } from '../check/content.ts';
-import { recordFinding, recordText, versionText } from '../check/explanation.ts';
+import { includes } from '../check/content.ts';
+import { recordFinding, recordText } from '../check/explanation.ts';
 import { staleFinding } from '../check/versions.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -57,8 +57,7 @@ function lacking(world: WorldView, node: number, holder: number): readonly Store
 
 function loss(world: WorldView, node: number, record: StoredRecord): Finding {
   const now = world.nodes[node]!.disk.get(record.kind, record.id);
-  const field = now && regressedField(world.schema, record.kind, record.fields, now.fields);
-  const end = now === undefined ? 'lacks it' : `has an older ${field} in ${versionText(now)}`;
+  const end = now === undefined ? 'lacks it' : 'has a version without that write';
   const what = `must have ${recordText(record)}, but ${end}`;
   return staleFinding(world, INVARIANT, node, { expected: record, held: now }, what);
 }

@@ -5,7 +5,7 @@
 
 import { type Checker, perRow } from '../check/checker.ts';
 import { missingField } from '../check/content.ts';
-import { recordFinding, recordText, versionText } from '../check/explanation.ts';
+import { recordFinding, recordText } from '../check/explanation.ts';
 import { staleFinding } from '../check/versions.ts';
 
 const INVARIANT = 'a stored record never regresses';
@@ -18,7 +18,7 @@ export function monotonicityStored(): Checker {
       world.judged();
       const field = after && missingField(world.schema, after, before);
       if (field) {
-        const what = `stores ${recordText(after)}, which undoes the field "${field}" of ${versionText(before)}`;
+        const what = `stores ${recordText(after)}, which undoes the field "${field}"`;
         return {
           ...staleFinding(world, INVARIANT, node, { expected: before, held: after }, what),
           write: after.dot,

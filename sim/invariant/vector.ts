@@ -6,7 +6,7 @@
 import type { Dot } from '../../core/crdt/record.ts';
 import { type Checker, type Finding, perDisk } from '../check/checker.ts';
 import { includes } from '../check/content.ts';
-import { recordText, vectorOfDisk, versionText } from '../check/explanation.ts';
+import { recordText, vectorOfDisk } from '../check/explanation.ts';
 import { staleFinding } from '../check/versions.ts';
 import { SEEN } from '../world/disk.ts';
 import type { WorldView } from '../world/world.ts';
@@ -42,7 +42,7 @@ function judge(world: WorldView, node: number, dot: Dot): Finding | undefined {
   world.judged();
   const held = world.nodes[node]!.disk.get(record.kind, record.id);
   if (includes(world.schema, held, record) || world.ledger.mayLack(node, record)) return undefined;
-  const has = held === undefined ? 'no such record' : versionText(held);
+  const has = held === undefined ? 'no such record' : 'a version without that write';
   const what = `has a vector that covers ${recordText(record)}, but its disk has ${has}`;
   const invariant = 'a node has every write that its version vector covers';
   return staleFinding(world, invariant, node, { expected: record, held }, what);
