@@ -1,7 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SECOND } from '../../lib/clock.ts';
-import { RunningHash } from '../../lib/hash.ts';
 import { defaultPlan } from '../../workloads.ts';
 import type { Observation } from '../../world/observation.ts';
 import { printedBy } from '../testing/session.ts';
@@ -20,7 +19,7 @@ function shown(eventMs: number, ...args: readonly string[]): readonly string[] {
         index === 1024
           ? { kind: 'phase', atUs, phase: 'liveness' }
           : { kind: 'mark', atUs, name: 'm', node: 0 };
-      sink(seen, index, new RunningHash());
+      sink(seen, index);
     }
   }).lines;
 }

@@ -4,8 +4,7 @@ import { SECOND } from '../../lib/clock.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { countText } from '../../report/layout.ts';
 import type { Setup } from '../../run.ts';
-import type { TraceSink } from '../../trace/recorder.ts';
-import type { Phase } from '../../world/observation.ts';
+import type { Observation, Phase } from '../../world/observation.ts';
 import type { Session } from '../command/session.ts';
 
 /** The clock is read once in this many events. */
@@ -27,7 +26,7 @@ export function progressSink(
   { options }: Plan,
   label: string,
   hostMs: () => number = () => performance.now(),
-): TraceSink {
+): (seen: Observation, index: number) => void {
   if (session.arguments.flags.has('trace')) return () => {};
   let phase: Phase = 'safety';
   let shownMs = hostMs();
