@@ -3,6 +3,7 @@
 
 import { CLOCK_DOUBT } from '../../core/runtime/clock-guard.ts';
 import { EPOCH_MS, MS } from '../lib/clock.ts';
+import type { ClockErrorsView } from '../world/ledger-view.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Observed } from './checker.ts';
 
@@ -12,11 +13,10 @@ const HOUR_MS = 60 * MINUTE_MS;
 const FAR_MS = 3 * HOUR_MS;
 const ENDS: ReadonlySet<string> = new Set(['loaded', 'sync-response', 'unreachable', 'call-ended']);
 
-export class ClockErrors {
-  /** True time at the latest step, Unix ms. */
+export class ClockErrors implements ClockErrorsView {
   trueMs: number = EPOCH_MS;
-  /** No node can have a reason to doubt its clock. */
   areAllCorrect = true;
+  isLoneJump = false;
   /** By node: wall time minus monotonic time at its first step. */
   readonly #offsetsMs: number[] = [];
   /** By node: the monotonic time when it was first far ahead; -Infinity if it cannot know that. */
@@ -25,12 +25,6 @@ export class ClockErrors {
   readonly #begunMs: number[][] = [];
   /** By sender and receiver: the true time of the latest sync request. */
   readonly #sentMs = new Map<string, number>();
-  #isLoneJump = false;
-
-  /** The node of the latest step has run far ahead for under an hour, and no other ever has. */
-  get isLoneJump(): boolean {
-    return this.#isLoneJump;
-  }
 
   observe(step: Observed<'step'>, { nowUs, nodes }: WorldView): void {
     const { node, now, input } = step;
@@ -45,7 +39,7 @@ export class ClockErrors {
     const isUnaware = input.kind === 'boot' && !nodes[node]!.disk.metadata.has(CLOCK_DOUBT);
     if (errorMs > FAR_MS && isUnaware) this.#aheadSince.set(node, -Infinity);
     if (errorMs > FAR_MS && !this.#aheadSince.has(node)) this.#aheadSince.set(node, now.monoMs);
-    this.#isLoneJump =
+    this.isLoneJump =
       errorMs > 2 * FAR_MS &&
       this.#aheadSince.size === 1 &&
       now.monoMs - this.#aheadSince.get(node)! < HOUR_MS;

@@ -27,7 +27,7 @@ export class Deadlines<Duty extends string> {
   }
 
   /** Describes a wait that has outlasted its bound, once. `subject` follows the duty. */
-  takeOverdue(subject: string | number = ''): string | undefined {
+  takeOverdue(subject = ''): string | undefined {
     for (const [duty, { sinceMs, limitMs }] of this.#open) {
       const waitedMs = this.#traffic.stopwatchMs - sinceMs;
       if (waitedMs <= limitMs) continue;

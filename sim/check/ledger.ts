@@ -13,6 +13,7 @@ import type { LedgerView, RowChange, Volume, Write } from '../world/ledger-view.
 import type { DiskExchange, DiskView, Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Commit, Observed } from './checker.ts';
+import { ClockErrors } from './clock-errors.ts';
 import { includes, trueMs } from './content.ts';
 import { highestSeq, horizonOf, watermarkSeq } from './explanation.ts';
 import { SustainedClocks } from './sustained-clocks.ts';
@@ -23,6 +24,7 @@ export class Ledger implements LedgerView {
   readonly damagedKeys = new Set<string>();
   ignoredDay = 0;
   hasForgery = false;
+  readonly clockErrors: ClockErrors = new ClockErrors();
   readonly #world: WorldView;
   readonly #clocks: SustainedClocks;
   readonly #volumes: Volume[] = [];
@@ -44,7 +46,8 @@ export class Ledger implements LedgerView {
 
   observe(seen: Observation): void {
     this.#clocks.observe(seen);
-    if (seen.kind === 'durable' || seen.kind === 'replayed') this.#commit(seen);
+    if (seen.kind === 'step') this.clockErrors.observe(seen, this.#world);
+    else if (seen.kind === 'durable' || seen.kind === 'replayed') this.#commit(seen);
     else if (seen.kind === 'disk') this.#replace(seen);
     else if (seen.kind === 'delivered') {
       const { original, to } = seen.message;

@@ -60,10 +60,8 @@ export class Traffic {
     return this.#loads > 0;
   }
 
-  /** Whether it may sync with all its peers of its own accord. */
   get hasRounds(): boolean {
-    const { membership, source } = this.gossip;
-    return !membership.isPassive && !membership.isOffline && source === undefined;
+    return hasRounds(this.gossip);
   }
 
   to(peer: string): PeerTraffic {
@@ -158,6 +156,11 @@ export function perTraffic(
       return processes[node].judge.judge(step, world);
     },
   });
+}
+
+/** Whether a node may sync with all its peers of its own accord. */
+export function hasRounds({ membership, source }: Gossip): boolean {
+  return !membership.isPassive && !membership.isOffline && source === undefined;
 }
 
 /** The back-off after so many failures in a row, before jitter takes up to a quarter off. */

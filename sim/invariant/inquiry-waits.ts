@@ -2,14 +2,11 @@
 // that has not yielded ends it soon after the last sign of a copy. While a copy runs, copies.ts has
 // the bounds. Times are on the stopwatch of check/traffic.ts, so no fault excuses a delay.
 
-import { INQUIRY_EVERY_MS, RESPONSE_WAIT_MS } from '../../core/gossip/members/duplicates.ts';
-import { RECENT_MS } from '../../core/gossip/members/sightings.ts';
-import { LIMITS } from '../../core/lib/limits.ts';
+import { INQUIRY_EVERY_MS } from '../../core/gossip/members/duplicates.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { Deadlines } from '../check/deadlines.ts';
 import { nodeFinding } from '../check/explanation.ts';
-import { type Judge, perTraffic, roundsPerRotation, type Traffic } from '../check/traffic.ts';
-import type { Options } from '../plan/options.ts';
+import { type Judge, perTraffic, type Traffic } from '../check/traffic.ts';
 import type { Input } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 
@@ -18,11 +15,13 @@ const INVARIANT = 'every wait of gossip ends within its bound';
 const SENT = 'sent the handshakes of its inquiry';
 const ENDED = 'ended its inquiry without a sign of a copy';
 
+/** Well beyond the 12 s that an inquiry takes after the last sign of a copy. */
+const END_MS = 20_000;
+
 class Process implements Judge {
   readonly #traffic: Traffic;
   readonly #deadlines: Deadlines<typeof SENT | typeof ENDED>;
-  /** When it last had a sign of a copy, and when it last sent an inquiry's handshakes. */
-  #signMs = -Infinity;
+  /** When it last sent an inquiry's handshakes. */
   #sentMonoMs = -Infinity;
 
   constructor(traffic: Traffic) {
@@ -37,14 +36,8 @@ class Process implements Judge {
     if (isInquiring) world.judged();
     const wrong = overdue ?? this.#judgeHandshakes(step);
     this.#deadlines.set(SENT, isInquiring, INQUIRY_EVERY_MS);
-    if (this.#showsCopy(step.input, world.options)) {
-      this.#signMs = this.#traffic.stopwatchMs;
-      this.#deadlines.end(ENDED);
-    }
-    // It may wait for its turn to send, then for the responses, and decides at its next turn.
-    const staleInMs = this.#signMs + RECENT_MS - this.#traffic.stopwatchMs;
-    const limitMs = Math.max(INQUIRY_EVERY_MS + RESPONSE_WAIT_MS, staleInMs) + INQUIRY_EVERY_MS;
-    this.#deadlines.set(ENDED, isInquiring && !duplicates.hasYielded, limitMs);
+    if (this.#showsCopy(step.input)) this.#deadlines.end(ENDED);
+    this.#deadlines.set(ENDED, isInquiring && !duplicates.hasYielded, END_MS);
     return wrong === undefined ? undefined : nodeFinding(world, INVARIANT, step.node, wrong);
   }
 
@@ -62,14 +55,12 @@ class Process implements Judge {
     return skipped && `leaves ${skipped.peer} out of its inquiry`;
   }
 
-  /** Whether a process with the node's ID has answered, or a peer still hears from another one. */
-  #showsCopy(input: Input, options: Options): boolean {
+  /** Whether a process with the node's ID has answered, or a peer reports another that has not yielded. */
+  #showsCopy(input: Input): boolean {
     if (input.kind !== 'handshake' || input.url === null) return input.kind === 'duplicate';
     if (input.descriptor.node === this.#traffic.context.options.node) return true;
-    const rotationMs = roundsPerRotation(this.#traffic, options) * options.gossipIntervalMs;
-    const goneMs = Math.max(RECENT_MS, LIMITS.silentTurns * rotationMs);
     const [, ...others] = input.sightings ?? [];
-    return others.some(({ hasYielded, silentMs }) => !hasYielded && silentMs < goneMs);
+    return others.some(({ hasYielded }) => !hasYielded);
   }
 }
 

@@ -1,12 +1,11 @@
-// Checks what a node reports about each peer against the messages that it has really had: whether
+// Checks what a node reports about a peer just after a message from it, or a failed sync: whether
 // the peer is up, live or blocked, when it last responded, and its origin, vector and clock.
 // Operators read these in `cluster status` and the metrics, and barriers and leases rely on them.
-// Misses: a message that waits for a read, whose effect on the status is taken on trust.
+// Misses: a message that waits for a read, and a status that changes between two messages.
 
 import { originalVector } from '../../core/gossip/sync/vector-codec.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../core/lib/json.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
-import type { Now } from '../../core/lib/time.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { difference } from '../check/difference.ts';
 import { nodeFinding } from '../check/explanation.ts';
@@ -17,28 +16,15 @@ import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'the status of a peer matches its messages';
 
-/** The part of a link's status that only our own syncs change. */
-interface Status {
-  readonly isUp: boolean;
-  readonly responseMonoMs: number | undefined;
-  readonly directResponseMonoMs: number | undefined;
-  readonly isOutgoingReversed: boolean | undefined;
-}
-
-interface Expected {
-  /** Undefined while a response may still be waiting for a read. */
-  status: Status | undefined;
-  /** The last contact was between these times. */
-  earliestMonoMs: number;
-  latestMonoMs: number;
-}
-
 type Mismatch = string | undefined;
 
 class Process implements Judge {
   readonly #traffic: Traffic;
   readonly #options: Options;
-  #peers = new Map<string, Expected>();
+  /** By peer, the last step in which the node may have handled a message from it. */
+  readonly #heardMonoMs = new Map<string, number>();
+  /** The last step that may have handled an earlier input, from any peer. */
+  #deferredMonoMs = -Infinity;
 
   constructor(traffic: Traffic, { options }: WorldView) {
     this.#traffic = traffic;
@@ -47,75 +33,53 @@ class Process implements Judge {
 
   judge(step: Observed<'step'>, world: WorldView): Finding | undefined {
     const { node, input, now } = step;
-    const { hasNewMembers, isExact, isLoading, links, gossip } = this.#traffic;
-    if (hasNewMembers) this.#peers = new Map(links.map(({ peer }) => [peer, unknownAt(now)]));
+    const { hasNewMembers, isExact, links, gossip } = this.#traffic;
+    if (!isExact) this.#deferredMonoMs = now.monoMs;
     const peer = peerOf(input);
-    const expected = peer === undefined ? undefined : this.#peers.get(peer);
-    if (expected && !hasNewMembers) this.#follow(expected, step);
-    if (isLoading || gossip.membership.isOffline) return undefined;
-    let error: Mismatch;
-    for (const [each, known] of this.#peers) {
-      if (!isExact) known.latestMonoMs = now.monoMs;
-      known.status ??= this.#statusOf(each);
-      if (each !== peer && input.kind !== 'tick') continue;
-      world.judged();
-      const mismatch =
-        this.#statusError(each, known, now) ??
-        (each === peer && isExact && !hasNewMembers ? this.#messageError(each, step) : undefined);
-      if (mismatch === undefined) continue;
-      error ??= `misreports ${each}: ${mismatch}`;
-      known.status = undefined;
-    }
-    return error === undefined ? undefined : nodeFinding(world, INVARIANT, node, error);
+    if (peer === undefined) return undefined;
+    if (input.kind !== 'unreachable') this.#heardMonoMs.set(peer, now.monoMs);
+    if (!isExact || hasNewMembers || gossip.membership.isOffline) return undefined;
+    if (!links.includes(this.#traffic.to(peer))) return undefined;
+    world.judged();
+    const mismatch =
+      this.#contactError(peer, step) ??
+      this.#responseError(peer, step) ??
+      this.#messageError(peer, step);
+    return mismatch
+      ? nodeFinding(world, INVARIANT, node, `misreports ${peer}: ${mismatch}`)
+      : undefined;
   }
 
-  #follow(expected: Expected, { input, now: { monoMs } }: Observed<'step'>): void {
-    const { answered, isExact } = this.#traffic;
-    const { status } = expected;
-    if (input.kind === 'unreachable') {
-      expected.status = status && { ...status, isUp: false };
-      return;
-    }
-    expected.latestMonoMs = monoMs;
-    if ('from' in input) expected.earliestMonoMs = monoMs;
-    if (input.kind !== 'sync-response') return;
-    const isReversed = input.isReversed === true;
-    expected.status =
-      status && answered && isExact
-        ? {
-            isUp: true,
-            responseMonoMs: monoMs,
-            directResponseMonoMs: isReversed ? status.directResponseMonoMs : monoMs,
-            isOutgoingReversed: isReversed,
-          }
-        : undefined;
-  }
-
-  #statusOf(peer: string): Status {
-    const link = this.#traffic.gossip.links.to(peer);
-    const { responseMonoMs, directResponseMonoMs, isOutgoingReversed } = link.history;
-    return { isUp: link.isUp(), responseMonoMs, directResponseMonoMs, isOutgoingReversed };
-  }
-
-  #statusError(peer: string, expected: Expected, { monoMs }: Now): Mismatch {
+  /** A peer is live when it calls, and not after a long silence. Only a live one can be blocked. */
+  #contactError(peer: string, { input, now: { monoMs } }: Observed<'step'>): Mismatch {
     const { links } = this.#traffic.gossip;
-    const link = links.to(peer);
-    const { isUp, responseMonoMs, directResponseMonoMs, isOutgoingReversed } = expected.status!;
-    const { history } = link;
-    const rounds = LIMITS.liveTurns * roundsPerRotation(this.#traffic, this.#options);
-    const sinceMonoMs = monoMs - rounds * this.#options.gossipIntervalMs;
     const isLive = links.live(monoMs).includes(peer);
-    const mayBeLive = expected.latestMonoMs >= sinceMonoMs;
-    const blocked = links.blocked(peer, monoMs);
-    const incoming = history.isIncomingReversed ? 'incoming' : undefined;
-    const whileUp = isOutgoingReversed ? 'outgoing' : incoming;
+    if ('from' in input) return difference('live', isLive, true);
+    const heardMonoMs = Math.max(this.#heardMonoMs.get(peer) ?? -Infinity, this.#deferredMonoMs);
+    const rounds = LIMITS.liveTurns * roundsPerRotation(this.#traffic, this.#options);
+    if (monoMs <= heardMonoMs + rounds * this.#options.gossipIntervalMs) return undefined;
     return (
-      difference('up', link.isUp(), isUp) ??
-      difference('the last response', history.responseMonoMs, responseMonoMs) ??
-      difference('the last direct response', history.directResponseMonoMs, directResponseMonoMs) ??
-      difference('reachable', link.canCall(), isUp && !isOutgoingReversed) ??
-      difference('live', isLive, expected.earliestMonoMs >= sinceMonoMs || (isLive && mayBeLive)) ??
-      difference('blocked', blocked, isUp ? whileUp : blocked && isLive ? 'outgoing' : undefined)
+      difference('live', isLive, false) ??
+      difference('blocked', links.blocked(peer, monoMs), undefined)
+    );
+  }
+
+  /** A response shows that the peer is up, and in which direction calls work. */
+  #responseError(peer: string, { input, now: { monoMs } }: Observed<'step'>): Mismatch {
+    const { answered, gossip } = this.#traffic;
+    if (input.kind !== 'sync-response' || answered === undefined) return undefined;
+    const link = gossip.links.to(peer);
+    const { responseMonoMs, directResponseMonoMs, isIncomingReversed } = link.history;
+    const isDirect = input.isReversed !== true;
+    const incoming = isIncomingReversed ? 'incoming' : undefined;
+    return (
+      difference('up', link.isUp(), true) ??
+      difference('the last response', responseMonoMs, monoMs) ??
+      (isDirect
+        ? difference('the last direct response', directResponseMonoMs, monoMs)
+        : undefined) ??
+      difference('reachable', link.canCall(), isDirect) ??
+      difference('blocked', gossip.links.blocked(peer, monoMs), isDirect ? incoming : 'outgoing')
     );
   }
 
@@ -194,10 +158,6 @@ function lastWriteError(origin: Json | undefined, { complete, known }: JsonObjec
 /** A diff shows only the entries that differ from its base. A full sync hides the vector. */
 function shownEntries(json: Json | undefined): Iterable<[origin: string, seq: number]> {
   return (isJsonObject(json) ? (json['but'] as [string, number][]) : originalVector(json!)) ?? [];
-}
-
-function unknownAt({ monoMs }: Now): Expected {
-  return { status: undefined, earliestMonoMs: -Infinity, latestMonoMs: monoMs };
 }
 
 function peerOf(input: Input): string | undefined {

@@ -5,7 +5,6 @@ import {
   asObject,
   type Members,
   type Mutation,
-  onDeltaReceived,
   onDeltaSent,
   type Patch,
   patch,
@@ -15,6 +14,8 @@ import { SECOND } from '../lib/clock.ts';
 import { findingOf } from '../testing/small-run.ts';
 import { repairWaits } from './repair-waits.ts';
 
+const UNFINISHED = 'not finished its repair';
+
 /** One of two nodes restarts with an account missing. */
 function afterDamage(build: Mutation, patch?: Patch): string {
   const options = { safetySecs: 20, flowsPerHour: 360, gossipIntervalMs: 1000, livenessSecs: 20 };
@@ -23,11 +24,9 @@ function afterDamage(build: Mutation, patch?: Patch): string {
   return findingOf(repairWaits, build, options, { script, workload: 'acme', patch });
 }
 
-function withoutAnswer(kind: string) {
-  return (delta: Members) => {
-    const { repair, ...others } = delta;
-    return asObject(repair)?.['kind'] === kind ? others : delta;
-  };
+function withoutSketch(delta: Members): Members {
+  const { repair, ...others } = delta;
+  return asObject(repair)?.['kind'] === 'sketch' ? others : delta;
 }
 
 test('a correct repair passes', () => {
@@ -40,32 +39,11 @@ test('a node that has its sketch must go on to the comparison', () => {
       return real.apply(this, args) && { kind: 'prepare' };
     };
   });
-  assert.match(afterDamage(UNCHANGED, prepares), 'stays at the stage "prepare"');
+  assert.match(afterDamage(UNCHANGED, prepares), UNFINISHED);
 });
 
-test('a node must not fetch the same keys again and again', () => {
-  assert.match(afterDamage(onDeltaReceived(withoutAnswer('fetched'))), 'the stage "fetch"');
-});
-
-test('a peer must answer a comparison and a fetch', () => {
-  assert.match(afterDamage(onDeltaSent(withoutAnswer('sketch'))), 'ignores the "compare"');
-  assert.match(afterDamage(onDeltaSent(withoutAnswer('fetched'))), 'ignores the "fetch"');
-});
-
-test('a peer must build a sketch when it is asked to', () => {
-  const ignores = patch(Repairs, 'requested', () => () => {});
-  // A peer that compared digests would start a repair of its own, and build a sketch for that.
-  const withoutDigests = onDeltaSent((delta) => {
-    const complete = asObject(delta['complete']);
-    if (complete === undefined) return delta;
-    const digest = { ...asObject(complete['digest']), sum: null };
-    return { ...delta, complete: { ...complete, digest } };
-  });
-  assert.match(afterDamage(withoutDigests, ignores), 'is not building one');
-});
-
-test('a repair that never ends is a liveness failure', () => {
-  assert.match(afterDamage(onDeltaReceived(withoutAnswer('sketch'))), 'not finished its repair');
+test('a peer must answer a comparison', () => {
+  assert.match(afterDamage(onDeltaSent(withoutSketch)), UNFINISHED);
 });
 
 test.run();

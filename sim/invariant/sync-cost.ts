@@ -1,6 +1,6 @@
 // Checks that a node sends no more than it has a reason to, and puts a write where it is needed.
-// An idle link carries one empty sync per round, with its vectors as diffs. A silent peer is retried
-// no faster than the back-off allows. A sync pushes exactly if the peer seems to lack something.
+// An idle link carries one empty sync per round, with its vectors as diffs. An idle node retries a
+// silent peer no faster than the back-off allows. A sync pushes exactly if the peer seems to be behind.
 // Misses: too many syncs between busy nodes, short of a storm (storms.ts).
 
 import { vectorOf } from '../../core/crdt/replica.ts';
@@ -30,7 +30,7 @@ class Process implements Judge {
   #busyMs = 0;
   /** By peer: when its last sync began, and how many there were, since the node became idle. */
   readonly #rounds = new Map<string, { readonly monoMs: number; readonly count: number }>();
-  /** By peer: the failures since anything suggested that it is back, and the time of the last. */
+  /** By peer: the failures since it called or the node had work to do, and the time of the last. */
   readonly #silent = new Map<string, { readonly monoMs: number; readonly failures: number }>();
   #clockOffsetMs = 0;
 
@@ -67,17 +67,12 @@ class Process implements Judge {
     const offsetMs = now.wallMs - now.monoMs;
     const isClockSet = Math.abs(offsetMs - this.#clockOffsetMs) >= CLOCK_STEP_MS;
     if (input.kind === 'tick') this.#clockOffsetMs = offsetMs;
-    const isLeaving = input.kind === 'command' && input.command.kind === 'leave';
-    // Any message may have waited for a load.
-    const mayReset = input.kind === 'measure-clocks' || isLeaving || !isExact;
-    if (hasNewMembers || isClockSet || mayReset || gossip.source !== undefined)
-      this.#silent.clear();
+    const isLeftAlone = isExact && isRoutine(input) && gossip.source === undefined;
+    if (hasNewMembers || isClockSet || !isLeftAlone) this.#silent.clear();
     else if (input.kind === 'unreachable') {
       const failures = (this.#silent.get(input.peer)?.failures ?? 0) + 1;
       this.#silent.set(input.peer, { monoMs: now.monoMs, failures });
     } else if ('from' in input) this.#silent.delete(input.from as string);
-    else if (input.kind === 'request' && input.via) this.#silent.delete(input.via.from);
-    else if ('peer' in input && 'answer' in input) this.#silent.delete(input.peer);
   }
 
   #retryError({ peer, requestMonoMs }: Sync): string | undefined {

@@ -23,7 +23,6 @@ export class History {
   readonly disks: Disk[];
   readonly findings: Finding[] = [];
   readonly unlisted: Set<number> = new Set();
-  readonly paused: Set<number> = new Set();
   /** The nodes that started empty and are not ready yet. */
   readonly joining: Set<number> = new Set();
   readonly world: WorldView;
@@ -73,8 +72,7 @@ export class History {
 
   #view(disk: Disk, index: number): WorldView['nodes'][number] {
     const now = { wallMs: EPOCH_MS, monoMs: 1 };
-    const isPaused = this.paused.has(index);
-    const state = { isUp: true, isReady: true, isPaused, boot: 1, now: () => now };
+    const state = { isUp: true, isReady: true, isPaused: false, boot: 1, now: () => now };
     const joining = this.joining.has(index) && { isReady: false, startedEmpty: true };
     return { index, id: `n${index}`, disk, policy: POLICY, ...state, ...joining };
   }

@@ -3,6 +3,16 @@
 import type { Dot, RecordKey, StoredRecord } from '../../core/crdt/record.ts';
 import type { DiskExchange } from './observation.ts';
 
+/** The nodes' clocks, compared with true time. */
+export interface ClockErrorsView {
+  /** True time at the latest step, Unix ms. */
+  readonly trueMs: number;
+  /** No node can have a reason to doubt its clock. */
+  readonly areAllCorrect: boolean;
+  /** The node of the latest step has run far ahead for under an hour, and no other ever has. */
+  readonly isLoneJump: boolean;
+}
+
 /** One disk of one machine. A restore, a wipe, a clone or damage replaces it with another. */
 export interface Volume {
   readonly node: number;
@@ -46,6 +56,7 @@ export interface LedgerView {
   readonly ignoredDay: number;
   /** A forged message has reached a running node. Gossip can carry its effects to any other. */
   readonly hasForgery: boolean;
+  readonly clockErrors: ClockErrorsView;
   /** Whether damage has hit this row, and some disk has lacked one of its writes ever since. */
   isUnrepaired(key: string): boolean;
   /** Whether this machine's disk was damaged, or may be a copy of one that was. */

@@ -3,11 +3,11 @@
 import type { StoredRecord } from '../../../core/crdt/record.ts';
 import type { Command, ValueOf } from '../../../core/modules.ts';
 import type { Checker } from '../../check/checker.ts';
-import { ClockErrors } from '../../check/clock-errors.ts';
 import { nodeFinding } from '../../check/explanation.ts';
 import type { Invariant } from '../../check/invariants.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { type Held, perWrite } from '../../check/writes.ts';
+import type { ClockErrorsView } from '../../world/ledger-view.ts';
 import { asSeenBy } from '../../world/release.ts';
 import type { NodeView, WorldView } from '../../world/world.ts';
 import { isInvalidCommand, isUnknownCommand } from '../results.ts';
@@ -23,7 +23,7 @@ export interface Call<K extends Command['kind']> {
   /** Meaningful only if the status is 200. */
   readonly value: ValueOf<K>;
   readonly wallMs: number;
-  readonly clocks: ClockErrors;
+  readonly clocks: ClockErrorsView;
   readonly world: WorldView;
   /** The node's records before and after the command's commit. */
   readonly before: Lookup;
@@ -39,9 +39,7 @@ export function commandChecker<K extends Command['kind']>(
   judge: (call: Call<K>) => Wrong | undefined,
   see?: (record: StoredRecord) => void,
 ): Checker {
-  const clocks = new ClockErrors();
   const hooks = perWrite((node, world) => ({
-    step: (step) => clocks.observe(step, world),
     write: ({ records }) => void (see && records.forEach(see)),
     reply: ({ input, response, before, after }, { now: { wallMs } }) => {
       if (input.kind !== 'command' || !kinds.includes(input.command.kind as K)) return undefined;
@@ -58,7 +56,7 @@ export function commandChecker<K extends Command['kind']>(
         status,
         value: bodyOf(response),
         wallMs,
-        clocks,
+        clocks: world.ledger.clockErrors,
         world,
         ...records,
       } as Call<K>);
@@ -70,7 +68,7 @@ export function commandChecker<K extends Command['kind']>(
       );
     },
   }));
-  return { name, assumesHonestPeers: true, ...hooks, skipsIdleSteps: false };
+  return { name, assumesHonestPeers: true, ...hooks };
 }
 
 function lookupIn(held: Held, { release }: NodeView): Lookup {
