@@ -25,6 +25,7 @@ import { planIdentities } from './features/acme/identities.ts';
 import { planManual } from './features/acme/manual.ts';
 import { planOperators } from './features/acme/operations.ts';
 import { planTasks } from './features/acme/server-tasks.ts';
+import { planTeamKey } from './features/acme/team-key.ts';
 import { AUDIT } from './features/audit/feature.ts';
 import { CA_FEATURE } from './features/ca/feature.ts';
 import { planCaChanges, planSubordinates } from './features/ca/operations.ts';
@@ -114,6 +115,7 @@ export const PLANNERS: readonly Planner[] = [
   planFollowUps(planAllFaults),
   planIdentities,
   planWildcardPair,
+  planTeamKey,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];

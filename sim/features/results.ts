@@ -27,18 +27,19 @@ export type CommandModels = {
 /** The actor that is audited for a simulated command. */
 export const BY = 'local operator';
 
-const REFUSALS = new WeakMap<Command, Expected>();
+const REFUSALS = new WeakMap<Command, Model<Command>>();
 
 export function results(models: CommandModels): Checker {
   const reply = (answered: Answered): string | undefined => {
     const { input, response, node, world } = answered;
     if (input.kind !== 'command' || response.status === 503) return undefined;
     const { command } = input;
-    const model = (models as { readonly [kind: string]: Model<never> })[command.kind];
-    if (model === undefined && !REFUSALS.has(command)) return undefined;
+    const model =
+      REFUSALS.get(command) ?? (models as { readonly [kind: string]: Model<never> })[command.kind];
+    if (model === undefined) return undefined;
     const expected = world.excused('earlier-release', isUnknownCommand(node, command))
       ? refused('unknown_route')
-      : (REFUSALS.get(command) ?? model?.(command as never, answered));
+      : model(command as never, answered);
     if (expected === undefined) return undefined;
     world.judged();
     const wrong =
@@ -56,7 +57,7 @@ export function refused(code: Refusal['code'], phrase = '.', details: object = {
 }
 
 /** Notes that every node must refuse this command. */
-export function expectRefusal(command: Command, refusal: Expected): void {
+export function expectRefusal(command: Command, refusal: Model<Command>): void {
   REFUSALS.set(command, refusal);
 }
 

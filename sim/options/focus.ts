@@ -23,10 +23,10 @@ const PRUNING: Swarm = { retentionHours: [0, 36, 36, 36] };
 
 /** With a single token, even a few clients have to queue. The other runs never do. */
 const THROTTLING: Swarm = {
-  throttleBurst: [1, 1, 10_000],
+  throttleBurst: [1],
   throttleRefillMs: [1500],
   throttleSlowRefillMs: [3000],
-  throttleQueue: [1, 4],
+  throttleQueue: [1, 3, 3, 4],
 };
 
 const MIXED: Focus = { name: 'mixed faults', swarm: {} };
@@ -79,6 +79,37 @@ const DAYS: Focus = {
     crashesPerHour: [0, 15],
     absences: [0, 1, 1],
     sweepIntervalMs: [3_600_000],
+  },
+};
+
+/**
+ * Single-node mode has its own code for restarts, sweeps and signer outages. Without gossip, a run
+ * can also afford every feature and every edge case.
+ */
+const SINGLE_NODE: Focus = {
+  name: 'single node',
+  swarm: {
+    ...DAYS.swarm,
+    nodes: [1],
+    older: [0],
+    clients: [3],
+    edgeCases: [56],
+    followUps: [1],
+    rules: [1],
+    operatorsPerHour: [240],
+    manualPerHour: [480],
+    importsPerHour: [720],
+    ssoPerHour: [480],
+    reloadsPerHour: [120],
+    caaLookupMs: [500],
+    serverFailPpm: [100_000],
+    signerFailPpm: [200_000],
+    crashesPerHour: [100],
+    restoresPerHour: [40],
+    journal: [1],
+    hostChanges: [1],
+    faultSecs: [1],
+    lossPpm: [0],
   },
 };
 
@@ -157,6 +188,7 @@ const POLICY_CHANGES: Focus = {
     nodes: [2, 3],
     clients: [4],
     flowsPerHour: [720],
+    edgeCases: [6],
     older: [0],
     rules: [1],
     grants: [1],
@@ -287,6 +319,7 @@ const LOG_WRITERS: Focus = {
     ...LIGHT,
     nodes: [3],
     manualPerHour: [1800],
+    edgeCases: [6],
     flowsPerHour: [240],
     clockToleranceSecs: [604_800],
     lossPpm: [0, 20_000],
@@ -347,7 +380,7 @@ const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
   [EMPTY_DISKS, 'acme'],
   [UPGRADES, 'acme'],
   [NO_FAULTS, 'acme'],
-  [DAYS, 'acme'],
+  [SINGLE_NODE, 'acme'],
   [REORDERING, 'acme'],
   [WRONG_CLOCKS, 'acme'],
   [TAKEOVERS, 'kv'],
@@ -360,7 +393,8 @@ export function focusOf(seed: number, overrides: Partial<Options>): Focus {
   if (focus === NO_FAULTS && Object.keys(overrides).length > 0) return MIXED;
   // A run with a given length or gossip interval gets its GC from short TTLs, not from days.
   const isPaced = (overrides.safetySecs ?? overrides.gossipIntervalMs) !== undefined;
-  return focus === DAYS && isPaced ? GC : focus;
+  if ((focus === DAYS || focus === SINGLE_NODE) && isPaced) return GC;
+  return focus === SINGLE_NODE && (overrides.nodes ?? 1) > 1 ? DAYS : focus;
 }
 
 /** The workload that a seed picks, unless it cannot run with the given options. */

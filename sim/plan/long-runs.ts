@@ -5,7 +5,7 @@ import { MS, SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import type { Decision, Fault, Planner } from './plan.ts';
 
-const BURSTS = 6;
+export const BURSTS = 6;
 const ABSENCE = stream('fault.absence');
 
 /**

@@ -7,6 +7,7 @@ import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { isRevocationReason } from '../../core/lib/revocation-reason.ts';
 import { nearest } from '../../core/lib/suggest.ts';
 import { REVOCATION_REASONS } from '../../core/lib/x509.ts';
+import { TEAM_SECRETS } from '../features/acme/team-key.ts';
 import { CLIENTS, type Endpoint } from '../plan/plan.ts';
 import { durationText, durationUs } from '../plan/text.ts';
 
@@ -112,6 +113,7 @@ const POLICY_MEMBERS: ReadonlyMap<string, Notation> = new Map([
   ['profileHours', POSITIVE],
   ['renewalRetryAfterSecs', POSITIVE],
   ['retentionMs', POSITIVE],
+  ['teamKey', oneOf(TEAM_SECRETS)],
   ['validationRetryMs', POSITIVE],
 ]);
 

@@ -11,6 +11,7 @@ import { RENEWED_NAMES, TARGET_NAMES } from '../features/acme/client/misuse.ts';
 import { KEY_CHANGE_DEFECTS } from '../features/acme/client/request.ts';
 import { RENEWAL_REQUEST_NAMES } from '../features/acme/client/subscription.ts';
 import { CHOICES, KEYED } from '../features/acme/profiles.ts';
+import { TEAM_SECRETS } from '../features/acme/team-key.ts';
 import { FEATURES } from '../features.ts';
 import {
   COUNT,
@@ -63,6 +64,7 @@ const RENEWAL_REQUEST: OperationMember = {
 };
 const STAGE: OperationMember = { notation: oneOf(RESUMABLE), default: 'finalize' };
 const KEY: OperationMember = { notation: oneOf(KEYS), default: 'new' };
+const TEAM_KEY: OperationMember = { notation: oneOf(TEAM_SECRETS), default: 'none' };
 const FEATURE: OperationMember = { notation: oneOf(FEATURES.map(({ name }) => name)) };
 const OWNER: OperationMember = { notation: oneOf(['own', 'other', 'nobody']), default: 'own' };
 
@@ -101,7 +103,7 @@ export const OPERATIONS: {
     'look-order': { pick: PICK },
     orders: {},
     'key-change': { key: KEY, pick: PICK },
-    register: { key: KEY, pick: PICK, existing: OFF, agrees: ON },
+    register: { key: KEY, pick: PICK, existing: OFF, agrees: ON, teamKey: TEAM_KEY },
     'deactivate-authorization': { pick: PICK },
     'deactivate-account': {},
     list: {},
@@ -176,6 +178,7 @@ export const OPERATIONS: {
     leave: {},
     prune: {},
     'retention-status': {},
+    'revoke-star': { reason: { notation: REASON, default: 0 } },
     'revoke-oldest': {},
     'schedule-recall': { pick: PICK },
     'advance-recalls': { pick: PICK },

@@ -1,55 +1,109 @@
-// Spreads the edge cases over a run: the invalid and unusual requests of clients, their rare mistakes,
-// and the `edgeCases` of every feature's operators.
+// Spreads the edge cases over a run: the invalid and unusual requests of clients, the sequences that
+// random flows rarely produce, and the `edgeCases` of every feature's operators.
 // Invariant: a decision names its row exactly, so a saved scenario keeps it when a table grows.
 
+import type { JsonObject } from '../../../core/lib/json.ts';
 import { SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
+import { BURSTS } from '../../plan/long-runs.ts';
+import type { Options } from '../../plan/options.ts';
 import type { ClientDecision, Decision, Planner } from '../../plan/plan.ts';
+import { hasLogCa } from '../issuance-log/policy.ts';
 import type { OperatorActions } from '../operator.ts';
 import { RARE_MISTAKES } from './client/certificate.ts';
 import { edgeCaseFlow } from './client/invalid.ts';
+import { TARGET_NAMES } from './client/misuse.ts';
 import { unusualFlow } from './client/unusual.ts';
 
-type Flow = Pick<ClientDecision, 'operation' | 'with'>;
+/** What the round's client does, or an operator. */
+interface Step extends Pick<ClientDecision, 'operation' | 'with'> {
+  readonly afterSecs?: number;
+  readonly isCommand?: true;
+  /** Selects one of the following clients instead. */
+  readonly offset?: number;
+}
 
 const FIRST = stream('edge-cases');
-/** Enough unusual orders to reach the rate limits of a name and of an account. */
-const FLOOD = Array.from({ length: 30 }, (_, count) => unusualFlow(count % 10));
+const ROUNDS_PER_SEQUENCE = 4;
+const MIN_FLOOD_ROUNDS = 6;
+
+const SEQUENCES: readonly (readonly Step[])[] = [
+  ...RARE_MISTAKES.map((mistake, index) => [order(`mistake-${index}`, mistake)]),
+  TARGET_NAMES.map((what) => ({ operation: 'trespass', with: { what, whose: 'other' } })),
+  [
+    { operation: 'revoke', with: { by: 'key' } },
+    { operation: 'key-change', with: { key: 'stolen' } },
+    { operation: 'register', with: { key: 'stolen' } },
+  ],
+  // A STAR order survives the reason superseded, and ends with cessationOfOperation.
+  [
+    order('star', { follows: true }),
+    { operation: 'revoke-star', with: { reason: 4 }, isCommand: true, afterSecs: 8 },
+    { operation: 'revoke-star', with: { reason: 5 }, isCommand: true, afterSecs: 16 },
+  ],
+];
+
+/** Each reaches a rate limit: of a name, an account, an address, or challenge emails. */
+const FLOODS: readonly (readonly Step[])[] = [
+  repeat(8, () => unusualFlow(0)),
+  repeat(22, (count) => unusualFlow(count % 10)),
+  repeat(27, (count) => ({ ...unusualFlow(count % 10), offset: count % 3 })),
+  repeat(5, () => order('mail', { mails: true })),
+];
+
+/** Orders that share a batch of the issuance log, so that their inclusion proofs are not empty. */
+const LOGGED_ORDERS = repeat(3, () => order('logged', { profile: 'short' }));
 
 /** Goes through the tables from a random start, so that a few seeds cover them. */
 export function planEdgeCases(features: readonly OperatorActions[]): Planner {
   const commands = features.flatMap(({ name, edgeCases = [] }) => {
     return edgeCases.map((_, row) => ({ feature: name, row }));
   });
-  return (draws, { edgeCases, clients, nodes, safetySecs, rules }) => {
+  const command = (pick: number): Step => {
+    const row = commands[pick % commands.length]!;
+    return { operation: 'edge-case', with: { ...row, pick }, isCommand: true };
+  };
+  return (draws, options) => {
+    const { edgeCases, safetySecs } = options;
+    const endUs = safetySecs * SECOND;
     const first = draws.below(10_000, FIRST, 0, 0);
-    return Array.from({ length: edgeCases }, (_, count): readonly Decision[] => {
-      const atUs = Math.floor(((count + 1) * safetySecs * SECOND) / (edgeCases + 1));
-      const pick = first + count;
-      const byClient = (index: number, flow: Flow): Decision => {
-        return { kind: 'client', atUs, client: index % clients, ...flow };
-      };
-      const isFlooding = rules === 1 && count === edgeCases - 1;
-      const flows = [
-        ...[0, 1, 2].map((at) => byClient(pick + at, edgeCaseFlow(3 * pick + at))),
-        byClient(pick, unusualFlow(pick)),
-        ...(isFlooding ? FLOOD.map((flow) => byClient(0, flow)) : []),
-        ...(pick % 8 === 0 ? [byClient(pick / 8, mistakeFlow(pick / 8, count))] : []),
-      ];
-      const command: Decision = {
-        kind: 'operator',
-        atUs,
-        node: pick % nodes,
-        operation: 'edge-case',
-        with: { ...commands[pick % commands.length]!, pick },
-      };
-      return [command, ...(clients === 0 ? [] : flows)];
-    }).flat();
+    const rounds = repeat(edgeCases, (round) => {
+      const atUs = Math.floor(((round + 1) * endUs) / (edgeCases + 1));
+      const pick = first + round;
+      const steps = [command(2 * pick), command(2 * pick + 1), ...flowsOf(round, pick, options)];
+      return steps.map((step) => decisionOf(step, atUs, pick, options));
+    });
+    return rounds.flat().filter(({ atUs }) => atUs < endUs);
   };
 }
 
-function mistakeFlow(index: number, round: number): Flow {
-  const identifiers = [{ type: 'dns', value: `mistake-${round}.example` }];
-  const mistake = RARE_MISTAKES[index % RARE_MISTAKES.length]!;
-  return { operation: 'certificate', with: { identifiers, ...mistake } };
+function flowsOf(round: number, pick: number, options: Options): readonly Step[] {
+  if (options.clients === 0) return [];
+  const hasSequence = pick % ROUNDS_PER_SEQUENCE === 0;
+  // A flood blocks later orders for an hour, so it comes last in a run, or in a burst of activity.
+  const period = Math.floor(options.edgeCases / (options.activeSecs > 0 ? BURSTS : 1));
+  const isFlooding = options.rules === 1 && (round + 1) % Math.max(period, MIN_FLOOD_ROUNDS) === 0;
+  return [
+    ...repeat(3, (offset) => ({ ...edgeCaseFlow(3 * pick + offset), offset })),
+    unusualFlow(pick),
+    ...(hasSequence ? SEQUENCES[(pick / ROUNDS_PER_SEQUENCE) % SEQUENCES.length]! : []),
+    ...(round === 1 && hasLogCa(options) ? LOGGED_ORDERS : []),
+    ...(isFlooding ? FLOODS[pick % FLOODS.length]! : []),
+  ];
+}
+
+function decisionOf(step: Step, startUs: number, pick: number, options: Options): Decision {
+  const { afterSecs = 0, offset = 0, isCommand, ...flow } = step;
+  const atUs = startUs + afterSecs * SECOND;
+  if (isCommand) return { kind: 'operator', atUs, node: pick % options.nodes, ...flow };
+  return { kind: 'client', atUs, client: (pick + offset) % options.clients, ...flow };
+}
+
+function order(host: string, members: JsonObject): Step {
+  const identifiers = [{ type: 'dns', value: `${host}.example` }];
+  return { operation: 'certificate', with: { identifiers, ...members } };
+}
+
+function repeat<T>(length: number, create: (index: number) => T): readonly T[] {
+  return Array.from({ length }, (_, index) => create(index));
 }

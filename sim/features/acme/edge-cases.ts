@@ -3,8 +3,10 @@
 import { ACME_LIMITS } from '../../../core/features/acme/limits.ts';
 import { NOTICES_PAGE } from '../../../core/features/acme/notices.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
+import { MAX_IDENTITY_LENGTH } from '../../../core/lib/names/identifier-type.ts';
 import { type EdgeCase, invalid } from '../operator.ts';
 import { manualCommandOf } from './manual.ts';
+import { WORKLOADS } from './profiles.ts';
 
 const KEY = {
   kind: 'create-eab',
@@ -48,16 +50,38 @@ export const ACME_EDGE_CASES: readonly EdgeCase[] = [
   preview({ ca: 'retired' }, 'is retired'),
   preview({ cas: ['retired', 'lab'] }, 'appliance.example'),
   preview({ days: 0 }, 'maximum validity'),
+  identity('cn', 'Carol\u202eDoe', 'has U\\+202E'),
+  identity('cn', ' ', 'empty common name'),
+  identity('cn', ' Carol', 'must be written as'),
+  identity('cn', 'x'.repeat(65), 'longer than'),
+  identity('cn', 'x'.repeat(64), 'none of the profile'),
+  identity('cn', '[192.0.2.1]', '"ip:" patterns'),
+  identity('cn', '::ffff:192.0.2.1', 'IPv4-mapped'),
+  identity('cn', 'w*.example', 'must be a valid DNS name'),
+  identity('upn', 'carol\u200b@corp.example', 'has U\\+200B'),
+  identity('upn', 'carol', 'is not a UPN'),
+  identity('upn', '@corp.example'.padStart(MAX_IDENTITY_LENGTH + 1, 'x'), 'longer than'),
+  identity('upn', '@corp.example'.padStart(MAX_IDENTITY_LENGTH, 'x'), 'does not allow'),
+  identity('uri', 'urn:'.padEnd(MAX_IDENTITY_LENGTH + 1, 'x'), 'longer than'),
+  identity('uri', 'urn:'.padEnd(MAX_IDENTITY_LENGTH, 'x'), 'does not allow'),
+  identity('uri', 'urn:', 'is not a URI'),
+  identity('uri', 'urn:a b', 'percent-encode'),
+  identity('uri', 'spiffe://carol@corp.example/web', 'no user name'),
+  identity('uri', 'spiffe://corp.example/web/../db', 'in its path'),
+  identity('uri', 'spiffe://corp.example/web?x', 'not a SPIFFE ID'),
+  preview({ identifiers: hosts(100).map((value) => ({ ...NAME, value })), days: 0 }, 'validity'),
 ];
+
+/** A name that is valid, but only just, gets the profile's error. */
+function identity(type: string, value: string, phrase: string): EdgeCase {
+  return preview({ identifiers: [{ type, value }], profile: WORKLOADS }, phrase);
+}
 
 function preview(changes: object, phrase: string): EdgeCase {
   return (operator, node, pick) => {
-    const command = { ...manualCommandOf(operator.world, 0), ...changes };
-    invalid({ ...command, kind: 'preview-manually' }, 'issuance_denied', phrase)(
-      operator,
-      node,
-      pick,
-    );
+    const request = { ...manualCommandOf(operator.world, 0), ...changes };
+    const command = { ...request, kind: 'preview-manually' } as const;
+    invalid(command, 'issuance_denied', phrase, 'identity-names')(operator, node, pick);
   };
 }
 

@@ -5,6 +5,7 @@ import { ACME_EDGE_CASES } from './edge-cases.ts';
 import { absence } from './invariant/absence.ts';
 import { answers } from './invariant/answers.ts';
 import { availability } from './invariant/availability.ts';
+import { configuredKeys } from './invariant/configured-keys.ts';
 import { control } from './invariant/control.ts';
 import { durableBeforeVisible } from './invariant/durable-before-visible.ts';
 import { fairQueue } from './invariant/fair-queue.ts';
@@ -48,6 +49,7 @@ export const ACME: Feature = {
     signerOutages,
     takeovers,
     grants,
+    configuredKeys,
     manualIssuance,
     availability,
     reasonsFor503,

@@ -3,6 +3,8 @@
 // Invariant: monitoring changes no record. A command is retried on one node after another until one
 // confirms it or no node has its target any more. Targets are chosen in commands.ts.
 
+import { registerMember } from '../../../core/crdt/fields.ts';
+import { certificateSpec } from '../../../core/features/acme/records/records.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import { stream } from '../../lib/prng.ts';
 import type { OperatorDecision, Planner } from '../../plan/plan.ts';
@@ -70,6 +72,7 @@ export const ACME_OPERATIONS: NonNullable<OperatorActions['operations']> = {
     resolve(operator, node, command, () => issue(operator, node, command));
   }),
   'renew-manually': renew,
+  'revoke-star': revokeStar,
 };
 
 /** Monitoring does not retry; it waits for its next poll. */
@@ -78,6 +81,16 @@ export function poll(operator: Operator, node: number, target: string): void {
   operator.send((replied) =>
     world.send(world.options.clients, node, plainRequest(target), replied),
   );
+}
+
+/** Revokes the newest valid STAR certificate that the node has, if any. */
+function revokeStar(operator: Operator, { node, with: { reason = 0 } }: OperatorDecision): void {
+  const { disk } = operator.world.nodes[node]!;
+  const [newest] = disk
+    .select({ kind: 'certificate', state: 'valid', limit: Infinity })
+    .filter((record) => registerMember(record, 'made', 'renewalOf') !== undefined)
+    .sort((a, b) => certificateSpec(b).notAfterMs - certificateSpec(a).notAfterMs);
+  if (newest) act(operator, node, { kind: 'revoke', serial: newest.id, reason: Number(reason) });
 }
 
 /** With `revokes`, another operator revokes the certificate on node `of` in the meantime. */

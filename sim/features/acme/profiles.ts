@@ -5,8 +5,9 @@
 import type { Policy } from '../../../core/features/acme/policy.ts';
 import { MANUAL } from '../../../core/features/acme/records/records.ts';
 import type { Profile } from '../../../core/features/ca/profile.ts';
-import type { Json } from '../../../core/lib/json.ts';
+import type { JsonObject } from '../../../core/lib/json.ts';
 import { withClosedNames } from './rules.ts';
+import { withTeamKey } from './team-key.ts';
 
 const HOUR_MS = 3_600_000;
 /** The EAB keys whose accounts may choose the profile `closed`. */
@@ -76,13 +77,13 @@ export function profilesOf(hours: number, hasKeyed = false): ReadonlyMap<string,
  */
 export function reloaded(
   policy: Policy,
-  { profileHours, closedNames, otherSecrets, ...changes }: { readonly [member: string]: Json },
+  { profileHours, closedNames, otherSecrets, teamKey, ...changes }: JsonObject,
 ): Policy {
   const isKeyed = policy.profiles?.has(KEYED);
   const profiles =
     profileHours === undefined ? policy.profiles : profilesOf(Number(profileHours), isKeyed);
   const next = {
-    ...policy,
+    ...(teamKey === undefined ? policy : withTeamKey(policy, teamKey)),
     ...(changes as Partial<Policy>),
     ...(profiles && { profiles }),
     ...(otherSecrets === true && { eabKeys: withOtherSecrets(policy) }),

@@ -1,6 +1,7 @@
 // Commands about a CA's files and keys that every node must refuse, or that are just within a limit.
 
-import { MAX_CA_FILE_LENGTH } from '../../../core/features/ca/files.ts';
+import { CHAIN_LABEL, MAX_CA_FILE_LENGTH } from '../../../core/features/ca/files.ts';
+import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { type EdgeCase, invalid } from '../operator.ts';
 
 export const CA_EDGE_CASES: readonly EdgeCase[] = [
@@ -31,4 +32,15 @@ export const CA_EDGE_CASES: readonly EdgeCase[] = [
     },
     'too_large',
   ),
+  (operator, node, pick) => {
+    const pem = `${CHAIN_LABEL} ${pick}`;
+    const id = `other/${toBase64Url(operator.world.crypto.primitives.sha256(pem))}`;
+    const withdrawal = { kind: 'withdraw-from-ca', type: 'file', id } as const;
+    operator.inTurn(node, [
+      { kind: 'add-ca-file', ca: 'other', pem },
+      withdrawal,
+      withdrawal,
+      { kind: 'ca-files', ca: 'other' },
+    ]);
+  },
 ];

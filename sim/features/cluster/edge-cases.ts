@@ -22,4 +22,10 @@ export const CLUSTER_EDGE_CASES: readonly EdgeCase[] = [
   },
   (operator, node) =>
     operator.inTurn(node, [{ kind: 'sync' }, { kind: 'status' }, { kind: 'status' }]),
+  (operator, node, pick) => {
+    const self = operator.world.nodes[node]!.node?.context.gossip?.membership.self;
+    if (self === undefined) return;
+    const descriptor = { ...self, node: '' };
+    invalid({ kind: 'register', descriptor }, 'conflict')(operator, node, pick);
+  },
 ];

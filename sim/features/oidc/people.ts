@@ -48,6 +48,13 @@ export const OIDC_EDGE_CASES: readonly EdgeCase[] = [
       { ...bare, userInfoError: 'HTTP 503' },
     ]);
   },
+  // Someone is disabled, and tries again under both client IDs.
+  (operator, node, pick) => {
+    const name = `dismissed-${pick}`;
+    const logins = SETTINGS.map((_, settings) => loginOf(name, name, ['auditor'], settings));
+    const dismissal = { kind: 'disable-operator', operator: `oidc:${name}` } as const;
+    operator.inTurn(node, [logins[0]!, dismissal, ...logins]);
+  },
 ];
 
 /** Each login races with another login of that person, or with a command that disables them. */

@@ -2,6 +2,7 @@
 // deletion, with a login after each change. results.ts judges those.
 
 import type { Command } from '../../../core/modules.ts';
+import { HOUR } from '../../lib/clock.ts';
 import { type EdgeCase, invalid } from '../operator.ts';
 
 const TOKEN = 'D'.repeat(43);
@@ -52,6 +53,13 @@ export const OPERATOR_EDGE_CASES: readonly EdgeCase[] = [
       { kind: 'delete-operator', operator: id },
       login(id, TOKEN),
     ]);
+  },
+  // In a run of days, a token is used after its expiry.
+  (operator, node, pick) => {
+    const id = `temp-${pick}`;
+    const { world } = operator;
+    operator.command(node, { ...AUDITOR, operator: id, name: id, days: 1 });
+    world.schedule(world.nowUs + 25 * HOUR, () => operator.inTurn(node, [login(id, TOKEN)]));
   },
 ];
 

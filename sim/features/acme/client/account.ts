@@ -8,6 +8,7 @@ import { stream } from '../../../lib/prng.ts';
 import type { World } from '../../../world/world.ts';
 import type { SimKey } from '../crypto.ts';
 import { currentGrantKey } from '../grants.ts';
+import { fingerprintOf } from '../model/eab.ts';
 import { BASE_URL, POLICY, SHARED_KID } from '../policy.ts';
 import { CREATED_KIDS, createdSecret } from '../rules.ts';
 import { headerOf, problemOf } from './exchange-metadata.ts';
@@ -29,7 +30,7 @@ export const ACCOUNT_STAGES: Stages = {
       const payload = { termsOfServiceAgreed: true, contact };
       const spec = { target: '/acme/new-account', payload, bareKey: client.key };
       if (triesKey(world, client) && !flow.memory.isUnbound) return bound(world, client, spec);
-      return flow.memory.mustBind ? boundBy(world, client, spec, SHARED_KID, false) : spec;
+      return flow.memory.mustBind ? boundBy(world, spec, SHARED_KID, secretOf(SHARED_KID)) : spec;
     },
     take: ({ client, flow, world }, response) => {
       if (response.status === 201 || response.status === 200) {
@@ -197,26 +198,32 @@ function bound(world: World, client: ClientState, spec: RequestSpec): RequestSpe
   const { draws } = world;
   const { index, keyCount } = client;
   if (!client.habits.isBound) {
-    return boundBy(world, client, spec, currentGrantKey(world.options, world.nowUs), false);
+    const newest = currentGrantKey(world.options, world.nowUs);
+    return boundBy(world, spec, newest, secretOf(newest));
   }
   const createdKids = world.options.operatorsPerHour > 0 ? CREATED_KIDS : [];
   const kids = [...POLICY.eabKeys.keys(), 'kid-of-nobody', ...createdKids];
   const kid = kids[draws.below(kids.length, KID, index, keyCount)]!;
-  return boundBy(world, client, spec, kid, draws.chance(100_000, FORGED, index, keyCount));
+  const isForged = draws.chance(100_000, FORGED, index, keyCount);
+  return boundBy(world, spec, kid, isForged ? undefined : secretOf(kid));
 }
 
-function boundBy(
+/** Adds a binding to a registration. Without a secret, it is forged. */
+export function boundBy(
   { crypto }: World,
-  { key }: ClientState,
   spec: RequestSpec,
   kid: string,
-  isForged: boolean,
+  known: Uint8Array | undefined,
 ): RequestSpec {
-  const secret = kid.startsWith('made-') ? createdSecret(kid) : POLICY.eabKeys.get(kid);
-  const known = secret === undefined || isForged ? new Uint8Array(32) : secret;
-  const externalAccountBinding = externalBinding({ crypto }, key, kid, known);
+  const secret = known ?? new Uint8Array(32);
+  const externalAccountBinding = externalBinding({ crypto }, spec.bareKey!, kid, secret);
   const payload = { ...(spec.payload as JsonObject), externalAccountBinding };
-  return { ...spec, payload, inner: { kid, isForged } };
+  const fingerprint = fingerprintOf(crypto, kid, secret);
+  return { ...spec, payload, inner: { binding: { kid, secret, fingerprint, isForged: !known } } };
+}
+
+function secretOf(kid: string): Uint8Array | undefined {
+  return kid.startsWith('made-') ? createdSecret(kid) : POLICY.eabKeys.get(kid);
 }
 
 /** The stage that follows account creation. */

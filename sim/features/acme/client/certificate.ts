@@ -55,6 +55,7 @@ export const RARE_MISTAKES = [
   { mistake: 'a wrong attestation', attests: true },
   { mistake: 'stray email replies', mails: true },
   { mistake: 'a wrong email reply', mails: true },
+  { mistake: 'a corrupt CSR' },
 ] as const;
 
 interface Challenge {
@@ -273,6 +274,8 @@ function firstRequest(context: FlowContext): CertificateRequest {
       der.set(fromBase64Url(requestOf(world, names, key).csr)!);
       return { csr: toBase64Url(der), names: [], key };
     }
+    case 'a corrupt CSR':
+      return { csr: 'AAAA', names: [], key };
     case 'a CSR in PEM':
       return { csr: '-----BEGIN CERTIFICATE REQUEST-----', names: [], key };
     case 'another kind of key':

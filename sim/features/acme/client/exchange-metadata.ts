@@ -53,10 +53,17 @@ export interface Inner {
   };
   /** The names in a CSR. */
   readonly names?: readonly Identifier[];
-  /** The EAB key id of an external account binding. */
-  readonly kid?: string;
-  /** The binding was made with the wrong secret. */
-  readonly isForged?: boolean;
+  readonly binding?: Binding;
+}
+
+/** The EAB key with which a client has made an external account binding. */
+export interface Binding {
+  readonly kid: string;
+  readonly secret: Uint8Array;
+  /** Of the secret, as in the key's record. */
+  readonly fingerprint: string;
+  /** The key has never had this secret. */
+  readonly isForged: boolean;
 }
 
 const NOTED = new WeakMap<WebRequest, RequestMetadata>();

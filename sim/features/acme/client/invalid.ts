@@ -2,7 +2,7 @@
 // phrase of its detail. Scenarios select them by index, so only append, and only to `EDGE_ROWS`.
 
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
-import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
+import { fromHex, toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import { DAY_MS, formatTime } from '../../../../core/lib/time.ts';
 import { EPOCH_MS } from '../../../lib/clock.ts';
@@ -28,6 +28,7 @@ const NOT_FOUND = '404 malformed';
 const NAME = { type: 'dns', value: 'valid.example' };
 const MAILBOX = { type: 'email', value: 'a@mail.example' };
 const PEM = toBase64Url(toUtf8('-----BEGIN CERTIFICATE-----'));
+const STAR_END = formatTime(EPOCH_MS + DAY_MS);
 const ORDER = order({});
 
 /** For the operation `invalid`. Released scenarios rely on its `pick` wrapping around after these. */
@@ -216,6 +217,25 @@ const EDGE_ROWS: Table = [
     [post('new-authz', { identifier }), '403 unsupportedIdentifier', 'not supported'],
   ]),
   [order({ profile: WORKLOADS }), '400 invalidProfile', 'not allowed to use'],
+
+  // The bounds of UTF-8 (RFC 3629 §4). The error quotes a name, so it shows how that was decoded.
+  ...['\u07ff\u0800', '\ud7ff\ue000', '\u{10000}\u{10ffff}'].map(
+    (text): Row => [orderFor('dns', text), REJECTED, `"${text}"`],
+  ),
+  [orderFor('dns', '\u0080'), REJECTED, 'not a valid DNS name'],
+  ...['80', 'c1bf', 'c241', 'e09fbf', 'eda080', 'edbfbf', 'f08fbfbf', 'f4908080'].map(
+    (hex): Row => [withMembers({ payload: toBase64Url(fromHex(hex)!) }), MALFORMED, 'not UTF-8'],
+  ),
+
+  // The bounds of times and names. A value just within them gets the next error.
+  [order({ notAfter: '1999-01-01T23:59:60-23:59' }), MALFORMED, 'in the future'],
+  ...['00:60:00Z', '00:00:61Z', '00:00:00+24:00', '00:00:00+00:60'].map(
+    (time): Row => [order({ notAfter: `2030-01-01T${time}` }), MALFORMED, 'RFC 3339'],
+  ),
+  [order(star({ lifetime: 10, 'start-date': STAR_END })), MALFORMED, 'must be after'],
+  [orderFor('email', `${'a'.repeat(64)}@${longName().slice(64)}`), REJECTED, 'email domain'],
+  [orderFor('dns', 'xn---kva.example'), REJECTED, 'internationalized'],
+  [orderFor('ip', '::1.2.3.256'), REJECTED, 'not an IP address'],
 ];
 
 /** The flow for the `index`-th edge case, wrapping around. It keeps its row when the table grows. */
@@ -266,7 +286,7 @@ function dns(value: string): JsonObject {
 }
 
 function star(terms: JsonObject): JsonObject {
-  return { 'auto-renewal': { 'end-date': formatTime(EPOCH_MS + DAY_MS), ...terms } };
+  return { 'auto-renewal': { 'end-date': STAR_END, ...terms } };
 }
 
 function withMembers(members: JsonObject): RequestSpec {

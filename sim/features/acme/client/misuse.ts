@@ -5,6 +5,8 @@
 
 import type { JsonObject } from '../../../../core/lib/json.ts';
 import { BASE_URL } from '../policy.ts';
+import { TEAM_KID, teamSecret } from '../team-key.ts';
+import { boundBy } from './account.ts';
 import type { Defect } from './exchange-metadata.ts';
 import {
   done,
@@ -105,13 +107,15 @@ export const MISUSE_STAGES: Stages = {
   /** Sends new-account with a key that may be retired, in use or fresh. */
   register: {
     request: (context): RequestSpec => {
-      const { existing, agrees } = context.flow.with;
+      const { existing, agrees, teamKey } = context.flow.with;
       const onlyReturnExisting = existing === true;
       const payload = {
         termsOfServiceAgreed: agrees !== false,
         ...(onlyReturnExisting && { onlyReturnExisting }),
       };
-      return { target: '/acme/new-account', payload, bareKey: keyFor(context) };
+      const spec = { target: '/acme/new-account', payload, bareKey: keyFor(context) };
+      const secret = teamSecret(teamKey);
+      return secret ? boundBy(context.world, spec, TEAM_KID, secret) : spec;
     },
     take: (_, { status }) => done(String(status)),
   },

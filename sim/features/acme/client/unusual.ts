@@ -9,6 +9,7 @@ import { longContact, longName } from './invalid.ts';
 import type { RequestSpec } from './request.ts';
 
 const NAME = { type: 'dns', value: 'unusual.example' };
+const MAILBOX = { type: 'email', value: 'unusual@mail.example' };
 const CONTACT = 'mailto:Someone@example.org';
 const ZERO_VALUES = {
   notBefore: '0001-01-01T00:00:00Z',
@@ -51,6 +52,9 @@ const ROWS: readonly (RequestSpec | ((context: FlowContext) => RequestSpec))[] =
   ...FILES.map((file) => ({ target: `/ca/default/${file}` })),
   { target: '/ca/retired/crl' },
   ({ client }) => ({ target: `${pathOf(client.account!)}/orders?after=&x`, payload: 'look' }),
+  spelling('ip', '2001:db8::3:4:5:6'),
+  spelling('permanent-identifier', 'd'.repeat(200)),
+  { target: '/acme/new-authz', payload: { identifier: MAILBOX } },
 ];
 
 /** The flow for the `index`-th request, wrapping around. It keeps its row when the table grows. */

@@ -60,7 +60,7 @@ export const CHANGES: { readonly [route: string]: (exchange: Exchange) => Change
 function newAccount(exchange: Exchange): Changes {
   const { id, payload = {}, inner, web, before, policy, nowMs, world } = exchange;
   const { thumbprint, spkiHash } = exchange;
-  const kid = inner?.kid;
+  const kid = inner?.binding?.kid;
   const key = before('eab', kid ?? '');
   const isCreatedShared = key !== undefined && registerMember(key, 'made', 'isShared') === true;
   const isShared = isCreatedShared || policy.sharedEabKeys?.has(kid ?? '');

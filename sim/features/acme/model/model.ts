@@ -8,12 +8,7 @@ import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { CHALLENGE_TYPES } from '../../../../core/features/acme/contract/validation.ts';
-import {
-  AUTHORIZATION,
-  CERTIFICATE,
-  EAB,
-  ORDER,
-} from '../../../../core/features/acme/records/kinds.ts';
+import { AUTHORIZATION, CERTIFICATE, ORDER } from '../../../../core/features/acme/records/kinds.ts';
 import {
   accountKey,
   authorizationSpec,
@@ -25,11 +20,11 @@ import { fromBase64Url, fromUtf8, toBase64 } from '../../../../core/lib/bytes.ts
 import type { Json } from '../../../../core/lib/json.ts';
 import { type Identifier, identifierKey } from '../../../../core/lib/names/identifier.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../../../core/lib/time.ts';
-import { readField } from '../../../check/read-field.ts';
 import type { Defect, Inner, RequestMetadata } from '../client/exchange-metadata.ts';
 import { POLICY } from '../policy.ts';
 import { ADMITTED } from '../profiles.ts';
 import { readSerial, serialOfRenewal } from '../serial-number.ts';
+import { bindingOutcomes } from './eab.ts';
 import { nameKeys } from './names.ts';
 import { resultsOf, statusOf } from './order.ts';
 import { cancellation, isRenewable, subscription } from './renewal.ts';
@@ -44,13 +39,7 @@ import {
   rateLimitOutcomes,
   refusedNames,
 } from './rules.ts';
-import {
-  authorizationStatus,
-  challengeStatus,
-  hasLostKey,
-  isDelisted,
-  isValidating,
-} from './status.ts';
+import { authorizationStatus, challengeStatus, hasLostKey, isValidating } from './status.ts';
 import type { ModelStore, StatusText } from './types.ts';
 
 export const ANY: readonly StatusText[] = ['*'];
@@ -194,36 +183,8 @@ function registration(
   if (model.get('compromised-key', spkiHash) !== undefined) return ['400 badPublicKey'];
   if (payload?.['termsOfServiceAgreed'] !== true) return ['403 userActionRequired'];
   const full = rateLimitOutcomes(model);
-  if (inner?.kid !== undefined) {
-    return [...full, ...binding(inner.kid, inner.isForged === true, thumbprint!, model)];
-  }
+  if (inner?.binding) return [...full, ...bindingOutcomes(inner.binding, thumbprint!, model)];
   return [...full, model.policy.externalAccountRequired ? '403 externalAccountRequired' : '201'];
-}
-
-/** §7.3.4: an EAB key binds one account, unless it is shared. */
-function binding(
-  kid: string,
-  isForged: boolean,
-  thumbprint: string,
-  model: ModelStore,
-): readonly StatusText[] {
-  const record = model.get('eab', kid);
-  const isWithdrawn = record !== undefined && storedStatus(record, 'status') === 'revoked';
-  const isKnown = POLICY.eabKeys.has(kid) || readField(EAB, record, 'secret') !== undefined;
-  // Clients have the original secrets, so a key whose secret changed in any config is unusable.
-  const isChanged = String(model.policy.eabKeys.get(kid)) !== String(POLICY.eabKeys.get(kid));
-  const isDisabled = isChanged || (record !== undefined && isDelisted(record));
-  if (!isKnown || isForged || isWithdrawn || isDisabled) return ['403 unauthorized'];
-  // An account that this node lacks may register again.
-  const user = readField(EAB, record, 'used')?.account;
-  const isFree = isShared(kid, model) || user === undefined || user === model.createdBy(thumbprint);
-  return [isFree ? '201' : '403 unauthorized'];
-}
-
-export function isShared(kid: string, model: ModelStore): boolean {
-  const key = model.get('eab', kid);
-  const isSharedAtRuntime = key !== undefined && registerMember(key, 'made', 'isShared') === true;
-  return isSharedAtRuntime || POLICY.sharedEabKeys?.has(kid) === true;
 }
 
 /** If two accounts used the same single-use EAB key, the later one counts as revoked. */

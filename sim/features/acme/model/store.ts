@@ -15,7 +15,7 @@ import type { Observed } from '../../../check/checker.ts';
 import type { DiskView } from '../../../world/observation.ts';
 import { asSeenBy } from '../../../world/release.ts';
 import type { Release } from '../../../world/types.ts';
-import type { WorldView } from '../../../world/world.ts';
+import type { NodeView, WorldView } from '../../../world/world.ts';
 import { POLICY } from '../policy.ts';
 import type { ModelStore } from './types.ts';
 
@@ -31,15 +31,15 @@ export interface Shared {
 export function modelStores() {
   const origins = new Map<string, string>();
   return ({ node, disk }: Observed<'start'>, { nodes, ledger }: WorldView): NodeModelStore => {
-    const { policy, release } = nodes[node]!;
     const wasLost = (kind: string, id: string): boolean =>
       ledger.damagedKeys.has(`${kind}/${id}`) ||
       ledger.writesOf({ kind, id }).some(({ isLost }) => isLost);
-    return new NodeModelStore(disk, { origins, wasLost }, policy, release);
+    return new NodeModelStore(disk, { origins, wasLost }, nodes[node]);
   };
 }
 
 export class NodeModelStore implements ModelStore {
+  readonly node: string;
   policy: Policy;
   readonly #shared: Shared;
   readonly #release: Release | undefined;
@@ -50,7 +50,12 @@ export class NodeModelStore implements ModelStore {
   /** Record IDs by search term. */
   readonly #index = new Map<string, Set<string>>();
 
-  constructor(disk: DiskView, shared: Shared, policy: Policy = POLICY, release?: Release) {
+  constructor(
+    disk: DiskView,
+    shared: Shared,
+    { id = '', policy = POLICY, release }: Partial<NodeView> = {},
+  ) {
+    this.node = id;
     this.#release = release;
     this.policy = policy;
     this.#shared = shared;

@@ -8,6 +8,8 @@ import type { RequestMetadata } from '../client/exchange-metadata.ts';
 
 /** One node's records at a point in time. */
 export interface ModelStore {
+  /** The node's ID. */
+  readonly node: string;
   /** The node's current policy. */
   readonly policy: Policy;
   get(kind: string, id: string): StoredRecord | undefined;
