@@ -26,7 +26,7 @@ const THROTTLING: Swarm = {
   throttleBurst: [1],
   throttleRefillMs: [1500],
   throttleSlowRefillMs: [3000],
-  throttleQueue: [1, 3, 3, 4],
+  throttleQueue: [2, 3],
 };
 
 const MIXED: Focus = { name: 'mixed faults', swarm: {} };
@@ -105,7 +105,9 @@ const SINGLE_NODE: Focus = {
     serverFailPpm: [100_000],
     signerFailPpm: [200_000],
     crashesPerHour: [100],
-    restoresPerHour: [40],
+    restoresPerHour: [20],
+    // Enough for features/installation/plan.ts.
+    emptiesPerHour: [1],
     journal: [1],
     hostChanges: [1],
     faultSecs: [1],
@@ -232,6 +234,7 @@ const NO_FAULTS: Focus = {
     edgeCases: [16],
     followUps: [1],
     lookupsPerHour: [2400],
+    manualPerHour: [900],
     realCrypto: [1],
     clients: [3],
   },

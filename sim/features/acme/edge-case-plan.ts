@@ -41,6 +41,10 @@ const SEQUENCES: readonly (readonly Step[])[] = [
     { operation: 'revoke-star', with: { reason: 4 }, isCommand: true, afterSecs: 8 },
     { operation: 'revoke-star', with: { reason: 5 }, isCommand: true, afterSecs: 16 },
   ],
+  [
+    { operation: 'renew', with: { whose: 'nobody' } },
+    { operation: 'renew', with: { whose: 'other' } },
+  ],
 ];
 
 /** Each reaches a rate limit: of a name, an account, an address, or challenge emails. */
@@ -48,11 +52,17 @@ const FLOODS: readonly (readonly Step[])[] = [
   repeat(8, () => unusualFlow(0)),
   repeat(22, (count) => unusualFlow(count % 10)),
   repeat(27, (count) => ({ ...unusualFlow(count % 10), offset: count % 3 })),
-  repeat(5, () => order('mail', { mails: true })),
+  repeat(5, (count) => {
+    const identifiers = [{ type: 'email', value: `flood-${count}@mail.example` }];
+    return { operation: 'abandon', with: { identifiers, stage: 'authorization' } };
+  }),
 ];
 
 /** Orders that share a batch of the issuance log, so that their inclusion proofs are not empty. */
 const LOGGED_ORDERS = repeat(3, () => order('logged', { profile: 'short' }));
+
+/** One account fills the throttle's queue, and another one takes a place from it. */
+const QUEUED_ORDERS = [...repeat(4, unusualFlow), { ...unusualFlow(0), offset: 1, afterSecs: 0.5 }];
 
 /** Goes through the tables from a random start, so that a few seeds cover them. */
 export function planEdgeCases(features: readonly OperatorActions[]): Planner {
@@ -88,6 +98,7 @@ function flowsOf(round: number, pick: number, options: Options): readonly Step[]
     unusualFlow(pick),
     ...(hasSequence ? SEQUENCES[(pick / ROUNDS_PER_SEQUENCE) % SEQUENCES.length]! : []),
     ...(round === 1 && hasLogCa(options) ? LOGGED_ORDERS : []),
+    ...(round < 2 && options.throttleBurst === 1 ? QUEUED_ORDERS : []),
     ...(isFlooding ? FLOODS[pick % FLOODS.length]! : []),
   ];
 }

@@ -55,6 +55,7 @@ const ROWS: readonly (RequestSpec | ((context: FlowContext) => RequestSpec))[] =
   spelling('ip', '2001:db8::3:4:5:6'),
   spelling('permanent-identifier', 'd'.repeat(200)),
   { target: '/acme/new-authz', payload: { identifier: MAILBOX } },
+  order({ identifiers: [NAME], comment: '\u001f', attempt: 1 }, { identifiers: [NAME] }),
 ];
 
 /** The flow for the `index`-th request, wrapping around. It keeps its row when the table grows. */

@@ -1,6 +1,7 @@
 // The reference model for EAB keys (RFC 8555 §7.3.4). A configured key works while every node that
 // has listed it still does, with the same secret. The rules in model.ts apply.
 
+import { registerMember } from '../../../../core/crdt/fields.ts';
 import { MAX_SET_MEMBERS } from '../../../../core/crdt/lattice.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { EAB } from '../../../../core/features/acme/records/kinds.ts';
@@ -27,7 +28,7 @@ export function bindingOutcomes(
   const isShared =
     kid === SHARED_KID ||
     model.policy.sharedEabKeys?.has(kid) ||
-    readField(EAB, key, 'made')?.isShared;
+    (key && registerMember(key, 'made', 'isShared'));
   // An account that this node lacks may register again.
   const user = readField(EAB, key, 'used')?.account;
   const isFree = isShared || user === undefined || user === model.createdBy(thumbprint);
