@@ -81,7 +81,7 @@ export const DELETIONS: readonly Mutant[] = [
     name: 'treats a row that a peer has lost as deleted',
     what: 'no manifest is stored, and a key scan proves deletions at any GC watermark',
     violates: 'only deleted records are removed',
-    seeds: 10,
+    seeds: 20,
     // Only a full sync has a key scan, so the sketches must be too small.
     options: { damagesPerHour: 900, operatorsPerHour: 3600, faultSecs: 1, sketchWidth: 1 },
     build: withoutMetadata('manifest/'),

@@ -17,7 +17,6 @@ import {
 } from '../check/mutant.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Options } from '../plan/options.ts';
-import type { Decision } from '../plan/plan.ts';
 
 /** A sync is nearly always in flight. */
 const BARRIERS: Partial<Options> = { delayUs: 100_000, gossipIntervalMs: 200, flowsPerHour: 3600 };
@@ -138,14 +137,10 @@ export const EXCHANGE: readonly Mutant[] = [
     violates: 'an interrupted download resumes',
     seeds: 1,
     options: DOWNLOAD,
-    script: [restart(1)],
+    script: [{ kind: 'crash', atUs: 8 * SECOND, node: 1, boundary: 0, downUs: SECOND }],
     build: onCommit((apply, changes) => {
       const kept = [...changes.metadata].filter(([name]) => !name.startsWith('cursor/'));
       apply({ ...changes, metadata: new Map(kept) });
     }),
   },
 ];
-
-function restart(node: number): Decision {
-  return { kind: 'crash', atUs: 8 * SECOND, node, boundary: 0, downUs: SECOND };
-}

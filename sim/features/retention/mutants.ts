@@ -32,7 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'prunes certificates before they are logged',
     what: 'every certificate appears to have an entry in the issuance log',
     violates: 'no certificate escapes the issuance log',
-    seeds: 10,
+    seeds: 40,
     options: { ...PRUNING, logSecs: 30 },
     patches: [
       patch(Transaction, 'records', (real) => {

@@ -12,6 +12,7 @@ import {
   patch,
   type Step,
 } from '../../check/mutant.ts';
+import { SECOND } from '../../lib/clock.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   {
@@ -49,14 +50,15 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'omits the node tag from CRL numbers',
     what: 'two nodes can give different CRLs the same number',
     violates: 'CRL numbers are unique',
-    seeds: 16,
-    options: {
-      nodes: 3,
-      partitionsPerHour: 600,
-      faultSecs: 5,
-      operatorsPerHour: 3600,
-      livenessSecs: 900,
-    },
+    seeds: 2,
+    options: { clients: 0, operatorsPerHour: 0, safetySecs: 10 },
+    script: [0, 1].map((node) => ({
+      kind: 'operator',
+      atUs: 5 * SECOND,
+      node,
+      operation: 'list',
+      with: {},
+    })),
     build: onEffect(() => (effect) => {
       return effect.kind === 'build-crl' ? [{ ...effect, tag: 1 }] : [effect];
     }),

@@ -6,10 +6,10 @@ import { busyAnswer } from '../../../../core/features/acme/web/answer.ts';
 import { Throttle } from '../../../../core/runtime/throttle.ts';
 import { type Mutant, onInput, onStep, type ProcessContext, patch } from '../../../check/mutant.ts';
 import { SECOND } from '../../../lib/clock.ts';
-import type { ClientDecision } from '../../../plan/plan.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { Effect, Input } from '../../../world/types.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
+import { flow, orderAt } from './script.ts';
 
 const SMALL = { clients: 1, safetySecs: 10, gossipIntervalMs: 5000 };
 /** The run's own deadline outlasts a defect of ten minutes. */
@@ -139,18 +139,4 @@ function isFor(route: string, input: Input): boolean {
 function missesMember({ node }: Machine): boolean {
   const { gossip } = node!.context;
   return gossip?.membership.peers.some((peer) => !gossip.links.to(peer).mayBeUp()) ?? false;
-}
-
-function orderAt(secs: number, client: number): ClientDecision {
-  const identifiers = [{ type: 'dns', value: `c${client}-${secs}.example` }];
-  return flow(secs, client, 'certificate', { identifiers });
-}
-
-function flow(
-  secs: number,
-  client: number,
-  operation: string,
-  members: ClientDecision['with'],
-): ClientDecision {
-  return { kind: 'client', atUs: Math.round(secs * SECOND), client, operation, with: members };
 }

@@ -17,13 +17,12 @@ import {
   reading,
   type Step,
 } from '../../../check/mutant.ts';
+import { flow, orderAt } from './script.ts';
 
 /** Clients use any node, so they often send another node's nonce. */
 const ANYWHERE = { sticky: 0, flowsPerHour: 2400 } as const;
 /** All nodes are legacy peers, which redeem nonces with their issuer instead of forwarding. */
 const OLDER = { ...ANYWHERE, older: 32 } as const;
-/** A single node under heavy load. */
-const ALONE = { nodes: 1, flowsPerHour: 2400, livenessSecs: 600 } as const;
 const BUSY = { grants: 1, nodes: 1, clients: 10, flowsPerHour: 3600, safetySecs: 20 } as const;
 
 export const PROTOCOL: readonly Mutant[] = [
@@ -85,8 +84,13 @@ export const PROTOCOL: readonly Mutant[] = [
     name: 'certifies a compromised key',
     what: 'the lookup of compromised keys never finds one',
     violates: 'a compromised key is never certified again',
-    seeds: 8,
-    options: { ...ALONE, operatorsPerHour: 1200 },
+    seeds: 2,
+    options: { nodes: 1, clients: 1, flowsPerHour: 0 },
+    script: [
+      orderAt(5, 0),
+      flow(15, 0, 'revoke', { by: 'key' }),
+      flow(25, 0, 'renew', { keepsKey: true }),
+    ],
     patches: [
       patch(Transaction, 'get', (real) => {
         return function get(this: Transaction, kind, id) {
@@ -99,8 +103,9 @@ export const PROTOCOL: readonly Mutant[] = [
     name: 'enforces the policy rules on the first node only',
     what: 'the other nodes start without rules, and so allow requests that the first rejects',
     violates: 'every node enforces the name policy and rate limits',
-    seeds: 4,
-    options: { rules: 1, sticky: 0 },
+    seeds: 2,
+    options: { rules: 1, clients: 1, sticky: 1, flowsPerHour: 0 },
+    script: [flow(4, 0, 'connect', { node: 1 }), orderAt(5, 0, 'shared-0.example')],
     build: onStep((step, { machine }) => (now, input) => {
       const effects = step(now, input);
       if (input.kind !== 'boot' || machine.index === 0) return effects;
