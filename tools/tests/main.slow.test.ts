@@ -107,7 +107,7 @@ function assertOneScreen(stdout: string): void {
 }
 
 test('dozens of failed laws print the smallest counterexample, and a command that repeats it', () => {
-  const name = `a node's "join" costs $0 ${'and commutes '.repeat(6)}`;
+  const name = `--join: a node's "join" costs $0 ${'and commutes '.repeat(6)}`;
   const laws = (from: number) => `${LAW}
     const laws = suite('laws');
     for (let max = ${from + 20}; max >= ${from}; max--) {

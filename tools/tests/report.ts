@@ -99,9 +99,9 @@ function printOutput(result: FileResult): void {
 
 /** The seed decides both the failing case and how it shrinks. */
 function repeatLines({ file, test }: Counterexample, options: Options): readonly string[] {
-  const command = commandRow('Repeat', [...replayCommand(file, options), '--only \\']);
-  const name = wrap(shellWord(test), TEXT_WIDTH).map((line) => ' '.repeat(LABEL_WIDTH) + line);
-  return [...command, ...name];
+  const command = commandRow('Repeat', [...replayCommand(file, options), '\\']);
+  const only = wrap(`--only=${shellWord(test)}`, TEXT_WIDTH);
+  return [...command, ...only.map((line) => ' '.repeat(LABEL_WIDTH) + line)];
 }
 
 function otherFailureLines(
