@@ -23,7 +23,7 @@ test('a record that has regressed after a restart is a loss', () => {
     metadata: new Map(),
   });
   history.start(0);
-  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /older status/);
+  assert.is(history.findings[0]!.difference?.field, 'status');
 });
 
 test('at the end every node has to hold what any disk holds', () => {

@@ -9,7 +9,7 @@ test('a vector that covers an event without its content is caught', () => {
   history.commit(0, [status('order/a', 'valid', 'n0.1', 2)]);
   history.commit(1, [status('order/a', 'pending')], { 'replica/seen/n0.1': '2' });
   assert.equal(history.invariants, ['a node has every write that its version vector covers']);
-  assert.match(history.findings[0]!.explanation.at(-1) ?? '', /status=pending/);
+  assert.match(history.findings[0]!.difference!.values[1]!, /has "pending"/);
 });
 
 test('a vector that covers a missing record is caught', () => {

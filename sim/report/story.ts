@@ -76,7 +76,7 @@ export class Story {
   /** The rows that the `--html` page repeats. */
   facts(): Diagram['facts'] {
     const rows = [['Cluster', clusterOf(this.#plan, this.#skewMs)] as const, ...this.#activity()];
-    return rows.map(([label, items]) => [label.toLowerCase(), items.join(', ')]);
+    return rows.map(([label, items]) => [label.toLowerCase(), items.join('\n')]);
   }
 
   #activity(): readonly (readonly [label: string, items: readonly string[]])[] {

@@ -114,7 +114,7 @@ dd { margin: 0; overflow-wrap: anywhere; font-variant-numeric: tabular-nums; }
 #legend label { display: flex; align-items: center; gap: 2px; padding: 1px 0; cursor: pointer; }
 #legend svg { flex: none; width: 26px; height: 14px; }
 #legend p { color: var(--muted); margin: 3px 0 0; }
-#facts dd { max-height: 9.5em; overflow: auto; }
+#facts dd { max-height: 7.5em; margin-bottom: 4px; white-space: pre-line; overflow: auto; }
 kbd {
   font: 11px ui-monospace, monospace; border: 1px solid var(--line); border-radius: 4px; padding: 0 4px;
 }
