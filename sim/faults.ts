@@ -26,7 +26,8 @@ const BOUNDARY_TIMEOUT_US = 2_000_000;
 export class Faults {
   readonly #world: Simulation;
   readonly #ends = new Set<Timer>();
-  readonly #backups = new Map<RestoreDecision, DiskImage>();
+  /** By the machine's index and the time of the backup. */
+  readonly #backups = new Map<`${number} ${number}`, DiskImage>();
   readonly #rebuilds = new Rebuilds();
   /** The sidecar file of each machine from before it became a clone. */
   readonly #ownSidecars = new Map<Machine, string | undefined>();
@@ -35,16 +36,18 @@ export class Faults {
     this.#world = world;
   }
 
-  /** Schedules a fault and, for a restore, the backup that precedes it. */
+  scheduleBackup({ node, anyNode, backupUs }: RestoreDecision): void {
+    const { nodes } = this.#world;
+    this.#world.schedule(backupUs, () => {
+      for (const { index, disk } of anyNode ? nodes : [nodes[node]!])
+        this.#backups.set(`${index} ${backupUs}`, disk.image());
+    });
+  }
+
   schedule(decision: Fault): void {
     if (decision.kind === 'message') {
       this.#world.network.plan(decision);
       return;
-    }
-    if (decision.kind === 'restore') {
-      this.#world.schedule(decision.backupUs, () => {
-        this.#backups.set(decision, this.#world.nodes[decision.node]!.disk.image());
-      });
     }
     this.#world.schedule(decision.atUs, () => {
       if (this.#world.phase === 'safety') this.#begin(decision);
@@ -169,7 +172,7 @@ export class Faults {
         });
         return;
       case 'restore': {
-        const image = this.#backups.get(decision);
+        const image = this.#backups.get(`${machine.index} ${decision.backupUs}`);
         if (image === undefined) return;
         this.#exchange(machine, Disk.of(image), 'restored', decision.backupUs, decision.downUs);
         return;

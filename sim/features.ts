@@ -6,7 +6,12 @@ import { planEdgeCases } from './features/acme/edge-case-plan.ts';
 import { planRekeys } from './features/cluster/rekey.ts';
 import { results } from './features/results.ts';
 import { planLostFiles } from './features/revocation/lost-files.ts';
+import { aimed } from './races/aim.ts';
+import { planBurst } from './races/burst.ts';
+import { CA_WINDOWS } from './races/ca-windows.ts';
 import { planRaces } from './races/plan.ts';
+import { acmeWrites } from './races/script.ts';
+import { withSplit } from './races/split.ts';
 import './akamu/types.ts';
 import { APPLICATION } from './akamu/application.ts';
 import { drawSettingChanges } from './akamu/reloads.ts';
@@ -81,7 +86,9 @@ export const CHECKERS: readonly CheckerFactory[] = [
 
 export const TRACERS: readonly Tracer[] = FEATURES.flatMap(({ tracer }) => tracer ?? []);
 
-const planAllFaults: Planner = (draws, options) => planFaults(draws, options, drawSettingChanges);
+const planRandomFaults: Planner = (draws, options) =>
+  planFaults(draws, options, drawSettingChanges);
+const planAllFaults = withSplit(aimed(planRandomFaults, CA_WINDOWS, acmeWrites), acmeWrites);
 
 /** Simultaneous decisions run in this order, which affects the trace, so only append. */
 export const PLANNERS: readonly Planner[] = [
@@ -106,6 +113,7 @@ export const PLANNERS: readonly Planner[] = [
   planRetention,
   planResumes,
   planRaces,
+  planBurst,
   planOidc,
   planImports,
   planEvidence,

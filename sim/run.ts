@@ -125,16 +125,16 @@ export class Run {
    */
   schedule(decision: Decision): void {
     const { world } = this;
+    if (decision.kind === 'restore') this.#faults.scheduleBackup(decision);
     const start = (timed: Decision): void =>
       scheduleDecision(world, this.#faults, world.actors, timed);
     if (!('when' in decision)) {
       start(decision);
       return;
     }
-    const opens = world.application.windows?.get(decision.when);
+    const opens = world.application.windows[decision.when]?.opens;
     assert(opens !== undefined, 'the application must define the window that a decision waits for');
-    const fire = (): void => start({ ...decision, atUs: world.nowUs });
-    world.schedule(decision.atUs, () => world.triggers.arm({ decision, opens, fire }));
+    world.schedule(decision.atUs, () => world.triggers.arm({ decision, opens, fire: start }));
   }
 
   /** Runs the next queue entry of the safety phase. Returns false if none is due by `untilUs`. */

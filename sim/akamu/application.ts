@@ -25,7 +25,7 @@ import { withLog, withVoteFile } from '../features/issuance-log/policy.ts';
 import { oldExpiries, retentionOf } from '../features/retention/plan.ts';
 import { crlPort } from '../features/revocation/build-crl.ts';
 import { FEATURE_LIMITS } from '../options/limits.ts';
-import { WINDOWS } from '../races/windows.ts';
+import { CA_WINDOWS } from '../races/ca-windows.ts';
 import { registryOf } from '../release/modules.ts';
 import { supportedPolicy } from '../release/policy.ts';
 import { RELEASES } from '../release/releases.ts';
@@ -41,7 +41,7 @@ export const APPLICATION: Application = {
   limits: FEATURE_LIMITS,
   releases: RELEASES,
   pollLies: LOG_LIES,
-  windows: new Map(Object.entries(WINDOWS)),
+  windows: CA_WINDOWS,
   crypto: cheapCrypto,
   build: { createNode },
   services: (running, machine, env) => {

@@ -17,6 +17,17 @@ const MAX_SETTLE_SECS = 100_000;
 /** Gossip rounds for the longest back-off to end, and for a few syncs and takeovers after it. */
 const SETTLE_ROUNDS = 30;
 
+/** A cluster of this size always gets clock skew, a join and a partition (races/split.ts). */
+export const SPLIT_FROM_NODES = 5;
+/** What it draws is clamped. With more loss or skew, it would often serve no client at all. */
+const SPLIT_RANGES: { readonly [name in OptionName]?: { min?: number; max?: number } } = {
+  skewMs: { min: 2000, max: 10_000 },
+  joins: { min: 1 },
+  partitionsPerHour: { min: 1 },
+  lossPpm: { max: 2000 },
+  corruptPpm: { max: 2000 },
+};
+
 export function planOf(
   seed: number,
   overrides: Partial<Options>,
@@ -41,7 +52,10 @@ export function resolve(seed: number, overrides: Partial<Options> = {}): Options
     const isVaried = variants && draws.chance(valueOf('buggifyPpm'), VARY, stream(name), 0);
     const usual = isVaried ? variants : swarm;
     const values = focus.swarm[name] ?? (focus.isQuiet ? undefined : usual) ?? [fallback];
-    return overrides[name] ?? values[draws.below(values.length, PICK, stream(name), 0)]!;
+    const drawn = values[draws.below(values.length, PICK, stream(name), 0)]!;
+    const isClamped = name in SPLIT_RANGES && valueOf('nodes') >= SPLIT_FROM_NODES;
+    const { min = 0, max = Infinity } = isClamped ? SPLIT_RANGES[name]! : {};
+    return overrides[name] ?? Math.min(Math.max(drawn, min), max);
   };
   const options = Object.fromEntries(OPTION_NAMES.map((name) => [name, valueOf(name)])) as Options;
   return { ...options, livenessSecs: overrides.livenessSecs ?? settleSecs(options) };

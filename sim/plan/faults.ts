@@ -6,7 +6,7 @@ import type { JsonObject } from '../../core/lib/json.ts';
 import { HOUR, SECOND } from '../lib/clock.ts';
 import { type Draws, type Sequence, stream } from '../lib/prng.ts';
 import type { Options } from './options.ts';
-import { type Fault, FIREWALLS, HOST_CHANGES, PEER_LISTS } from './plan.ts';
+import { type Decision, type Fault, FIREWALLS, HOST_CHANGES, PEER_LISTS } from './plan.ts';
 
 /** Draws the application's settings that a reload changes. */
 type SettingChanges = (draw: Sequence, options: Options) => JsonObject;
@@ -167,6 +167,11 @@ export function planFaults(
   });
   if (options.journal === 0 || options.hostChanges === 0) return faults;
   return faults.flatMap((fault) => withHostChange(fault, draws)).filter(({ atUs }) => atUs < endUs);
+}
+
+/** False for a fault whose rate is 0. */
+export function isEnabled({ kind }: Decision, options: Options): boolean {
+  return KINDS.every(({ name, rate }) => name !== kind || options[rate] > 0);
 }
 
 /** Changes the host at some restarts. A node with another disk may crash in or after its download. */

@@ -49,7 +49,7 @@ export const planAbsences: Planner = (draws, options) => {
     // It begins during activity, so that the node misses deletions of records that it knows.
     const firstBurstSecs = Math.floor(options.activeSecs / BURSTS);
     const atUs = draw.below((firstBurstSecs || Math.ceil(safetySecs * 0.7)) * SECOND);
-    if (draw.chance(300_000))
+    if (draw.chance(300_000) || options.partitionsPerHour === 0)
       return {
         kind: 'crash',
         atUs,

@@ -135,7 +135,7 @@ export const RUN_OPTIONS = {
     min: 0,
     max: 3600,
     about:
-      'Scripts that aim faults and requests at a narrow window. They need two nodes and a client.',
+      'Scripts in which requests, commands and reloads conflict. They need two nodes and a client.',
   },
   caaLookupMs: {
     default: 0,
@@ -546,6 +546,13 @@ export const RUN_OPTIONS = {
     max: 3600,
     swarm: [0, 0, 80],
     about: 'Config reloads, per node.',
+  },
+  aimedPpm: {
+    default: 0,
+    min: 0,
+    max: 1_000_000,
+    swarm: [0, 400_000, 400_000, 700_000],
+    about: 'Chance that a fault waits for a narrow window, and ends close to one of its timeouts.',
   },
   faultSecs: {
     default: 10,

@@ -30,8 +30,12 @@ interface At {
   readonly atUs: number;
 }
 interface Aimed {
-  /** From `atUs` on, the decision waits for this window (races/windows.ts) to open at its node. */
+  /** From `atUs` on, the decision waits for this window (races/window.ts) to open at its node. */
   readonly when?: string;
+}
+interface Movable extends Aimed {
+  /** It waits for the window at every node. The first to open it trades places with its own. */
+  readonly anyNode?: boolean;
 }
 interface On extends At {
   readonly node: number;
@@ -48,12 +52,12 @@ interface Span extends At {
 export const HOST_CHANGES = ['renamed', 'shared', 'standby'] as const;
 export type HostChange = (typeof HOST_CHANGES)[number];
 
-interface Restart extends On {
+interface Restart extends On, Movable {
   readonly host?: HostChange;
 }
 
 /** The process crashes at the `boundary`-th effect or sync boundary after `atUs`. */
-export interface CrashDecision extends Restart, Aimed {
+export interface CrashDecision extends Restart {
   readonly kind: 'crash';
   readonly boundary: number;
   /** Count only boundaries where a change is not yet durable or its effects not yet visible. */
@@ -65,19 +69,19 @@ export interface CrashDecision extends Restart, Aimed {
 }
 
 /** The same, but the machine and its disk are lost permanently. */
-export interface DestroyDecision extends On, Pick<CrashDecision, 'boundary' | 'unsynced'> {
+export interface DestroyDecision extends On, Aimed, Pick<CrashDecision, 'boundary' | 'unsynced'> {
   readonly kind: 'destroy';
 }
 
 /** The process freezes: it takes no input and timers fire late, but connections stay open. */
-export interface PauseDecision extends On, Span {
+export interface PauseDecision extends On, Span, Movable {
   readonly kind: 'pause';
   /** The whole machine is suspended, so its monotonic clock stops too. */
   readonly suspend: boolean;
 }
 
 /** Changes a machine's clocks. Drift lasts for `forUs`; jumps persist. */
-export interface ClockDecision extends On, Span {
+export interface ClockDecision extends On, Span, Movable {
   readonly kind: 'clock';
   readonly wallByUs: number;
   readonly monoByUs: number;
@@ -86,7 +90,7 @@ export interface ClockDecision extends On, Span {
 }
 
 /** Commits and reads take `slowdown` times as long, or the next commit fails, or all I/O hangs. */
-export interface DiskDecision extends On, Span {
+export interface DiskDecision extends On, Span, Movable {
   readonly kind: 'disk';
   readonly slowdown: number;
   readonly fails: boolean;
@@ -107,7 +111,7 @@ export interface EmptyDecision extends Restart {
 }
 
 /** The node restarts with one record missing, and has to scrub its store. */
-export interface DamageDecision extends On {
+export interface DamageDecision extends On, Movable {
   readonly kind: 'damage';
   /** A record kind, `any`, or `internal` for the kinds that clients never see. */
   readonly loses: string;
@@ -117,7 +121,7 @@ export interface DamageDecision extends On {
 }
 
 /** The node restarts with a copy of the durable state of `source`, including its identity. */
-export interface CloneDecision extends On {
+export interface CloneDecision extends On, Movable {
   readonly kind: 'clone';
   readonly source: number;
   readonly downUs: number;
@@ -128,7 +132,7 @@ export const FIREWALLS = ['none', 'drop', 'reject'] as const;
 export type Firewall = (typeof FIREWALLS)[number];
 
 /** Blocks messages from `from` to `to`, and also the reverse if `bothWays` is set. */
-export interface PartitionDecision extends Span, Aimed {
+export interface PartitionDecision extends Span, Movable {
   readonly kind: 'partition';
   readonly from: readonly number[];
   readonly to: readonly number[];
@@ -138,7 +142,7 @@ export interface PartitionDecision extends Span, Aimed {
 }
 
 /** Degrades one direction of a link, temporarily overriding the options of the same names. */
-export interface LinkDecision extends Span {
+export interface LinkDecision extends Span, Movable {
   readonly kind: 'link';
   readonly from: number;
   readonly to: number;
@@ -152,7 +156,7 @@ export const MESSAGE_FATES = ['lost', 'duplicated', 'reordered', 'corrupted', 'a
 export type MessageFate = (typeof MESSAGE_FATES)[number];
 
 /** Decides the fate of one message: the first that `from` sends to `to` at or after `atUs`. */
-export interface MessageDecision extends At {
+export interface MessageDecision extends At, Movable {
   readonly kind: 'message';
   readonly from: Endpoint;
   readonly to: Endpoint;
@@ -172,7 +176,7 @@ export const PEER_LISTS = ['all', 'one'] as const;
 export type PeerList = (typeof PEER_LISTS)[number];
 
 /** Reloads the configuration with these members of the policy changed. */
-export interface ReloadDecision extends On, Aimed {
+export interface ReloadDecision extends On, Movable {
   readonly kind: 'reload';
   /** Lasts until the next reload or restart. */
   readonly peers: PeerList;

@@ -52,7 +52,8 @@ export function describeDecision(decision: Decision): DecisionText {
       : decision.kind === 'client'
         ? `c${decision.client}`
         : '';
-  const window = 'when' in decision ? `, when ${decision.when}` : '';
+  const place = 'anyNode' in decision && decision.anyNode ? ' at any node' : '';
+  const window = 'when' in decision ? `, when ${decision.when}${place}` : '';
   return { who, what: verbText(decision), details: detailsText(decision) + window };
 }
 

@@ -5,16 +5,21 @@
 import type { JsonObject } from '../../core/lib/json.ts';
 import { HOUR, SECOND } from '../lib/clock.ts';
 import type { Sequence } from '../lib/prng.ts';
+import { isEnabled, shuffled } from '../plan/faults.ts';
+import { retimed } from '../plan/long-runs.ts';
 import type { Options } from '../plan/options.ts';
-import type {
-  ClientDecision,
-  CrashDecision,
-  Decision,
-  OperatorDecision,
-  PartitionDecision,
-  ReloadDecision,
+import {
+  type ClientDecision,
+  type Decision,
+  happens,
+  type OperatorDecision,
+  type PartitionDecision,
+  type ReloadDecision,
 } from '../plan/plan.ts';
-import type { WindowName } from './windows.ts';
+
+/** `create-operator` makes an ID from its pick, so stay clear of those of other planners. */
+const FIRST_PICK = 1_000_000;
+const DOWN_US = SECOND / 2;
 
 /** The participants of one race. */
 export interface Cast {
@@ -36,8 +41,48 @@ export interface Cast {
 export type Race = (cast: Cast) => readonly Decision[];
 export type Races = { readonly [description: string]: Race };
 
-export function when<D extends { readonly when?: string }>(window: WindowName, decision: D): D {
+/** Has the cast's client write, and start work that needs a lease. It stays at `node`, if given. */
+export type Writes = (secs: number, cast: Cast, node?: number) => readonly Decision[];
+
+export function drawCast(draw: Sequence, options: Options, startUs: number): Cast {
+  const nodes = shuffled(draw, options.nodes);
+  const number = draw.below(FIRST_PICK);
+  return {
+    draw,
+    options,
+    startUs,
+    nodes,
+    node: nodes[0]!,
+    peer: nodes[1]!,
+    client: number % options.clients,
+    identifiers: [{ type: 'dns', value: `race-${number}.example` }],
+    pick: FIRST_PICK + number,
+  };
+}
+
+/**
+ * Moves a script to its start. Undefined if it has a fault that is switched off, or does not fit
+ * into the run: a script that is cut short would not undo its changes to the settings.
+ */
+export function scheduled(
+  script: readonly Decision[],
+  { options, startUs }: Cast,
+): readonly Decision[] | undefined {
+  const timed = script.map((decision) => retimed(decision, (atUs) => Math.round(startUs + atUs)));
+  const fits = (one: Decision): boolean => {
+    const firstUs = 'backupUs' in one ? one.backupUs : one.atUs;
+    return firstUs >= 0 && happens(one, options) && isEnabled(one, options);
+  };
+  return timed.every(fits) ? timed : undefined;
+}
+
+export function when<D extends Decision>(window: string, decision: D): D {
   return { ...decision, when: window };
+}
+
+/** The fault hits the first node at which the window opens. */
+export function atAnyNode<D extends Decision>(window: string, fault: D): D {
+  return { ...when(window, fault), anyNode: true };
 }
 
 export function flow(
@@ -52,6 +97,13 @@ export function flow(
 export function order(secs: number, cast: Cast, members: JsonObject = {}): ClientDecision {
   return flow(secs, cast, 'certificate', { identifiers: cast.identifiers, ...members });
 }
+
+/** An order, and a change of the account, which conflicts with the same change at another node. */
+export const acmeWrites: Writes = (secs, cast, node) => {
+  const at = node === undefined ? {} : { node };
+  const contact = [`mailto:race-${cast.pick}@example.org`];
+  return [flow(secs, cast, 'contact', { contact, ...at }), order(secs, cast, at)];
+};
 
 export function abandon(secs: number, cast: Cast, stage: string): ClientDecision {
   return flow(secs, cast, 'abandon', { identifiers: cast.identifiers, stage });
@@ -70,9 +122,31 @@ export function reload(secs: number, node: number, policy: JsonObject): ReloadDe
   return { kind: 'reload', atUs: secs * SECOND, node, policy, peers: 'all' };
 }
 
-export function crash(secs: number, node: number, boundary: number, downSecs = 1): CrashDecision {
+export function crash(secs: number, node: number, downSecs = 1): Decision {
   const times = { atUs: secs * SECOND, downUs: downSecs * SECOND };
-  return { kind: 'crash', ...times, node, boundary, unsynced: false, rollback: false };
+  return { kind: 'crash', ...times, node, boundary: 0, unsynced: false, rollback: false };
+}
+
+export function pause(secs: number, node: number, forSecs: number): Decision {
+  return { kind: 'pause', atUs: secs * SECOND, forUs: forSecs * SECOND, node, suspend: false };
+}
+
+export function empty(secs: number, node: number): Decision {
+  return { kind: 'empty', atUs: secs * SECOND, node, downUs: DOWN_US };
+}
+
+export function restore(secs: number, node: number, backupSecs: number): Decision {
+  return {
+    kind: 'restore',
+    atUs: secs * SECOND,
+    node,
+    backupUs: backupSecs * SECOND,
+    downUs: DOWN_US,
+  };
+}
+
+export function damage(secs: number, node: number, pick: number): Decision {
+  return { kind: 'damage', atUs: secs * SECOND, node, loses: 'any', pick, downUs: DOWN_US };
 }
 
 export function shiftClock(secs: number, node: number, hours: number): Decision {
@@ -80,13 +154,18 @@ export function shiftClock(secs: number, node: number, hours: number): Decision 
   return { kind: 'clock', atUs: secs * SECOND, node, wallByUs: hours * HOUR, ...steady };
 }
 
-/** Cuts a node off from the others. */
-export function isolate(
+export function partition(
   secs: number,
-  { node, nodes }: Pick<Cast, 'node' | 'nodes'>,
+  from: readonly number[],
+  to: readonly number[],
   forSecs: number,
 ): PartitionDecision {
   const times = { atUs: secs * SECOND, forUs: forSecs * SECOND };
-  const to = nodes.filter((other) => other !== node);
-  return { kind: 'partition', ...times, from: [node], to, bothWays: true, firewall: 'none' };
+  return { kind: 'partition', ...times, from, to, bothWays: true, firewall: 'none' };
+}
+
+/** Cuts the cast's node off from the others. */
+export function isolate(secs: number, { node, nodes }: Cast, forSecs: number): PartitionDecision {
+  const others = nodes.filter((other) => other !== node);
+  return partition(secs, [node], others, forSecs);
 }

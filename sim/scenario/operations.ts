@@ -32,6 +32,8 @@ interface OperationMember {
   readonly notation: Notation;
   /** The member is required if it has no default. */
   readonly default?: Json;
+  /** It has no default, and may be absent. */
+  readonly isOptional?: true;
 }
 
 interface Operation {
@@ -45,6 +47,7 @@ const OFF: OperationMember = { notation: SWITCH, default: false };
 const ON: OperationMember = { notation: SWITCH, default: true };
 const PICK: OperationMember = { notation: COUNT, default: 0 };
 const OF: OperationMember = { notation: NODE, default: 0 };
+const AT_NODE: OperationMember = { notation: NODE, isOptional: true };
 const BY: OperationMember = {
   notation: oneOf(['account', 'key', 'other', 'stranger', 'wrong key']),
   default: 'account',
@@ -75,6 +78,7 @@ export const OPERATIONS: {
   client: {
     certificate: {
       identifiers: NAMES,
+      node: AT_NODE,
       forgets: OFF,
       hastes: OFF,
       mistake: MISTAKE,
@@ -97,7 +101,7 @@ export const OPERATIONS: {
     renew: { whose: OWNER, pick: PICK, keepsKey: OFF, moves: OFF },
     revoke: { by: BY, pick: PICK },
     download: { pick: PICK, full: OFF },
-    contact: { contact: { notation: TEXTS } },
+    contact: { contact: { notation: TEXTS }, node: AT_NODE },
     connect: { node: { notation: NODE } },
     'look-account': {},
     'look-order': { pick: PICK },
@@ -214,7 +218,7 @@ export function refuseOperation(
   }
   for (const [name, member] of Object.entries(operationMembers)) {
     const value = values[name];
-    const isMissing = value === undefined && member.default === undefined;
+    const isMissing = value === undefined && member.default === undefined && !member.isOptional;
     if (isMissing) fail(`with.${name}`, `is missing; ${operation} needs it`);
     if (value === undefined) continue;
     readAs(member.notation, value, world, (message) => fail(`with.${name}`, message));

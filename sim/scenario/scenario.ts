@@ -23,6 +23,7 @@ import type { Options } from '../plan/options.ts';
 import type { WorkloadName } from '../plan/plan.ts';
 import { type Decision, happens, type MessageDecision, type Plan, sorted } from '../plan/plan.ts';
 import { durationText } from '../plan/text.ts';
+import { WINDOWS } from '../races/windows.ts';
 import type { ObservationKind } from '../world/observation.ts';
 import { suggestion, type TomlValue } from './notation.ts';
 import type { Edit, Undo } from './undo.ts';
@@ -119,7 +120,8 @@ export function readScenario(text: string, file: string): Scenario {
     const failAt: Fail = (name, message) => fail(`${path}.${name}`, message);
     const decision = readDecision(table, options, failAt);
     if (foreign.includes(decision.kind)) failAt('do', `is not part of the ${workload} workload`);
-    if (workload === 'kv' && 'when' in decision) failAt('when', 'is not part of the kv workload');
+    if (workload === 'kv' && 'when' in decision && !(decision.when in WINDOWS))
+      failAt('when', 'is not part of the kv workload');
     if (decision.kind === 'message') checkMessage(decision, options, failAt);
     return happens(decision, options) ? decision : refuseLate(decision, options, failAt);
   });

@@ -34,7 +34,7 @@ export const PASSES: readonly Pass[] = [
 /** Options for the size and length of a run, which `calmOptions` leaves alone. */
 const SIZES: ReadonlySet<OptionName> = new Set(['nodes', 'clients', 'safetySecs', 'livenessSecs']);
 /** Options that only affect how a plan is generated. */
-const PLANNED = /PerHour$|^faultSecs$/;
+const PLANNED = /PerHour$|^faultSecs$|^aimedPpm$/;
 /** The exceptions: these rates also turn a feature on. */
 const SWITCHES: readonly OptionName[] = ['caChangesPerHour', 'operatorsPerHour', 'secretsPerHour'];
 const SHORTEST_FAULT_US = 1000;

@@ -6,7 +6,7 @@ import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { APPLICATION } from '../akamu/application.ts';
 import { type Decision, FIREWALLS, HOST_CHANGES, MESSAGE_FATES, PEER_LISTS } from '../plan/plan.ts';
-import { WINDOWS } from '../races/windows.ts';
+import { CA_WINDOWS } from '../races/ca-windows.ts';
 import { LIES } from '../world/byzantine-messages.ts';
 import type { Content } from '../world/message.ts';
 import {
@@ -59,7 +59,9 @@ const FOR: Member = { called: 'for', notation: DURATION };
 const ON: Member = { called: 'node', notation: NODE };
 const AT: Member = { called: 'at', notation: DURATION };
 const OPERATION: Member = { called: 'operation', notation: WORD };
-const WHEN: Member = { called: 'when', notation: oneOf(Object.keys(WINDOWS)), isOptional: true };
+const WHEN: Member = { called: 'when', notation: oneOf(Object.keys(CA_WINDOWS)), isOptional: true };
+const ANY_NODE: Member = { called: 'anyNode', notation: SWITCH, isOptional: true };
+const AIMED = { when: WHEN, anyNode: ANY_NODE };
 const HOST: Member = { called: 'host', notation: oneOf(HOST_CHANGES), isOptional: true };
 const WITH: Member = { called: 'with', notation: TABLE, default: {} };
 
@@ -92,14 +94,20 @@ export const VERBS: Table = {
     downUs: DOWN,
     rollback: { called: 'rollback', notation: SWITCH, default: false },
     host: HOST,
-    when: WHEN,
+    ...AIMED,
   },
   destroy: {
     node: ON,
     boundary: { called: 'boundary', notation: COUNT, default: 0 },
     unsynced: { called: 'unsynced', notation: SWITCH, default: false },
+    when: WHEN,
   },
-  pause: { node: ON, forUs: FOR, suspend: { called: 'suspend', notation: SWITCH, default: false } },
+  pause: {
+    node: ON,
+    forUs: FOR,
+    suspend: { called: 'suspend', notation: SWITCH, default: false },
+    ...AIMED,
+  },
   clock: {
     node: ON,
     wallByUs: { called: 'wallBy', notation: SIGNED_DURATION, default: 0 },
@@ -107,6 +115,7 @@ export const VERBS: Table = {
     wallPpm: { called: 'wallPpm', notation: SIGNED_PPM, default: 0 },
     monoPpm: { called: 'monoPpm', notation: SIGNED_PPM, default: 0 },
     forUs: { ...FOR, default: 0 },
+    ...AIMED,
   },
   disk: {
     node: ON,
@@ -114,14 +123,16 @@ export const VERBS: Table = {
     fails: { called: 'fails', notation: SWITCH, default: false },
     hangs: { called: 'hangs', notation: SWITCH, default: false },
     forUs: FOR,
+    ...AIMED,
   },
   restore: {
     node: ON,
     backupUs: { called: 'backup', notation: DURATION },
     downUs: DOWN,
     host: HOST,
+    ...AIMED,
   },
-  empty: { node: ON, downUs: DOWN, host: HOST },
+  empty: { node: ON, downUs: DOWN, host: HOST, ...AIMED },
   damage: {
     node: ON,
     loses: {
@@ -131,15 +142,16 @@ export const VERBS: Table = {
     },
     pick: { called: 'pick', notation: COUNT, default: 0 },
     downUs: DOWN,
+    ...AIMED,
   },
-  clone: { node: ON, source: { called: 'source', notation: NODE }, downUs: DOWN },
+  clone: { node: ON, source: { called: 'source', notation: NODE }, downUs: DOWN, ...AIMED },
   partition: {
     from: { called: 'from', notation: ENDS },
     to: { called: 'to', notation: ENDS },
     bothWays: { called: 'bothWays', notation: SWITCH, default: true },
     firewall: { called: 'firewall', notation: oneOf(FIREWALLS), default: 'none' },
     forUs: FOR,
-    when: WHEN,
+    ...AIMED,
   },
   link: {
     from: { called: 'from', notation: END },
@@ -149,6 +161,7 @@ export const VERBS: Table = {
     duplicatePpm: { called: 'duplicatePpm', notation: PPM, default: 0 },
     corruptPpm: { called: 'corruptPpm', notation: PPM, default: 0 },
     forUs: FOR,
+    ...AIMED,
   },
   message: {
     from: { called: 'from', notation: MESSAGE_END },
@@ -158,6 +171,7 @@ export const VERBS: Table = {
     skip: { called: 'skip', notation: COUNT, default: 0 },
     delayUs: { called: 'delay', notation: DURATION, default: 0 },
     lie: { called: 'lie', notation: oneOf(['none', ...LIE_NAMES]), default: 'none' },
+    ...AIMED,
   },
   join: { node: ON },
   return: { node: ON },
@@ -165,7 +179,7 @@ export const VERBS: Table = {
     node: ON,
     policy: { called: 'policy', notation: POLICY },
     peers: { called: 'peers', notation: oneOf(PEER_LISTS), default: 'all' },
-    when: WHEN,
+    ...AIMED,
   },
   client: {
     client: { called: 'client', notation: CLIENT },
@@ -227,6 +241,7 @@ export function readDecision(
   if (decision.kind === 'client' || decision.kind === 'operator') {
     refuseOperation(decision.kind, decision.operation, decision.with, world, fail);
   }
+  if ('anyNode' in decision && !('when' in decision)) fail('anyNode', 'needs a window; add when');
   if (decision.kind === 'restore' && decision.backupUs > decision.atUs) {
     fail('backup', 'must not be later than at, the time of the restore');
   }

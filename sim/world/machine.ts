@@ -36,7 +36,7 @@ import { replicaAtStart } from './replica.ts';
 import type { Services } from './shell.ts';
 import { type Platform, Process } from './shell.ts';
 import { DISK_FAILURE } from './storage.ts';
-import type { Window } from './triggers.ts';
+import type { Opener } from './triggers.ts';
 import type { Cryptography, Input, Policy, Release } from './types.ts';
 import type { NodeView } from './world.ts';
 
@@ -64,7 +64,7 @@ export interface Application {
   /** How Byzantine nodes alter polls and their answers. */
   readonly pollLies?: PollLies;
   /** The windows that decisions can wait for, by name. */
-  readonly windows?: ReadonlyMap<string, Window>;
+  readonly windows: { readonly [name: string]: { readonly opens: Opener } };
   /** Fake cryptography, for runs that do not ask for the real one. */
   crypto(): Cryptography;
   /** The build without defects. */

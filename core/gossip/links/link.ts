@@ -97,7 +97,7 @@ export type LinkView = Pick<
 >;
 
 /** A request with no outcome after this long is abandoned, as after a pause or a disk hang. */
-const TIMEOUT_MS = 30_000;
+export const TIMEOUT_MS = 30_000;
 
 export class Link {
   readonly peer: string;

@@ -5,6 +5,7 @@ import { kv } from '../../../core/features/kv/kv.ts';
 import { Node } from '../../../core/runtime/node.ts';
 import { Registry } from '../../../core/runtime/registry.ts';
 import { fakeSha256 } from '../../lib/hash.ts';
+import { WINDOWS } from '../../races/windows.ts';
 import { BOOT, runtimeOptions } from '../../world/build.ts';
 import type { Application } from '../../world/machine.ts';
 import type { Services } from '../../world/shell.ts';
@@ -25,6 +26,7 @@ export const APPLICATION: Application = {
     },
   },
   limits: [],
+  windows: WINDOWS,
   services: () => ({ effects: {} }) as Services,
   policyOf: () => ({}) as Policy,
   reloaded: ({ policy }) => policy,

@@ -7,6 +7,7 @@ import type { CommandOf } from '../../../core/runtime/module.ts';
 import { HOUR, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Decision, KvDecision, Planner } from '../../plan/plan.ts';
+import type { Writes } from '../../races/script.ts';
 import { sendWithTimeout } from '../../world/command.ts';
 import type { Command } from '../../world/types.ts';
 import type { Unsettled } from '../../world/wait.ts';
@@ -39,6 +40,14 @@ export const planKv: Planner = (draws, { clients, flowsPerHour, nodes, safetySec
     const value = operation === 'put' ? count : 0;
     decisions.push({ kind: 'kv', atUs, node, operation, key, value });
   }
+};
+
+export const kvWrites: Writes = (secs, cast, node = cast.node) => {
+  const request = { kind: 'kv', atUs: secs * SECOND, node } as const;
+  return [
+    { ...request, operation: 'put', key: `k${cast.client % KEYS}`, value: cast.pick },
+    { ...request, operation: 'lease', key: `k${cast.startUs}`, value: 0 },
+  ];
 };
 
 export class KvClients implements Actor {

@@ -32,12 +32,15 @@ import { watermarks } from '../../invariant/watermarks.ts';
 import { planDestruction } from '../../plan/destruction.ts';
 import { planFaults } from '../../plan/faults.ts';
 import { isJoiner, planMembers } from '../../plan/members.ts';
+import { aimed } from '../../races/aim.ts';
+import { withSplit } from '../../races/split.ts';
+import { WINDOWS } from '../../races/windows.ts';
 import type { Workload } from '../../run.ts';
 import { ESTABLISHED, hasAheadKey } from '../../world/disk.ts';
 import { wasAnyRebuilt } from '../../world/rebuilds.ts';
 import type { WorldView } from '../../world/world.ts';
 import { APPLICATION } from './application.ts';
-import { KvClients, planKv } from './clients.ts';
+import { KvClients, kvWrites, planKv } from './clients.ts';
 import { kvHolders } from './holders.ts';
 import { kvReads } from './reads.ts';
 
@@ -63,7 +66,12 @@ function deadEnd(world: WorldView): DeadEnd | undefined {
 
 export const KV: Workload = {
   application: APPLICATION,
-  planners: [planFaults, planMembers, planKv, planDestruction],
+  planners: [
+    withSplit(aimed(planFaults, WINDOWS, kvWrites), kvWrites),
+    planMembers,
+    planKv,
+    planDestruction,
+  ],
   actors: [(world) => new KvClients(world)],
   checkers: [
     durability,

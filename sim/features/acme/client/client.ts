@@ -21,7 +21,7 @@ import { type ClientState, type Flow, newClient, newFlow, startOver } from './st
 import { SUBSCRIPTION_STAGES } from './subscription.ts';
 import { isWrongSignature, Transport } from './transport.ts';
 
-/** Concurrent flows per client; further ones are queued. */
+/** Concurrent flows per client; further ones are queued, unless they are pinned to a node. */
 const MAX_RUNNING = 3;
 /** Queued flows per client; further ones are dropped. */
 const MAX_WAITING = 50;
@@ -114,7 +114,9 @@ class Clients implements InternetActor {
 
   #begin(client: ClientState, operation: string, input: Flow['with'], mustSucceed: boolean): void {
     if (client.waiting.length >= MAX_WAITING && !mustSucceed) return;
-    client.waiting.push(newFlow(++this.#flows, operation, input, 'account', mustSucceed));
+    const flow = newFlow(++this.#flows, operation, input, 'account', mustSucceed);
+    if ('node' in input) client.waiting.unshift({ ...flow, node: Number(input['node']) });
+    else client.waiting.push(flow);
     this.#startWaiting(client);
   }
 
@@ -122,7 +124,8 @@ class Clients implements InternetActor {
     for (let flow = client.waiting[0]; flow !== undefined; flow = client.waiting[0]) {
       const [first] = client.running;
       const mustWait = ALONE.has(flow.operation) || (first && ALONE.has(first.operation));
-      if (client.running.size >= (mustWait ? 1 : MAX_RUNNING)) return;
+      const room = flow.node === undefined ? MAX_RUNNING : Number.POSITIVE_INFINITY;
+      if (client.running.size >= (mustWait ? 1 : room)) return;
       client.waiting.shift();
       client.running.add(flow);
       this.#enter(client, flow);

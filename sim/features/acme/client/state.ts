@@ -104,6 +104,8 @@ export interface Flow {
   readonly with: JsonObject;
   /** The flow runs after faults have stopped, so it must eventually succeed. */
   readonly mustSucceed: boolean;
+  /** The node to which it is pinned. */
+  readonly node?: number;
   stage: string;
   memory: Memory;
   /** The first attempt at its current request. */

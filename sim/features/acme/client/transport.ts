@@ -53,7 +53,7 @@ export class Transport {
     done: (response: WebResponse | undefined) => void,
   ): void {
     if (spec.payload === undefined) {
-      this.#send(client, plainRequest(spec.target, spec.method, spec.refusal), (reply) => {
+      this.#send(client, flow, plainRequest(spec.target, spec.method, spec.refusal), (reply) => {
         this.#judge(client, flow, spec, reply, done);
       });
       return;
@@ -66,7 +66,7 @@ export class Transport {
         return;
       }
       const web = signedRequest(BASE_URL, client, spec, nonce);
-      this.#send(client, web, (reply) => {
+      this.#send(client, flow, web, (reply) => {
         if (reply?.kind === 'response' && reply.response.status < 300) client.usedNonce = nonce;
         this.#replay(client, web);
         this.#judge(client, flow, spec, reply, done);
@@ -81,13 +81,14 @@ export class Transport {
     done: (response: undefined) => void,
     use: (nonce: string) => void,
   ): void {
-    const pooled = client.nonces.pop();
+    // The pool has nonces of other nodes, to which a pinned flow's request would be forwarded.
+    const pooled = flow.node === undefined ? client.nonces.pop() : undefined;
     if (pooled !== undefined) {
       use(pooled);
       return;
     }
     const method = client.index % 2 === 0 ? 'HEAD' : 'GET';
-    this.#send(client, plainRequest('/acme/new-nonce', method), (reply) => {
+    this.#send(client, flow, plainRequest('/acme/new-nonce', method), (reply) => {
       const nonce = reply?.kind === 'response' && headerOf(reply.response, 'Replay-Nonce');
       if (nonce) use(nonce);
       else
@@ -96,7 +97,12 @@ export class Transport {
   }
 
   /** Sends one request; `replied` gets undefined on timeout. */
-  #send(client: ClientState, web: WebRequest, replied: (reply: Reply | undefined) => void): void {
+  #send(
+    client: ClientState,
+    flow: Flow,
+    web: WebRequest,
+    replied: (reply: Reply | undefined) => void,
+  ): void {
     const world = this.#world;
     const timeoutUs = world.options.clientTimeoutMs * MS;
     let isOver = false;
@@ -107,7 +113,7 @@ export class Transport {
       world.mark('a client timed out');
       replied(undefined);
     });
-    const call = world.send(client.index, this.#nodeFor(client), web, (reply) => {
+    const call = world.send(client.index, this.#nodeFor(client, flow.node), web, (reply) => {
       if (isOver) return;
       isOver = true;
       timer.cancel();
@@ -116,11 +122,11 @@ export class Transport {
     });
   }
 
-  #nodeFor(client: ClientState): number {
+  #nodeFor(client: ClientState, pinned?: number): number {
     const { cluster, draws } = this.#world;
     const request = client.requests++;
-    const isMember = cluster.some(({ index }) => index === client.node);
-    if (client.isSticky && isMember) return client.node;
+    const wanted = pinned ?? (client.isSticky ? client.node : undefined);
+    if (cluster.some(({ index }) => index === wanted)) return wanted!;
     return cluster[draws.below(cluster.length, BALANCE, client.index, request)]!.index;
   }
 

@@ -1,0 +1,40 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { planOf } from '../options/resolve.ts';
+import { quiet } from '../options/table.ts';
+import { endUs } from '../plan/plan.ts';
+import { defaultPlan } from '../workloads.ts';
+import { aimed } from './aim.ts';
+import { CA_WINDOWS } from './ca-windows.ts';
+import { pause } from './script.ts';
+
+test('default seeds aim at every window, and aim every kind of fault that has a rate', () => {
+  const faults = Array.from({ length: 300 }, (_, seed) => defaultPlan(seed, {}, 'any').decisions)
+    .flat()
+    .flatMap((fault) => ('anyNode' in fault ? [fault] : []));
+  const windows = new Set(faults.map(({ when }) => when));
+  assert.equal([...windows].sort(), Object.keys(CA_WINDOWS).sort());
+  const kinds = [...new Set(faults.map(({ kind }) => kind))].sort().join(' ');
+  assert.is(
+    kinds,
+    'clock clone crash damage disk empty link message partition pause reload restore',
+  );
+});
+
+test('an aimed fault ends just before or just after a timeout that fits into the run', () => {
+  const window = { opens: () => true, timeoutsMs: () => [10_000, 900_000] };
+  const faults = Array.from({ length: 50 }, (_, secs) => pause(secs, 0, 1));
+  const planner = aimed(
+    () => faults,
+    { window },
+    () => [],
+  );
+  const { decisions } = planOf(1, quiet({ aimedPpm: 1_000_000 }), [planner]);
+  const durationsMs = new Set(decisions.map((fault) => (endUs(fault) - fault.atUs) / 1000));
+  assert.equal(
+    [...durationsMs].sort((a, b) => a - b),
+    [9000, 9900, 9990, 10_010, 10_100, 11_000, 13_000],
+  );
+});
+
+test.run();

@@ -1,0 +1,83 @@
+// The windows of the CA's workload: those of every workload, and those of orders, forwarding, the
+// issuance log and pruning.
+
+import { ACME_LIMITS } from '../../core/features/acme/limits.ts';
+import { leaseOf } from '../../core/lease/leases.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
+import { votesIn } from '../features/issuance-log/state.ts';
+import type { Options } from '../plan/options.ts';
+import type { Effect } from '../world/types.ts';
+import { operate, order } from './script.ts';
+import { emits, marks, type Window } from './window.ts';
+import { leaseTimeouts, stores, WINDOWS } from './windows.ts';
+
+type Settings = Omit<Window, 'opens'>;
+
+const ORDERING: Settings = {
+  timeoutsMs: (options) => [
+    ACME_LIMITS.finalizeWaitMs,
+    options.clientTimeoutMs,
+    ...leaseTimeouts(options),
+  ],
+  canOpen: () => true,
+};
+
+const FORWARDING: Settings = {
+  timeoutsMs: () => [ACME_LIMITS.relayedSpentMs, ACME_LIMITS.relayedMs, LIMITS.peerCallMs],
+  canOpen: ({ nodes, sticky }) => nodes > 1 && sticky === 0,
+};
+
+const LOGGING: Settings = {
+  timeoutsMs: (options) => [options.logRetryMs, LIMITS.peerCallMs, ...leaseTimeouts(options)],
+  canOpen: ({ logSecs }) => logSecs > 0,
+  causes: ({ node }) => [operate(0, node, 'own-certificate')],
+};
+
+const PRUNING: Settings = {
+  timeoutsMs: ({ barrierMs, pruneCheckMs, pruneStepMs }) => [barrierMs, pruneCheckMs, pruneStepMs],
+  canOpen: ({ retentionHours }) => retentionHours > 0,
+  causes: ({ node }) => [operate(0, node, 'prune')],
+};
+
+export const CA_WINDOWS = {
+  ...WINDOWS,
+  validating: {
+    ...ORDERING,
+    opens: emits('validate'),
+    causes: (cast) => (cast.draw.chance(300_000) ? [order(0, cast, { mails: true })] : []),
+  },
+  signing: { ...ORDERING, opens: emits('issue') },
+  releasing: {
+    opens: stores((record) => Boolean(leaseOf(record)?.released)),
+    timeoutsMs: leaseTimeouts,
+    causes: ({ nodes }) =>
+      nodes.flatMap((node) => [operate(-1, node, 'take-duty'), operate(0, node, 'leave')]),
+  },
+  'awaiting a barrier': {
+    opens: ({ effects }) =>
+      effects.some((effect) => effect.kind === 'mark' && effect.name.startsWith('a sync barrier')),
+    timeoutsMs: ({ barrierMs }) => [barrierMs, 2 * barrierMs],
+  },
+  forwarding: { ...FORWARDING, opens: emits('relay') },
+  'serving a forwarded request': {
+    ...FORWARDING,
+    opens: ({ input }) => input.kind === 'request' && input.via !== undefined,
+  },
+  redeeming: {
+    ...FORWARDING,
+    opens: emits('redeem'),
+    canOpen: ({ nodes, older, olderRelease }) => nodes > 1 && older > 0 && olderRelease === 1,
+  },
+  voting: { ...LOGGING, opens: ({ effects }) => votesOf(effects).length > 0 },
+  proposing: {
+    ...LOGGING,
+    opens: ({ effects }, { id }) =>
+      votesOf(effects).some(({ accepted }) => accepted?.ballot.node === id),
+  },
+  'preparing to prune': { ...PRUNING, opens: marks('a sync barrier ran before pruning') },
+  pruning: { ...PRUNING, opens: marks('certificates were pruned') },
+} satisfies { readonly [name: string]: Window };
+
+function votesOf(effects: readonly Effect[]): ReturnType<typeof votesIn> {
+  return votesIn(effects.filter((effect) => effect.kind === 'persist'));
+}
