@@ -281,7 +281,7 @@ const AIMED: Focus = {
     clients: [3],
     flowsPerHour: [60],
     sticky: [0],
-    caaLookupMs: [200],
+    caaLookupMs: [200, 2000],
     gossipIntervalMs: [2000],
     exchangeTimeoutMs: [3000],
     ownershipTtlSecs: [4],

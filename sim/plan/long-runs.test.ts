@@ -29,7 +29,12 @@ test('without activeSecs, a plan is unchanged', () => {
 });
 
 test('an absence outlasts the tombstone TTL and the delay of the expiry clock', () => {
-  const options = quiet({ absences: 20, tombstoneTtlSecs: 40, sweepCautionMs: 30_000 });
+  const options = quiet({
+    absences: 20,
+    partitionsPerHour: 1,
+    tombstoneTtlSecs: 40,
+    sweepCautionMs: 30_000,
+  });
   const absences = planAbsences(new Draws(1), options);
   assert.is(absences.length, 20);
   for (const absence of absences) assert.ok(endUs(absence) - absence.atUs > 70 * SECOND);

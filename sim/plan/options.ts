@@ -141,6 +141,7 @@ export const RUN_OPTIONS = {
     default: 0,
     min: 0,
     max: 5000,
+    swarm: [0, 200, 600],
     about: 'Duration of the CAA lookup before an order is signed.',
   },
   dnsTtlSecs: {

@@ -13,6 +13,7 @@ import type { Window } from './window.ts';
 const OPTIONS = quiet({
   clients: 1,
   sticky: 0,
+  caaLookupMs: 2000,
   safetySecs: 32,
   ownershipTtlSecs: 4,
   aimedPpm: 1_000_000,
@@ -25,8 +26,9 @@ const OPTIONS = quiet({
 });
 const NEEDS: { [window: string]: Partial<Options> } = {
   paging: { pageRecords: 1 },
+  downloading: { pageRecords: 1 },
   reinstating: { rebuilds: 1 },
-  purging: { tombstoneTtlSecs: 12, sweepIntervalMs: 1000, sweepCautionMs: 5000 },
+  purging: { tombstoneTtlSecs: 15, sweepIntervalMs: 1000, sweepCautionMs: 5000 },
   redeeming: { older: 1 },
   voting: { logSecs: 1 },
   proposing: { logSecs: 1 },

@@ -5,7 +5,7 @@ import { ACME_LIMITS } from '../../core/features/acme/limits.ts';
 import { leaseOf } from '../../core/lease/leases.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import { votesIn } from '../features/issuance-log/state.ts';
-import type { Options } from '../plan/options.ts';
+import type { Opener } from '../world/triggers.ts';
 import type { Effect } from '../world/types.ts';
 import { operate, order } from './script.ts';
 import { emits, marks, type Window } from './window.ts';
@@ -29,13 +29,13 @@ const FORWARDING: Settings = {
 
 const LOGGING: Settings = {
   timeoutsMs: (options) => [options.logRetryMs, LIMITS.peerCallMs, ...leaseTimeouts(options)],
-  canOpen: ({ logSecs }) => logSecs > 0,
+  canOpen: ({ nodes, logSecs }) => nodes > 1 && logSecs > 0,
   causes: ({ node }) => [operate(0, node, 'own-certificate')],
 };
 
 const PRUNING: Settings = {
   timeoutsMs: ({ barrierMs, pruneCheckMs, pruneStepMs }) => [barrierMs, pruneCheckMs, pruneStepMs],
-  canOpen: ({ retentionHours }) => retentionHours > 0,
+  canOpen: ({ nodes, retentionHours }) => nodes > 1 && retentionHours > 0,
   causes: ({ node }) => [operate(0, node, 'prune')],
 };
 
@@ -58,14 +58,14 @@ export const CA_WINDOWS = {
       effects.some((effect) => effect.kind === 'mark' && effect.name.startsWith('a sync barrier')),
     timeoutsMs: ({ barrierMs }) => [barrierMs, 2 * barrierMs],
   },
-  forwarding: { ...FORWARDING, opens: emits('relay') },
+  forwarding: { ...FORWARDING, opens: calls('relay') },
   'serving a forwarded request': {
     ...FORWARDING,
     opens: ({ input }) => input.kind === 'request' && input.via !== undefined,
   },
   redeeming: {
     ...FORWARDING,
-    opens: emits('redeem'),
+    opens: calls('redeem'),
     canOpen: ({ nodes, older, olderRelease }) => nodes > 1 && older > 0 && olderRelease === 1,
   },
   voting: { ...LOGGING, opens: ({ effects }) => votesOf(effects).length > 0 },
@@ -77,6 +77,11 @@ export const CA_WINDOWS = {
   'preparing to prune': { ...PRUNING, opens: marks('a sync barrier ran before pruning') },
   pruning: { ...PRUNING, opens: marks('certificates were pruned') },
 } satisfies { readonly [name: string]: Window };
+
+function calls(method: Extract<Effect, { kind: 'call' }>['method']): Opener {
+  return ({ effects }) =>
+    effects.some((effect) => effect.kind === 'call' && effect.method === method);
+}
 
 function votesOf(effects: readonly Effect[]): ReturnType<typeof votesIn> {
   return votesIn(effects.filter((effect) => effect.kind === 'persist'));

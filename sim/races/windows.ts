@@ -83,6 +83,7 @@ export const WINDOWS = {
   downloading: {
     opens: marks('a new node chose its source'),
     timeoutsMs: ({ exchangeTimeoutMs }) => [exchangeTimeoutMs, LIMITS.downloadStallMs],
+    canOpen: ({ nodes, pageRecords }) => nodes > 1 && pageRecords <= 50,
     causes: ({ node }) => [empty(0, node)],
   },
   reinstating: {
@@ -132,22 +133,23 @@ function leaseState(state: LeaseState): Window {
     if (leases === undefined || leases.size === 0) return false;
     return [...disk.records()].some((record) => {
       const ageMs = leaseOf(record) === undefined ? 0 : leases.ageMs(record, monoMs);
-      if (ageMs === 0 || leases.stateOf(record, monoMs) !== state) return false;
+      // Wait for the push of a claim, or no peer would know of the lease.
+      if (ageMs <= LIMITS.pushDelayMs || leases.stateOf(record, monoMs) !== state) return false;
       return ageMs < RECENT_MS || leases.stateOf(record, monoMs - RECENT_MS) !== state;
     });
   };
   return { opens, timeoutsMs: leaseTimeouts };
 }
 
-/** Freezes a node for a share of the TTL as it claims a lease. */
+/** Freezes a holder for a share of the TTL. */
 function stallHolder(share: number): (cast: Cast) => readonly Decision[] {
   return ({ node, options }) => {
     const secs = share * options.ownershipTtlSecs;
-    return [atAnyNode('lease free', pause(-secs, node, secs))];
+    return [atAnyNode('lease held', pause(-secs, node, secs))];
   };
 }
 
-/** Loses a holder for longer than its lease, once it has had the time to tell its peers. */
+/** Loses a holder for longer than its lease. */
 function loseHolder(cast: Cast): readonly Decision[] {
   const { draw, node, options } = cast;
   const secs = options.ownershipTtlSecs;
