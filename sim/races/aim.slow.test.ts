@@ -35,7 +35,7 @@ const NEEDS: { [window: string]: Partial<Options> } = {
   'preparing to prune': { retentionHours: 36 },
   pruning: { retentionHours: 36 },
 };
-const TOMBSTONE = [operate(2, 0, 'create-operator'), operate(4, 0, 'delete-operator')];
+const TOMBSTONE = [operate(2, 0, 'create-operator', { pick: 1 }), operate(4, 0, 'delete-operator')];
 
 function opens(name: string, window: Window, seed: number): boolean {
   const planner = aimed(() => [pause(20, 0, 1)], { [name]: window }, acmeWrites);
