@@ -6,12 +6,11 @@ import { planEdgeCases } from './features/acme/edge-case-plan.ts';
 import { planRekeys } from './features/cluster/rekey.ts';
 import { results } from './features/results.ts';
 import { planLostFiles } from './features/revocation/lost-files.ts';
-import { aimed } from './races/aim.ts';
-import { planBurst } from './races/burst.ts';
-import { CA_WINDOWS } from './races/ca-windows.ts';
+import { acmeWrites } from './races/actions.ts';
 import { planRaces } from './races/plan.ts';
-import { acmeWrites } from './races/script.ts';
-import { withSplit } from './races/split.ts';
+import { CA_WINDOWS } from './races/windows.ts';
+import { aimed } from './timing/aim.ts';
+import { withSplit } from './timing/split.ts';
 import './akamu/types.ts';
 import { APPLICATION } from './akamu/application.ts';
 import { drawSettingChanges } from './akamu/reloads.ts';
@@ -113,7 +112,6 @@ export const PLANNERS: readonly Planner[] = [
   planRetention,
   planResumes,
   planRaces,
-  planBurst,
   planOidc,
   planImports,
   planEvidence,

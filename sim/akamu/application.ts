@@ -25,7 +25,7 @@ import { withLog, withVoteFile } from '../features/issuance-log/policy.ts';
 import { oldExpiries, retentionOf } from '../features/retention/plan.ts';
 import { crlPort } from '../features/revocation/build-crl.ts';
 import { FEATURE_LIMITS } from '../options/limits.ts';
-import { CA_WINDOWS } from '../races/ca-windows.ts';
+import { CA_WINDOWS } from '../races/windows.ts';
 import { registryOf } from '../release/modules.ts';
 import { supportedPolicy } from '../release/policy.ts';
 import { RELEASES } from '../release/releases.ts';

@@ -5,6 +5,7 @@ import { Draws, stream } from '../lib/prng.ts';
 import { aimAtSurvivors } from '../plan/destruction.ts';
 import type { OptionName, Options } from '../plan/options.ts';
 import { type Plan, type Planner, sorted } from '../plan/plan.ts';
+import { SPLIT_FROM_NODES } from '../timing/split.ts';
 import { focusOf } from './focus.ts';
 import { OPTION_NAMES, optionSpec } from './table.ts';
 
@@ -17,9 +18,10 @@ const MAX_SETTLE_SECS = 100_000;
 /** Gossip rounds for the longest back-off to end, and for a few syncs and takeovers after it. */
 const SETTLE_ROUNDS = 30;
 
-/** A cluster of this size always gets clock skew, a join and a partition (races/split.ts). */
-export const SPLIT_FROM_NODES = 5;
-/** What it draws is clamped. With more loss or skew, it would often serve no client at all. */
+/**
+ * The limits of what a seed draws for a cluster that it splits. With more loss or skew, the cluster
+ * would often serve no client at all.
+ */
 const SPLIT_RANGES: { readonly [name in OptionName]?: { min?: number; max?: number } } = {
   skewMs: { min: 2000, max: 10_000 },
   joins: { min: 1 },

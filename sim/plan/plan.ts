@@ -30,7 +30,7 @@ interface At {
   readonly atUs: number;
 }
 interface Aimed {
-  /** From `atUs` on, the decision waits for this window (races/window.ts) to open at its node. */
+  /** From `atUs` on, the decision waits for this window (timing/window.ts) to open at its node. */
   readonly when?: string;
 }
 interface Movable extends Aimed {

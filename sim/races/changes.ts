@@ -6,18 +6,8 @@ import { currentGrantPick, GRANTED_NAME } from '../features/acme/grants.ts';
 import { POLICY } from '../features/acme/policy.ts';
 import { hasLogCa } from '../features/issuance-log/policy.ts';
 import { retentionOf } from '../features/retention/plan.ts';
-import {
-  abandon,
-  type Cast,
-  flow,
-  isolate,
-  operate,
-  order,
-  type Races,
-  reload,
-  shiftClock,
-  when,
-} from './script.ts';
+import { type Cast, isolate, shiftClock, when } from '../timing/script.ts';
+import { abandon, flow, operate, order, type Races, reload } from './actions.ts';
 
 export const CHANGES: Races = {
   'a client interferes with its validation': (cast) => [
@@ -63,7 +53,7 @@ export const CHANGES: Races = {
     return [
       // The next account gets the newest grants.
       flow(0, cast, 'deactivate-account'),
-      abandon(1, { ...cast, identifiers }, 'finalize'),
+      abandon(1, cast, 'finalize', { identifiers }),
       operate(3, cast.node, 'revoke-eab', { pick: currentGrantPick(cast.options, cast.startUs) }),
       flow(4, cast, 'resume', { stage: 'finalize' }),
     ];

@@ -5,9 +5,9 @@ import { HOUR, SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import { shuffled } from '../plan/faults.ts';
 import type { Decision, Planner } from '../plan/plan.ts';
+import { drawCast, scheduled } from '../timing/script.ts';
 import { CHANGES } from './changes.ts';
 import { CONFLICTS } from './conflicts.ts';
-import { drawCast, scheduled } from './script.ts';
 
 const RACES = Object.values({ ...CHANGES, ...CONFLICTS });
 const ORDER = stream('race.order');

@@ -23,7 +23,7 @@ import type { Options } from '../plan/options.ts';
 import type { WorkloadName } from '../plan/plan.ts';
 import { type Decision, happens, type MessageDecision, type Plan, sorted } from '../plan/plan.ts';
 import { durationText } from '../plan/text.ts';
-import { WINDOWS } from '../races/windows.ts';
+import { WINDOWS } from '../timing/windows.ts';
 import type { ObservationKind } from '../world/observation.ts';
 import { suggestion, type TomlValue } from './notation.ts';
 import type { Edit, Undo } from './undo.ts';

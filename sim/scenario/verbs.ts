@@ -6,7 +6,7 @@ import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { APPLICATION } from '../akamu/application.ts';
 import { type Decision, FIREWALLS, HOST_CHANGES, MESSAGE_FATES, PEER_LISTS } from '../plan/plan.ts';
-import { CA_WINDOWS } from '../races/ca-windows.ts';
+import { CA_WINDOWS } from '../races/windows.ts';
 import { LIES } from '../world/byzantine-messages.ts';
 import type { Content } from '../world/message.ts';
 import {

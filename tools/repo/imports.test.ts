@@ -13,7 +13,7 @@ type Graph = ReadonlyMap<string, readonly string[]>;
 const GENERIC = [
   /^(?:core|server)\/(?!features\/|serve\/)[^/]+\//,
   /^io\//,
-  /^sim\/(?:lib|plan|world|trace|check|invariant)\/|^sim\/(?:run|simulation|faults|outage)\.ts/,
+  /^sim\/(?:lib|plan|timing|world|trace|check|invariant)\/|^sim\/(?:run|simulation|faults|outage)\.ts/,
 ];
 
 /** A feature may import those before it, in core, server and sim alike. The server lacks `kv`. */

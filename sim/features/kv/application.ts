@@ -5,7 +5,7 @@ import { kv } from '../../../core/features/kv/kv.ts';
 import { Node } from '../../../core/runtime/node.ts';
 import { Registry } from '../../../core/runtime/registry.ts';
 import { fakeSha256 } from '../../lib/hash.ts';
-import { WINDOWS } from '../../races/windows.ts';
+import { WINDOWS } from '../../timing/windows.ts';
 import { BOOT, runtimeOptions } from '../../world/build.ts';
 import type { Application } from '../../world/machine.ts';
 import type { Services } from '../../world/shell.ts';

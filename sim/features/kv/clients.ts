@@ -7,7 +7,7 @@ import type { CommandOf } from '../../../core/runtime/module.ts';
 import { HOUR, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Decision, KvDecision, Planner } from '../../plan/plan.ts';
-import type { Writes } from '../../races/script.ts';
+import type { Writes } from '../../timing/script.ts';
 import { sendWithTimeout } from '../../world/command.ts';
 import type { Command } from '../../world/types.ts';
 import type { Unsettled } from '../../world/wait.ts';

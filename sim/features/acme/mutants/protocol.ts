@@ -17,7 +17,8 @@ import {
   reading,
   type Step,
 } from '../../../check/mutant.ts';
-import { flow, orderAt } from './script.ts';
+import { flow } from '../../../races/actions.ts';
+import { orderAt } from '../../../timing/script.ts';
 
 /** Clients use any node, so they often send another node's nonce. */
 const ANYWHERE = { sticky: 0, flowsPerHour: 2400 } as const;

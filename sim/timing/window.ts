@@ -1,5 +1,5 @@
 // A window is a moment in a node's work that random timing rarely hits. A decision can wait for one
-// with `when`. windows.ts lists those of every workload, and ca-windows.ts adds the CA's.
+// with `when`. windows.ts lists those of every workload, and races/windows.ts adds the CA's.
 
 import type { MarkName } from '../check/marks.ts';
 import type { Options } from '../plan/options.ts';

@@ -2,11 +2,11 @@
 
 import { SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
-import { SPLIT_FROM_NODES } from '../options/resolve.ts';
 import { isJoiner } from '../plan/members.ts';
 import type { Decision, Planner } from '../plan/plan.ts';
 import { type Cast, drawCast, partition, scheduled, type Writes } from './script.ts';
 
+export const SPLIT_FROM_NODES = 5;
 const SPLIT = stream('split');
 /** A longer run is split as early and as briefly as one of this length. */
 const MAX_RUN_SECS = 60;

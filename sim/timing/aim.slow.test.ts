@@ -4,10 +4,11 @@ import { AKAMU } from '../features.ts';
 import { planOf } from '../options/resolve.ts';
 import { quiet } from '../options/table.ts';
 import type { Options } from '../plan/options.ts';
+import { acmeWrites, operate } from '../races/actions.ts';
+import { CA_WINDOWS } from '../races/windows.ts';
 import { run } from '../run.ts';
 import { aimed } from './aim.ts';
-import { CA_WINDOWS } from './ca-windows.ts';
-import { acmeWrites, operate, pause } from './script.ts';
+import { pause } from './script.ts';
 import type { Window } from './window.ts';
 
 const OPTIONS = quiet({
@@ -35,7 +36,7 @@ const NEEDS: { [window: string]: Partial<Options> } = {
   'preparing to prune': { retentionHours: 36 },
   pruning: { retentionHours: 36 },
 };
-const TOMBSTONE = [operate(2, 0, 'create-operator', { pick: 1 }), operate(4, 0, 'delete-operator')];
+const TOMBSTONE = [operate(2, 0, 'create-operator', { pick: 2 }), operate(4, 0, 'delete-operator')];
 
 function opens(name: string, window: Window, seed: number): boolean {
   const planner = aimed(() => [pause(20, 0, 1)], { [name]: window }, acmeWrites);

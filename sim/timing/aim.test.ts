@@ -3,9 +3,9 @@ import * as assert from 'uvu/assert';
 import { planOf } from '../options/resolve.ts';
 import { quiet } from '../options/table.ts';
 import { endUs } from '../plan/plan.ts';
+import { CA_WINDOWS } from '../races/windows.ts';
 import { defaultPlan } from '../workloads.ts';
 import { aimed } from './aim.ts';
-import { CA_WINDOWS } from './ca-windows.ts';
 import { pause } from './script.ts';
 
 test('default seeds aim at every window, and aim every kind of fault that has a rate', () => {

@@ -1,27 +1,18 @@
-// The vocabulary of races. A race is a short script that aims events at a window which random timing
-// almost never hits. It consists of ordinary decisions, so it can be shrunk and saved as a scenario.
-// Times are seconds from the start of the race.
+// The vocabulary of scripts. A script is a short series of ordinary decisions, so it can be shrunk and
+// saved as a scenario. Times are seconds from the start of the script.
 
-import type { JsonObject } from '../../core/lib/json.ts';
 import { HOUR, SECOND } from '../lib/clock.ts';
 import type { Sequence } from '../lib/prng.ts';
 import { isEnabled, shuffled } from '../plan/faults.ts';
 import { retimed } from '../plan/long-runs.ts';
 import type { Options } from '../plan/options.ts';
-import {
-  type ClientDecision,
-  type Decision,
-  happens,
-  type OperatorDecision,
-  type PartitionDecision,
-  type ReloadDecision,
-} from '../plan/plan.ts';
+import { type Decision, happens, type PartitionDecision } from '../plan/plan.ts';
 
 /** `create-operator` makes an ID from its pick, so stay clear of those of other planners. */
 const FIRST_PICK = 1_000_000;
 const DOWN_US = SECOND / 2;
 
-/** The participants of one race. */
+/** The participants of one script. */
 export interface Cast {
   readonly draw: Sequence;
   readonly options: Options;
@@ -31,15 +22,9 @@ export interface Cast {
   readonly node: number;
   readonly peer: number;
   readonly client: number;
-  /** A name that no other order has, so that it needs a challenge. */
-  readonly identifiers: readonly JsonObject[];
-  /** A number that no other race has. */
+  /** A number that no other script has. */
   readonly pick: number;
 }
-
-/** Returns no decisions if the run's options rule it out. */
-export type Race = (cast: Cast) => readonly Decision[];
-export type Races = { readonly [description: string]: Race };
 
 /** Has the cast's client write, and start work that needs a lease. It stays at `node`, if given. */
 export type Writes = (secs: number, cast: Cast, node?: number) => readonly Decision[];
@@ -55,7 +40,6 @@ export function drawCast(draw: Sequence, options: Options, startUs: number): Cas
     node: nodes[0]!,
     peer: nodes[1]!,
     client: number % options.clients,
-    identifiers: [{ type: 'dns', value: `race-${number}.example` }],
     pick: FIRST_PICK + number,
   };
 }
@@ -83,43 +67,6 @@ export function when<D extends Decision>(window: string, decision: D): D {
 /** The fault hits the first node at which the window opens. */
 export function atAnyNode<D extends Decision>(window: string, fault: D): D {
   return { ...when(window, fault), anyNode: true };
-}
-
-export function flow(
-  secs: number,
-  { client }: Pick<Cast, 'client'>,
-  operation: string,
-  members: JsonObject = {},
-): ClientDecision {
-  return { kind: 'client', atUs: secs * SECOND, client, operation, with: members };
-}
-
-export function order(secs: number, cast: Cast, members: JsonObject = {}): ClientDecision {
-  return flow(secs, cast, 'certificate', { identifiers: cast.identifiers, ...members });
-}
-
-/** An order, and a change of the account, which conflicts with the same change at another node. */
-export const acmeWrites: Writes = (secs, cast, node) => {
-  const at = node === undefined ? {} : { node };
-  const contact = [`mailto:race-${cast.pick}@example.org`];
-  return [flow(secs, cast, 'contact', { contact, ...at }), order(secs, cast, at)];
-};
-
-export function abandon(secs: number, cast: Cast, stage: string): ClientDecision {
-  return flow(secs, cast, 'abandon', { identifiers: cast.identifiers, stage });
-}
-
-export function operate(
-  secs: number,
-  node: number,
-  operation: string,
-  members: JsonObject = {},
-): OperatorDecision {
-  return { kind: 'operator', atUs: secs * SECOND, node, operation, with: members };
-}
-
-export function reload(secs: number, node: number, policy: JsonObject): ReloadDecision {
-  return { kind: 'reload', atUs: secs * SECOND, node, policy, peers: 'all' };
 }
 
 export function crash(secs: number, node: number, downSecs = 1): Decision {
