@@ -94,9 +94,9 @@ export class Timeline {
   lines(untilUs: number, divergence: Series, failure?: FailurePoint): readonly string[] {
     const lastCount = numberText(divergence.count.at(-1)!);
     const axis = new TimeAxis(this.#phases, untilUs, TEXT_WIDTH - lastCount.length);
-    const peaks = peaksOf(divergence, axis);
-    const peak = Math.max(...peaks);
-    const bars = peaks.map(
+    const samples = samplesOf(divergence, axis);
+    const peak = Math.max(...samples);
+    const bars = samples.map(
       (count) => BARS[count && Math.ceil((count / peak) * (BARS.length - 1))]!,
     );
     const perLane = Math.ceil(this.#nodes / MAX_LANES);
@@ -205,14 +205,14 @@ export class Timeline {
   }
 }
 
-/** The highest count in each cell. */
-function peaksOf({ atUs, count }: Series, axis: TimeAxis): readonly number[] {
-  const peaks = Array<number>(axis.cells).fill(0);
-  for (const [row, fromUs] of atUs.entries()) {
-    const last = axis.cellOf((atUs[row + 1] ?? Number.POSITIVE_INFINITY) - 1);
-    for (let cell = axis.cellOf(fromUs); cell <= last; cell++) {
-      peaks[cell] = Math.max(peaks[cell]!, count[row]!);
-    }
-  }
-  return peaks;
+/**
+ * The count at the end of each cell, or the peak of the run. With the highest count of each cell,
+ * writes that take milliseconds to replicate would hide that the nodes have converged.
+ */
+function samplesOf({ atUs, count }: Series, axis: TimeAxis): readonly number[] {
+  const samples = Array<number>(axis.cells);
+  for (const [row, fromUs] of atUs.entries()) samples.fill(count[row]!, axis.cellOf(fromUs));
+  const peak = count.reduce((a, b) => Math.max(a, b));
+  samples[axis.cellOf(atUs[count.indexOf(peak)]!)] = peak;
+  return samples;
 }
