@@ -6,11 +6,10 @@ import { busyAnswer } from '../../../../core/features/acme/web/answer.ts';
 import { Throttle } from '../../../../core/runtime/throttle.ts';
 import { type Mutant, onInput, onStep, type ProcessContext, patch } from '../../../check/mutant.ts';
 import { SECOND } from '../../../lib/clock.ts';
-import { flow } from '../../../races/actions.ts';
-import { orderAt } from '../../../timing/script.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { Effect, Input } from '../../../world/types.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
+import { flow, orderAt } from './script.ts';
 
 const SMALL = { clients: 1, safetySecs: 10, gossipIntervalMs: 5000 };
 /** The run's own deadline outlasts a defect of ten minutes. */

@@ -17,8 +17,7 @@ import {
   reading,
   type Step,
 } from '../../../check/mutant.ts';
-import { flow } from '../../../races/actions.ts';
-import { orderAt } from '../../../timing/script.ts';
+import { flow, orderAt } from './script.ts';
 
 /** Clients use any node, so they often send another node's nonce. */
 const ANYWHERE = { sticky: 0, flowsPerHour: 2400 } as const;
