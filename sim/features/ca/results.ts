@@ -1,6 +1,7 @@
 // The reference model for the commands that store a CA's files and records.
 
 import { registerMember } from '../../../core/crdt/fields.ts';
+import { CHAIN_LABEL } from '../../../core/features/ca/files.ts';
 import type { CaRecords } from '../../../core/features/ca/records.ts';
 import { readSubordinates, type Subordinate } from '../../../core/features/ca/subordinates.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
@@ -23,7 +24,8 @@ export const CA_MODELS: CommandModels = {
   },
 
   'add-ca-file': ({ ca, pem, key, records = NO_RECORDS }, answered) => {
-    if (records !== NO_RECORDS && mayBeGated(answered, 'ca-records')) return undefined;
+    const needsGate = records.issuers[0]?.local || pem.includes(CHAIN_LABEL);
+    if (needsGate && mayBeGated(answered, 'ca-records')) return undefined;
     const file = `${ca}/${toBase64Url(answered.world.crypto.primitives.sha256(pem))}`;
     const changed = answered.before('ca-file', file) === undefined;
     const result = { ca, file, changed };

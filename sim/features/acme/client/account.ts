@@ -8,7 +8,7 @@ import { stream } from '../../../lib/prng.ts';
 import type { World } from '../../../world/world.ts';
 import type { SimKey } from '../crypto.ts';
 import { currentGrantKey } from '../grants.ts';
-import { fingerprintOf } from '../model/eab.ts';
+import { bindingOf } from '../model/eab.ts';
 import { BASE_URL, POLICY, SHARED_KID } from '../policy.ts';
 import { CREATED_KIDS, createdSecret } from '../rules.ts';
 import { headerOf, problemOf } from './exchange-metadata.ts';
@@ -213,13 +213,11 @@ export function boundBy(
   { crypto }: World,
   spec: RequestSpec,
   kid: string,
-  known: Uint8Array | undefined,
+  secret: Uint8Array = new Uint8Array(32),
 ): RequestSpec {
-  const secret = known ?? new Uint8Array(32);
   const externalAccountBinding = externalBinding({ crypto }, spec.bareKey!, kid, secret);
   const payload = { ...(spec.payload as JsonObject), externalAccountBinding };
-  const fingerprint = fingerprintOf(crypto, kid, secret);
-  return { ...spec, payload, inner: { binding: { kid, secret, fingerprint, isForged: !known } } };
+  return { ...spec, payload, inner: { binding: bindingOf(crypto, kid, secret) } };
 }
 
 function secretOf(kid: string): Uint8Array | undefined {

@@ -60,10 +60,9 @@ export interface Inner {
 export interface Binding {
   readonly kid: string;
   readonly secret: Uint8Array;
-  /** Of the secret, as in the key's record. */
+  /** The two forms that the secret would have in the key's record. */
   readonly fingerprint: string;
-  /** The key has never had this secret. */
-  readonly isForged: boolean;
+  readonly sealed: string;
 }
 
 const NOTED = new WeakMap<WebRequest, RequestMetadata>();

@@ -10,46 +10,38 @@ import { readField } from '../../../check/read-field.ts';
 import type { Binding } from '../client/exchange-metadata.ts';
 import type { SimCrypto } from '../crypto.ts';
 import { SHARED_KID } from '../policy.ts';
-import { TEAM_KID } from '../team-key.ts';
-import type { ModelStore, StatusText } from './types.ts';
+import type { ModelStore } from './types.ts';
 
-const DENIED = '403 unauthorized';
 /** The characters that an entry keeps of a node ID and of a fingerprint. */
 const KEPT = 16;
 
-/** The outcomes of a registration. A key binds one account, unless it is shared. */
-export function bindingOutcomes(
-  binding: Binding,
-  thumbprint: string,
-  model: ModelStore,
-): readonly StatusText[] {
+/** Whether a node must accept a binding. A key binds one account, unless it is shared. */
+export function isBindingValid(binding: Binding, thumbprint: string, model: ModelStore): boolean {
   const { kid } = binding;
   const key = model.get('eab', kid);
   const isShared =
     kid === SHARED_KID ||
     model.policy.sharedEabKeys?.has(kid) ||
-    (key && registerMember(key, 'made', 'isShared'));
+    (key !== undefined && registerMember(key, 'made', 'isShared') === true);
   // An account that this node lacks may register again.
   const user = readField(EAB, key, 'used')?.account;
   const isFree = isShared || user === undefined || user === model.createdBy(thumbprint);
-  if (!isFree || binding.isForged || isRetired(key)) return [DENIED];
-  return secretOutcomes(binding, key, model);
+  return isFree && !isRetired(key) && isCurrentSecret(binding, key, model);
 }
 
-function secretOutcomes(
-  { kid, secret, fingerprint }: Binding,
+function isCurrentSecret(
+  { kid, secret, fingerprint, sealed }: Binding,
   key: StoredRecord | undefined,
   { policy, node }: ModelStore,
-): readonly StatusText[] {
+): boolean {
   const listed = listedSecrets(key);
-  if (listed.some((each) => each !== fingerprint)) return [DENIED];
+  if (listed.some((each) => each !== fingerprint)) return false;
   const configured = policy.eabKeys.get(kid);
-  if (configured !== undefined) return [String(configured) === String(secret) ? '201' : DENIED];
+  if (configured !== undefined) return String(configured) === String(secret);
   // A node's own file disables the key before the record says so.
-  if (listedSecrets(key, node).length > 0 || key?.fields['secret'] === undefined) return [DENIED];
-  // The record's sealed secret can be outdated after concurrent edits, or those of an old release.
-  const editors = new Set(entriesOf(key).map(([editor]) => editor));
-  return kid === TEAM_KID && editors.size !== 1 ? ['201', DENIED] : ['201'];
+  if (listedSecrets(key, node).length > 0) return false;
+  const replacement = listed.length > 0 ? readField(EAB, key, 'replacement') : undefined;
+  return sealed === readField(EAB, key, 'secret') || sealed === replacement;
 }
 
 /** Whether a key is revoked, or has had more changes than its record can hold. */
@@ -64,6 +56,11 @@ export function listedSecrets(key: StoredRecord | undefined, node?: string): rea
     return !entries.some((other) => other[0] === editor && Number(other[1]) > Number(count));
   });
   return latest.map(([, , fingerprint = '']) => fingerprint);
+}
+
+export function bindingOf(crypto: SimCrypto, kid: string, secret: Uint8Array): Binding {
+  const sealed = toBase64Url(crypto.primitives.seal(`eab/${kid}`, secret));
+  return { kid, secret, sealed, fingerprint: fingerprintOf(crypto, kid, secret) };
 }
 
 export function fingerprintOf({ primitives }: SimCrypto, kid: string, secret: Uint8Array): string {

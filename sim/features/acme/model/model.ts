@@ -24,7 +24,7 @@ import type { Defect, Inner, RequestMetadata } from '../client/exchange-metadata
 import { POLICY } from '../policy.ts';
 import { ADMITTED } from '../profiles.ts';
 import { readSerial, serialOfRenewal } from '../serial-number.ts';
-import { bindingOutcomes } from './eab.ts';
+import { isBindingValid } from './eab.ts';
 import { nameKeys } from './names.ts';
 import { resultsOf, statusOf } from './order.ts';
 import { cancellation, isRenewable, subscription } from './renewal.ts';
@@ -183,7 +183,11 @@ function registration(
   if (model.get('compromised-key', spkiHash) !== undefined) return ['400 badPublicKey'];
   if (payload?.['termsOfServiceAgreed'] !== true) return ['403 userActionRequired'];
   const full = rateLimitOutcomes(model);
-  if (inner?.binding) return [...full, ...bindingOutcomes(inner.binding, thumbprint!, model)];
+  if (inner?.binding)
+    return [
+      ...full,
+      isBindingValid(inner.binding, thumbprint!, model) ? '201' : '403 unauthorized',
+    ];
   return [...full, model.policy.externalAccountRequired ? '403 externalAccountRequired' : '201'];
 }
 

@@ -31,9 +31,8 @@ export function wrongTaskAnswer(
       ? 'a key was created but not stored'
       : undefined;
   }
-  const hasLocalKey = command.kind === 'add-ca-file' && command.records?.issuers[0]?.local;
-  // It needs a feature gate too.
-  if (hasLocalKey && body['code'] === 'conflict') return undefined;
+  // results.ts judges whether its feature gate may be closed.
+  if (command.kind === 'add-ca-file' && body['code'] === 'conflict') return undefined;
   if (status !== 200) return `${status} for a valid command`;
   return matchesRecords(command, body, model) ? undefined : 'the answer differs from the records';
 }
