@@ -6,7 +6,7 @@ import type { OptionName, Options } from '../plan/options.ts';
 import type { WorkloadName } from '../plan/plan.ts';
 import { workloadError } from './workload.ts';
 
-type Swarm = { readonly [name in OptionName]?: readonly number[] };
+export type Swarm = { readonly [name in OptionName]?: readonly number[] };
 
 export interface Focus {
   readonly name: string;

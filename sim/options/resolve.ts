@@ -6,7 +6,7 @@ import { aimAtSurvivors } from '../plan/destruction.ts';
 import type { OptionName, Options } from '../plan/options.ts';
 import { type Plan, type Planner, sorted } from '../plan/plan.ts';
 import { SPLIT_FROM_NODES } from '../timing/split.ts';
-import { focusOf } from './focus.ts';
+import { focusOf, type Swarm } from './focus.ts';
 import { OPTION_NAMES, optionSpec } from './table.ts';
 
 const PICK = stream('options');
@@ -18,17 +18,19 @@ const MAX_SETTLE_SECS = 100_000;
 /** Gossip rounds for the longest back-off to end, and for a few syncs and takeovers after it. */
 const SETTLE_ROUNDS = 30;
 
-/**
- * The limits of what a seed draws for a cluster that it splits. With more loss or skew, the cluster
- * would often serve no client at all.
- */
-const SPLIT_RANGES: { readonly [name in OptionName]?: { min?: number; max?: number } } = {
-  skewMs: { min: 2000, max: 10_000 },
-  joins: { min: 1 },
-  partitionsPerHour: { min: 1 },
-  lossPpm: { max: 2000 },
-  corruptPpm: { max: 2000 },
+/** The usual values for a cluster that is large enough to be split. */
+const SPLIT_SWARM: Swarm = {
+  // With more skew or loss, it would often serve no client at all.
+  skewMs: [5000],
+  lossPpm: [0, 0, 2000],
+  corruptPpm: [0, 0, 2000],
+  // Leases can expire during the partition.
+  ownershipTtlSecs: [5, 15],
+  // Smaller clusters go through the same tables at a fraction of the cost.
+  edgeCases: [0],
 };
+/** What such a cluster gets whatever its focus is. */
+const SPLIT_MINIMUMS: Partial<Options> = { skewMs: 5000, joins: 1, partitionsPerHour: 1 };
 
 export function planOf(
   seed: number,
@@ -52,12 +54,11 @@ export function resolve(seed: number, overrides: Partial<Options> = {}): Options
   const valueOf = (name: OptionName): number => {
     const { swarm, variants, default: fallback } = optionSpec(name);
     const isVaried = variants && draws.chance(valueOf('buggifyPpm'), VARY, stream(name), 0);
-    const usual = isVaried ? variants : swarm;
+    const isSplit = name !== 'nodes' && valueOf('nodes') >= SPLIT_FROM_NODES;
+    const usual = (isSplit && SPLIT_SWARM[name]) || (isVaried ? variants : swarm);
     const values = focus.swarm[name] ?? (focus.isQuiet ? undefined : usual) ?? [fallback];
     const drawn = values[draws.below(values.length, PICK, stream(name), 0)]!;
-    const isClamped = name in SPLIT_RANGES && valueOf('nodes') >= SPLIT_FROM_NODES;
-    const { min = 0, max = Infinity } = isClamped ? SPLIT_RANGES[name]! : {};
-    return overrides[name] ?? Math.min(Math.max(drawn, min), max);
+    return overrides[name] ?? Math.max(drawn, (isSplit && SPLIT_MINIMUMS[name]) || 0);
   };
   const options = Object.fromEntries(OPTION_NAMES.map((name) => [name, valueOf(name)])) as Options;
   return { ...options, livenessSecs: overrides.livenessSecs ?? settleSecs(options) };

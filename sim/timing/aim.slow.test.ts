@@ -36,7 +36,12 @@ const NEEDS: { [window: string]: Partial<Options> } = {
   'preparing to prune': { retentionHours: 36 },
   pruning: { retentionHours: 36 },
 };
-const TOMBSTONE = [operate(2, 0, 'create-operator', { pick: 2 }), operate(4, 0, 'delete-operator')];
+const TOMBSTONE = [
+  // The last administrator cannot be deleted.
+  operate(1, 0, 'create-operator', { pick: 7 }),
+  operate(2, 0, 'create-operator', { pick: 2 }),
+  operate(4, 0, 'delete-operator'),
+];
 
 function opens(name: string, window: Window, seed: number): boolean {
   const planner = aimed(() => [pause(20, 0, 1)], { [name]: window }, acmeWrites);
