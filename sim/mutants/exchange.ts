@@ -2,6 +2,7 @@
 
 import { Acknowledgements } from '../../core/gossip/consistency/acknowledgements.ts';
 import { Barrier } from '../../core/gossip/consistency/barrier.ts';
+import { Rounds } from '../../core/gossip/links/rounds.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { ReverseSync } from '../../core/runtime/host/reverse-sync.ts';
 import {
@@ -69,12 +70,12 @@ export const EXCHANGE: readonly Mutant[] = [
     }),
   },
   {
-    name: 'omits the sketch from a repair response',
-    what: 'the requester waits for a sketch that never arrives',
+    name: 'does not push a write',
+    what: 'peers get each write only in the next round',
     violates: 'every wait of gossip ends within its bound',
     seeds: 3,
-    options: { damagesPerHour: 200 },
-    build: onDeltaSent(({ repair: _, ...page }) => page),
+    options: { nodes: 3, fanOut: 0, gossipIntervalMs: 15_000 },
+    patches: [patch(Rounds, 'schedulePush', () => () => {})],
   },
   {
     name: 'does not invite a reverse sync on a failed link',
