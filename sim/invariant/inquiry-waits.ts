@@ -55,7 +55,7 @@ class Process implements Judge {
     return skipped && `leaves ${skipped.peer} out of its inquiry`;
   }
 
-  /** Whether a process with the node's ID has answered, or a peer reports another that has not yielded. */
+  /** Whether a process with the node's ID has answered, or a peer reports an active copy. */
   #showsCopy(input: Input): boolean {
     if (input.kind !== 'handshake' || input.url === null) return input.kind === 'duplicate';
     if (input.descriptor.node === this.#traffic.context.options.node) return true;
