@@ -16,6 +16,7 @@ import { type Answered, perTransaction, type Scene, wrongChanges } from '../../o
 import { headerOf, idOf, metadataOf, problemOf } from '../client/exchange-metadata.ts';
 import { CHANGES } from '../model/changes.ts';
 import { DOCUMENTS } from '../model/documents.ts';
+import { wrongListing } from '../model/eab.ts';
 import { refusalsOf } from '../model/model.ts';
 import { publicDocument } from '../model/public-files.ts';
 import { mayOrder, type RequestedIdentifier } from '../model/rules.ts';
@@ -209,6 +210,10 @@ function wrongCommit(scene: Scene): string | undefined {
 
 function wrongEffect(effect: Effect, sceneOf: () => Scene): string | undefined {
   const { kind } = effect;
+  if (kind === 'log' && effect.event === 'eab-listed') {
+    const kid = String(effect.fields?.['kid']);
+    return prefixed(`lists the EAB key ${kid}`, wrongListing(kid, sceneOf()));
+  }
   if (kind !== 'validate' && kind !== 'issue' && kind !== 'build-crl') return undefined;
   const scene = sceneOf();
   scene.world.judged();

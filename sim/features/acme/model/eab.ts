@@ -6,7 +6,9 @@ import { MAX_SET_MEMBERS } from '../../../../core/crdt/lattice.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { EAB } from '../../../../core/features/acme/records/kinds.ts';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
+import { difference } from '../../../check/difference.ts';
 import { readField } from '../../../check/read-field.ts';
+import type { Scene } from '../../outcome.ts';
 import type { Binding } from '../client/exchange-metadata.ts';
 import type { SimCrypto } from '../crypto.ts';
 import { SHARED_KID } from '../policy.ts';
@@ -42,6 +44,21 @@ function isCurrentSecret(
   if (listedSecrets(key, node).length > 0) return false;
   const replacement = listed.length > 0 ? readField(EAB, key, 'replacement') : undefined;
   return sealed === readField(EAB, key, 'secret') || sealed === replacement;
+}
+
+/** A node that lists a key stores its secret too, for the nodes that do not list it. */
+export function wrongListing(
+  kid: string,
+  { world, node, policy, after }: Scene,
+): string | undefined {
+  if (node.release !== undefined) return undefined;
+  const key = after('eab', kid);
+  const stored = readField(EAB, key, 'replacement') ?? readField(EAB, key, 'secret');
+  return difference(
+    'secret',
+    stored,
+    bindingOf(world.crypto, kid, policy.eabKeys.get(kid)!).sealed,
+  );
 }
 
 /** Whether a key is revoked, or has had more changes than its record can hold. */
