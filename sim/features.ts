@@ -38,7 +38,6 @@ import { CLUSTER } from './features/cluster/feature.ts';
 import { planConfirmations, planRotations } from './features/cluster/operations.ts';
 import type { Feature } from './features/feature.ts';
 import { INSTALLATION } from './features/installation/feature.ts';
-import { planLostDatabase } from './features/installation/plan.ts';
 import { ISSUANCE_LOG } from './features/issuance-log/feature.ts';
 import { NOTIFICATIONS } from './features/notifications/feature.ts';
 import { OIDC } from './features/oidc/feature.ts';
@@ -123,7 +122,6 @@ export const PLANNERS: readonly Planner[] = [
   planIdentities,
   planWildcardPair,
   planTeamKey,
-  planLostDatabase,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];

@@ -107,9 +107,8 @@ const SINGLE_NODE: Focus = {
     serverFailPpm: [100_000],
     signerFailPpm: [200_000],
     crashesPerHour: [100],
-    restoresPerHour: [20],
-    // Enough for features/installation/plan.ts.
-    emptiesPerHour: [1],
+    restoresPerHour: [40],
+    emptiesPerHour: [15],
     journal: [1],
     hostChanges: [1],
     faultSecs: [1],

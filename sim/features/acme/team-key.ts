@@ -23,13 +23,13 @@ const EDITS = [
   [1, 'none'],
 ] as const;
 
-/** Runs stop at different edits. A client registers during each reload, and twice after it. */
+/** A run stops after a removal. A client registers during each reload, and twice after it. */
 export const planTeamKey: Planner = (draws, options) => {
   const { reloadsPerHour, edgeCases, clients, nodes, safetySecs } = options;
   if (reloadsPerHour === 0 || edgeCases === 0 || clients === 0) return [];
   const draw = draws.sequence(CHOICE, 0);
   const first = draw.below(nodes);
-  const edits = EDITS.slice(0, draw.pick([3, 4, 7, 7]));
+  const edits = EDITS.slice(0, draw.pick([3, EDITS.length]));
   const gapUs = Math.floor((safetySecs * SECOND) / (3 * edits.length + 1));
   return edits.flatMap(([offset, teamKey], index): Decision[] => {
     const atUs = (3 * index + 1) * gapUs;
