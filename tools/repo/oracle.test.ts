@@ -12,15 +12,8 @@ const CONSTANT = /^[A-Z_]+$/;
 const READERS = [
   ...['accountKey', 'authorizationSpec', 'certificateSpec', 'orderSpec', 'readCaFile', 'caOf'],
   ...['issuedMsOf', 'replacedMsOf', 'registerMember', 'storedStatus', 'registerValue', 'keyText'],
-  ...[
-    'fromBase64',
-    'fromBase64Url',
-    'fromUtf8',
-    'toBase64',
-    'toBase64Url',
-    'formatTime',
-    'parseTime',
-  ],
+  ...['fromBase64', 'fromBase64Url', 'fromUtf8', 'toBase64', 'toBase64Url'],
+  ...['formatTime', 'parseTime'],
   ...['identifierKey', 'ipToBytes', 'sameJson', 'serialAt', 'nodeTag', 'leaseOf'],
 ];
 

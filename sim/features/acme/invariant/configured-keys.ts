@@ -34,8 +34,10 @@ function unpublishedKey(node: NodeView, world: WorldView): Wait | undefined {
   if (outdated === undefined) return undefined;
   // Entries from the node's earlier disk, or from its clone, count until its next reload.
   const { ledger } = world;
-  const hadOtherDisk = ledger.volume(index).past.length > 0 || ledger.wasDisplaced(id);
-  if (world.excused('lost-disk', hadOtherDisk)) return undefined;
+  const record = `eab/${outdated}`;
+  const mayHaveLostEntries =
+    ledger.volume(index).past.some((how) => how !== 'damaged') || ledger.damagedKeys.has(record);
+  if (world.excused('lost-disk', mayHaveLostEntries || ledger.wasDisplaced(id))) return undefined;
   const reason = `n${index} has not published its config file's change to the EAB key ${outdated}`;
-  return { reason, records: [`eab/${outdated}`] };
+  return { reason, records: [record] };
 }
