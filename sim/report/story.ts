@@ -117,12 +117,19 @@ export class Story {
     const time = roughDuration(result.virtualUs - this.#healedUs);
     const limit = roughDuration(this.#plan.options.livenessSecs * SECOND);
     if (result.violations.some(({ checker }) => checker.startsWith('liveness:'))) {
-      return `did not converge within ${limit} after the faults ended`;
+      return `did not recover within ${limit} after the faults ended`;
     }
     if (isCutShort || result.verdict !== 'pass')
       return `the run stopped ${time} after the faults ended`;
     if (result.deadEnd !== undefined) return `not required: ${result.deadEnd}`;
-    return `converged ${time} after the faults ended (limit: ${limit})`;
+    return `${this.#convergence(this.#healedUs, result)}; all work finished in ${time}`;
+  }
+
+  #convergence(healedUs: number, { virtualUs }: Result): string {
+    const atUs = this.#timeline.convergedUs(virtualUs, this.divergence.series);
+    if (atUs === undefined) return 'some records still differ';
+    if (atUs < healedUs) return 'converged before the faults ended';
+    return `converged ${roughDuration(atUs - healedUs)} after the faults ended`;
   }
 }
 

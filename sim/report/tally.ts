@@ -52,7 +52,7 @@ export class Tally {
     return [
       `${countText(this.#issued.size, 'certificate')} issued`,
       ...this.#unlessZero('revoked', 'revoked'),
-      `${countText(this.#of('done'), 'operation')} completed`,
+      `${countText(this.#of('done'), 'operation')} done`,
       ...this.#unlessZero('refused', 'rejected'),
       ...this.#unlessZero('lost', 'abandoned'),
     ];

@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../core/modules.ts';
-import { SECOND } from '../lib/clock.ts';
+import { MS, SECOND } from '../lib/clock.ts';
 import { planOf } from '../options/resolve.ts';
 import { OPTION_NAMES } from '../options/table.ts';
 import { planFaults } from '../plan/faults.ts';
@@ -43,7 +43,8 @@ test('each fault is drawn on its lane at its time, and counted unless it had no 
     '  n1      .................................................................!..|',
     '  network ............................................................P=======|',
     'Diverged  ............................................................▁▁▁█████|8',
-    '          █ 8 records differ between nodes (peak)  X 1 crash  P 1 partition',
+    '          records that differ between nodes (peak: 8)',
+    'Legend    X 1 crash  P 1 partition',
     '          = cut off  _ down  ! failure',
   ]);
 });
@@ -67,6 +68,18 @@ test('seconds of outage and recovery stay visible after a day of faults', () => 
   );
 });
 
+test('the nodes have converged where the bars end, despite later writes in flight', () => {
+  const convergedMs = (atMs: number[], count: number[]) => {
+    const atUs = started(2).convergedUs(68 * SECOND, { atUs: atMs.map((ms) => ms * MS), count });
+    return atUs && atUs / MS;
+  };
+  assert.is(convergedMs([0, 1000, 5500, 9100, 9200], [0, 8, 0, 1, 0]), 5500);
+  assert.is(convergedMs([0, 1000, 5500, 9100, 12_000], [0, 8, 0, 1, 0]), 12_000);
+  assert.is(convergedMs([0, 1100, 1200], [0, 8, 0]), 1200);
+  assert.is(convergedMs([0], [0]), 0);
+  assert.is(convergedMs([0, 1000], [0, 1]), undefined);
+});
+
 test('a node that has not joined yet is not drawn as down', () => {
   const timeline = new Timeline(2, (node) => node === 1);
   start(timeline, 0, 0);
@@ -74,7 +87,7 @@ test('a node that has not joined yet is not drawn as down', () => {
   start(timeline, 1, 5 * SECOND);
   const lines = timeline.lines(68 * SECOND, IN_SYNC);
   assert.match(lines[2]!, /^ {2}n1 +-{5}J\.{62}\|$/);
-  assert.match(lines.at(-1)!, 'J 1 join  - not joined');
+  assert.equal(lines.slice(-2), ['Legend    J 1 join', '          - not joined']);
 });
 
 test('thousands of faults on 32 nodes over nine days fit, and a rare one stays visible', () => {

@@ -5,7 +5,7 @@
 import { type Decision, endUs, type Fault } from '../plan/plan.ts';
 import type { Series } from '../trace/diagram.ts';
 import type { Observation } from '../world/observation.ts';
-import { countText, LABEL_WIDTH, listRow, numberText, TEXT_WIDTH } from './layout.ts';
+import { countText, LABEL_WIDTH, listRow, numberText, row, TEXT_WIDTH } from './layout.ts';
 import { type LaterPhase, TimeAxis } from './time-axis.ts';
 
 type Kind = Fault['kind'] | 'stop' | 'remove';
@@ -92,8 +92,7 @@ export class Timeline {
 
   /** The row of `divergence` ends with its last count. */
   lines(untilUs: number, divergence: Series, failure?: FailurePoint): readonly string[] {
-    const lastCount = numberText(divergence.count.at(-1)!);
-    const axis = new TimeAxis(this.#phases, untilUs, TEXT_WIDTH - lastCount.length);
+    const axis = this.#axis(untilUs, divergence);
     const samples = samplesOf(divergence, axis);
     const peak = Math.max(...samples);
     const bars = samples.map(
@@ -112,9 +111,22 @@ export class Timeline {
       'Faults'.padEnd(LABEL_WIDTH) + axis.heading,
       ...lanes,
       '  network'.padEnd(LABEL_WIDTH) + network,
-      'Diverged'.padEnd(LABEL_WIDTH) + axis.line(bars) + lastCount,
-      ...this.#legend(peak, failure !== undefined),
+      'Diverged'.padEnd(LABEL_WIDTH) + axis.line(bars) + lastCountText(divergence),
+      ...row('', `records that differ between nodes (peak: ${numberText(peak)})`),
+      ...this.#legend(failure !== undefined),
     ];
+  }
+
+  /** When the count fell to zero after the last bar of its row. Undefined if it never did. */
+  convergedUs(untilUs: number, divergence: Series): number | undefined {
+    const axis = this.#axis(untilUs, divergence);
+    const lastBar = samplesOf(divergence, axis).findLastIndex((count) => count > 0);
+    const lastDrawn = divergence.atUs.findLastIndex((atUs) => axis.cellOf(atUs) <= lastBar);
+    return divergence.atUs.find((_, index) => index >= lastDrawn && divergence.count[index] === 0);
+  }
+
+  #axis(untilUs: number, divergence: Series): TimeAxis {
+    return new TimeAxis(this.#phases, untilUs, TEXT_WIDTH - lastCountText(divergence).length);
   }
 
   /** A join is drawn when the node starts, which needs no decision once the faults have ended. */
@@ -188,21 +200,24 @@ export class Timeline {
     ];
   }
 
-  #legend(peak: number, hasFailure: boolean): readonly string[] {
+  #legend(hasFailure: boolean): readonly string[] {
     const counts = this.#commonestFirst().map(([kind, { length }]) => {
       const [symbol, one, many] = KINDS[kind];
       return `${symbol} ${countText(length, one, many)}`;
     });
-    const states = this.#states().filter(([, , spans]) => spans.length > 0);
-    const differ = countText(peak, 'record differs', 'records differ');
-    const items = [
-      peak === 0 ? 'no records differ' : `${BARS.at(-1)} ${differ} between nodes (peak)`,
-      ...(counts.length === 0 ? ['no faults injected'] : counts),
-      ...states.map(([symbol, name]) => `${symbol} ${name}`),
-      ...(hasFailure ? [`${FAILED} failure`] : []),
+    const states = this.#states()
+      .filter(([, , spans]) => spans.length > 0)
+      .map(([symbol, name]) => `${symbol} ${name}`);
+    if (hasFailure) states.push(`${FAILED} failure`);
+    return [
+      ...listRow('Legend', counts.length === 0 ? ['no faults injected'] : counts, '  '),
+      ...listRow('', states, '  '),
     ];
-    return listRow('', items, '  ');
   }
+}
+
+function lastCountText({ count }: Series): string {
+  return numberText(count.at(-1)!);
 }
 
 /**
@@ -211,7 +226,7 @@ export class Timeline {
  */
 function samplesOf({ atUs, count }: Series, axis: TimeAxis): readonly number[] {
   const samples = Array<number>(axis.cells);
-  for (const [row, fromUs] of atUs.entries()) samples.fill(count[row]!, axis.cellOf(fromUs));
+  for (const [at, fromUs] of atUs.entries()) samples.fill(count[at]!, axis.cellOf(fromUs));
   const peak = count.reduce((a, b) => Math.max(a, b));
   samples[axis.cellOf(atUs[count.indexOf(peak)]!)] = peak;
   return samples;

@@ -56,9 +56,9 @@ test('a run fits on one screen, and its replay command gives the same run', () =
   assert.ok(printed.lines.length <= 24);
   assert.match(
     printed.text,
-    /^Clients +[1-9]\d* certificates? issued.* [1-9]\d* operations? completed/m,
+    /^Clients +[1-9]\d* certificates? issued.* [1-9]\d* operations? done/m,
   );
-  assert.match(printed.text, /^Recovery +converged [\d.]+m?s after the faults ended/m);
+  assert.match(printed.text, /^Recovery +converged .* the faults ended; all work finished in \d/m);
   const command = /^Replay +akamu sim (.*)\ntrace hash/ms.exec(printed.text)![1]!;
   const again = simulate(...shellWords(command), '--verbose');
   assert.equal(again.lines.slice(-2), printed.lines.slice(-2));
@@ -87,7 +87,7 @@ test('a run that is cut short or does not recover never claims to have converged
   assert.match(cut.text, /no violations in the first \d+ events/);
   const stuck = simulate(...SMALL, '--liveness-secs', '1', '--delay-us', '500000');
   assertFits(stuck, 'liveness');
-  assert.match(stuck.text, /^Recovery +did not converge within 1s/m);
+  assert.match(stuck.text, /^Recovery +did not recover within 1s/m);
 });
 
 test('the report names the machine that a permanent fault hit', () => {
