@@ -23,8 +23,10 @@ export interface Mutant {
   readonly name: string;
   /** The details of the mistake, or its effect. */
   readonly what: string;
-  /** The invariant that it must violate. No other mutant names the same one. */
+  /** The invariant that it must violate. */
   readonly violates: Invariant;
+  /** Recovery is one invariant with a rule in several checkers. This one must never settle. */
+  readonly unsettles?: string;
   /** It must be caught within this many consecutive seeds, from any starting seed. */
   readonly seeds: number;
   /** Overrides of `WORLD` that make the defect likely to show. */
@@ -52,6 +54,11 @@ export interface ProcessContext {
 }
 
 export const UNCHANGED: Mutation = (build) => build;
+
+/** The rule that a mutant proves. No other mutant has the same one. */
+export function ruleOf({ violates, unsettles }: Mutant): string {
+  return unsettles === undefined ? violates : `${violates} (${unsettles})`;
+}
 
 /** Replaces a method on a class's prototype; `make` receives the original. */
 export function patch<C, K extends keyof C>(

@@ -1,5 +1,5 @@
 // All mutants (seeded defects), and the small base configuration in which they run.
-// Invariant: no two mutants have the same name, or violate the same invariant.
+// Invariant: no two mutants have the same name, or prove the same rule.
 
 import type { Mutant } from '../check/mutant.ts';
 import { KV_MUTANTS } from '../features/kv/mutants.ts';

@@ -12,6 +12,7 @@ import {
   type Mutant,
   onCommit,
   onDeltaSent,
+  onEffect,
   onRecord,
   onStep,
   patch,
@@ -143,5 +144,14 @@ export const EXCHANGE: readonly Mutant[] = [
       const kept = [...changes.metadata].filter(([name]) => !name.startsWith('cursor/'));
       apply({ ...changes, metadata: new Map(kept) });
     }),
+  },
+  {
+    name: 'never responds to peers',
+    what: 'every response to a peer is dropped',
+    violates: 'the cluster recovers after the faults end',
+    unsettles: 'convergence',
+    seeds: 1,
+    options: { clients: 0 },
+    build: onEffect(() => (effect) => (effect.kind === 'reply' ? [] : [effect])),
   },
 ];

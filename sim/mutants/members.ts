@@ -4,10 +4,12 @@ import { HLC_ZERO, nextTimestamp } from '../../core/crdt/hlc.ts';
 import { Bootstrap } from '../../core/gossip/bootstrap/bootstrap.ts';
 import { Download } from '../../core/gossip/bootstrap/download.ts';
 import { PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
+import { RebuildDetector } from '../../core/gossip/members/rebuild-detector.ts';
 import { State } from '../../core/runtime/state.ts';
-import { type Mutant, onEffect, type Patch, patch } from '../check/mutant.ts';
+import { type Mutant, onEffect, onStep, type Patch, patch } from '../check/mutant.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Decision } from '../plan/plan.ts';
+import { empty } from '../timing/script.ts';
 
 /** Too far for a tolerance of 30 seconds, but not so far that the gap alone stops a node. */
 const SMALL_JUMP: Decision = {
@@ -98,6 +100,30 @@ export const MEMBERS: readonly Mutant[] = [
         };
       }),
     ],
+  },
+  {
+    name: "never marks a rebuilt node's old ID as replaced",
+    what: 'the old ID stays a member after its URL has passed to a new node',
+    violates: 'the cluster recovers after the faults end',
+    unsettles: 'succession',
+    seeds: 1,
+    options: { nodes: 3, clients: 0, rebuilds: 1, safetySecs: 10 },
+    script: [empty(5, 2)],
+    patches: [patch(RebuildDetector, 'overdue', () => () => [])],
+  },
+  {
+    name: 'does not announce its shared settings',
+    what: 'a node withdraws its fingerprints, so its peers cannot notice a difference',
+    violates: 'the cluster recovers after the faults end',
+    unsettles: 'announcements',
+    seeds: 2,
+    options: { clients: 1, safetySecs: 10 },
+    build: onStep((step, { machine }) => (now, input) => {
+      const effects = step(now, input);
+      if (input.kind !== 'boot' && input.kind !== 'configure') return effects;
+      const policy = { ...machine.policy, fingerprints: {} };
+      return [...effects, ...step(now, { kind: 'configure', policy })];
+    }),
   },
 ];
 

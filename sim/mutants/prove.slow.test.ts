@@ -12,9 +12,10 @@ test('a build without a bug is not caught', () => {
   assert.is(prove({ ...UNSYNCED, patches: [] }, 1, 1).seeds, undefined);
 });
 
-test('a violation of another invariant does not count', () => {
+test('a violation of another rule does not count', () => {
   const hangs = MUTANTS.find(({ name }) => name === 'never responds to finalize')!;
   assert.is(prove({ ...hangs, violates: UNSYNCED.violates }, 1, 1).seeds, undefined);
+  assert.is(prove({ ...hangs, unsettles: 'pruning' }, 1, 1).seeds, undefined);
 });
 
 for (const mutant of MUTANTS) {

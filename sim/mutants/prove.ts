@@ -37,8 +37,7 @@ export function prove(
   const baselineFailures: number[] = [];
   for (let seed = from; seed < from + maxSeeds; seed++) {
     const plan = mutantPlan(mutant, seed);
-    const { violations } = runDefective(mutant, plan, { maxViolations: 1 });
-    if (!violations.some(({ invariant }) => invariant === mutant.violates)) continue;
+    if (!isCaught(mutant, runDefective(mutant, plan, { maxViolations: 1 }))) continue;
     if (!isBrief && runWith(plan, {}).verdict !== 'pass') {
       baselineFailures.push(seed);
       continue;
@@ -64,6 +63,13 @@ export function runDefective(mutant: Mutant, plan: Plan, setup: Partial<Setup>):
   } finally {
     for (const restore of undo.reverse()) restore();
   }
+}
+
+function isCaught({ violates, unsettles }: Mutant, { violations }: Result): boolean {
+  return violations.some(
+    ({ invariant, checker }) =>
+      invariant === violates && (unsettles === undefined || checker === `liveness: ${unsettles}`),
+  );
 }
 
 function runWith(plan: Plan, setup: Partial<Setup>): Result {

@@ -4,7 +4,7 @@
 
 import { wrap } from '../../../io/printable.ts';
 import { WIDTH } from '../../../server/cli/layout.ts';
-import type { Mutant } from '../../check/mutant.ts';
+import { type Mutant, ruleOf } from '../../check/mutant.ts';
 import { EXIT_CODES, USAGE_CODE } from '../../check/verdict.ts';
 import { MUTANTS } from '../../mutants/all.ts';
 import type { Proof } from '../../mutants/prove.ts';
@@ -74,7 +74,7 @@ function printRow(session: Session, mutant: Mutant, proofs: readonly Proof[]): b
   });
   printWrapped(session, columns.join(' ').padEnd(COUNTS_WIDTH), mutant.name);
   const margin = ' '.repeat(COUNTS_WIDTH + 2);
-  printWrapped(session, margin, `violates: ${mutant.violates}`);
+  printWrapped(session, margin, `violates: ${ruleOf(mutant)}`);
   const baselineFailures = proofs.flatMap((proof) => proof.baselineFailures);
   if (baselineFailures.length > 0) {
     printWrapped(

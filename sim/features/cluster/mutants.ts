@@ -1,6 +1,7 @@
 // Mutants of feature gates, and of the rotation of KEM keys and the cluster secret.
 
 import { Announcements } from '../../../core/gossip/versions/announcements.ts';
+import { Admission } from '../../../core/runtime/admission.ts';
 import { type Mutant, patch } from '../../check/mutant.ts';
 import { ClusterSecret } from '../../world/cluster-secret.ts';
 import { KEM_METADATA_KEY } from '../../world/node-keys.ts';
@@ -44,5 +45,23 @@ export const MUTANTS: readonly Mutant[] = [
     seeds: 4,
     options: { secretsPerHour: 600 },
     patches: [patch(ClusterSecret, 'save', () => () => {})],
+  },
+  {
+    name: 'never opens a feature gate',
+    what: 'a node does not record that all members support its features',
+    violates: 'the cluster recovers after the faults end',
+    unsettles: 'feature-gates',
+    seeds: 1,
+    options: { clients: 1, safetySecs: 5, livenessSecs: 20 },
+    patches: [patch(Announcements, 'open', () => () => {})],
+  },
+  {
+    name: 'ignores handshakes under an earlier cluster secret',
+    what: 'a removed node never learns of its removal after a rekey, and keeps serving',
+    violates: 'the cluster recovers after the faults end',
+    unsettles: 'exclusion',
+    seeds: 16,
+    options: { nodes: 4, clients: 0, removals: 2, crashesPerHour: 600, secretsPerHour: 600 },
+    patches: [patch(Admission, 'acceptsEarlierSecret', () => () => false)],
   },
 ];

@@ -1,7 +1,8 @@
 // Mutants of the issuance log: persisting votes, appending entries, and signing.
 
+import { IssuanceLog } from '../../../core/features/issuance-log/issuance-log.ts';
 import type { Json } from '../../../core/lib/json.ts';
-import { asObject, everyNth, type Mutant, onEffect, onInput } from '../../check/mutant.ts';
+import { asObject, everyNth, type Mutant, onEffect, onInput, patch } from '../../check/mutant.ts';
 import type { Options } from '../../plan/options.ts';
 
 const OPTIONS: Partial<Options> = { nodes: 3, logSecs: 1, ownershipTtlSecs: 5 };
@@ -66,5 +67,20 @@ export const MUTANTS: readonly Mutant[] = [
         return [{ ...effect, order: { ...effect.order, hash } }];
       };
     }),
+  },
+  {
+    name: 'leaves some certificates out of the issuance log',
+    what: 'serial numbers that end with 0, 1, 2 or 3 are skipped',
+    violates: 'the cluster recovers after the faults end',
+    unsettles: 'log-completeness',
+    seeds: 2,
+    options: { ...OPTIONS, nodes: 1, safetySecs: 20, livenessSecs: 60 },
+    patches: [
+      patch(IssuanceLog, 'enqueue', (real) => {
+        return function (this: IssuanceLog, serial, monoMs) {
+          if (!/[0-3]$/.test(serial)) real.call(this, serial, monoMs);
+        };
+      }),
+    ],
   },
 ];

@@ -3,7 +3,7 @@
 import { Schema } from '../../../core/crdt/schema.ts';
 import { Gossip } from '../../../core/gossip/gossip.ts';
 import { Transaction } from '../../../core/runtime/transaction.ts';
-import { type Mutant, patch } from '../../check/mutant.ts';
+import { type Mutant, onEffect, patch } from '../../check/mutant.ts';
 
 const PRUNING = { retentionHours: 36, pruneStepMs: 5000, clients: 0 };
 
@@ -50,5 +50,16 @@ export const MUTANTS: readonly Mutant[] = [
     seeds: 6,
     options: { ...PRUNING, skewMs: 90_000 },
     patches: [patch(Gossip, 'clockOf', () => () => Number.MAX_SAFE_INTEGER)],
+  },
+  {
+    name: 'leaves pruned rows on the disk',
+    what: 'a single node drops the deletions from its commits',
+    violates: 'the cluster recovers after the faults end',
+    unsettles: 'pruning',
+    seeds: 2,
+    options: { ...PRUNING, nodes: 1 },
+    build: onEffect(() => (effect) => [
+      effect.kind === 'persist' ? { ...effect, forget: [] } : effect,
+    ]),
   },
 ];

@@ -1,6 +1,7 @@
 // Mutants of CRLs, OCSP, imports and the recall job.
 
 import type { StoredRecord } from '../../../core/crdt/record.ts';
+import { CrlCache } from '../../../core/features/acme/certificates/crl-cache.ts';
 import { CrlScan } from '../../../core/features/revocation/crl-entries.ts';
 import {
   type Mutant,
@@ -13,6 +14,7 @@ import {
   type Step,
 } from '../../check/mutant.ts';
 import { SECOND } from '../../lib/clock.ts';
+import { flow } from '../acme/mutants/script.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   {
@@ -97,6 +99,21 @@ export const MUTANTS: readonly Mutant[] = [
     seeds: 2,
     options: { jobsPerHour: 7200 },
     build: onCommand('advance-recalls', ({ serials }) => ({ replaced: serials })),
+  },
+  {
+    name: 'signs a new CRL for every request',
+    what: 'a cached CRL is due for renewal at once, so any client can keep the signer busy',
+    violates: 'a CRL is signed only when the last one is outdated',
+    seeds: 1,
+    options: { nodes: 1, clients: 1, flowsPerHour: 0, safetySecs: 5 },
+    script: [1, 3].map((secs) => flow(secs, 0, 'list', {})),
+    patches: [
+      patch(CrlCache, 'begin', (real) => {
+        return function begin(this: CrlCache, ca, crl) {
+          real.call(this, ca, { ...crl, renewAtMs: 0 });
+        };
+      }),
+    ],
   },
 ];
 

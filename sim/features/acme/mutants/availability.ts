@@ -118,6 +118,18 @@ export const AVAILABILITY: readonly Mutant[] = [
       };
     }),
   },
+  {
+    name: 'never responds as the last node of a strict cluster',
+    what: 'the node cannot serve its clients, but must still send them an error',
+    violates: 'the cluster recovers after the faults end',
+    unsettles: 'liveness',
+    seeds: 1,
+    options: { ...SMALL, durability: 1, livenessSecs: 30, clientTimeoutMs: 600_000 },
+    script: [{ kind: 'destroy', atUs: 8 * SECOND, node: 1, boundary: 0 }],
+    build: onInput((input, { env }) => {
+      return env.phase === 'liveness' && input.kind === 'request' ? undefined : input;
+    }),
+  },
 ];
 
 function refuse({ node }: Machine, request: number): readonly Effect[] {

@@ -17,6 +17,7 @@ import {
   reading,
   type Step,
 } from '../../../check/mutant.ts';
+import { reload } from '../../../races/actions.ts';
 import { flow, orderAt } from './script.ts';
 
 /** Clients use any node, so they often send another node's nonce. */
@@ -134,6 +135,16 @@ export const PROTOCOL: readonly Mutant[] = [
     seeds: 1,
     options: { clients: 0, manualPerHour: 7200 },
     build: onEffect(() => (effect) => [effect.kind === 'issue' ? { ...effect, caa: [] } : effect]),
+  },
+  {
+    name: 'does not publish the removal of an EAB key from its config file',
+    what: 'the node refuses the key, but its peers still accept it',
+    violates: 'the cluster recovers after the faults end',
+    unsettles: 'configured-keys',
+    seeds: 1,
+    options: { clients: 0, safetySecs: 10, livenessSecs: 20 },
+    script: [reload(3, 0, { teamKey: 'first' }), reload(6, 0, { teamKey: 'none' })],
+    patches: [reading('eab', ({ listed: _, ...fields }) => fields)],
   },
 ];
 
