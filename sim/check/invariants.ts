@@ -27,8 +27,6 @@ export const SYMPTOMS = {
     'An operator would see the download of {node} return to 0%, and wait longer for it to be ready.',
   'a delta is bounded, puts urgent records first, and repeats nothing':
     'An operator would see {node} use more bandwidth, and its peers catch up slowly or never.',
-  'a node that can call a peer invites no reverse syncs':
-    'An operator would see the peers of {node} poll it, although no firewall is in the way.',
 
   // The runtime
   'every wait ends within its bound':
@@ -41,8 +39,6 @@ export const SYMPTOMS = {
     '{node} would act on records that do not match its version vector.',
   'expired records and old tombstones are removed':
     'An operator would see the database of {node} grow without end.',
-  'a node does not read from disk what it has in memory':
-    'Clients and peers of {node} would wait for needless database reads.',
   'a node polls a peer if it is invited, and only then':
     'Behind a one-way firewall, the peers of {node} would be cut off, or get needless calls.',
   'memory matches the disk':

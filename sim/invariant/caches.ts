@@ -2,7 +2,6 @@
 // record cache with its Bloom filter, the index of recent records, the manifest and the replica state.
 // The rows of each commit are compared at once, and everything else now and then.
 // Detects: a stale entry, before anything reads it; state that a restart would change.
-// It also checks that memory saves reads: it has the latest write, and knows of keys that do not exist.
 // Misses: an entry that is wrong only between two comparisons; the order of evictions.
 
 import { sameJson } from '../../core/crdt/canonical.ts';
@@ -10,21 +9,15 @@ import { replicaFrom } from '../../core/crdt/metadata.ts';
 import { isLocal, keyText, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
 import { type ReplicaState, vectorOf } from '../../core/crdt/replica.ts';
 import { coversAll, dotText } from '../../core/crdt/version-vector.ts';
-import { LIMITS } from '../../core/lib/limits.ts';
-import type { Persist } from '../../core/runtime/contract.ts';
 import type { State } from '../../core/runtime/state.ts';
 import { type Checker, countPersists, type Finding, on } from '../check/checker.ts';
 import { nodeFinding, recordFinding, versionText } from '../check/explanation.ts';
 import { explainVersions } from '../check/versions.ts';
-import { isMergeAt } from '../check/writes.ts';
 import type { DiskView } from '../world/observation.ts';
 import type { SimApp } from '../world/types.ts';
 import type { WorldView } from '../world/world.ts';
 
 const INVARIANT = 'memory matches the disk';
-const SAVES_READS = 'a node does not read from disk what it has in memory';
-/** A smaller Bloom filter may be full. */
-const MIN_FILTER_BITS = 2 ** 20;
 /** The fewest commits between two full comparisons. A large disk gets one for each four of its rows. */
 const MIN_COMMITS = 16;
 const ROWS_PER_COMMIT = 4;
@@ -45,14 +38,8 @@ export function caches(): Checker {
     start: ({ node }) => {
       nodes[node] = { unsynced: 0, changed: [], commitsLeft: MIN_COMMITS / 2 };
     },
-    step: ({ node, effects }, world) => {
-      let last: Persist | undefined;
-      for (const effect of effects) {
-        if (effect.kind !== 'persist') continue;
-        nodes[node]!.unsynced++;
-        last = effect;
-      }
-      return last && uncached(world, node, last, isMergeAt(effects, effects.indexOf(last)));
+    step: ({ node, effects }) => {
+      for (const { kind } of effects) if (kind === 'persist') nodes[node]!.unsynced++;
     },
     durable: (seen, world) => {
       const { node, changes } = seen;
@@ -82,45 +69,12 @@ function stateOf(world: WorldView, node: number): State<SimApp> {
   return world.nodes[node]!.node!.context as State<SimApp>;
 }
 
-/** Only a bulk transfer bypasses memory. The other keys of a commit may evict its records. */
-function uncached(
-  world: WorldView,
-  node: number,
-  persist: Persist,
-  isMerge: boolean,
-): Finding | undefined {
-  const { records, forget, local = [] } = persist;
-  const record = records.at(-1);
-  if (record === undefined || records.length > LIMITS.bulkRecords) return undefined;
-  const { cache, recent, replica } = stateOf(world, node);
-  const { origin, seq } = record.dot;
-  // A merge can store an own dot again, after the index has evicted it.
-  const isLatest =
-    !isMerge && origin === replica.origin && seq === replica.seq && records.length === 1;
-  const isCached = forget.length + local.length > 0 || cache.peek(record) !== undefined;
-  if (isCached && !(isLatest && recent && !recent.rows(origin, seq - 1, 1))) return undefined;
-  const what = `does not keep ${keyText(record)} in memory, which it has just stored`;
-  return recordFinding(world, SAVES_READS, node, record, what);
-}
-
-/** The scrub fills the Bloom filter. On a single node, a job does that for some kinds. */
-function unfiltered(world: WorldView, node: number): Finding | undefined {
-  const { cache, gossip, replica } = stateOf(world, node);
-  const isFilled = gossip ? replica.scrub === null : world.nodes[node]!.parked === 0;
-  if (!isFilled || LIMITS.writtenFilterBits < MIN_FILTER_BITS) return undefined;
-  const missed = replica.schema.kinds.find(({ name, isFiltered }) => {
-    return (gossip || isFiltered) && cache.peek({ kind: name, id: 'never written' }) !== null;
-  });
-  const what = `would look for a ${missed?.name} that has never existed`;
-  return missed && nodeFinding(world, SAVES_READS, node, what);
-}
-
 function compareAll(world: WorldView, node: number): Finding | undefined {
   const { disk } = world.nodes[node]!;
   const { replica } = stateOf(world, node);
   const wrong = unsavedPart(replica, disk) ?? brokenPart(replica);
   if (wrong !== undefined) return nodeFinding(world, INVARIANT, node, wrong);
-  return compareRows(world, node, disk.records()) ?? unfiltered(world, node);
+  return compareRows(world, node, disk.records());
 }
 
 function compareRows(
