@@ -13,7 +13,8 @@ test('default seeds aim at every window, and aim every kind of fault that has a 
     .flat()
     .flatMap((fault) => ('anyNode' in fault ? [fault] : []));
   const windows = new Set(faults.map(({ when }) => when));
-  assert.equal([...windows].sort(), Object.keys(CA_WINDOWS).sort());
+  const missed = Object.keys(CA_WINDOWS).filter((name) => !windows.has(name));
+  assert.equal(missed, ['rejecting'], 'only a window that needs --liars may be missed');
   const kinds = [...new Set(faults.map(({ kind }) => kind))].sort().join(' ');
   assert.is(
     kinds,

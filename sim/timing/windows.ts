@@ -4,6 +4,7 @@ import type { StoredRecord } from '../../core/crdt/record.ts';
 import { TIMEOUT_MS } from '../../core/gossip/links/link.ts';
 import { type LeaseState, leaseOf } from '../../core/lease/leases.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
+import { REJECTED, RESENT } from '../check/traffic.ts';
 import type { Options } from '../plan/options.ts';
 import type { Decision } from '../plan/plan.ts';
 import type { Opener } from '../world/triggers.ts';
@@ -60,6 +61,16 @@ export const WINDOWS: Windows = {
     opens: marks('a sync needed several deltas'),
     timeoutsMs: syncTimeouts,
     canOpen: ({ nodes, pageRecords }) => nodes > 1 && pageRecords <= 3,
+  },
+  resending: {
+    opens: marks(RESENT),
+    timeoutsMs: syncTimeouts,
+    causes: ({ peer }) => [crash(0, peer)],
+  },
+  rejecting: {
+    opens: ({ effects }) => effects.some((one) => one.kind === 'log' && one.message === REJECTED),
+    timeoutsMs: outageTimeouts,
+    canOpen: ({ nodes, liars }) => nodes > 2 && liars > 0,
   },
   'backing off': {
     opens: ({ input }) => input.kind === 'unreachable',
