@@ -107,7 +107,7 @@ export const MEMBERS: readonly Mutant[] = [
     violates: 'the cluster recovers after the faults end',
     unsettles: 'succession',
     seeds: 1,
-    options: { nodes: 3, clients: 0, rebuilds: 1, safetySecs: 10 },
+    options: { nodes: 3, clients: 0, rebuilds: 1, safetySecs: 10, gossipIntervalMs: 2000 },
     script: [empty(5, 2)],
     patches: [patch(RebuildDetector, 'overdue', () => () => [])],
   },

@@ -15,7 +15,7 @@ export function flow(
   operation: string,
   members: JsonObject = {},
 ): ClientDecision {
-  return { kind: 'client', atUs: secs * SECOND, client, operation, with: members };
+  return { kind: 'client', atUs: Math.round(secs * SECOND), client, operation, with: members };
 }
 
 export function order(secs: number, cast: Cast, members: JsonObject = {}): ClientDecision {

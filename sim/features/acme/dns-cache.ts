@@ -9,8 +9,8 @@ import type { World } from '../../world/world.ts';
 const DOMAIN = 'pair.example';
 
 /** The last client orders a domain with its wildcard, and responds to their challenges in turn. */
-export const planWildcardPair: Planner = (_, { dnsTtlSecs, clients }) => {
-  if (dnsTtlSecs === 0 || clients === 0) return [];
+export const planWildcardPair: Planner = (_, { dnsTtlSecs, clients, safetySecs }) => {
+  if (dnsTtlSecs === 0 || clients === 0 || safetySecs <= 1) return [];
   const identifiers = [`*.${DOMAIN}`, DOMAIN].map((value) => ({ type: 'dns', value }));
   const flow = { operation: 'certificate', with: { identifiers } };
   return [{ kind: 'client', atUs: SECOND, client: clients - 1, ...flow }];

@@ -14,7 +14,7 @@ import {
   type Step,
 } from '../../check/mutant.ts';
 import { SECOND } from '../../lib/clock.ts';
-import { flow } from '../acme/mutants/script.ts';
+import { flow } from '../../races/actions.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   {
@@ -106,7 +106,7 @@ export const MUTANTS: readonly Mutant[] = [
     violates: 'a CRL is signed only when the last one is outdated',
     seeds: 1,
     options: { nodes: 1, clients: 1, flowsPerHour: 0, safetySecs: 5 },
-    script: [1, 3].map((secs) => flow(secs, 0, 'list', {})),
+    script: [1, 3].map((secs) => flow(secs, { client: 0 }, 'list')),
     patches: [
       patch(CrlCache, 'begin', (real) => {
         return function begin(this: CrlCache, ca, crl) {

@@ -6,10 +6,11 @@ import { busyAnswer } from '../../../../core/features/acme/web/answer.ts';
 import { Throttle } from '../../../../core/runtime/throttle.ts';
 import { type Mutant, onInput, onStep, type ProcessContext, patch } from '../../../check/mutant.ts';
 import { SECOND } from '../../../lib/clock.ts';
+import { flow } from '../../../races/actions.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { Effect, Input } from '../../../world/types.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
-import { flow, orderAt } from './script.ts';
+import { orderAt } from './script.ts';
 
 const SMALL = { clients: 1, safetySecs: 10, gossipIntervalMs: 5000 };
 /** The run's own deadline outlasts a defect of ten minutes. */
@@ -86,7 +87,7 @@ export const AVAILABILITY: readonly Mutant[] = [
     options: CONGESTED,
     // Both clients register. Then client 1 takes the token, and queues behind three other orders.
     script: [
-      ...[0, 1].map((client) => flow(4, client, 'connect', { node: 0 })),
+      ...[0, 1].map((client) => flow(4, { client }, 'connect', { node: 0 })),
       ...[0, 1].map((client) => orderAt(5, client)),
       orderAt(20, 1),
       ...[20.1, 20.2, 20.3].map((secs) => orderAt(secs, 0)),

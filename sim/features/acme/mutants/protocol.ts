@@ -1,6 +1,7 @@
 // Mutants of nonces, responses, and the checks that precede issuance.
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
+import type { AcmeApp } from '../../../../core/features/acme/app.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import type { Effect } from '../../../../core/modules.ts';
@@ -17,8 +18,9 @@ import {
   reading,
   type Step,
 } from '../../../check/mutant.ts';
-import { reload } from '../../../races/actions.ts';
-import { flow, orderAt } from './script.ts';
+import { flow, reload } from '../../../races/actions.ts';
+import { TEAM_KID } from '../team-key.ts';
+import { orderAt } from './script.ts';
 
 /** Clients use any node, so they often send another node's nonce. */
 const ANYWHERE = { sticky: 0, flowsPerHour: 2400 } as const;
@@ -89,8 +91,8 @@ export const PROTOCOL: readonly Mutant[] = [
     options: { nodes: 1, clients: 1, flowsPerHour: 0 },
     script: [
       orderAt(5, 0),
-      flow(15, 0, 'revoke', { by: 'key' }),
-      flow(25, 0, 'renew', { keepsKey: true }),
+      flow(15, { client: 0 }, 'revoke', { by: 'key' }),
+      flow(25, { client: 0 }, 'renew', { keepsKey: true }),
     ],
     patches: [
       patch(Transaction, 'get', (real) => {
@@ -106,7 +108,7 @@ export const PROTOCOL: readonly Mutant[] = [
     violates: 'every node enforces the name policy and rate limits',
     seeds: 2,
     options: { rules: 1, clients: 1, sticky: 1, flowsPerHour: 0 },
-    script: [flow(4, 0, 'connect', { node: 1 }), orderAt(5, 0, 'shared-0.example')],
+    script: [flow(4, { client: 0 }, 'connect', { node: 1 }), orderAt(5, 0, 'shared-0.example')],
     build: onStep((step, { machine }) => (now, input) => {
       const effects = step(now, input);
       if (input.kind !== 'boot' || machine.index === 0) return effects;
@@ -138,13 +140,22 @@ export const PROTOCOL: readonly Mutant[] = [
   },
   {
     name: 'does not publish the removal of an EAB key from its config file',
-    what: 'the node refuses the key, but its peers still accept it',
+    what: 'node 0 overlooks the record of a key that it no longer lists, so peers still accept it',
     violates: 'the cluster recovers after the faults end',
     unsettles: 'configured-keys',
     seeds: 1,
     options: { clients: 0, safetySecs: 10, livenessSecs: 20 },
     script: [reload(3, 0, { teamKey: 'first' }), reload(6, 0, { teamKey: 'none' })],
-    patches: [reading('eab', ({ listed: _, ...fields }) => fields)],
+    patches: [
+      patch(Transaction, 'get', (real) => {
+        return function get(this: Transaction<AcmeApp>, kind, id) {
+          const isRemoved = id === TEAM_KID && !this.policy.eabKeys.has(id);
+          return isRemoved && this.node.options.node === 'n0'
+            ? undefined
+            : real.call(this, kind, id);
+        };
+      }),
+    ],
   },
 ];
 

@@ -1,7 +1,7 @@
-// Client decisions for the scripts of mutants.
+// Orders for the scripts of mutants.
 
-import { SECOND } from '../../../lib/clock.ts';
 import type { ClientDecision } from '../../../plan/plan.ts';
+import { flow } from '../../../races/actions.ts';
 
 export function orderAt(
   secs: number,
@@ -9,14 +9,5 @@ export function orderAt(
   name: string = `c${client}-${secs}.example`,
 ): ClientDecision {
   const identifiers = [{ type: 'dns', value: name }];
-  return flow(secs, client, 'certificate', { identifiers });
-}
-
-export function flow(
-  secs: number,
-  client: number,
-  operation: string,
-  members: ClientDecision['with'],
-): ClientDecision {
-  return { kind: 'client', atUs: Math.round(secs * SECOND), client, operation, with: members };
+  return flow(secs, { client }, 'certificate', { identifiers });
 }
