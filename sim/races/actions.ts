@@ -1,22 +1,12 @@
 // What the CA's clients and operators do in a script (timing/script.ts).
 
 import type { JsonObject } from '../../core/lib/json.ts';
-import { SECOND } from '../lib/clock.ts';
-import type { ClientDecision, Decision, OperatorDecision, ReloadDecision } from '../plan/plan.ts';
-import type { Cast, Writes } from '../timing/script.ts';
+import type { ClientDecision, Decision } from '../plan/plan.ts';
+import { type Cast, flow, type Writes } from '../timing/script.ts';
 
 /** Returns no decisions if the run's options rule it out. */
 type Race = (cast: Cast) => readonly Decision[];
 export type Races = { readonly [description: string]: Race };
-
-export function flow(
-  secs: number,
-  { client }: Pick<Cast, 'client'>,
-  operation: string,
-  members: JsonObject = {},
-): ClientDecision {
-  return { kind: 'client', atUs: Math.round(secs * SECOND), client, operation, with: members };
-}
 
 export function order(secs: number, cast: Cast, members: JsonObject = {}): ClientDecision {
   return flow(secs, cast, 'certificate', { identifiers: freshName(cast), ...members });
@@ -36,19 +26,6 @@ export function abandon(
   members: JsonObject = {},
 ): ClientDecision {
   return flow(secs, cast, 'abandon', { identifiers: freshName(cast), stage, ...members });
-}
-
-export function operate(
-  secs: number,
-  node: number,
-  operation: string,
-  members: JsonObject = {},
-): OperatorDecision {
-  return { kind: 'operator', atUs: secs * SECOND, node, operation, with: members };
-}
-
-export function reload(secs: number, node: number, policy: JsonObject): ReloadDecision {
-  return { kind: 'reload', atUs: secs * SECOND, node, policy, peers: 'all' };
 }
 
 /** A name that no other order has, so that it needs a challenge. */

@@ -6,8 +6,8 @@ import { currentGrantPick, GRANTED_NAME } from '../features/acme/grants.ts';
 import { POLICY } from '../features/acme/policy.ts';
 import { hasLogCa } from '../features/issuance-log/policy.ts';
 import { retentionOf } from '../features/retention/plan.ts';
-import { type Cast, isolate, shiftClock, when } from '../timing/script.ts';
-import { abandon, flow, operate, order, type Races, reload } from './actions.ts';
+import { type Cast, flow, isolate, operate, reload, shiftClock, when } from '../timing/script.ts';
+import { abandon, order, type Races } from './actions.ts';
 
 export const CHANGES: Races = {
   'a client interferes with its validation': (cast) => [

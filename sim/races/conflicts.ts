@@ -2,8 +2,8 @@
 
 import type { JsonObject } from '../../core/lib/json.ts';
 import { INTERFERENCES } from '../features/acme/client/interruptions.ts';
-import { type Cast, isolate } from '../timing/script.ts';
-import { abandon, flow, operate, order, type Races } from './actions.ts';
+import { type Cast, flow, isolate, operate } from '../timing/script.ts';
+import { abandon, order, type Races } from './actions.ts';
 
 const OPERATOR_CHANGES = ['change-operator', 'disable-operator', 'delete-operator', 'end-sessions'];
 

@@ -5,11 +5,12 @@ import { ACME_LIMITS } from '../../core/features/acme/limits.ts';
 import { leaseOf } from '../../core/lease/leases.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import { votesIn } from '../features/issuance-log/state.ts';
+import { operate } from '../timing/script.ts';
 import { emits, marks, type Window, type Windows } from '../timing/window.ts';
 import { leaseTimeouts, stores, WINDOWS } from '../timing/windows.ts';
 import type { Opener } from '../world/triggers.ts';
 import type { Effect } from '../world/types.ts';
-import { operate, order } from './actions.ts';
+import { order } from './actions.ts';
 
 type Settings = Omit<Window, 'opens'>;
 

@@ -4,11 +4,11 @@ import { AKAMU } from '../features.ts';
 import { planOf } from '../options/resolve.ts';
 import { quiet } from '../options/table.ts';
 import type { Options } from '../plan/options.ts';
-import { acmeWrites, operate } from '../races/actions.ts';
+import { acmeWrites } from '../races/actions.ts';
 import { CA_WINDOWS } from '../races/windows.ts';
 import { run } from '../run.ts';
 import { aimed } from './aim.ts';
-import { pause } from './script.ts';
+import { operate, pause } from './script.ts';
 import type { Window } from './window.ts';
 
 const OPTIONS = quiet({

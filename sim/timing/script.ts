@@ -1,12 +1,20 @@
 // The vocabulary of scripts. A script is a short series of ordinary decisions, so it can be shrunk and
 // saved as a scenario. Times are seconds from the start of the script.
 
+import type { JsonObject } from '../../core/lib/json.ts';
 import { HOUR, SECOND } from '../lib/clock.ts';
 import type { Sequence } from '../lib/prng.ts';
 import { isEnabled, shuffled } from '../plan/faults.ts';
 import { retimed } from '../plan/long-runs.ts';
 import type { Options } from '../plan/options.ts';
-import { type Decision, happens, type PartitionDecision } from '../plan/plan.ts';
+import {
+  type ClientDecision,
+  type Decision,
+  happens,
+  type OperatorDecision,
+  type PartitionDecision,
+  type ReloadDecision,
+} from '../plan/plan.ts';
 
 /** `create-operator` makes an ID from its pick, so stay clear of those of other planners. */
 const FIRST_PICK = 1_000_000;
@@ -67,6 +75,28 @@ export function when<D extends Decision>(window: string, decision: D): D {
 /** The fault hits the first node at which the window opens. */
 export function atAnyNode<D extends Decision>(window: string, fault: D): D {
   return { ...when(window, fault), anyNode: true };
+}
+
+export function flow(
+  secs: number,
+  { client }: Pick<Cast, 'client'>,
+  operation: string,
+  members: JsonObject = {},
+): ClientDecision {
+  return { kind: 'client', atUs: Math.round(secs * SECOND), client, operation, with: members };
+}
+
+export function operate(
+  secs: number,
+  node: number,
+  operation: string,
+  members: JsonObject = {},
+): OperatorDecision {
+  return { kind: 'operator', atUs: secs * SECOND, node, operation, with: members };
+}
+
+export function reload(secs: number, node: number, policy: JsonObject): ReloadDecision {
+  return { kind: 'reload', atUs: secs * SECOND, node, policy, peers: 'all' };
 }
 
 export function crash(secs: number, node: number, downSecs = 1): Decision {

@@ -2,10 +2,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { AKAMU } from '../features.ts';
 import { quiet } from '../options/table.ts';
-import { operate, reload } from '../races/actions.ts';
 import { run } from '../run.ts';
 import type { Observation } from '../world/observation.ts';
-import { atAnyNode, partition, restore, when } from './script.ts';
+import { atAnyNode, operate, partition, reload, restore, when } from './script.ts';
 
 /** Node 0 signs at 15 s and at 16 s, and a reload waits for a node to sign. */
 function timesOf(fromSecs: number, node: number) {

@@ -14,7 +14,7 @@ import {
   type Step,
 } from '../../check/mutant.ts';
 import { SECOND } from '../../lib/clock.ts';
-import { flow } from '../../races/actions.ts';
+import { flow } from '../../timing/script.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   {

@@ -6,7 +6,7 @@ import { busyAnswer } from '../../../../core/features/acme/web/answer.ts';
 import { Throttle } from '../../../../core/runtime/throttle.ts';
 import { type Mutant, onInput, onStep, type ProcessContext, patch } from '../../../check/mutant.ts';
 import { SECOND } from '../../../lib/clock.ts';
-import { flow } from '../../../races/actions.ts';
+import { flow } from '../../../timing/script.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { Effect, Input } from '../../../world/types.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';

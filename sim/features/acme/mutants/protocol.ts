@@ -18,7 +18,7 @@ import {
   reading,
   type Step,
 } from '../../../check/mutant.ts';
-import { flow, reload } from '../../../races/actions.ts';
+import { flow, reload } from '../../../timing/script.ts';
 import { TEAM_KID } from '../team-key.ts';
 import { orderAt } from './script.ts';
 

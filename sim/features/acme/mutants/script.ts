@@ -1,7 +1,7 @@
 // Orders for the scripts of mutants.
 
 import type { ClientDecision } from '../../../plan/plan.ts';
-import { flow } from '../../../races/actions.ts';
+import { flow } from '../../../timing/script.ts';
 
 export function orderAt(
   secs: number,
