@@ -27,6 +27,7 @@ const OPTIONS = quiet({
 });
 const NEEDS: { [window: string]: Partial<Options> } = {
   paging: { pageRecords: 1 },
+  resending: { wholeVectorEntries: 1 },
   rejecting: { liars: 1, gossipIntervalMs: 500 },
   downloading: { pageRecords: 1 },
   reinstating: { rebuilds: 1 },

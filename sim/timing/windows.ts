@@ -65,6 +65,7 @@ export const WINDOWS: Windows = {
   resending: {
     opens: marks(RESENT),
     timeoutsMs: syncTimeouts,
+    canOpen: ({ nodes, wholeVectorEntries }) => nodes > wholeVectorEntries,
     causes: ({ peer }) => [crash(0, peer)],
   },
   rejecting: {
