@@ -4,6 +4,7 @@ import { planOf } from '../options/resolve.ts';
 import { quiet } from '../options/table.ts';
 import { endUs } from '../plan/plan.ts';
 import { CA_WINDOWS } from '../races/windows.ts';
+import { readScenario, writeScenario } from '../scenario/scenario.ts';
 import { defaultPlan } from '../workloads.ts';
 import { aimed } from './aim.ts';
 import { pause } from './script.ts';
@@ -36,6 +37,17 @@ test('an aimed fault ends just before or just after a timeout that fits into the
     [...durationsMs].sort((a, b) => a - b),
     [9000, 9900, 9990, 10_010, 10_100, 11_000, 13_000],
   );
+});
+
+test('a plan with aimed faults can be saved as a scenario, even if it lasts one second', () => {
+  const blank = readScenario('why = "a test"\nexpect = "pass"', 'blank.toml');
+  for (const safetySecs of [1, 60]) {
+    for (let seed = 1; seed <= 10; seed++) {
+      const plan = defaultPlan(seed, { aimedPpm: 1_000_000, dnsTtlSecs: 5, safetySecs }, 'acme');
+      const saved = readScenario(writeScenario({ ...blank, plan }), 'saved.toml');
+      assert.equal(saved.plan.decisions, plan.decisions);
+    }
+  }
 });
 
 test.run();
