@@ -2,9 +2,11 @@
 // The checkout itself is never modified.
 
 import {
-  cpSync,
+  copyFileSync,
   existsSync,
+  mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -24,7 +26,8 @@ interface Compiler {
   compile(source: string, text: string): Promise<{ code: string }>;
 }
 
-const NOT_NEEDED = /\.(?:map|test\.js)$/;
+/** Only its owner can read the compile cache. */
+const NOT_NEEDED = /\.(?:map|test\.js|compile-cache)$/;
 
 export async function withBrokenBuild<T>(
   edits: readonly Edit[],
@@ -35,9 +38,9 @@ export async function withBrokenBuild<T>(
   if (typeof sources === 'string') throw new UsageError(sources);
   const copy = mkdtempSync(join(tmpdir(), 'akamu-undo-'));
   try {
-    for (const path of ['package.json', 'dist/core', 'dist/io', 'dist/server', 'dist/sim']) {
-      const filter = (file: string): boolean => !NOT_NEEDED.test(file);
-      cpSync(join(ROOT, path), join(copy, path), { recursive: true, filter });
+    copyFileSync(join(ROOT, 'package.json'), join(copy, 'package.json'));
+    for (const path of ['dist/core', 'dist/io', 'dist/server', 'dist/sim']) {
+      copyCode(join(ROOT, path), join(copy, path));
     }
     symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'), 'junction');
     for (const [file, source] of sources) {
@@ -49,6 +52,17 @@ export async function withBrokenBuild<T>(
     throw restoreUsageError(error);
   } finally {
     rmSync(copy, { recursive: true });
+  }
+}
+
+/** Unlike `cpSync`, makes a writable copy of a read-only folder. */
+export function copyCode(from: string, to: string): void {
+  mkdirSync(to, { recursive: true });
+  for (const entry of readdirSync(from, { withFileTypes: true })) {
+    const { name } = entry;
+    if (NOT_NEEDED.test(name)) continue;
+    if (entry.isDirectory()) copyCode(join(from, name), join(to, name));
+    else writeFileSync(join(to, name), readFileSync(join(from, name)));
   }
 }
 
