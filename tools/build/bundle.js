@@ -1,13 +1,17 @@
-// Bundles the `akamu` command into one file.
+// Bundles the `akamu` command and `npm run sim` into one file each.
 // Node.js takes longer to find and link hundreds of small modules than to start the server.
 // Dependencies stay outside, so that npm can update them. Every command loads those that are
 // imported statically, so import a large one where it is first needed.
 
 import { readFileSync } from 'node:fs';
-import { relative } from 'node:path';
+import { dirname, relative } from 'node:path';
 import { compiledName } from './compile.js';
 
-export const BUNDLE = 'dist/server/bundle.js';
+/** `sources` matches every file that the bundle may contain. */
+export const BUNDLES = [
+  { entry: 'server/program.ts', path: 'dist/server/bundle.js', sources: /^(?:core|io|server)\// },
+  { entry: 'sim/cli/main.ts', path: 'dist/sim/bundle.js', sources: /^(?:core|io|server|sim)\// },
+];
 
 /**
  * Turns imports of built-in modules into calls, on the same lines. In a bundle, every `import` runs
@@ -23,18 +27,19 @@ function deferBuiltins(source) {
 }
 
 /**
- * The simulator, worker threads and child processes run from the compiled modules.
+ * `akamu sim`, worker threads and child processes run from the compiled modules.
  * @type {import('esbuild').Plugin}
  */
 const useCompiledFiles = {
   name: 'use-compiled-files',
-  setup({ onLoad, onResolve }) {
+  setup({ initialOptions: { outfile = '' }, onLoad, onResolve }) {
+    const folder = relative('dist', dirname(outfile));
     onResolve({ filter: /^\.\.\/sim\// }, ({ path }) => ({
       path: compiledName(path),
       external: true,
     }));
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
-      const file = JSON.stringify(compiledName(relative('server', path)));
+      const file = JSON.stringify(compiledName(relative(folder, path)));
       const url = `new URL(${file}, import.meta.url).href`;
       const source = readFileSync(path, 'utf8').replaceAll('import.meta.url', url);
       return { contents: deferBuiltins(source), loader: 'ts' };
@@ -42,11 +47,15 @@ const useCompiledFiles = {
   },
 };
 
-export async function bundle() {
+/**
+ * @param {string} entry
+ * @param {string} outfile
+ */
+export async function bundle(entry, outfile) {
   const { build } = await import('esbuild');
   const { outputFiles } = await build({
-    entryPoints: ['server/program.ts'],
-    outfile: BUNDLE,
+    entryPoints: [entry],
+    outfile,
     write: false,
     logLevel: 'silent',
     bundle: true,

@@ -5,14 +5,13 @@
 import { hash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { BUNDLE, bundle } from './bundle.js';
+import { BUNDLES, bundle } from './bundle.js';
 import { compile, compiledName } from './compile.js';
 import { isTestCode } from './test-code.js';
 
 const FOLDERS = ['core', 'io', 'server', 'sim', 'tools'];
 /** Other tools import the build's own modules, so dist/ has those too. */
 const MODULE = /\.ts$|^tools\/build\/.*\.js$/;
-const BUNDLED_CODE = /^(?:core|io|server)\//;
 /** Other files in dist/ are not the build's to delete. */
 const GENERATED = /\.(?:js|js\.map|d\.ts|tsbuildinfo)$/;
 /** For each output, a hash of its inputs and of its content, which another build may overwrite. */
@@ -76,11 +75,12 @@ function listTargets(withTests) {
         make: () => compile(source, text),
       };
     });
-  const bundled = modules.filter(({ source }) => BUNDLED_CODE.test(source) && !isTestCode(source));
-  return [
-    ...modules,
-    { path: BUNDLE, digest: digestOf(bundled.map(({ digest }) => digest)), make: bundle },
-  ];
+  const bundles = BUNDLES.map(({ entry, path, sources }) => {
+    const bundled = modules.filter(({ source }) => sources.test(source) && !isTestCode(source));
+    const digest = digestOf(bundled.map((module) => module.digest));
+    return { path, digest, make: () => bundle(entry, path) };
+  });
+  return [...modules, ...bundles];
 }
 
 /** @returns {Record<string, string>} */

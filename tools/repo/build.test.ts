@@ -15,6 +15,7 @@ const PROGRAM = {
   'package.json': '{ "type": "module" }',
   'core/word.ts': `export const word: string = 'one';`,
   'server/program.ts': `import { word } from '../core/word.ts'; console.log(word);`,
+  'sim/cli/main.ts': '',
 };
 
 class Checkout {
@@ -96,6 +97,16 @@ test('a build restores missing or overwritten output, and leaves current output 
   checkout.write({ 'core/word.test.ts': '', 'dist/server/program.js': '' });
   assert.is(checkout.build().output('node dist/server/program.js'), 'one');
   assert.is(fs.statSync(bundle).mtimeMs, 1000);
+});
+
+test("the simulator's bundle follows its sources, and its modules keep their own URLs", () => {
+  const checkout = new Checkout().build();
+  checkout.write({
+    'sim/cli/main.ts': `import { word } from '../../core/word.ts'; console.log(word, import.meta.url);`,
+  });
+  assert.match(checkout.output(SCRIPTS['sim']!), /^one file:.*\/dist\/sim\/cli\/main\.js$/);
+  checkout.write({ 'core/word.ts': `export const word = 'two';` });
+  assert.match(checkout.output(SCRIPTS['sim']!), /^two /);
 });
 
 test('every form of import names the compiled file, and stack traces name the source', () => {
