@@ -61,7 +61,9 @@ test('akamu sim is the simulator, with its options and exit codes', () => {
   const own = akamu('sim', ...args);
   assert.equal([own.status, own.stderr], [0, '']);
   assert.match(own.stdout, /^seed=42 nodes=2 /);
-  assert.is(own.stdout, spawnSync(process.execPath, [SIMULATOR, ...args]).stdout.toString());
+  // c8 would report nearly every line of the bundle as covered.
+  const options = { encoding: 'utf8', env: { ...process.env, NODE_V8_COVERAGE: '' } } as const;
+  assert.is(own.stdout, spawnSync(process.execPath, [SIMULATOR, ...args], options).stdout);
   const wrong = akamu('sim', '--sed', '42');
   assert.equal([wrong.status, wrong.stdout], [1, '']);
   assert.is(

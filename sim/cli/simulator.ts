@@ -1,6 +1,7 @@
 // The simulator as a command: `npm run sim --` in a checkout, or `akamu sim` when installed. A run
 // sees nothing of the host but the arguments. The host's clock only measures its speed.
 
+import { setFlagsFromString } from 'node:v8';
 import { type Explained, toExplanation } from '../../core/lib/explanation.ts';
 import { printableData } from '../../io/printable.ts';
 import { problemText } from '../../io/problem-text.ts';
@@ -17,6 +18,8 @@ import { UsageError } from './command/output-file.ts';
 import { terminal } from './command/terminal.ts';
 
 const CRASH_CODE = 2;
+/** A single run ends before inlining larger functions has repaid the time to compile them. */
+const SHORT_RUN_FLAG = '--max-inlined-bytecode-size=100';
 
 /** `called` is the command that runs it, for use in help and suggested command lines. */
 export function simulator(called: string): Simulator {
@@ -48,6 +51,7 @@ async function start(parsed: Arguments, called: string): Promise<number> {
     process.stderr.write(problemText({ severity: 'warning', ...warning }, widthOf(process.stderr)));
   }
   if (isInterruptible(parsed) || isSweep(parsed)) catchSignals();
+  else setFlagsFromString(SHORT_RUN_FLAG);
   const command = isInterruptible(parsed) ? runInterruptibly : commandFor(parsed);
   const output = terminal(printLine, process.stderr, process.env['TERM']);
   try {
