@@ -7,10 +7,9 @@ import { RETIRED_LIMITS } from './plan/limits.ts';
 import { defaultPlan } from './workloads.ts';
 
 const PLANS = Array.from({ length: 40 }, (_, index) => defaultPlan(index + 1, {}, 'any'));
-/** Forged data excuses the findings of many checkers, so Byzantine nodes get a swarm of their own. */
-const EXEMPT = ['liars', 'liesPpm', ...Object.keys(RETIRED_LIMITS)];
+const EXEMPT = Object.keys(RETIRED_LIMITS);
 
-test('the first 40 seeds vary every option, apart from Byzantine nodes', () => {
+test('the first 40 seeds vary every option', () => {
   const idle = OPTION_NAMES.filter((name) => !EXEMPT.includes(name)).filter((name) => {
     return PLANS.every(({ options }) => options[name] === optionSpec(name).default);
   });

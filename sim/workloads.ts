@@ -10,6 +10,7 @@ import { inBursts, planAbsences } from './plan/long-runs.ts';
 import type { Options } from './plan/options.ts';
 import type { Plan, WorkloadName } from './plan/plan.ts';
 import type { Workload } from './run.ts';
+import { planComebacks } from './timing/comebacks.ts';
 
 /** The size from which a swarm must hit the required marks of its workload. */
 export const REQUIRED_MARKS_SEEDS = 200;
@@ -21,7 +22,11 @@ export function defaultPlan(
   wanted: WorkloadChoice = 'acme',
 ): Plan {
   const workload = wanted === 'any' ? workloadFor(seed, overrides) : wanted;
-  const planners = [...workloadOf({ workload }).planners.map(inBursts), planAbsences];
+  const planners = [
+    ...workloadOf({ workload }).planners.map(inBursts),
+    planAbsences,
+    planComebacks,
+  ];
   const plan = planOf(seed, { ...overrides, ...disabledOptions(workload) }, planners);
   return workload === 'acme' ? plan : { ...plan, workload };
 }

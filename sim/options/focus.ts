@@ -2,6 +2,7 @@
 // state common. Options that a focus does not name get their usual swarm values.
 // Seeds take turns, so any `TURNS.length` consecutive seeds include every focus.
 
+import { LIMITS } from '../../core/lib/limits.ts';
 import type { OptionName, Options } from '../plan/options.ts';
 import type { WorkloadName } from '../plan/plan.ts';
 import { workloadError } from './workload.ts';
@@ -16,6 +17,7 @@ export interface Focus {
 }
 
 const DAY_SECS = 86_400;
+const RARELY = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1];
 const CLUSTER: Swarm = { nodes: [2, 3, 3, 3, 4] };
 /** For a focus that is costly for other reasons. */
 const LIGHT: Swarm = { safetySecs: [45], clients: [2, 3], gossipIntervalMs: [2000, 5000, 5000] };
@@ -129,6 +131,28 @@ const RESTORES: Focus = {
   },
 };
 
+/** Most key-value records can be deleted, so the manifest must tell a lost one from a purged one. */
+const REPAIRS: Focus = {
+  name: 'repairs',
+  swarm: {
+    ...GC.swarm,
+    safetySecs: [120],
+    flowsPerHour: [360],
+    gossipIntervalMs: [2000],
+    // A sweep has to notice the loss before a peer repairs it.
+    sweepIntervalMs: [1000],
+    sweepCautionMs: [5000],
+    damagesPerHour: [120],
+    restoresPerHour: [20, 60],
+    emptiesPerHour: [1],
+    rebuilds: [1],
+    comebacks: [1],
+    joins: [0],
+    faultSecs: [2],
+    sketchWidth: [4096, 1],
+  },
+};
+
 const EMPTY_DISKS: Focus = {
   name: 'empty disks',
   swarm: {
@@ -148,18 +172,22 @@ const EMPTY_DISKS: Focus = {
 const CLONES: Focus = {
   name: 'cloned disks',
   swarm: {
-    ...CLUSTER,
     ...LIGHT,
-    clonesPerHour: [30, 60],
+    nodes: [3, 3, 3, 3, 2, 4],
+    clonesPerHour: [1, 1, 30],
+    comebacks: [1],
+    gossipIntervalMs: [2000],
+    // A restart would end the wait of a copy that has yielded.
+    crashesPerHour: [1, 1, 40],
     logSecs: [0],
     // A copy resumes without its operator only if all its peers can agree.
     joins: [0],
     removals: [0],
     destroy: [0],
     secretsPerHour: [0],
-    older: [0, 0, 0, 0, 0, 1],
-    rebuilds: [0, 0, 0, 0, 0, 1],
-    permanentFault: [0, 0, 0, 0, 0, 1],
+    older: RARELY,
+    rebuilds: RARELY,
+    permanentFault: RARELY,
   },
 };
 
@@ -209,7 +237,10 @@ const UPGRADES: Focus = {
     ...PRUNING,
     ...CLUSTER,
     ...LIGHT,
-    older: [1, 2],
+    older: [1, 2, 2, 2],
+    removals: [0, 0, 0, 1],
+    comebacks: [1],
+    crashesPerHour: [1, 40, 90],
     upgradeSecs: [15],
     dnsTtlSecs: [0, 80],
     ssoPerHour: [720],
@@ -322,6 +353,22 @@ const REORDERING: Focus = {
   },
 };
 
+/** Forged data excuses the findings of many checkers, so other faults would be wasted here. */
+const FUZZING: Focus = {
+  name: 'fuzzed messages',
+  isQuiet: true,
+  swarm: {
+    liars: [1],
+    liesPpm: [400_000],
+    safetySecs: [45],
+    clients: [2],
+    flowsPerHour: [240],
+    operatorsPerHour: [480],
+    sticky: [0],
+    pageRecords: [50, 3],
+  },
+};
+
 /**
  * Outages outlast the leases, so work is orphaned. Meanwhile the survivors keep renewing other
  * leases: the write slot, and the jobs lease, which servers poll at a multiple of the operators' rate.
@@ -332,6 +379,9 @@ const TAKEOVERS: Focus = {
     ...PRUNING,
     ...CLUSTER,
     ...LIGHT,
+    // A sweep finds the leases that a node had no room to watch.
+    sweepIntervalMs: [5000],
+    watchedLeases: [3, 3, LIMITS.watchedLeases],
     flowsPerHour: [480],
     gossipIntervalMs: [1000],
     clients: [3, 4],
@@ -346,6 +396,20 @@ const TAKEOVERS: Focus = {
     dnsTtlSecs: [0, 80],
     sticky: [0],
     nodes: [3, 3, 4],
+  },
+};
+
+/** Key-value runs are cheap, and a third of their windows are those of leases. */
+const AIMED_TAKEOVERS: Focus = {
+  name: 'aimed takeovers',
+  swarm: {
+    ...TAKEOVERS.swarm,
+    safetySecs: [90],
+    clients: [2],
+    aimedPpm: [1_000_000],
+    crashesPerHour: [60],
+    pausesPerHour: [120],
+    faultSecs: [3],
   },
 };
 
@@ -414,7 +478,7 @@ const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
   [CLONES, 'acme'],
   [LOG_WRITERS, 'acme'],
   [GC, 'acme'],
-  [RESTORES, 'kv'],
+  [REPAIRS, 'kv'],
   [POLICY_CHANGES, 'acme'],
   [TAKEOVERS, 'acme'],
   [AIMED, 'acme'],
@@ -422,16 +486,18 @@ const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
   [UPGRADES, 'acme'],
   [NO_FAULTS, 'acme'],
   [SINGLE_NODE, 'acme'],
-  [REORDERING, 'acme'],
+  [FUZZING, 'acme'],
   [WRONG_CLOCKS, 'acme'],
-  [TAKEOVERS, 'kv'],
+  [AIMED_TAKEOVERS, 'kv'],
 ];
 
 export function focusOf(seed: number, overrides: Partial<Options>): Focus {
   if ((overrides.nodes ?? 0) >= LARGE_FROM_NODES && overrides.focus !== 0) return LARGE_CLUSTER;
   const [focus] = turnOf(seed, overrides);
-  // Any given option may be a fault.
-  if (focus === NO_FAULTS && Object.keys(overrides).length > 0) return MIXED;
+  // Any given option may be a fault, and needs all the checkers.
+  const hasOverrides = Object.keys(overrides).length > 0;
+  if (focus === NO_FAULTS && hasOverrides) return MIXED;
+  if (focus === FUZZING && hasOverrides) return REORDERING;
   // A run with a given length or gossip interval gets its GC from short TTLs, not from days.
   const isPaced = (overrides.safetySecs ?? overrides.gossipIntervalMs) !== undefined;
   if ((focus === DAYS || focus === SINGLE_NODE) && isPaced) return GC;

@@ -30,6 +30,7 @@ test('seeds vary every internal limit, unless buggifyPpm is 0', () => {
   assert.equal(varied({}), LIMIT_NAMES);
   assert.equal(varied({ buggifyPpm: 0 }), [
     'sketchWidth',
+    'watchedLeases',
     'sweepIntervalMs',
     'sweepCautionMs',
     'pruneStepMs',

@@ -1,5 +1,5 @@
 // Derives a run's options from its seed. Each option is drawn on its own, so overriding one does not
-// change the others.
+// change the others, except that the size and length of a run rule out some values.
 
 import { Draws, stream } from '../lib/prng.ts';
 import { aimAtSurvivors } from '../plan/destruction.ts';
@@ -32,6 +32,13 @@ const SPLIT_SWARM: Swarm = {
 /** What such a cluster gets whatever its focus is. */
 const SPLIT_MINIMUMS: Partial<Options> = { skewMs: 5000, joins: 1, partitionsPerHour: 1 };
 
+/** With heavy loss, or skew beyond the tolerance, a short run would end before the cluster forms. */
+const SHORT_SWARM: Swarm = {
+  lossPpm: [0, 0, 0, 2000, 20_000, 50_000, 20_000],
+  clockToleranceSecs: [604_800],
+};
+const SHORT_SECS = 45;
+
 export function planOf(
   seed: number,
   overrides: Partial<Options>,
@@ -55,7 +62,11 @@ export function resolve(seed: number, overrides: Partial<Options> = {}): Options
     const { swarm, variants, default: fallback } = optionSpec(name);
     const isVaried = variants && draws.chance(valueOf('buggifyPpm'), VARY, stream(name), 0);
     const isSplit = name !== 'nodes' && valueOf('nodes') >= SPLIT_FROM_NODES;
-    const usual = (isSplit && SPLIT_SWARM[name]) || (isVaried ? variants : swarm);
+    const isShort = name in SHORT_SWARM && valueOf('safetySecs') <= SHORT_SECS;
+    const usual =
+      (isSplit && SPLIT_SWARM[name]) ||
+      (isShort && SHORT_SWARM[name]) ||
+      (isVaried ? variants : swarm);
     const values = focus.swarm[name] ?? (focus.isQuiet ? undefined : usual) ?? [fallback];
     const drawn = values[draws.below(values.length, PICK, stream(name), 0)]!;
     return overrides[name] ?? Math.max(drawn, (isSplit && SPLIT_MINIMUMS[name]) || 0);

@@ -527,6 +527,12 @@ export const RUN_OPTIONS = {
     max: 100,
     about: 'Times that a node is away for longer than tombstones are kept.',
   },
+  comebacks: {
+    default: 0,
+    min: 0,
+    max: 1,
+    about: 'Bring a node back after it was cloned or rebuilt, and roll an upgrade back.',
+  },
   partitionsPerHour: {
     default: 0,
     min: 0,

@@ -9,6 +9,7 @@ import { retimed } from '../plan/long-runs.ts';
 import type { Options } from '../plan/options.ts';
 import {
   type ClientDecision,
+  type CrashDecision,
   type Decision,
   happens,
   type OperatorDecision,
@@ -99,7 +100,7 @@ export function reload(secs: number, node: number, policy: JsonObject): ReloadDe
   return { kind: 'reload', atUs: secs * SECOND, node, policy, peers: 'all' };
 }
 
-export function crash(secs: number, node: number, downSecs = 1): Decision {
+export function crash(secs: number, node: number, downSecs = 1): CrashDecision {
   const times = { atUs: secs * SECOND, downUs: downSecs * SECOND };
   return { kind: 'crash', ...times, node, boundary: 0, unsynced: false, rollback: false };
 }

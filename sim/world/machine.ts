@@ -208,7 +208,12 @@ export class Machine implements NodeView, Platform {
     this.secret.inUse = this.secret.saved;
     this.peerList = 'all';
     this.startedEmpty = !disk.metadata.has(ESTABLISHED);
-    this.release = releaseAt(this, this.#env);
+    const release = releaseAt(this, this.#env);
+    const { application, options } = this.#env;
+    // The operator puts back the settings that were removed for a rollback.
+    if (options.comebacks === 1 && this.release !== undefined && release === undefined)
+      this.policy = application.policyOf(index, options);
+    this.release = release;
     this.journal = this.#openJournal();
     this.policy = this.inEffect(this.policy);
     this.#env.observe({ kind: 'start', atUs: this.#env.queue.nowUs, node: index, boot, id, disk });

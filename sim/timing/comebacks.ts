@@ -1,0 +1,45 @@
+// Plans the return of a node or a release after another has taken its place. Each takes several
+// faults in the right order, which random timing hardly ever produces.
+
+import { SECOND } from '../lib/clock.ts';
+import { stream } from '../lib/prng.ts';
+import { isJoiner } from '../plan/members.ts';
+import type { Decision, Planner } from '../plan/plan.ts';
+import { upgradeUs } from '../world/release.ts';
+import { type Cast, crash, drawCast, empty, restore, scheduled } from './script.ts';
+
+const COMEBACK = stream('comeback');
+/** Long enough for the peers to give up on a node, if they gossip every few seconds. */
+const AWAY_SECS = 15;
+
+export const planComebacks: Planner = (draws, options) => {
+  if (options.comebacks === 0 || options.nodes < 2) return [];
+  return [originalReturns, replacedNodeReturns, rollBack].flatMap((script, index) => {
+    const cast = drawCast(draws.sequence(COMEBACK, index), options, 0);
+    return scheduled(script(cast), cast) ?? [];
+  });
+};
+
+/** The peers sync with a clone by then, so the original yields, and resumes once the clone stops. */
+function originalReturns({ draw, node, peer }: Cast): readonly Decision[] {
+  const secs = draw.between(5, 12);
+  return [
+    crash(secs, node, AWAY_SECS),
+    { kind: 'clone', atUs: (secs + 2) * SECOND, node: peer, source: node, downUs: SECOND },
+  ];
+}
+
+/** A node is rebuilt under a new ID, and then gets its old disk back. */
+function replacedNodeReturns({ draw, node, options }: Cast): readonly Decision[] {
+  if (options.rebuilds === 0) return [];
+  const secs = draw.between(5, 12);
+  return [empty(secs, node), restore(secs + AWAY_SECS + draw.below(10), node, secs - 1)];
+}
+
+/** Node 0 is upgraded again before node 1 is, so no feature gate opens during the rollback. */
+function rollBack({ options }: Cast): readonly Decision[] {
+  const secs = upgradeUs(0, options) / SECOND;
+  const holdsGates = options.older >= 2 && options.removals === 0 && !isJoiner(1, options);
+  if (!holdsGates || secs === Infinity) return [];
+  return [{ ...crash(secs + 3, 0), rollback: true }, crash(secs + 7, 0)];
+}
