@@ -2,6 +2,7 @@
 
 import { MAX_SECRET_ROTATIONS } from '../../../core/features/cluster/rekey.ts';
 import { type EdgeCase, invalid } from '../operator.ts';
+import { expectRefusal, refused } from '../results.ts';
 
 const STRANGER = 'stranger';
 
@@ -22,10 +23,14 @@ export const CLUSTER_EDGE_CASES: readonly EdgeCase[] = [
   },
   (operator, node) =>
     operator.inTurn(node, [{ kind: 'sync' }, { kind: 'status' }, { kind: 'status' }]),
-  (operator, node, pick) => {
+  (operator, node) => {
     const self = operator.world.nodes[node]!.node?.context.gossip?.membership.self;
     if (self === undefined) return;
-    const descriptor = { ...self, node: '' };
-    invalid({ kind: 'register', descriptor }, 'conflict')(operator, node, pick);
+    const command = { kind: 'register', descriptor: { ...self, node: '' } } as const;
+    expectRefusal(command, (_, answered) => {
+      const { isStopped, isRemoved } = answered.node.node!.context.gossip!.membership;
+      return refused('conflict', '.', isStopped && !isRemoved ? { isDuplicate: true } : {});
+    });
+    operator.command(node, command);
   },
 ];
