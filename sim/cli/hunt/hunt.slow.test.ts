@@ -61,12 +61,11 @@ test('invalid arguments are usage errors that name the flag', async () => {
   assert.match(String(settings), /main\.js is not a directory/);
 });
 
-test('a clean hunt ends with the rarest probes and those never reached', async () => {
+test('a clean hunt lists the rarest probes and those never reached, and then its results', async () => {
   const { code, text } = await simulate(`--hunt --seeds 3 --from 1 --jobs 2 --check ${SMALL}`);
   assert.is(code, 0, text);
-  assert.match(text, /\n {2}pass +3\n/);
   assert.match(text, /runs +seed +probe\n +\d +\d {2}\w/);
-  assert.match(text, /never reached:\n[\s\S]*\nverdict pass$/);
+  assert.match(text, /never reached:\n[\s\S]*\n {2}pass +3\n\nverdict pass$/);
 });
 
 test('a failure replays from its seed and its scenario, and no file is overwritten', async () => {

@@ -46,7 +46,10 @@ export function summaryLines(session: Session, progress: Progress): readonly str
   const { tally, saved, elapsedMs, isInterrupted } = progress;
   const outcomes = [...tally.outcomes].sort(([, a], [, b]) => b.count - a.count);
   const capped = tally.outcomes.get('capped');
+  // The probes can fill several screens, so the results follow them.
   const sections = [
+    rarestLines(tally),
+    neverReachedLines(tally),
     [
       `${isInterrupted ? 'Interrupted: ' : ''}${countText(tally.runs, 'run')} in ${clockText(elapsedMs)}`,
       ...outcomes.map(([name, { count }]) => `  ${name.padEnd(18)}${String(count).padStart(8)}`),
@@ -55,8 +58,6 @@ export function summaryLines(session: Session, progress: Progress): readonly str
     ...[...tally.failures].map(([cause, seeds]) => {
       return causeLines(session, cause, seeds, saved.get(cause));
     }),
-    rarestLines(tally),
-    neverReachedLines(tally),
     [verdictLine(progress)],
   ];
   return sections.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines]));
