@@ -3,6 +3,7 @@
 import { shellWord } from '../../../io/printable.ts';
 import { commandRow } from '../../report/layout.ts';
 import { flagsText } from './arguments.ts';
+import { unusedName } from './output-file.ts';
 import type { Session } from './session.ts';
 
 export function replayLines(session: Session): readonly string[] {
@@ -20,7 +21,7 @@ export function debugLines(session: Session, event: number, events: number): rea
     ...commandRow('Draw', [...run, ...limit, '--html run.html']),
     ...(session.arguments.flags.has('undo')
       ? []
-      : commandRow('Shrink', [...run, '--shrink', '--out failure.toml'])),
+      : commandRow('Shrink', [...run, '--shrink', `--out ${unusedName('failure', '.toml')}`])),
   ];
 }
 
