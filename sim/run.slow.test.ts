@@ -108,15 +108,11 @@ test('a run that never settles is a liveness violation at the time limit', () =>
 });
 
 test('a node that throws is a crash, and the run ends there', () => {
-  const result = run(planFor(3), {
-    ...SETUP,
-    build: (base) => ({
-      ...base,
-      issue: () => {
-        throw new Error('the signer is broken');
-      },
-    }),
-  });
+  const issue = () => {
+    throw new Error('the signer is broken');
+  };
+  const crypto = () => ({ ...AKAMU.application.crypto(), issue });
+  const result = run(planFor(3), { ...SETUP, application: { ...AKAMU.application, crypto } });
   assert.is(result.verdict, 'crash');
   assert.match(result.failure ?? '', /the signer is broken/);
 });
@@ -214,7 +210,7 @@ test('the seed chooses only the options that were not given', () => {
   assert.equal(resolve(11), resolve(11));
   assert.is(resolve(11, { nodes: 9 }).nodes, 9);
   const { nodes: _, ...rest } = resolve(11);
-  const { nodes: __, ...same } = resolve(11, { nodes: 9 });
+  const { nodes: __, ...same } = resolve(11, { nodes: 2 });
   assert.equal(same, rest);
 });
 
