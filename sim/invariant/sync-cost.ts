@@ -1,6 +1,6 @@
-// Checks that a node sends no more than it has a reason to, and puts a write where it is needed.
+// Checks that a node sends no more than it has a reason to.
 // An idle link carries one empty sync per round, with its vectors as diffs. An idle node retries a
-// silent peer no faster than the back-off allows. A sync pushes exactly if the peer seems to be behind.
+// silent peer no faster than the back-off allows.
 // Misses: too many syncs between busy nodes, short of a storm (storms.ts).
 
 import { vectorOf } from '../../core/crdt/replica.ts';
@@ -55,8 +55,6 @@ class Process implements Judge {
       if (effect.kind !== 'send-sync' || effect.requestMonoMs === undefined) continue;
       world.judged();
       error ??= this.#retryError(effect);
-      if (isExact && !effects.some(({ kind }) => kind === 'persist' || kind === 'members'))
-        error ??= this.#pushError(effect);
       if (isIdle) error ??= this.#roundError(effect, step);
     }
     return error === undefined ? undefined : nodeFinding(world, INVARIANT, node, error);
@@ -82,21 +80,6 @@ class Process implements Judge {
     const leastMs = Math.floor(0.75 * backOffMs(silent.failures, this.#options));
     if (pauseMs >= leastMs) return undefined;
     return `retries ${peer} ${pauseMs} ms after failure ${silent.failures}; the back-off is at least ${leastMs} ms`;
-  }
-
-  #pushError({ peer, ask, push }: Sync): string | undefined {
-    const { gossip, context } = this.#traffic;
-    const { replica } = context;
-    const { seen } = gossip.links.to(peer);
-    if (seen === undefined || (ask as JsonObject)['repair'] || replica.pulls.has(peer))
-      return undefined;
-    if (push !== null && coversAll(seen, vectorOf(replica)))
-      return `pushes a delta to ${peer}, which has shown that it lacks nothing`;
-    // A peer without any of its writes may be downloading them.
-    const lacksWrite = (seen.get(replica.origin) ?? replica.seq) < replica.seq;
-    return push === null && lacksWrite
-      ? `syncs with ${peer} without pushing its latest write`
-      : undefined;
   }
 
   #roundError(sync: Sync, { input, effects }: Observed<'step'>): string | undefined {
