@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert';
 import { SECOND } from '../lib/clock.ts';
 import { Draws } from '../lib/prng.ts';
 import { quiet } from '../options/table.ts';
+import { partition } from '../timing/script.ts';
 import { inBursts, planAbsences } from './long-runs.ts';
 import { type Decision, endUs, happens } from './plan.ts';
 
@@ -22,6 +23,11 @@ test('decisions of one burst keep their spacing, and the last one still happens'
 
 test('a fault that outlasts its burst ends in the next one', () => {
   assert.equal(spread(DAYS, pause(95, 10)), [pause(95, 100_010)]);
+});
+
+test('a firewall keeps its duration', () => {
+  const firewall = { ...partition(95, [0], [1], 10), firewall: 'drop' } as const;
+  assert.equal(spread(DAYS, firewall), [firewall]);
 });
 
 test('without activeSecs, a plan is unchanged', () => {

@@ -21,7 +21,11 @@ export function inBursts(planner: Planner): Planner {
     const gapUs = Math.floor(((safetySecs - activeSecs) * SECOND) / (BURSTS - 1));
     const spread = (atUs: number): number => atUs + Math.floor(atUs / burstUs) * gapUs;
     const short = planner(draws, { ...options, safetySecs: activeSecs });
-    return short.map((decision) => retimed(decision, spread));
+    return short.map((decision) => {
+      // Nodes poll through a firewall every second, which would take millions of events.
+      const isFirewall = 'firewall' in decision && decision.firewall !== 'none';
+      return isFirewall ? { ...decision, atUs: spread(decision.atUs) } : retimed(decision, spread);
+    });
   };
 }
 

@@ -66,6 +66,13 @@ test('one order too many within an hour is caught, but one after the hour is all
   );
 });
 
+test('a record that is written again after it was lost is not judged again', () => {
+  const history = ruled();
+  history.commit(1, [order(2, 'a.shared-0.example')]);
+  history.writes(0, [order(2, 'a.shared-0.example')], 2);
+  assert.equal(history.invariants, []);
+});
+
 test('rate-limiting a client that is under its limit is caught', () => {
   const history = ruled();
   const web: WebRequest = { method: 'POST', target: '/x', contentType: '', body: '' };

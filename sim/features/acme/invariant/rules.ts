@@ -63,7 +63,10 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
     write: ({ records }, held, { now }) => {
       for (const record of at.policy.rules ? records : []) {
         if (!COUNTED.has(record.kind) || held(record)?.fields['made']) continue;
-        const isJudged = record.dot.origin === originOf(disk) && record.kind !== 'certificate';
+        // A journal brings back records that were admitted long ago.
+        const isNew =
+          record.dot.origin === originOf(disk) && world.ledger.writesOf(record).length === 0;
+        const isJudged = isNew && record.kind !== 'certificate';
         if (isJudged) world.judged();
         const error = isJudged && errorIn(at, record, now, model(held));
         count(at, record, now);
