@@ -46,7 +46,9 @@ class Host {
     this.stored.set(keyText(record), [...others, record]);
   }
 
-  forgetRemovals(): void {
+  /** The operator discards what applying a journal leaves: removals, and expired certificates. */
+  discardRest(nowMs: number): void {
+    this.startedMs = nowMs + LISTED_MS;
     for (const versions of [this.stored, this.owed])
       for (const key of versions.keys()) if (key.startsWith('node/')) versions.delete(key);
   }
@@ -73,7 +75,7 @@ export function withdrawals(): Checker {
         hosts[node] = new Host();
         hosts[node].mustWarn = lineageOf(world.nodes[node]!.disk).named !== undefined;
       }
-      if (name === 'a held removal was discarded') hostOf(node).forgetRemovals();
+      if (name === 'a held removal was discarded') hostOf(node).discardRest(trueMs(world.nowUs));
       return name.startsWith('a held journal') ? judgeAll(hostOf(node), node, world) : undefined;
     },
     durable: (seen, world) => {
@@ -122,7 +124,7 @@ function hasJournal({ node }: { readonly node: number }, { options, nodes }: Wor
 
 function begin(host: Host, { node, disk }: Observed<'start'>, world: WorldView) {
   host.acknowledge(world);
-  host.startedMs = trueMs(world.nowUs);
+  host.startedMs = Math.max(host.startedMs, trueMs(world.nowUs));
   for (const record of disk.records()) host.note(record, world);
   if (host.mustWarn && !world.nodes[node]!.journal?.isMissing)
     return nodeFinding(world, INVARIANT, node, 'does not report that its journal is missing');
