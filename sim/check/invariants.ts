@@ -134,6 +134,8 @@ export const SYMPTOMS = {
     'After {node} has stopped, its work would wait for its leases to expire, or its last writes would be missing.',
   'nodes accept messages only from members':
     'An unknown or removed node could read or change data on {node}.',
+  'a node that can call a peer invites no reverse syncs':
+    'An operator would see the peers of {node} poll it, although no firewall is in the way.',
   'a node that cannot call a peer invites reverse syncs':
     'Behind a one-way firewall, {node} would serve its clients stale data.',
   'a node whose disk hangs is not ready':

@@ -1,36 +1,52 @@
 // Checks that a node whose sync with a peer has failed invites reverse syncs when that peer calls.
 // Otherwise a one-way firewall would cut it off, and clients alone cannot tell that from a partition.
-// Misses: an invitation that the peer ignores; calls that hang but have not failed yet; a needless
-// invitation.
+// While its own calls get through, it must invite none, because polling doubles the messages.
+// Misses: an invitation that the peer ignores; calls that hang but have not failed yet.
 
 import { isJsonObject } from '../../core/lib/json.ts';
+import { LIMITS } from '../../core/lib/limits.ts';
 import { type Checker, on } from '../check/checker.ts';
 import { nodeFinding } from '../check/explanation.ts';
 import { hasFeature } from '../world/release.ts';
 
 const INVARIANT = 'a node that cannot call a peer invites reverse syncs';
+const NEEDLESS = 'a node that can call a peer invites no reverse syncs';
 
 interface Link {
   /** The syncs in flight, and the failures since the peer last responded. */
   pending: number;
   failures: number;
+  /** Since when syncs are in flight, on the node's clock, and what identifies the latest. */
+  sentMonoMs: number;
+  requestMonoMs?: number | undefined;
+  /** No sync has failed or been reversed since the latest one got a direct response. */
+  isOpen: boolean;
 }
 
 export function reverseSyncs(): Checker {
   /** By node and peer. */
   const links: { [peer: string]: Link }[] = [];
   const link = (node: number, peer = '') =>
-    ((links[node] ??= {})[peer] ??= { pending: 0, failures: 0 });
+    ((links[node] ??= {})[peer] ??= { pending: 0, failures: 0, sentMonoMs: 0, isOpen: true });
   const hooks = on({
     start: ({ node }) => void (links[node] = {}),
     step: ({ node, input }) => {
-      if (input.kind === 'sync-response') link(node, input.from).pending--;
+      if (input.kind === 'sync-response') {
+        const one = link(node, input.from);
+        one.isOpen =
+          --one.pending === 0 && !input.isReversed && input.requestMonoMs === one.requestMonoMs;
+      }
+      if (input.kind === 'unreachable') link(node, input.peer).isOpen = false;
       // Syncs overlap after a clock jump, and only the latest counts.
       if (input.kind === 'unreachable' && --link(node, input.peer).pending === 0)
         link(node, input.peer).failures++;
     },
-    visible: ({ node, effect }) => {
-      if (effect.kind === 'send-sync') link(node, effect.peer).pending++;
+    visible: ({ node, effect }, world) => {
+      if (effect.kind === 'send-sync') {
+        const one = link(node, effect.peer);
+        if (one.pending++ === 0) one.sentMonoMs = world.nodes[node]!.now().monoMs;
+        one.requestMonoMs = effect.requestMonoMs;
+      }
       if (effect.kind === 'members')
         for (const one of Object.values(links[node]!)) one.failures = 0;
     },
@@ -46,8 +62,15 @@ export function reverseSyncs(): Checker {
       if (!hasFeature(world.nodes[from]!, 'reverse-syncs')) return;
       const caller = world.nodes[to]!;
       if (!caller.isUp || caller.boot !== content.boot) return;
+      const { failures, isOpen, pending, sentMonoMs } = link(from, caller.id);
+      const { isStalled } = world.nodes[from]!;
+      if (isOpen && !isStalled && content.page['reverse'] === true) {
+        const waitedMs = pending === 0 ? 0 : world.nodes[from]!.now().monoMs - sentMonoMs;
+        if (waitedMs < LIMITS.directSyncMs)
+          return nodeFinding(world, NEEDLESS, from, `can call n${to}, but sends it an invitation`);
+      }
       // A single failure may be that of a sync from before the last response.
-      if (link(from, caller.id).failures < 2) return;
+      if (failures < 2) return;
       world.judged();
       if (content.page['reverse'] === true) return;
       return nodeFinding(world, INVARIANT, from, `cannot call n${to}, but sends it no invitation`);
