@@ -108,7 +108,7 @@ suiteInChromium('the diagram', (test, start) => {
     const { text } = printedBy(['--html', file], (session) =>
       runAndReport(session, { seed: 1, options, decisions: [] }),
     );
-    const peak = /^Diverged .*\|0\n +█ (\d+) /m.exec(text)![1]!;
+    const peak = /^Diverged .*\|0\n.*\(peak: (\d+)\)/m.exec(text)![1]!;
     await selectedIn(file);
     assert.ok((await drawnTexts('chart')).includes(peak));
     const caption = await browser.run<string>(`document.getElementById('caption').innerText`);
