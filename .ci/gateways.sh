@@ -1,4 +1,4 @@
-# Runs Debian's OpenVPN and FreeRADIUS on $host, configured as in docs/vpn.md, and connects to them.
+# Runs Debian's OpenVPN and FreeRADIUS on $host, configured as in docs/topics/vpn.md, and connects to them.
 # Sourced by .ci/vpn. A user is a pair of files in the home directory: USER.crt and USER.key.
 
 openvpn_folder=/etc/openvpn/server

@@ -1,4 +1,4 @@
-# Follows docs/migration.md from `openssl ca` to a cluster of two nodes, then has clients register
+# Follows docs/topics/migration.md from `openssl ca` to a cluster of two nodes, then has clients register
 # again and changes a node's address. Sourced by .ci/pages.
 #
 # The host `pki` has the old CA, and then the first node and the proxy. `www` has the clients.

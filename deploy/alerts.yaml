@@ -137,7 +137,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} has used over half of its {{ $labels.limit }} limit'
-          description: 'See docs/capacity.md for what happens at this limit, and how to make room.'
+          description: 'See docs/reference/limits-and-formats.md for what happens at this limit, and how to make room.'
       - alert: AkamuLogStandsStill
         expr: 'akamu_log_stands_still == 1'
         for: 10m

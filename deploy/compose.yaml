@@ -5,7 +5,7 @@
 #   docker compose exec node1 akamu cluster status
 #
 # Each node has its own database, and all share the CA files. After the first start, move root-key.pem
-# off the volume and keep it offline (see docs/keys.md).
+# off the volume and keep it offline (see docs/guide/keys.md).
 name: akamu
 
 x-node: &node

@@ -1,5 +1,5 @@
 # A three-node Akamu cluster on Kubernetes. Replace ca.example.com in this file with the host name that
-# clients use, set your image, and create the Secret with the CA files first (see docs/install.md).
+# clients use, set your image, and create the Secret with the CA files first (see docs/topics/containers.md).
 #
 #   kubectl create namespace akamu
 #   kubectl --namespace akamu apply --filename kubernetes.yaml

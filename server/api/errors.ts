@@ -1,4 +1,4 @@
-// What each error code of the admin API means. The OpenAPI document and the table in docs/api.md
+// What each error code of the admin API means. The OpenAPI document and the table in docs/reference/api.md
 // are generated from it.
 
 import { type AdminErrorCode, ERROR_STATUS } from '../../core/admin/errors.ts';

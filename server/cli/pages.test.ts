@@ -60,7 +60,7 @@ test('every command in the docs is valid', () => {
 
 const STARTER = starterConfig({
   host: 'ca.example.com',
-  port: 8443,
+  port: 443,
   caName: 'Example CA',
   organization: 'example.com',
   networks: ['10.0.0.0/8'],
@@ -89,10 +89,10 @@ function checkSnippet(snippet: string): readonly string[] {
 }
 
 test('a snippet fails if it adds a CA by accident, or names a port that init does not use', () => {
-  const setting = 'ocsp_url = "http://ca.example.com:8080/ca/ocsp"';
+  const setting = 'ocsp_url = "http://ca.example.com/ca/ocsp"';
   assert.equal(checkSnippet(`# In [[ca]]:\n${setting}`), []);
   assert.not.equal(checkSnippet(`[[ca]]\n${setting}`), []);
-  assert.not.equal(checkSnippet(`# In [[ca]]:\n${setting.replace(':8080', '')}`), []);
+  assert.not.equal(checkSnippet(`# In [[ca]]:\n${setting.replace('.com', '.com:8080')}`), []);
 });
 
 test('every config snippet in the docs can be added to the file that init writes', () => {

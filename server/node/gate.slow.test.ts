@@ -44,7 +44,7 @@ function covers(pattern: Pattern, path: readonly string[]): boolean {
   return isLongEnough && pattern.path.every((step, at) => path[at] === step);
 }
 
-/** docs/grants.md. A wildcard is denied if any name that it matches is. */
+/** docs/guide/policy.md. A wildcard is denied if any name that it matches is. */
 function isAllowed(sections: Sections, { path }: Name): boolean {
   const allowed = sections.find((section) => section.allowed.length > 0)?.allowed;
   if (allowed !== undefined && !allowed.some((pattern) => covers(pattern, path))) return false;

@@ -27,7 +27,7 @@ function createRepository() {
   };
   git('init', '-q');
   write('.ci/run', 'echo "ran $*"; exit 7');
-  write('docs/vpn.md', 'VPN');
+  write('docs/topics/vpn.md', 'VPN');
   commit();
   const run = (...args: string[]) => spawnSync(process.execPath, [MAIN, ...args], options);
   return { git, write, commit, run };
@@ -52,7 +52,7 @@ gitTest(
 
 gitTest('CI runs what was touched, also by a rename, and decides the exit code', () => {
   const { git, write, commit, run } = createRepository();
-  git('mv', 'docs/vpn.md', 'notes.md');
+  git('mv', 'docs/topics/vpn.md', 'notes.md');
   write('io/new.slow.test.ts', '');
   commit();
   write('.DS_Store', '');

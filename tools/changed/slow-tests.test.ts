@@ -10,10 +10,10 @@ const SOURCES = new Map(
     'core/node.test.ts': `import './node.ts';`,
     'core/node.slow.test.ts': `import './node.ts'; import './deleted.ts';`,
     'io/vectors.slow.test.ts': `new URL('../../io/testdata/', import.meta.url)`,
-    'server/main.ts': `await import('../core/node.ts'); print('see docs/backup.md');`,
+    'server/main.ts': `await import('../core/node.ts'); print('see docs/guide/backup.md');`,
     'server/main.slow.test.ts': `spawn(new URL('./main.js', import.meta.url))`,
     'sim/viewer/zoom.ts': '',
-    'sim/page.slow.test.ts': `read(\`./viewer/\${name}.js\`); read('docs/start.md');`,
+    'sim/page.slow.test.ts': `read(\`./viewer/\${name}.js\`); read('docs/guide/start.md');`,
   }),
 );
 const touchedBy = (...changed: string[]) => touchedSlowTests(changed, SOURCES);
@@ -31,7 +31,7 @@ test('a slow test touches itself, but types, quick tests and deleted tests touch
 
 test('a data file touches the tests that name its folder', () => {
   assert.equal(touchedBy('io/testdata/rfc/1.der'), ['io/vectors.slow.test.ts']);
-  assert.equal(touchedBy('docs/backup.md'), ['sim/page.slow.test.ts']);
+  assert.equal(touchedBy('docs/guide/backup.md'), ['sim/page.slow.test.ts']);
 });
 
 test('the dependencies, the build and the runner touch every slow test', () => {

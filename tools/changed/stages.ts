@@ -102,7 +102,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     paths: [
-      'docs/vpn.md',
+      'docs/topics/vpn.md',
       'core/features/acme/issuance/',
       'server/features/acme/cli/',
       'server/features/acme/settings/',
@@ -133,8 +133,8 @@ export const RULES: readonly Rule[] = [
   },
   {
     paths: [
-      'docs/metrics.md',
-      'docs/start.md',
+      'docs/guide/monitor.md',
+      'docs/guide/start.md',
       'deploy/alerts',
       'deploy/dashboard',
       'io/metrics',
@@ -145,10 +145,10 @@ export const RULES: readonly Rule[] = [
     ],
     stages: ['monitoring'],
   },
-  { paths: ['docs/audit.md', 'server/features/audit/', '.ci/syslog'], stages: ['syslog'] },
+  { paths: ['docs/topics/audit.md', 'server/features/audit/', '.ci/syslog'], stages: ['syslog'] },
   {
     paths: [
-      'docs/extras/mail.md',
+      'docs/topics/mail.md',
       'server/features/acme/mail',
       'server/features/acme/validate/',
       'server/features/notifications/',

@@ -1,4 +1,4 @@
-// Creates the CA that a sequence starts from, as docs/keys.md describes for each kind of key and root.
+// Creates the CA that a sequence starts from, as docs/guide/keys.md describes for each kind of key and root.
 
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { Validation } from '../rig/akamu-process.ts';

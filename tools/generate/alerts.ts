@@ -170,7 +170,7 @@ export const ALERTS: readonly Alert[] = [
     for: '1h',
     severity: 'warning',
     summary: '{{ $labels.instance }} has used over half of its {{ $labels.limit }} limit',
-    fix: 'See docs/capacity.md for what happens at this limit, and how to make room.',
+    fix: 'See docs/reference/limits-and-formats.md for what happens at this limit, and how to make room.',
   },
   {
     alert: 'AkamuLogStandsStill',

@@ -21,8 +21,8 @@ const SCHEMA = await loadSchema(FEATURES);
 
 /** The tables of each page, by the name in their marker. */
 export const REFERENCE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  'docs/commands.md': { commands: commandTables() },
-  'docs/api.md': {
+  'docs/reference/commands.md': { commands: commandTables() },
+  'docs/reference/api.md': {
     routes: table(['Route', 'Minimum role', 'Description'], routeRows()),
     errors: table(
       ['Code', 'Status', 'Meaning'],
@@ -30,14 +30,14 @@ export const REFERENCE: Readonly<Record<string, Readonly<Record<string, string>>
     ),
   },
   'docs/internals/replication.md': STATE_DIAGRAMS,
-  'docs/metrics.md': { metrics: table(['Metric', 'Meaning'], metricRows()) },
-  'docs/operators.md': {
+  'docs/reference/metrics.md': { metrics: table(['Metric', 'Meaning'], metricRows()) },
+  'docs/guide/operators.md': {
     roles: table(['Task', 'Minimum role', 'If limited to some CAs'], roleRows(ROUTES)),
   },
-  'docs/troubleshooting.md': {
+  'docs/topics/troubleshooting.md': {
     findings: table(['Code', 'Severity', 'What to do'], findingRows()),
   },
-  'docs/configuration.md': {
+  'docs/reference/configuration.md': {
     settings: table(
       ['Section', 'Applied by a reload', 'Needs a restart'],
       settingRows(SCHEMA.keys, [], 'top level', false),

@@ -1,7 +1,7 @@
 // Checks the docs against the code: links, log lines, file names, scripts, dependencies.
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { filesUnder, ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
@@ -15,16 +15,58 @@ const PAGES: readonly string[] = [
 ];
 
 /** The pages for operators. */
-const MANUAL = PAGES.filter((page) => page.startsWith('docs/') && !isForContributors(page));
+const MANUAL = PAGES.filter((page) => /^docs\/(guide|topics|reference)\//.test(page));
 
-test('links between pages resolve, and the README lists every page', () => {
+const INDEXES = PAGES.filter((page) => /^docs\/.*README\.md$/.test(page));
+
+/** Paths that released programs print. Each is a short page that links to its subject's page. */
+const MOVED = [
+  'backup',
+  'capacity',
+  'clients',
+  'configuration',
+  'containers',
+  'extras/issuance-log',
+  'install',
+  'issuance-log',
+  'keys',
+  'log',
+  'operating',
+  'profiles',
+  'revocation',
+  'rollover',
+  'security',
+  'stolen-node',
+  'troubleshooting',
+].map((name) => `docs/${name}.md`);
+
+test('links between pages resolve', () => {
   const dead = PAGES.flatMap((page) => {
     return linksOf(page).flatMap((link) => (exists(page, link) ? [] : [`${page}: ${link}`]));
   });
   assert.equal(dead, []);
-  const named = new Set(linksOf('README.md'));
-  const unnamed = PAGES.filter((page) => page.startsWith('docs/') && !named.has(page));
-  assert.equal(unnamed, []);
+});
+
+test('the README lists the guide, and the indexes list every page', () => {
+  const unlisted = (folder: string, lists: readonly string[]) => {
+    const listed = lists.flatMap((page) => linksOf(page).map((link) => join(dirname(page), link)));
+    const known = new Set([...listed, ...lists, ...MOVED]);
+    return PAGES.filter((page) => page.startsWith(folder) && !known.has(page));
+  };
+  assert.equal(unlisted('docs/guide/', ['README.md']), []);
+  assert.equal(unlisted('docs/', INDEXES), []);
+});
+
+test('each path that a released program prints leads to a page', () => {
+  const lost = MOVED.filter((page) => !linksOf(page).some((link) => exists(page, link)));
+  assert.equal(lost, []);
+});
+
+test("the manual's examples reach the CA on ports 443 and 80", () => {
+  const others = MANUAL.filter((page) => {
+    return /ca\.example\.com\D(8443|8080)/.test(readFileSync(join(ROOT, page), 'utf8'));
+  });
+  assert.equal(others, []);
 });
 
 test('the manual does not link to the pages for contributors', () => {
@@ -81,8 +123,8 @@ test('the README is at most 120 lines long', () => {
 });
 
 test('log lines in the troubleshooting tables exist in the code', () => {
-  const page = readFileSync(join(ROOT, 'docs/troubleshooting.md'), 'utf8');
-  const log = readFileSync(join(ROOT, 'docs/extras/issuance-log.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/topics/troubleshooting.md'), 'utf8');
+  const log = readFileSync(join(ROOT, 'docs/topics/issuance-log.md'), 'utf8');
   const own = page.slice(page.indexOf('## `/readyz`')) + log.slice(log.indexOf('## Log messages'));
   const lines = [...own.matchAll(/^\| `([^`]+)` \|/gm)].map((match) => match[1]!);
   assert.ok(lines.length > 10, 'the tables were found');
@@ -154,11 +196,11 @@ function linksOf(page: string): string[] {
   return links.filter((link) => !/^[a-z]+:/.test(link));
 }
 
-/** Whether the file exists and, if the link has an anchor, contains that heading. */
+/** Whether the file exists, has not moved and, if the link has an anchor, contains that heading. */
 function exists(page: string, link: string): boolean {
   const [path = '', section] = link.split('#');
   const file = path === '' ? join(ROOT, page) : resolve(ROOT, dirname(page), path);
-  if (!existsSync(file)) return false;
+  if (!existsSync(file) || MOVED.includes(relative(ROOT, file))) return false;
   if (section === undefined) return true;
   return [...readFileSync(file, 'utf8').matchAll(/^#+ (.+)$/gm)].some((heading) => {
     const plain = heading[1]!.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, '');

@@ -12,8 +12,8 @@ const STARTS = {
   'package.json': /"start": "node (.*)main\.js serve/,
   'deploy/akamu.service': /^ExecStart=(.*)main\.js serve/m,
   'deploy/Containerfile': /^ENTRYPOINT (.*)main\.js/m,
-  'docs/install.md': /NODE_OPTIONS=(\S+) akamu serve/,
-  'docs/start.md': /exec node (.*)"\$main" serve/,
+  'docs/topics/other-installations.md': /NODE_OPTIONS=(\S+) akamu serve/,
+  'docs/guide/start.md': /exec node (.*)"\$main" serve/,
 };
 
 for (const [file, pattern] of Object.entries(STARTS)) {

@@ -29,7 +29,7 @@ test('a package has the compiled program, the docs, the deployment files and the
     'dist/server/commit.txt',
     'package.json',
   ]);
-  assert.ok(paths.includes('docs/install.md'), 'the page that the unit refers to');
+  assert.ok(paths.includes('docs/guide/install.md'), 'the page that the unit refers to');
   assert.ok(program.includes('dist/server/main.js'), 'the command');
   assert.ok(program.includes('dist/server/bundle.js'), 'the bundle that it runs');
   assert.ok(program.includes('dist/server/console/script/main.js'), 'the web console');

@@ -128,7 +128,8 @@ function findSigner(
   return { account: undefined, key: reading.value };
 }
 
-const REGISTER = 'register again (for the steps, see docs/clients.md in the Akamu manual)';
+const REGISTER =
+  'register again (for the steps, see docs/topics/troubleshooting.md in the Akamu manual)';
 
 /**
  * If Go's x/crypto/acme, which cert-manager uses, cannot find its account, it hides that error and

@@ -54,7 +54,7 @@ const LOG_ENDS = refusal(
   'conflict',
   'the issuance log cannot continue, because it may have forked or has too few voters left',
   'set [mtc] enabled = false on every node, and try again. Then see “Start a new log” in ' +
-    'docs/extras/issuance-log.md',
+    'docs/topics/issuance-log.md',
 );
 
 export function planRejoin(state: RejoinState): Result<RejoinPlan> {

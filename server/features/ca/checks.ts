@@ -27,7 +27,8 @@ export const MAX_WARNING_DAYS = 180;
 /** The notification is repeated this many days before the expiry. */
 const REMINDER_DAYS = [0, 1, 7, 30, 90];
 const MAX_SERIALS_SHOWN = 5;
-const OTHER_TEAM = 'if another team holds the root key, see docs/rollover.md. Otherwise, ';
+const OTHER_TEAM =
+  'if another team holds the root key, see docs/topics/company-root.md. Otherwise, ';
 const INSTALL_KEY = 'list it in next_key_files, and run';
 const RELOAD = 'akamu reload';
 
@@ -36,12 +37,12 @@ const validity = check({
     'ca-expiring': {
       severity: 'warning',
       scope: 'cluster',
-      doc: 'A CA certificate expires within 180 days, or sooner than a new certificate with the full `validity_days` would. [Renew it](rollover.md).',
+      doc: 'A CA certificate expires within 180 days, or sooner than a new certificate with the full `validity_days` would. [Renew it](../guide/keys.md#renew-the-intermediate).',
     },
     'ca-expired': {
       severity: 'error',
       scope: 'cluster',
-      doc: 'A CA certificate has expired. [Renew it](rollover.md).',
+      doc: 'A CA certificate has expired. [Renew it](../guide/keys.md#renew-the-intermediate).',
     },
     'ca-revoked': {
       severity: 'error',
@@ -68,13 +69,13 @@ const changes = check<ChangeCode>({
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: 'A key was added to the CA on another node, and this node does not have it. [Copy it here](rollover.md#without-replicating-the-key), list it in `next_key_files`, and reload.',
+      doc: 'A key was added to the CA on another node, and this node does not have it. [Copy it here](rollover.md#replace-a-key-without-replicating-it), list it in `next_key_files`, and reload.',
     },
     'ca-key-waiting': {
       severity: 'warning',
       scope: 'cluster',
       canBeTransient: true,
-      doc: 'A new CA key is not in use yet, because some nodes do not have it. [Copy it](rollover.md#without-replicating-the-key) to the nodes that the finding names.',
+      doc: 'A new CA key is not in use yet, because some nodes do not have it. [Copy it](rollover.md#replace-a-key-without-replicating-it) to the nodes that the finding names.',
     },
   },
   run: ({ config, authorities, caWatch }) =>
@@ -89,7 +90,7 @@ const rootKey = check({
     'root-key-online': {
       severity: 'advice',
       scope: 'node',
-      doc: '[Take the root key offline](keys.md#take-the-root-key-offline).',
+      doc: '[Take the root key offline](../guide/keys.md#take-the-root-key-offline).',
     },
   },
   run: async ({ config }) => {

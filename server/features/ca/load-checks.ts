@@ -64,7 +64,7 @@ function flawCheck(): Check {
       'ca-rejected': {
         severity: 'error',
         scope: 'node',
-        doc: "Clients reject a CA's chain, or the TLS certificate that the CA signs for this node. See [imported chains](keys.md#imported-chains).",
+        doc: "Clients reject a CA's chain, or the TLS certificate that the CA signs for this node. See [imported chains](company-root.md#imported-chains).",
       },
       'ca-misconfigured': {
         severity: 'warning',

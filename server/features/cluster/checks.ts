@@ -39,7 +39,7 @@ const cluster = check<Code>({
     ),
     'strict-without-peer': error(
       'node',
-      'The node refuses every change, because its [durability](cluster.md#durability) is `strict` and it is the only member. Add a node, or change the setting.',
+      'The node refuses every change, because its [durability](../guide/cluster.md#durability) is `strict` and it is the only member. Add a node, or change the setting.',
     ),
     'data-differs': error(
       'cluster',
@@ -47,7 +47,7 @@ const cluster = check<Code>({
     ),
     'clock-skew': error(
       'cluster',
-      'The [clocks](cluster.md#clocks) of two nodes are over 5 seconds apart. Run NTP on both.',
+      'The [clocks](../guide/cluster.md#run-the-cluster) of two nodes are over 5 seconds apart. Run NTP on both.',
     ),
     'settings-differ': {
       ...error('cluster', 'A shared setting differs. Use the same value on every node.'),
@@ -76,7 +76,7 @@ const replica = check({
     },
     'data-incomplete': error(
       'node',
-      'The node is serving, but may be missing accounts or revocations. Either it is still catching up with a peer, or its cluster [was formed while a peer was unreachable](cluster.md#the-first-start). Start or reconnect that peer.',
+      'The node is serving, but may be missing accounts or revocations. Either it is still catching up with a peer, or its cluster [was formed while a peer was unreachable](provisioning.md#the-first-start). Start or reconnect that peer.',
     ),
   },
   needs: 'running',

@@ -23,7 +23,7 @@ const keys = check({
     'no-backup': {
       severity: 'advice',
       scope: 'cluster',
-      doc: 'No backup has the current CA keys. Make a [backup](backup.md) with `--ca-files` on any node.',
+      doc: 'No backup has the current CA keys. Make a [backup](../guide/backup.md) with `--ca-files` on any node.',
     },
   },
   needs: 'ready',
@@ -43,7 +43,7 @@ const schedule = check({
     'backups-stopped': {
       severity: 'warning',
       scope: 'cluster',
-      doc: 'Regular [backups](backup.md#notice-when-backups-stop) have stopped. Repair the job that makes them.',
+      doc: 'Regular [backups](../guide/backup.md#notice-when-backups-stop) have stopped. Repair the job that makes them.',
     },
   },
   needs: 'ready',
@@ -66,7 +66,7 @@ const age = check({
     'backup-old': {
       severity: 'advice',
       scope: 'cluster',
-      doc: 'The last [backup](backup.md#notice-when-backups-stop) is over 30 days old, and certificates have been issued or revoked since. Make a new one.',
+      doc: 'The last [backup](../guide/backup.md#notice-when-backups-stop) is over 30 days old, and certificates have been issued or revoked since. Make a new one.',
     },
   },
   needs: 'ready',
@@ -77,7 +77,7 @@ const age = check({
     if (lastMs === undefined || nowMs - lastMs < OLD_MS) return [];
     if (!(await hasChangedSince(reader, lastMs, nowMs))) return [];
     const message = `The last backup is ${days(nowMs - lastMs)} old`;
-    const fix = 'if you back up with another tool, see docs/backup.md; otherwise run';
+    const fix = 'if you back up with another tool, see docs/guide/backup.md; otherwise run';
     return [{ code: 'backup-old', message, fix, command: COMMAND }];
   },
 });

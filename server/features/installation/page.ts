@@ -27,7 +27,7 @@ export function settingsPage({ shared }: { readonly shared: readonly SharedValue
   const listed = new Set([...profiles, ...policy]);
   return html`${heading('Settings', { lead: html`The shared settings in effect on this node, without secrets. To change one, edit the config file on every node and run: ${renderCommand('akamu reload')}` })}
 <h2>Profiles</h2>
-${profiles.length === 0 ? empty(html`No profiles are configured. See <code>docs/profiles.md</code>.`) : renderSections(profiles, true)}
+${profiles.length === 0 ? empty(html`No profiles are configured. See <code>docs/guide/policy.md#profiles</code>.`) : renderSections(profiles, true)}
 <h2>Name policy and rate limits</h2>
 ${renderSections(policy, true)}
 <h2>Other shared settings</h2>

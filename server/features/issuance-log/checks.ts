@@ -12,7 +12,7 @@ const stalled = check({
       severity: 'error',
       scope: 'cluster',
       canBeTransient: true,
-      doc: 'The [issuance log](extras/issuance-log.md) needs a majority of its voting nodes, and too few can vote. Start or repair the nodes that the finding names.',
+      doc: 'The [issuance log](issuance-log.md) needs a majority of its voting nodes, and too few can vote. Start or repair the nodes that the finding names.',
     },
   },
   needs: 'ready',

@@ -57,7 +57,7 @@ export function logRestoreWarnings(config: Config): readonly string[] {
     `backups omit ${votes}, so the issuance log will stall unless it can recover from other nodes. ` +
       'If this is the last node, put back its latest database and that file, or start a new log: ' +
       `move ${key} away and set a new [mtc] trust_anchor_id. ` +
-      'For the steps, see "After a restore" in docs/extras/issuance-log.md',
+      'For the steps, see "After a restore" in docs/topics/issuance-log.md',
   ];
 }
 

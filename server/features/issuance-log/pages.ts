@@ -33,7 +33,7 @@ function logPage(status: LogStatus | NoLog, viewer: Viewer, cluster?: { names: N
   }
   if (!status.isOn) {
     return html`${heading(TITLE)}
-${empty(html`The issuance log is off. To turn it on, set <code>enabled = true</code> and <code>trust_anchor_id</code> in the <code>[mtc]</code> section of the config file. See <code>docs/extras/issuance-log.md</code>.`)}`;
+${empty(html`The issuance log is off. To turn it on, set <code>enabled = true</code> and <code>trust_anchor_id</code> in the <code>[mtc]</code> section of the config file. See <code>docs/topics/issuance-log.md</code>.`)}`;
   }
   return html`${heading(TITLE, { lead: html`An append-only record of every certificate issued. To check it, run: ${renderCommand('akamu log verify')}` })}
 <div id="live" data-live="${REFRESH_SECS}">

@@ -5,7 +5,7 @@ import type { Voter } from '../../../core/features/issuance-log/status.ts';
 import type { NodeNames } from '../../../core/gossip/contract.ts';
 import { removalCommand } from '../../health/check.ts';
 
-const PAGE = 'docs/extras/issuance-log.md';
+const PAGE = 'docs/topics/issuance-log.md';
 
 export function stallFix(
   voters: readonly Voter[],

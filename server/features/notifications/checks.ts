@@ -10,7 +10,7 @@ const channels = check({
     'no-notifications': {
       severity: 'advice',
       scope: 'node',
-      doc: 'Set up [notifications](metrics.md#notifications), unless Prometheus alerts you.',
+      doc: 'Set up [notifications](../guide/monitor.md#notifications), unless Prometheus alerts you.',
     },
   },
   run: ({ config }) => {

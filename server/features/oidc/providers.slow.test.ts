@@ -11,7 +11,10 @@ import { newToken } from '../operators/token.ts';
 import { CONSOLE, logIn, sessionOf, withProvider } from './testing/logins.ts';
 import { oidcSettings } from './testing/settings.ts';
 
-const PAGE = readFileSync(new URL('../../../../docs/single-sign-on.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(
+  new URL('../../../../docs/topics/single-sign-on.md', import.meta.url),
+  'utf8',
+);
 const JANE = 'jane@example.com';
 const VERIFIED = { email: JANE, email_verified: true };
 const ENTRA = { groups: undefined, tid: 't-1', oid: 'o-1', preferred_username: JANE, upn: JANE };

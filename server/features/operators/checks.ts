@@ -23,7 +23,7 @@ const operators = check({
     'no-operator': {
       severity: 'advice',
       scope: 'cluster',
-      doc: '[Create an administrator](operators.md#create-the-first-administrator).',
+      doc: '[Create an administrator](../guide/operators.md#create-the-first-administrator).',
     },
   },
   needs: 'ready',

@@ -47,7 +47,7 @@ const readiness = check({
       return [{ code: 'database-unavailable', message, details, fix: DATABASE_FIX }, ...unstable];
     }
     const message = `Node ${self.name} is not ready`;
-    const fix = 'if this lasts, look up the reason in docs/troubleshooting.md';
+    const fix = 'if this lasts, look up the reason in docs/topics/troubleshooting.md';
     return [{ code: 'not-ready', message, details, fix }, ...unstable];
   },
 });
@@ -77,7 +77,7 @@ export function diskCheck(measure: Statfs = statfs): Check {
       'disk-low': {
         severity: 'warning',
         scope: 'node',
-        doc: 'The disk with the SQLite database has under 10% free. Free up space, or [set a retention](capacity.md). The finding ends when over 12% is free.',
+        doc: 'The disk with the SQLite database has under 10% free. Free up space, or [set a retention](retention.md). The finding ends when over 12% is free.',
       },
     },
     run: async ({ config, self, metrics }, previous) => {

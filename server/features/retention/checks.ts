@@ -13,7 +13,7 @@ const stalled = check({
       severity: 'warning',
       scope: 'cluster',
       canBeTransient: true,
-      doc: 'Expired certificates are not being deleted, so the database grows. The finding says [what pruning is waiting for](capacity.md#when-pruning-waits).',
+      doc: 'Expired certificates are not being deleted, so the database grows. The finding says [what pruning is waiting for](retention.md#when-pruning-waits).',
     },
   },
   needs: 'ready',
@@ -41,7 +41,7 @@ const unset = check({
     'no-retention': {
       severity: 'advice',
       scope: 'cluster',
-      doc: 'Expired certificates are piling up. [Set a retention](capacity.md).',
+      doc: 'Expired certificates are piling up. [Set a retention](retention.md).',
     },
   },
   isCostly: true,

@@ -64,7 +64,7 @@ function servedCheck(): Check {
         severity: 'error',
         scope: 'node',
         canBeTransient: true,
-        doc: 'Clients would reject valid certificates, because those [do not verify](revocation.md#what-a-node-verifies) with the chains and CRLs that this node serves. Undo the change to the CA or the settings that caused this, or renew or revoke the certificates.',
+        doc: 'Clients would reject valid certificates, because those [do not verify](../reference/revocation.md#what-a-node-verifies) with the chains and CRLs that this node serves. Undo the change to the CA or the settings that caused this, or renew or revoke the certificates.',
       },
       'revocations-unlisted': {
         severity: 'error',
@@ -138,7 +138,7 @@ const crlUrl = check({
     'no-crl-url': {
       severity: 'advice',
       scope: 'node',
-      doc: 'New certificates do not say where their [CRL](revocation.md#crls) is. Set `ca_listen_addr` or `crl_url`.',
+      doc: 'New certificates do not say where their [CRL](../guide/revocation.md#crls) is. Set `ca_listen_addr` or `crl_url`.',
     },
   },
   run: ({ config }) => {

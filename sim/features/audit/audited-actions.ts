@@ -1,7 +1,7 @@
 // Checks that every action commits together with its audit line. The node on which a change first
 // appears made that change, so the same commit must hold a new line about it.
 // Detects: missing lines, and lines in a later commit. Misses: events that change no record, such
-// as logins. Written from docs/audit.md, not from the core's event table.
+// as logins. Written from docs/topics/audit.md, not from the core's event table.
 
 import { registerObject } from '../../../core/crdt/fields.ts';
 import type { Last } from '../../../core/crdt/lattice.ts';

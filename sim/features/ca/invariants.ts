@@ -1,4 +1,4 @@
-// The invariants of CA rollover and of revoked intermediates, written from docs/rollover.md and
+// The invariants of CA rollover and of revoked intermediates, written from docs/topics/rollover.md and
 // docs/internals/ca.md. Misses: mistakes in parsing and verifying X.509, which the server does.
 
 import type { CaPolicy } from '../../../core/features/ca/policy.ts';

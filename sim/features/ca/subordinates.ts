@@ -1,4 +1,4 @@
-// Checks what each node makes of the subordinate CAs on its disk, from docs/subordinate-cas.md.
+// Checks what each node makes of the subordinate CAs on its disk, from docs/topics/subordinate-cas.md.
 // Detects: a state that does not follow from the revocations and the later certificates, and a
 // revoked key that could be certified again. Misses: X.509, which the server does.
 

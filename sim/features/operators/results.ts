@@ -1,5 +1,5 @@
 // The reference model for the commands that manage and authenticate operators, written from
-// docs/operators.md.
+// docs/guide/operators.md.
 // Misses: operators that a replay of the journal has locked (installation/invariant/withdrawals.ts).
 
 import { registerMember } from '../../../core/crdt/fields.ts';

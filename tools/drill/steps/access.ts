@@ -1,4 +1,4 @@
-// The steps that give operators and clients their credentials, and take them away (docs/operators.md).
+// The steps that give operators and clients their credentials, and take them away (docs/guide/operators.md).
 // Invariant: a step withdraws the oldest credential that works, which a backup is most likely to have.
 
 import { SigningKey } from '../../rig/signing-key.ts';

@@ -1,4 +1,4 @@
-// The steps that back up and restore a node (docs/backup.md), and the loss of a database.
+// The steps that back up and restore a node (docs/guide/backup.md), and the loss of a database.
 
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { Model } from '../model.ts';

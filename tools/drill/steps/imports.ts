@@ -1,4 +1,4 @@
-// The steps that import what another program has signed with the CA's key (docs/migration.md).
+// The steps that import what another program has signed with the CA's key (docs/topics/migration.md).
 
 import { writeFileSync } from 'node:fs';
 import { type Certificate, isRoot, readCertificate } from '../certificate.ts';

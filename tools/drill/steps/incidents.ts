@@ -1,4 +1,4 @@
-// The steps of the runbooks in docs/security.md: rotating the cluster secret, and undoing changes.
+// The steps of the runbooks in docs/topics/security.md: rotating the cluster secret, and undoing changes.
 
 import type { Model } from '../model.ts';
 import { eventually, expect } from '../violation.ts';

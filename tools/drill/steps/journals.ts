@@ -1,4 +1,4 @@
-// How the operator responds to the finding `journal-held` (docs/backup.md).
+// How the operator responds to the finding `journal-held` (docs/topics/journal.md).
 // Invariant: the operator acts only on that finding, so a journal that is held silently stays unapplied.
 
 import { fetchFindings } from '../findings.ts';

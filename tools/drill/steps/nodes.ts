@@ -1,4 +1,4 @@
-// The steps that restart, rename, add, replace and remove nodes (docs/nodes.md).
+// The steps that restart, rename, add, replace and remove nodes (docs/topics/nodes.md).
 // Never here: copies of a node, or changes that a node misses while it is down.
 
 import type { Model } from '../model.ts';

@@ -1,4 +1,4 @@
-// The steps that protect the keys of an existing CA (docs/keys.md, docs/hsm.md).
+// The steps that protect the keys of an existing CA (docs/guide/keys.md, docs/topics/hsm.md).
 
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import type { Model } from '../model.ts';

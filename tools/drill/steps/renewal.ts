@@ -1,4 +1,4 @@
-// The steps that renew the intermediate and keep its key, in each situation of docs/rollover.md.
+// The steps that renew the intermediate and keep its key, in each situation of docs/guide/keys.md.
 
 import { cpSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

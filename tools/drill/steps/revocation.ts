@@ -1,5 +1,5 @@
-// The steps that issue and revoke certificates (docs/revocation.md) and intermediates
-// (docs/rollover.md).
+// The steps that issue and revoke certificates (docs/guide/revocation.md) and intermediates
+// (docs/topics/rollover.md).
 
 import { type Certificate, isRoot } from '../certificate.ts';
 import type { Model } from '../model.ts';

@@ -1,4 +1,4 @@
-// The steps that replace the intermediate's key or the root (docs/rollover.md).
+// The steps that replace the intermediate's key or the root (docs/topics/rollover.md).
 
 import { cpSync } from 'node:fs';
 import { type Certificate, isRoot, readCertificate } from '../certificate.ts';

@@ -1,4 +1,4 @@
-// The steps that rehearse a recovery on an isolated standby (docs/backup.md), and then reuse that host.
+// The steps that rehearse a recovery on an isolated standby (docs/guide/backup.md), and then reuse that host.
 // Invariant: the model never learns of a rehearsal's withdrawals, so the judge fails on any that spread.
 
 import { cpSync, readdirSync, rmSync } from 'node:fs';

@@ -1,5 +1,5 @@
 // `npm run drill -- --from`: an earlier release creates a CA on three nodes. Under client load, they
-// are upgraded and follow docs/rollover.md through a renewal, a new intermediate key and a new root.
+// are upgraded and follow docs/topics/rollover.md through a renewal, a new intermediate key and a new root.
 // Invariant: no client flow may fail, and every certificate must verify for the clients of its time.
 
 import { cpSync, readFileSync } from 'node:fs';

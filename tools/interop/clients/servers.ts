@@ -94,7 +94,7 @@ async function apache(visit: Visit): Promise<string> {
   return chain;
 }
 
-/** Configured as in docs/clients.md. */
+/** Configured as in docs/guide/clients.md. */
 async function traefik(visit: Visit): Promise<string> {
   const { home, name, directoryUrl, trustFile, httpPort } = visit;
   const [port = 0] = await freeStablePorts(1);

@@ -116,7 +116,7 @@ async function untilLogged(
   }
 }
 
-/** As docs/extras/issuance-log.md says: nothing but the hash of the TBSCertificate, in an extension. */
+/** As docs/topics/issuance-log.md says: nothing but the hash of the TBSCertificate, in an extension. */
 function ordinaryEntry(der: Buffer): Buffer {
   const [tbs] = parts(only(der));
   const extension = Buffer.concat([Buffer.of(0xff, 0x00, 0, 32), sha256(tbs!.encoded)]);

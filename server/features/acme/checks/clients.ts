@@ -20,13 +20,13 @@ export const CLIENT_CHECK = check({
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: 'In the last day, clients used accounts that this CA does not know, such as those of another CA or a lost database. [Register them again](clients.md#register-again).',
+      doc: 'In the last day, clients used accounts that this CA does not know, such as those of another CA or a lost database. [Register them again](#register-again).',
     },
     'requests-denied': {
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: 'In the last day, the node turned away clients that have not obtained a certificate since. If they should get one, correct the client or the [policy](grants.md).',
+      doc: 'In the last day, the node turned away clients that have not obtained a certificate since. If they should get one, correct the client or the [policy](../guide/policy.md).',
     },
   },
   run: async ({ refusedClients, node, reader, nowMs }) => {
@@ -43,7 +43,7 @@ export const CLIENT_CHECK = check({
       {
         code: 'unknown-accounts' as const,
         message: 'Clients with an unknown account cannot renew',
-        fix: 'register these hosts again (see docs/clients.md). For the full list',
+        fix: 'register these hosts again (see docs/topics/troubleshooting.md). For the full list',
         ...summarize(unknown, describe, nowMs),
       },
       {

@@ -32,7 +32,7 @@ export function exposedKeysText(
   if (exposed.length === 0) return '';
   const problem =
     'a node that was stolen before the last cluster rekey may have these keys of CA ' +
-    `${ca.id}. After a theft, retire them (see docs/security.md):`;
+    `${ca.id}. After a theft, retire them (see docs/topics/security.md):`;
   const isReplaced = usable.some((key) => key.state !== 'previous' && !key.predatesRekey);
   const steps = [
     ...(isReplaced ? [] : ['# first, add a new key', `akamu ca renew --new-key${caOption(ca)}`]),

@@ -196,7 +196,7 @@ export function newIntermediateKey(session: CaSession): Signer {
 export function announceReplication({ context }: CaCommand): void {
   const note =
     'note: the new intermediate key will be stored in the database, encrypted, and replicated to every node. ' +
-    'To distribute keys yourself, set next_key_files (see docs/rollover.md).';
+    'To distribute keys yourself, set next_key_files (see docs/topics/rollover.md).';
   context.stderr(paragraphs(note));
 }
 
@@ -386,7 +386,7 @@ function requireSuccessors(session: CaSession, isLocal: boolean): void {
   if (ca.crlUrl === undefined || ca.successorAddresses?.('').crlUrl !== undefined) return;
   throw new CaError({
     problem: 'crl_url points to another server, which would need a second CRL for the new key',
-    fix: 'keep the key, or serve that URL from Akamu (see docs/revocation.md)',
+    fix: 'keep the key, or serve that URL from Akamu (see docs/guide/revocation.md)',
   });
 }
 
@@ -398,7 +398,7 @@ function requireReplicable({ config, ca, history, secret }: CaSession): void {
   if (obstacle) {
     throw new CaError({
       problem: `${obstacle}, but the new key would be stored in the database`,
-      fix: 'add a file or pkcs11: URI for it to next_key_files, and run akamu reload (see docs/rollover.md)',
+      fix: 'add a file or pkcs11: URI for it to next_key_files, and run akamu reload (see docs/topics/rollover.md)',
     });
   }
   const weaker = weakerProtection(config.ca, ca.id, secret);

@@ -42,7 +42,7 @@ export function signingPlan(
     ...constraintRisks(ceremony, terms),
     !hasCrlUrl(plan) && {
       problem: 'it names no CRL, so clients will not find its revocation by themselves',
-      fix: 'see crl_url in docs/revocation.md',
+      fix: 'see crl_url in docs/guide/revocation.md',
     },
     leadsToOldRoot(ceremony.files) && `clients that do not trust ${root} yet will reject it`,
   ];

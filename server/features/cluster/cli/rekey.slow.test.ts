@@ -1,4 +1,4 @@
-// The runbook for a stolen node (docs/security.md), step by step, on three real servers.
+// The runbook for a stolen node (docs/topics/security.md), step by step, on three real servers.
 
 import { createHmac, X509Certificate } from 'node:crypto';
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -239,7 +239,7 @@ function setupProblems(status: ClusterStatus): readonly Problem[] {
     code: 'strict-without-peer',
     subject: status.node,
     text: 'this node cannot issue or revoke, because strict durability needs a second node',
-    fix: 'add a node (see docs/cluster.md), or set [gossip] durability = "replicated" and restart',
+    fix: 'add a node (see docs/guide/cluster.md), or set [gossip] durability = "replicated" and restart',
   };
   return [
     ...(status.ready && status.needsPeer ? [alone] : []),

@@ -20,7 +20,7 @@ const dataLoss = check({
     'data-loss': {
       severity: 'error',
       scope: 'node',
-      doc: 'The database has gone back to an older state, for example through a restore, or a node without peers has [lost rows](failures.md#when-a-database-has-lost-rows). See [What a restore loses](backup.md#what-a-restore-loses).',
+      doc: 'The database has gone back to an older state, for example through a restore, or a node without peers has [lost rows](failures.md#when-a-database-has-lost-rows). See [What a restore loses](../guide/backup.md#what-a-restore-loses).',
     },
   },
   needs: 'running',
@@ -45,7 +45,7 @@ const dataLoss = check({
         code: 'data-loss',
         message: `The database has lost ${describeLoss(loss)}`,
         ...listDetails([`reapplied from the journal: ${reapplied}`, ...missing], MAX_DETAILS),
-        fix: `${discard}${remedy}; otherwise see "What a restore loses" in docs/backup.md, then accept the loss`,
+        fix: `${discard}${remedy}; otherwise see "What a restore loses" in docs/guide/backup.md, then accept the loss`,
         command: 'akamu node accept-loss',
       },
     ];
@@ -58,7 +58,7 @@ const journalHeld = check({
       severity: 'error',
       scope: 'node',
       detailsRole: 'administrator',
-      doc: 'A journal on this host has withdrawals that the data is missing, but it may come from a rehearsal. Its revocations are on no CRL until you [apply them](backup.md#held-withdrawals).',
+      doc: 'A journal on this host has withdrawals that the data is missing, but it may come from a rehearsal. Its revocations are on no CRL until you [apply them](journal.md#held-withdrawals).',
     },
   },
   run: async ({ journal: { held }, config, engine, node, self }) => {
@@ -105,7 +105,7 @@ const journalReplaced = check({
     'journal-replaced': {
       severity: 'warning',
       scope: 'node',
-      doc: 'The [journal](backup.md#the-journal) was missing, was damaged or belonged to another CA, so the node started a new one. If you also restored the database, [repeat the revocations and other withdrawals](backup.md#if-the-journal-is-lost-too) since the backup.',
+      doc: 'The [journal](journal.md) was missing, was damaged or belonged to another CA, so the node started a new one. If you also restored the database, [repeat the revocations and other withdrawals](journal.md#if-the-journal-is-lost-too) since the backup.',
     },
   },
   run: async ({ journal, self }) =>

@@ -38,7 +38,7 @@ test.after(async () => {
 });
 
 test("the manual's rehearsal runs next to the node, and leaves nothing behind", async () => {
-  const page = readFileSync(join(home, 'docs/backup.md'), 'utf8');
+  const page = readFileSync(join(home, 'docs/guide/backup.md'), 'utf8');
   const script = /## Rehearse a restore.*?```sh\n(.*?)```/s
     .exec(page)![1]!
     .replace('/etc/akamu-backup-passphrase', join(root, 'passphrase'))

@@ -1,4 +1,4 @@
-// Checks manual issuance against docs/manual-issuance.md: an operator gets a certificate exactly when
+// Checks manual issuance against docs/guide/manual-issuance.md: an operator gets a certificate exactly when
 // the policy in force at that moment allows it, with the requested names and key and after a CAA
 // check, and no manual certificate is stored that was not handed to an operator.
 // A renewal keeps its profile, and is denied if the node knows that the old certificate is revoked.

@@ -1,5 +1,5 @@
 // The reference model for admin commands: given a node's records, a command takes effect once and
-// the response reports the resulting state. Written from docs/operators.md.
+// the response reports the resulting state. Written from docs/guide/operators.md.
 // Read-only. The commands are chosen in sim/features/acme/commands.ts.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';

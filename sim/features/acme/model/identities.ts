@@ -1,4 +1,4 @@
-// The reference model for the names of people and workloads (docs/identities.md).
+// The reference model for the names of people and workloads (docs/topics/identities.md).
 // The rules in model.ts apply.
 // Misses: common names that are IP addresses, wildcards or internationalized hostnames.
 

@@ -1,4 +1,4 @@
-// The reference model for the issuance policy, written from docs/grants.md, and for the
+// The reference model for the issuance policy, written from docs/guide/policy.md, and for the
 // names that a subdomain authorization covers (RFC 9444).
 // The rules in model.ts apply. Rate limits are checked in sim/features/acme/invariant/rules.ts.
 
