@@ -1,5 +1,5 @@
 // Decides whether a node may do something irreversible because of the time, such as revoking at a
-// deadline or pruning. docs/topics/failures.md and docs/internals/node.md list what depends on the clock.
+// deadline or pruning. docs/internals/reference/clocks.md lists what depends on the clock.
 // Invariant: after a jump, the clock is trusted only once it is corrected, peers agree with it, an
 // operator confirms it, or it has run steadily for an hour. A restart does not end the doubt. Unless
 // it was confirmed, the clock is never trusted while as many nodes disagree as agree.

@@ -1,5 +1,5 @@
 // Decides which of the journals on a host belong to a database's history. The database names its
-// journal, and each journal records those that it has merged. docs/internals/journal.md has the reasons.
+// journal, and each journal records those that it has merged. docs/internals/reference/journal.md has the reasons.
 // Invariant: a journal that may be another history's is held for an operator, and never replayed.
 // Names decide only for a database that names no journal, and then only on a node without peers.
 

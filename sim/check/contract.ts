@@ -1,4 +1,4 @@
-// The rules of "What a client can rely on" in docs/internals/replication.md, as violations name them.
+// The rules of "What a client can rely on" in docs/internals/reference/guarantees.md, as violations name them.
 
 export const CONTRACT = {
   oneNode: 'a response reflects every write that its node had stored',

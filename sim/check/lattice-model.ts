@@ -1,5 +1,5 @@
 // A second implementation of the order of each lattice, written from the table in
-// docs/internals/replication.md, so that a wrong comparison in the core cannot vouch for itself.
+// docs/internals/reference/replication.md, so that a wrong comparison in the core cannot vouch for itself.
 // Invariant: it takes only declarations and validators from the core. The exception is a value that
 // fits no lattice, which only a Byzantine node or an unknown field produces.
 

@@ -1,7 +1,8 @@
-// Checks the history of requests and answers against the contract in docs/internals/replication.md. It pairs
-// each answer with its request, however long that waited, and checks that another machine has stored
-// what the answer acknowledges. durability.ts then sees to it that the write reaches every node.
-// The workload says what an answer acknowledges, and adds the rules for what it reads.
+// Checks the history of requests and answers against the contract in
+// docs/internals/reference/guarantees.md. It pairs each answer with its request, however long that
+// waited, and checks that another machine has stored what the answer acknowledges. durability.ts then
+// sees to it that the write reaches every node. The workload says what an answer acknowledges, and adds
+// the rules for what it reads.
 
 import { keyText, nodeOf, type RecordKey, type StoredRecord } from '../../core/crdt/record.ts';
 import { replacedBy } from '../../core/gossip/members/replacement.ts';

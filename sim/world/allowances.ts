@@ -1,5 +1,5 @@
 // The reasons for which a checker may excuse what would otherwise violate its invariant.
-// docs/internals/simulator.md explains each.
+// docs/internals/reference/allowances.md explains each.
 
 export const ALLOWANCES = [
   'cannot-sign',

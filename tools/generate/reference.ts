@@ -29,7 +29,7 @@ export const REFERENCE: Readonly<Record<string, Readonly<Record<string, string>>
       ADMIN_ERRORS.map((error) => [code(error.code), String(error.status), error.meaning]),
     ),
   },
-  'docs/internals/replication.md': STATE_DIAGRAMS,
+  'docs/internals/reference/state-machines.md': STATE_DIAGRAMS,
   'docs/reference/metrics.md': { metrics: table(['Metric', 'Meaning'], metricRows()) },
   'docs/guide/operators.md': {
     roles: table(['Task', 'Minimum role', 'If limited to some CAs'], roleRows(ROUTES)),

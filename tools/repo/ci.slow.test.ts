@@ -101,7 +101,7 @@ ciTest('no other failure is retried, even beside a timeout', () => {
 test('the page on CI names every stage that is only in the full tier', () => {
   const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
   const names = [...read('.ci/run').matchAll(/^full (\S+) /gm)].map(([, name]) => name);
-  const page = read('docs/internals/hacking.md');
+  const page = read('docs/internals/topics/ci.md');
   assert.ok(names.length > 0);
   assert.equal(
     names.filter((name) => !page.includes(`\`${name}\``)),

@@ -136,11 +136,7 @@ test('log lines in the troubleshooting tables exist in the code', () => {
 });
 
 test('files mentioned in the contributor docs exist', () => {
-  const lost = [
-    'docs/internals/architecture.md',
-    'docs/internals/replication.md',
-    'docs/internals/hacking.md',
-  ].flatMap((page) => {
+  const lost = PAGES.filter(isForContributors).flatMap((page) => {
     const named = readFileSync(join(ROOT, page), 'utf8').matchAll(/`([\w./-]+\.ts)[`,]/g);
     const found = [...named].map((match) => match[1]!);
     return found.filter((file) => !isSource(file)).map((file) => `${page}: ${file}`);
@@ -161,8 +157,7 @@ test('the contributor docs justify every dependency', () => {
   const { dependencies, optionalDependencies, devDependencies } = JSON.parse(
     readFileSync(join(ROOT, 'package.json'), 'utf8'),
   );
-  const page = readFileSync(join(ROOT, 'docs/internals/hacking.md'), 'utf8');
-  const reasons = page.slice(page.indexOf('## Dependencies'));
+  const reasons = readFileSync(join(ROOT, 'docs/internals/reference/dependencies.md'), 'utf8');
   const names = Object.keys({ ...dependencies, ...optionalDependencies, ...devDependencies });
   assert.ok(names.length > 5, 'there are some');
   assert.equal(

@@ -1,5 +1,6 @@
 // A replicated key-value store with named leases: the smallest complete module. It is the worked
-// example in docs/internals/hacking.md, and the simulator's `kv` workload. The server does not include it.
+// example in docs/internals/topics/common-changes.md, and the simulator's `kv` workload. The server
+// does not include it.
 //
 // A key is an observed-remove set of records, because the ID of a deleted record is never reused. A
 // put adds a record, and a put or delete removes the records that it has seen. Concurrent puts all

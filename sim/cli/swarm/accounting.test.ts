@@ -17,8 +17,8 @@ const { plan } = readScenario(readFileSync(FILE, 'utf8'), FILE);
 const result = run(plan, workloadOf(plan));
 
 test('the docs explain exactly the allowances that exist', () => {
-  const section = readFileSync('docs/internals/simulator.md', 'utf8').split('### Allowances')[1]!;
-  const names = section.split('\n#')[0]!.match(/(?<=^\| `)[^`]+/gm)!;
+  const page = readFileSync('docs/internals/reference/allowances.md', 'utf8');
+  const names = page.match(/(?<=^\| `)[^`]+/gm)!;
   assert.equal([...names].sort(), [...ALLOWANCES].sort());
 });
 

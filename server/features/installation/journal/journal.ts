@@ -1,5 +1,5 @@
 // A running node's journal. Before every boot of the core it compares the database with the journal,
-// and replays that unless their stamps match. docs/internals/journal.md explains the whole mechanism.
+// and replays that unless their stamps match. docs/internals/reference/journal.md explains the whole mechanism.
 // Invariant: the core never boots on a database that lacks a journaled withdrawal. A journal that
 // cannot be read or written is a failure, and never keeps the node from starting.
 

@@ -1,5 +1,6 @@
-// The rules of the contract in docs/internals/replication.md that say which writes an ACME answer must reflect.
-// answers.ts checks that it follows from the node's records; these check that they were recent enough.
+// The rules of the contract in docs/internals/reference/guarantees.md that say which writes an ACME
+// answer must reflect. answers.ts checks that it follows from the node's records; these check that they
+// were recent enough.
 // Misses: order lists. After a forged message, only the rule for one node applies.
 
 import { keyText, type RecordKey, type StoredRecord } from '../../../../core/crdt/record.ts';
