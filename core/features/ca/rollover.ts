@@ -18,17 +18,26 @@ interface Rekeyed extends Key {
   readonly successors: readonly Successor[];
 }
 
-type Generation<Ca extends Rekeyed> = Ca | Ca['successors'][number];
+interface HasSuccessors {
+  readonly successors: readonly unknown[];
+}
+
+type Generation<Ca extends HasSuccessors> = Ca | Ca['successors'][number];
 
 /** Time for gossip to bring the new key to every node, since any node may finalize an order. */
 export const PROPAGATION_MS = 120_000;
+
+/** Every key of a CA, oldest first. */
+export function withSuccessors<Ca extends HasSuccessors>(ca: Ca): readonly Generation<Ca>[] {
+  return [ca, ...ca.successors];
+}
 
 /**
  * The CA for new orders: the latest active successor, or else the original. If that one can no
  * longer issue, the newest later key that can takes over without delay.
  */
 export function activeIssuer<Ca extends Rekeyed>(ca: Ca, nowMs: number): Generation<Ca> {
-  const keys: readonly Generation<Ca>[] = [ca, ...ca.successors];
+  const keys = withSuccessors(ca);
   const [due, ...later] = keys.slice(
     1 + ca.successors.findLastIndex(({ sinceMs }) => sinceMs <= nowMs),
   );
@@ -42,5 +51,5 @@ export function canIssue({ revocation, expiresMs }: Key, nowMs: number): boolean
 /** A CA and all its successors in the order of `Policy.cas`, where the issuing one comes first. */
 export function issuingFirst<Ca extends Rekeyed>(ca: Ca, nowMs: number): readonly Generation<Ca>[] {
   const issuing = activeIssuer(ca, nowMs);
-  return [issuing, ...[ca, ...ca.successors].filter((each) => each !== issuing)];
+  return [issuing, ...withSuccessors(ca).filter((each) => each !== issuing)];
 }

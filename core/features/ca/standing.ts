@@ -10,7 +10,7 @@ import {
   type Hierarchy,
 } from './hierarchy.ts';
 import type { CaChain, CaRevocation } from './records.ts';
-import { PROPAGATION_MS } from './rollover.ts';
+import { PROPAGATION_MS, withSuccessors } from './rollover.ts';
 
 /** `untrusted`: the certificate itself is in order, but the chain that came with it is not. */
 export type Standing = 'valid' | 'untrusted' | 'expired' | 'revoked';
@@ -88,7 +88,7 @@ export function keyStandings(
       const own = all.filter((chain) => belongsTo(first, chain));
       // A key's record can arrive before that of its chain.
       if (own.length === 0) return [];
-      const held = [keys, ...keys.successors].find(({ chain }) => chain.key === key);
+      const held = withSuccessors(keys).find(({ chain }) => chain.key === key);
       const inUse =
         own.find(({ id }) => id === held?.chain.id) ??
         hierarchy.preferredChain(own.filter((chain) => !chain.isWithdrawn));

@@ -4,7 +4,7 @@
 import { readdir } from 'node:fs/promises';
 import { basename, join, parse } from 'node:path';
 import { unlistedSerials } from '../../../core/features/ca/hierarchy.ts';
-import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import { activeIssuer, withSuccessors } from '../../../core/features/ca/rollover.ts';
 import type { NextStep } from '../../../core/lib/explanation.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { type Certificate, isSelfIssued } from '../../../io/pki/x509/certificate.ts';
@@ -110,7 +110,7 @@ export function unfinishedChanges(
   waitsFor: CaWatch['waitsForNames'] | undefined,
 ): readonly Finding<ChangeCode>[] {
   const findings: Finding<ChangeCode>[] = [];
-  const keys = [ca, ...ca.successors];
+  const keys = withSuccessors(ca);
   const unlisted = new Set(keys.flatMap((key) => missingFromRootCrl(ca, key)));
   if (unlisted.size > 0) {
     const serials = truncateList([...unlisted], MAX_SERIALS_SHOWN).join(', ');

@@ -2,6 +2,7 @@
 // alone would accept them, because their root is still trusted.
 
 import { constants, X509Certificate } from 'node:crypto';
+import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 import { keyHash } from './authority/history/derive.ts';
 import { type KnownIssuer, uniqueCertificates } from './authority/history/key-history.ts';
@@ -11,7 +12,7 @@ type IssuerCertificates = Pick<KnownIssuer, 'id' | 'certificates'>;
 /** The certificates of revoked and withdrawn keys, also of subordinate CAs, and of retired roots. */
 export function revokedIssuers(cas: readonly OpenedCa[]): readonly X509Certificate[] {
   const histories = cas.flatMap(({ history }) => history ?? []);
-  const held = allKeys(cas);
+  const held = cas.flatMap(withSuccessors);
   const revoked = [
     ...held.flatMap(({ revocation }) => revocation?.certificate ?? []),
     ...histories.flatMap(({ retiredRoots }) => retiredRoots),
@@ -36,7 +37,7 @@ export function revokedChainError(
 ): string | undefined {
   const revoked =
     revokedIssuers(cas).find((issuer) => chain.some((each) => isSignedWith(each, issuer))) ??
-    chain.find((each) => allKeys(cas).some((key) => isListedByRoot(each, key)));
+    chain.find((each) => cas.flatMap(withSuccessors).some((key) => isListedByRoot(each, key)));
   return (
     revoked &&
     `the chain depends on the revoked CA certificate ${revoked.serialNumber.toLowerCase()}`
@@ -76,7 +77,9 @@ export function isRevokedBy(
 
 /** Includes those whose keys this node does not have. */
 function allIssuers(cas: readonly OpenedCa[]): readonly IssuerCertificates[] {
-  const held = allKeys(cas).map(({ id, issuer }) => ({ id, certificates: [issuer.certificate] }));
+  const held = cas
+    .flatMap(withSuccessors)
+    .map(({ id, issuer }) => ({ id, certificates: [issuer.certificate] }));
   const absent = cas
     .flatMap(({ history }) => history?.issuers ?? [])
     .filter(
@@ -108,8 +111,4 @@ function isListedByRoot(
   return [rootPem, alternate?.rootPem].some(
     (pem) => pem && certificate.checkIssued(new X509Certificate(pem)),
   );
-}
-
-function allKeys(cas: readonly OpenedCa[]): readonly CertificateAuthority[] {
-  return cas.flatMap((ca) => [ca, ...ca.successors]);
 }

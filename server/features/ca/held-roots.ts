@@ -3,6 +3,7 @@
 // Invariant: an entry is never changed or removed.
 
 import { hash } from 'node:crypto';
+import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
 import { parseCertificates } from './authority/files/read.ts';
@@ -14,7 +15,7 @@ const PREFIX = 'ca-root/';
 
 /** The metadata for the current roots of these CAs. */
 export function rootMetadata(authorities: Authorities): Map<string, string> {
-  const issuers = [...authorities.values()].flatMap((ca) => [ca, ...ca.successors]);
+  const issuers = [...authorities.values()].flatMap(withSuccessors);
   const roots = issuers.flatMap(({ rootPem }) => rootPem ?? []);
   return new Map(roots.map((pem) => [PREFIX + hash('sha256', pem, 'base64url'), pem]));
 }

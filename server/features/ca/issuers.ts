@@ -3,7 +3,7 @@
 import { lacksIssuingKey } from '../../../core/features/ca/hierarchy.ts';
 import type { IssueAnswer, IssueRequest, Unavailable } from '../../../core/features/ca/issuance.ts';
 import type { IssuerPolicy } from '../../../core/features/ca/policy.ts';
-import { activeIssuer, canIssue } from '../../../core/features/ca/rollover.ts';
+import { activeIssuer, canIssue, withSuccessors } from '../../../core/features/ca/rollover.ts';
 import type { Fingerprints } from '../../../core/gossip/contract.ts';
 import { SignerUnavailable } from '../../../io/pki/x509/signer.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
@@ -102,5 +102,5 @@ export function unavailable(error: unknown): Unavailable {
 }
 
 function everyKey(authorities: Authorities): readonly CertificateAuthority[] {
-  return [...authorities.values()].flatMap((ca) => [ca, ...ca.successors]);
+  return [...authorities.values()].flatMap(withSuccessors);
 }

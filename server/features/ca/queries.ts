@@ -3,7 +3,7 @@
 
 import { caUrl } from '../../../core/features/ca/paths.ts';
 import { directoryPrefix } from '../../../core/features/ca/profile.ts';
-import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import { activeIssuer, withSuccessors } from '../../../core/features/ca/rollover.ts';
 import type { Explanation } from '../../../core/lib/explanation.ts';
 import { isWithin } from '../../../core/lib/role.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
@@ -126,7 +126,7 @@ function otherKeysOf(
   opened: OpenedCa,
   issuing: CertificateAuthority,
 ): readonly OtherKey[] {
-  const keys: readonly CertificateAuthority[] = [opened, ...opened.successors];
+  const keys: readonly CertificateAuthority[] = withSuccessors(opened);
   const current = keys.indexOf(issuing);
   return keys.flatMap((key, at): OtherKey[] => {
     const certificate = at === current ? undefined : chainOf(key)[0];

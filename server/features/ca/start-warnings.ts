@@ -5,7 +5,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { activeIssuer } from '../../../core/features/ca/rollover.ts';
+import { activeIssuer, withSuccessors } from '../../../core/features/ca/rollover.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { adviceText, type NextStep } from '../../../core/lib/explanation.ts';
 import {
@@ -216,7 +216,7 @@ function unservedCrlWarnings(
 
 /** The settings may have the name of any of the CA's keys, without what Akamu appended to it. */
 function renamingWarnings(ca: CaConfig, opened: OpenedCa): readonly StartWarning[] {
-  const subjects = [opened, ...opened.successors].map(({ issuer }) => {
+  const subjects = withSuccessors(opened).map(({ issuer }) => {
     return subjectParts(new X509Certificate(issuer.certificate.der));
   });
   return NAME_PARTS.flatMap(([setting, field, type]) => {

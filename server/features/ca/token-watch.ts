@@ -4,6 +4,7 @@
 // outage (core/features/acme/issuance/signer-outage.ts).
 
 import { caUrl } from '../../../core/features/ca/paths.ts';
+import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import type { WebRequest } from '../../../core/lib/web.ts';
 import type { Log } from '../../../io/log.ts';
 import { isInToken, type TokenKey } from '../../../io/pki/signer/token-key.ts';
@@ -77,7 +78,7 @@ export class TokenWatch {
   }
 
   #keys(): readonly (readonly [id: string, key: TokenKey])[] {
-    const all = [...this.#authorities.values()].flatMap((ca) => [ca, ...ca.successors]);
+    const all = [...this.#authorities.values()].flatMap(withSuccessors);
     return all.flatMap(({ id, issuer }) => {
       return isInToken(issuer.key) ? [[id, issuer.key] as const] : [];
     });

@@ -4,6 +4,7 @@
 // or a later rotation of that.
 
 import { renameSync } from 'node:fs';
+import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import type { Failure } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
@@ -157,7 +158,7 @@ export async function openSecret(
   });
   if (source === undefined) throw mismatch(config, file, fingerprint);
   // A key without a seed has already taken its serial numbers from the file, or else the default CA.
-  const keys = cas.flatMap((ca) => [ca, ...ca.successors]).map(({ issuer }) => issuer.key);
+  const keys = cas.flatMap(withSuccessors).map(({ issuer }) => issuer.key);
   if ((saved !== undefined || source !== cas[0]) && !keys.every(hasStableSeed))
     throw mismatch(config, file, fingerprint);
   if (saved !== undefined) setAside(file, saved.secret, log);

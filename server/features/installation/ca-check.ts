@@ -2,6 +2,7 @@
 // Invariant: without the database, no chain is judged, because it may have been replaced there.
 
 import { existsSync } from 'node:fs';
+import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { FileError } from '../../../io/files/operator-file.ts';
@@ -223,7 +224,7 @@ function checkServerChain({ tls }: Config, authorities: Authorities, report: Che
   if (!tls.enabled || tls.certFile === undefined || isCredential(tls.certFile)) return;
   const sent = readableCertificates({ pem: readCertificates(tls.certFile) });
   const isIncomplete = [...authorities.values()]
-    .flatMap((ca) => [ca, ...ca.successors])
+    .flatMap(withSuccessors)
     .map(({ issuer }) => issuer.certificate)
     .filter((issuer) => !isSelfIssued(issuer) && sent.some((each) => isSignedBy(each, issuer)))
     .some((issuer) => !sent.some(({ spki }) => equalBytes(spki, issuer.spki)));

@@ -8,6 +8,7 @@ import { existsSync, rmSync, utimesSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { NOTICE } from '../../../core/features/acme/records/kinds.ts';
+import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { createNodeFile } from '../../../io/files/ownership.ts';
 import type { Config } from '../../config/config.ts';
@@ -98,7 +99,7 @@ async function readBackupTime(config: Config, contents: Contents): Promise<numbe
 /** The same on all nodes that have the same keys and cluster secret. */
 function keyFingerprint({ config, authorities, secret }: CheckContext): string {
   const cas = config.ca.flatMap(({ id }) => authorities.get(id) ?? []);
-  const issuers = cas.flatMap((ca) => [ca, ...ca.successors]);
+  const issuers = cas.flatMap(withSuccessors);
   const keys = issuers.map(({ issuer }) => issuer.key.publicKey.spkiHash).sort();
   return hash('sha256', JSON.stringify([keys, secret.generation]), 'base64url');
 }

@@ -5,6 +5,7 @@
 
 import { hash } from 'node:crypto';
 import { CA_PATHS } from '../../../core/features/ca/paths.ts';
+import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import { toHex } from '../../../core/lib/bytes.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../../core/lib/time.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
@@ -170,7 +171,7 @@ export class OcspResponses {
   #caOf(id: CertId): RespondingIssuer | undefined {
     const all = [...this.#options.authorities.values()];
     for (const first of all) {
-      const found = [first, ...first.successors].find((ca) => isNamed(ca, id));
+      const found = withSuccessors(first).find((ca) => isNamed(ca, id));
       if (found !== undefined) return found;
     }
     // Several CAs may share a root.

@@ -4,6 +4,7 @@
 
 import type { Policy } from '../../../core/features/acme/policy.ts';
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
+import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import { formatDate } from '../../../io/printable.ts';
 import type { Reader } from '../../../io/store/reader.ts';
@@ -237,7 +238,7 @@ function replacementSteps(
   const issuer = findAuthority(authorities, sample.ca);
   return config.ca.flatMap((settings) => {
     const ca = authorities.get(settings.id);
-    if (ca === undefined || ![ca, ...ca.successors].some((key) => key === issuer)) return [];
+    if (ca === undefined || !withSuccessors(ca).some((key) => key === issuer)) return [];
     const options = signingOptions(settings, ca);
     // A renewal under another root keeps the URLs of the old certificate.
     const sign =

@@ -6,6 +6,7 @@ import { X509Certificate } from 'node:crypto';
 import type { Server } from 'node:http';
 import type { ServerOptions } from 'node:https';
 import type { TLSSocket } from 'node:tls';
+import { withSuccessors } from '../../../../core/features/ca/rollover.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import type { Log } from '../../../../io/log.ts';
 import { PeerLog } from '../../../../io/peer/peer-log.ts';
@@ -83,7 +84,7 @@ export function admitClients(
 
 /** The certificates that sign for a CA, before and after re-keying. Its root may have other CAs. */
 function issuersOf(ca: OpenedCa): readonly X509Certificate[] {
-  return [ca, ...ca.successors].map(({ issuer }) => new X509Certificate(issuer.certificate.der));
+  return withSuccessors(ca).map(({ issuer }) => new X509Certificate(issuer.certificate.der));
 }
 
 async function refusalOf(

@@ -10,6 +10,7 @@ import {
   type PeerCertificate,
   type SecureContext,
 } from 'node:tls';
+import { withSuccessors } from '../../../../core/features/ca/rollover.ts';
 import { ExplainedError } from '../../../../core/lib/explanation.ts';
 import type { Failure } from '../../../../io/failure.ts';
 import type { Log } from '../../../../io/log.ts';
@@ -163,7 +164,7 @@ export class OutboundTls {
   #ownTrust(): string {
     const { config, authorities } = this.#options;
     const cas = config.ca.flatMap(({ id }) => authorities.get(id) ?? []);
-    const issuers = cas.flatMap((ca) => [ca, ...ca.successors]);
+    const issuers = cas.flatMap(withSuccessors);
     return tlsTrust(issuers.map((ca) => new X509Certificate(ca.rootPem ?? ca.chainPem)));
   }
 

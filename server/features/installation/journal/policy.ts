@@ -12,6 +12,7 @@ import {
   CA_REVOCATION,
   readCaRecords,
 } from '../../../../core/features/ca/records.ts';
+import { withSuccessors } from '../../../../core/features/ca/rollover.ts';
 import { heldPolicy } from '../../../../core/features/installation/held.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import type { Authorities } from '../../ca/issuers.ts';
@@ -28,7 +29,7 @@ export function withHeld(
   );
   const heldIds = [...authorities.values()].flatMap((ca) => {
     const keys = ca.history?.keys ?? [];
-    const issuers = [ca, ...ca.successors];
+    const issuers = withSuccessors(ca);
     return keys.flatMap((key, at) => (isCaKeyHeld(key, records) ? issuers[at]!.id : []));
   });
   const mark = (ca: CaPolicy): CaPolicy => (heldIds.includes(ca.id) ? { ...ca, isHeld: true } : ca);

@@ -19,6 +19,7 @@ import {
   mergeRecords,
   newRecords,
 } from '../../../../../core/features/ca/records.ts';
+import { withSuccessors } from '../../../../../core/features/ca/rollover.ts';
 import { type KeyStanding, keyStandings } from '../../../../../core/features/ca/standing.ts';
 import { toBase64Url, toHex } from '../../../../../core/lib/bytes.ts';
 import { type Certificate, isSelfIssued } from '../../../../../io/pki/x509/certificate.ts';
@@ -132,7 +133,7 @@ export function buildKeyHistory(
     loaded: files,
     files: filesOf(keys),
     successors,
-    keys: [keys, ...keys.successors],
+    keys: withSuccessors(keys),
     missing: keys.missing,
     issuers: knownIssuers(hierarchy, keys, derived, certificates),
     chains: derived.certificates,
@@ -222,8 +223,8 @@ function withoutRootRevocations(
 }
 
 /** Every key of a CA with its certificates, oldest first. */
-export function generationsOf({ files, successors }: KeyHistory): readonly CaFiles[] {
-  return [files, ...successors.map((successor) => successor.files)];
+export function generationsOf(history: KeyHistory): readonly CaFiles[] {
+  return withSuccessors(history).map(({ files }) => files);
 }
 
 /** Throws CaError if a node cannot start with this CA. Peers may have a renewal of an expired one. */

@@ -4,6 +4,7 @@
 // Never here: which of the stored files take effect (derive.ts).
 
 import { CHAIN_LABEL } from '../../../../../core/features/ca/files.ts';
+import { withSuccessors } from '../../../../../core/features/ca/rollover.ts';
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
 import type { ClusterSecret } from '../../../../../io/peer/identity/cluster-secret.ts';
 import { fromPem, type PemBlock } from '../../../../../io/pki/pem.ts';
@@ -123,7 +124,7 @@ function chainRecordError(
 }
 
 function chainsOf(ca: OpenedCa): readonly { readonly pem: string }[] {
-  return [ca, ...ca.successors].map(({ chainPem, rootPem, alternate }) => ({
+  return withSuccessors(ca).map(({ chainPem, rootPem, alternate }) => ({
     pem: [chainPem, rootPem, alternate?.chainPem, alternate?.rootPem].join(''),
   }));
 }

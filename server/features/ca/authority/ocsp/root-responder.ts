@@ -2,6 +2,7 @@
 // certifies a weekly responder (responder.ts), which signs the responses.
 // Invariant: the root key is read only to certify a responder, and is not kept in memory.
 
+import { withSuccessors } from '../../../../../core/features/ca/rollover.ts';
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
 import { fromPem } from '../../../../../io/pki/pem.ts';
 import type { KeyAccess } from '../../../../../io/pki/signer/password.ts';
@@ -39,15 +40,17 @@ const RETRY_MS = 60_000;
 
 /** A CA's root; undefined if it is unknown or is not the direct parent. */
 export function openRootAuthority(
-  { id, issuer, successors, rootPem, rootRevoked, history }: OpenedCa,
+  ca: OpenedCa,
   keyFile: string,
   access: KeyAccess,
 ): RootAuthority | undefined {
+  const { id, rootPem, rootRevoked, history } = ca;
   if (rootPem === undefined) return undefined;
   const certificate = parseCertificate(fromPem(rootPem)[0]!.der);
   const key = readPublicKey(certificate.spki);
   if (!key.ok) return undefined;
-  const issued = [issuer, ...successors.map((successor) => successor.issuer)].filter((below) => {
+  const issuers = withSuccessors(ca).map(({ issuer }) => issuer);
+  const issued = issuers.filter((below) => {
     return !isSelfIssued(below.certificate) && isSignedBy(below.certificate, certificate);
   });
   if (issued.length === 0) return undefined;
