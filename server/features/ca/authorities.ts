@@ -22,16 +22,14 @@ import { openCaFiles } from './authority/files/open.ts';
 import { copyOf } from './authority/history/replaced-key.ts';
 import { refuseSecondCa } from './existing-cluster.ts';
 import type { Authorities } from './issuers.ts';
-import { localCopy, sharedCopy, withLocalCopy } from './key-copies.ts';
+import { sharedCopy } from './key-copies.ts';
 import { type CaInputs, loadCa, loadForStart } from './loader.ts';
 import { NextKeys } from './next-keys.ts';
 import { plainConfig } from './plain-config.ts';
 import { type CaConfig, clusterSecretFile, defaultFirst } from './settings/cas.ts';
 import { startWarnings } from './start-warnings.ts';
 import { readStoredCas } from './stored.ts';
-
-/** The metadata entry `ca/ID` holds a CA's key IDs, separated by spaces. */
-const METADATA_PREFIX = 'ca/';
+import { decodeMetadata, keyCopyEntry, keyIdsEntry } from './stored-format.ts';
 
 /** The loader's inputs on a running node. */
 export interface CaSource extends CaInputs {
@@ -68,7 +66,7 @@ export async function openAuthorities(
     secret ??= firstSecret(files.issuer.key);
     const authority = loadForStart(config, ca, onDisk, { ...stored, secret }, nowMs);
     logOpened(config, ca, authority, log);
-    const hasCopy = sharedCopy(ca.id, stored.files) ?? localCopy(ca.id, metadata);
+    const hasCopy = sharedCopy(ca.id, stored.files) ?? decodeMetadata(metadata).keyCopy(ca.id);
     if (!hasCopy) warnOfOtherKey(authority, lineage, log);
     authorities.set(ca.id, authority);
   }
@@ -123,7 +121,7 @@ export function rebuildAuthority(
   );
   // The stored copy may lack the key, or be sealed under an earlier secret.
   const first = copyOf(authorities.get(id)!.issuer, source.secret);
-  const metadata = withLocalCopy(source.metadata, id, first);
+  const metadata = new Map([...source.metadata, keyCopyEntry(id, first)]);
   return loadCa(config, id, onDisk, { ...source, metadata }, Date.now());
 }
 
@@ -132,25 +130,17 @@ export async function rememberAuthorities(store: Store, authorities: Authorities
   const metadata = await store.meta();
   const meta = new Map<string, string>();
   for (const [id, { keyIds }] of authorities) {
-    const stored = [...keyIds].sort().join(' ');
-    if (stored !== metadata.get(METADATA_PREFIX + id)) meta.set(METADATA_PREFIX + id, stored);
+    const [name, value] = keyIdsEntry(id, keyIds);
+    if (value !== metadata.get(name)) meta.set(name, value);
   }
   if (meta.size > 0) await store.commit({ records: [], forget: [], meta });
-}
-
-/** What `rememberAuthorities` has recorded, by CA. */
-export function storedKeyIds(metadata: ReadonlyMap<string, string>): Map<string, string[]> {
-  const entries = [...metadata].filter(([name]) => name.startsWith(METADATA_PREFIX));
-  return new Map(
-    entries.map(([name, ids]) => [name.slice(METADATA_PREFIX.length), ids.split(' ')]),
-  );
 }
 
 export function knownKeyIds(
   id: string,
   metadata: ReadonlyMap<string, string>,
 ): ReadonlySet<string> | undefined {
-  const keyIds = storedKeyIds(metadata).get(id);
+  const keyIds = decodeMetadata(metadata).keyIds.get(id);
   return keyIds && new Set(keyIds);
 }
 

@@ -6,6 +6,7 @@ import type { Failure, Fallible } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import type { KeyCopy } from './authority/files/create.ts';
+import { decodeOwner } from './stored-format.ts';
 
 /** Replicates a file of a CA, unless it is stored already. Returns whether it is stored now. */
 export type ShareFile = (name: string, file: KeyCopy, records?: CaRecords) => Promise<boolean>;
@@ -39,7 +40,7 @@ export class FileSharer implements Fallible {
         ...(key && { key }),
       });
       if (result?.ok) return true;
-      const ca = name.split('/')[0]!;
+      const ca = decodeOwner(name).id;
       const action = `replicate a certificate of CA "${ca}"`;
       const reason = result?.error ?? 'the node has stopped';
       if (this.#failures.every((each) => each.action !== action)) {

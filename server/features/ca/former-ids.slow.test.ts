@@ -15,8 +15,9 @@ import { fileId } from './authority/history/derive.ts';
 import { copyOf } from './authority/history/replaced-key.ts';
 import { forecast } from './forecast.ts';
 import { issuerStandings } from './issuers.ts';
-import { sharedCopy, withLocalCopy } from './key-copies.ts';
+import { sharedCopy } from './key-copies.ts';
 import { loadForStart } from './loader.ts';
+import { keyCopyEntry } from './stored-format.ts';
 import { withHost } from './testing/host.ts';
 
 const PROD = 'id = "prod"';
@@ -154,7 +155,7 @@ test('a replaced first key is kept under forbid_key_replication, also by a node 
     const onDisk = new Map([['prod', host.node.authorities.get('prod')!.history!.loaded]]);
     const { issuer } = onDisk.get('prod')!;
     // A new node takes the key in its files for the first one, until it has synced.
-    const metadata = withLocalCopy(new Map(), 'prod', copyOf(issuer, caWatch.source.secret));
+    const metadata = new Map([keyCopyEntry('prod', copyOf(issuer, caWatch.source.secret))]);
     const joined = loadForStart(
       config,
       config.ca[0]!,

@@ -15,13 +15,10 @@ import type { KeyCopy } from './authority/files/create.ts';
 import type { CaHistory } from './authority/history/ca-history.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';
 import type { ShareFile } from './file-sharer.ts';
-import { localCertificates } from './installed-certificates.ts';
 import type { Authorities } from './issuers.ts';
-import { idsWithLocalCopy, localCopy, sharedCopy } from './key-copies.ts';
+import { sharedCopy } from './key-copies.ts';
 import type { CaDatabase } from './stored.ts';
-
-/** No CA can have an ID that ends like this, so older nodes ignore the files. */
-const SUFFIX = '/id';
+import { decodeMetadata, decodeOwner, pseudoId } from './stored-format.ts';
 
 /** The first key and the former IDs of the CA `id`, whose `cert_file` has `current`. */
 export function identify(
@@ -30,8 +27,9 @@ export function identify(
   current: Certificate,
   { files, metadata }: Pick<CaDatabase, 'files' | 'metadata'>,
 ): Pick<CaHistory, 'first' | 'formerIds'> {
-  const copyOf = (name: string) => sharedCopy(name, files) ?? localCopy(name, metadata);
-  const unused = [...new Set([...idsWithLocalCopy(metadata), ...replicatedIds(files)])]
+  const local = decodeMetadata(metadata);
+  const copyOf = (name: string) => sharedCopy(name, files) ?? local.keyCopy(name);
+  const unused = [...new Set([...local.idsWithKeyCopy, ...replicatedIds(files)])]
     .filter((name) => config.ca.every((ca) => ca.id !== name))
     .sort();
   // Under `forbid_key_replication`, a replaced first key is not shared again under the new ID.
@@ -41,12 +39,12 @@ export function identify(
     .find((copy) => linked !== undefined && certifies(copy, linked));
   // At its first start under a new ID, a CA whose files were once replaced needs the old copy.
   const previous = unused.find((name) =>
-    localCertificates(name, metadata).some((pem) => certifies({ pem }, current)),
+    local.certificates.get(name)?.some((pem) => certifies({ pem }, current)),
   );
   const first =
     sharedCopy(id, files) ??
     inherited ??
-    localCopy(id, metadata) ??
+    local.keyCopy(id) ??
     (previous === undefined ? undefined : copyOf(previous));
   const original = (first && readableCertificates(first)[0]) ?? current;
   const formerIds = unused.filter((name) => {
@@ -60,7 +58,7 @@ export function identify(
 export function idFiles({ id, formerIds, issuer }: OpenedCa): readonly CaFile[] {
   if (formerIds.length === 0) return [];
   const pem = toPem('CERTIFICATE', issuer.certificate.der);
-  return [id, ...formerIds].map((each) => ({ ca: each + SUFFIX, pem, atMs: 0 }));
+  return [id, ...formerIds].map((each) => ({ ca: pseudoId(each, 'id'), pem, atMs: 0 }));
 }
 
 /** Replicates those of them that are not among the `stored` files. */
@@ -76,12 +74,12 @@ export async function shareIds(
 
 /** The IDs that have such a file. */
 export function replicatedIds(files: readonly CaFile[]): readonly string[] {
-  const names = files.map(({ ca }) => ca).filter((name) => name.endsWith(SUFFIX));
-  return [...new Set(names)].map((name) => name.slice(0, -SUFFIX.length));
+  const owners = files.map(({ ca }) => decodeOwner(ca)).filter(({ role }) => role === 'id');
+  return [...new Set(owners.map(({ id }) => id))];
 }
 
 function idFile(id: string, files: readonly CaFile[]): CaFile | undefined {
-  return files.find(({ ca }) => ca === id + SUFFIX);
+  return files.find(({ ca }) => ca === pseudoId(id, 'id'));
 }
 
 function certifies(copy: KeyCopy, issuer: Certificate): boolean {

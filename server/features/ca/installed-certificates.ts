@@ -2,7 +2,6 @@
 // stopped overwrites that file, but revoking a key must cover every certificate that it has had.
 // Invariant: these certificates only become known. No node serves one because of this.
 
-import { hash } from 'node:crypto';
 import type { CaFile } from '../../../core/features/ca/files.ts';
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { toPem } from '../../../io/pki/pem.ts';
@@ -13,8 +12,8 @@ import { readableCertificates } from './authority/history/chain-record.ts';
 import { keyHash } from './authority/history/derive.ts';
 import type { ShareFile } from './file-sharer.ts';
 import type { Authorities } from './issuers.ts';
-import { localCopy } from './key-copies.ts';
 import type { CaDatabase } from './stored.ts';
+import { certificateEntry, decodeMetadata, pseudoId } from './stored-format.ts';
 
 /**
  * The replicated certificates, and those that the start will replicate because `current` has
@@ -27,10 +26,11 @@ export function installedCertificates(
   { files, metadata }: CaDatabase,
   nowMs: number,
 ): readonly LaterFile[] {
-  const names = ids.map(installedName);
+  const names = ids.map((id) => pseudoId(id, 'installed'));
   const shared = files.filter(({ ca, key }) => names.includes(ca) && key === undefined);
+  const local = decodeMetadata(metadata);
   const overwritten = ids
-    .flatMap((id) => localCertificates(id, metadata))
+    .flatMap((id) => local.certificates.get(id) ?? [])
     .filter((pem) => {
       const [earlier] = readableCertificates({ pem });
       if (earlier === undefined) return false;
@@ -41,11 +41,6 @@ export function installedCertificates(
     ...overwritten.map((pem) => ({ pem, atMs: nowMs })),
   ];
   return all.filter((file) => file === all.find(({ pem }) => pem === file.pem));
-}
-
-/** The certificates that this node has started with, in PEM. */
-export function localCertificates(id: string, metadata: ReadonlyMap<string, string>): string[] {
-  return [...metadata].filter(([name]) => name.startsWith(localPrefix(id))).map(([, pem]) => pem);
 }
 
 /** One of several certificates that a CA's key has had. */
@@ -59,18 +54,17 @@ export async function rememberInstalled(
   store: Store,
   authorities: Authorities,
 ): Promise<Renewal[]> {
-  const metadata = await store.meta();
+  const local = decodeMetadata(await store.meta());
   const found: Renewal[] = [];
   for (const { id, history } of authorities.values()) {
     if (history === undefined) continue;
-    const prefix = localPrefix(id);
-    const stored = localCertificates(id, metadata);
+    const stored = local.certificates.get(id) ?? [];
     const current = toPem('CERTIFICATE', history.loaded.issuer.certificate.der);
     // Earlier releases kept only the certificate that they last started with.
-    const last = localCopy(id, metadata)?.pem ?? current;
+    const last = local.keyCopy(id)?.pem ?? current;
     const isKnown = history.certificates.some(({ der }) => toPem('CERTIFICATE', der) === last);
     const all = [...new Set([...stored, ...(isKnown ? [] : [last]), current])];
-    const meta = new Map(all.map((pem) => [prefix + hash('sha256', pem, 'base64url'), pem]));
+    const meta = new Map(all.map((pem) => certificateEntry(id, pem)));
     if (all.length > stored.length) await store.commit({ records: [], forget: [], meta });
     found.push(...renewals(all).map((pem) => ({ id, pem })));
   }
@@ -84,7 +78,7 @@ export async function shareInstalled(
   share: ShareFile,
 ): Promise<void> {
   for (const { id, pem } of certificates) {
-    const name = installedName(id);
+    const name = pseudoId(id, 'installed');
     if (!stored.some((file) => file.ca === name && file.pem === pem)) await share(name, { pem });
   }
 }
@@ -93,13 +87,4 @@ export async function shareInstalled(
 function renewals(pems: readonly string[]): readonly string[] {
   const keys = pems.map((pem) => readableCertificates({ pem }).map(keyHash).join());
   return pems.filter((_, at) => keys.filter((key) => key === keys[at]).length > 1);
-}
-
-function localPrefix(id: string): string {
-  return `ca-cert/${id}/`;
-}
-
-/** No CA can have this ID, so older nodes ignore the files. */
-export function installedName(id: string): string {
-  return `${id}/installed`;
 }

@@ -28,12 +28,12 @@ import {
   scanJournals,
 } from '../../node/journal/sources.ts';
 import { databaseLocation } from '../../node/store.ts';
-import { storedKeyIds } from './authorities.ts';
 import { keyIdsOf } from './authority/files/database-match.ts';
 import { readCertFile } from './authority/files/read.ts';
 import { caEntriesIn, isListed, readMarker } from './marker.ts';
 import { secretDirectory } from './settings/cas.ts';
 import type { CaDatabase } from './stored.ts';
+import { decodeMetadata } from './stored-format.ts';
 
 const CA_KINDS = [CA_FILE, CA_ISSUER, CA_CHAIN, CA_REVOCATION].map(({ name }) => name);
 
@@ -63,7 +63,7 @@ function roleOf({ gossip }: Config): Location['role'] {
 
 /** The key IDs of the CAs that a database was used with. For a new one, those in the CA files. */
 export function caKeyIdsFor(config: Config, metadata: ReadonlyMap<string, string>): string[] {
-  const stored = [...storedKeyIds(metadata).values()].flat();
+  const stored = [...decodeMetadata(metadata).keyIds.values()].flat();
   if (stored.length > 0) return stored;
   return config.ca.flatMap(({ certFile }) => [...keyIdsOf(certificatesIn(certFile))]);
 }

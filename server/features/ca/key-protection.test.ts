@@ -13,9 +13,10 @@ import { loadConfig } from '../../testing/config.ts';
 import { invitationContent } from '../cluster/setup/invitation.ts';
 import { firstSecret } from './authority/files/cluster-secret-file.ts';
 import { openCa } from './authority/testing/open-ca.ts';
-import { localCopies, localCopy } from './key-copies.ts';
+import { localCopies } from './key-copies.ts';
 import { weakerProtection } from './key-protection.ts';
 import { plainConfig } from './plain-config.ts';
+import { decodeMetadata } from './stored-format.ts';
 
 const home = process.cwd();
 const directory = tempDir();
@@ -38,7 +39,7 @@ test("no copy of an encrypted key is stored if another CA's key or password woul
   const derived = firstSecret(authorities.get('default')!.issuer.key);
   const outcome = (passwords: readonly (string | undefined)[], secret = derived) => {
     const cas = config.ca.map((ca, index) => ({ ...ca, keyPasswordFile: passwords[index] }));
-    const { key } = localCopy('prod', localCopies(cas, authorities, secret))!;
+    const { key } = decodeMetadata(localCopies(cas, authorities, secret)).keyCopy('prod')!;
     return key === undefined ? weakerProtection(cas, 'prod', secret)!.message : 'copied';
   };
   assert.is(outcome([]), 'copied');

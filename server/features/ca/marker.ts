@@ -24,8 +24,8 @@ import { type Json, parseJson } from '../../../core/lib/json.ts';
 import { readError } from '../../../io/files/operator-file.ts';
 import type { Config } from '../../config/config.ts';
 import { isOfSameCa, unboundedList } from '../../node/journal/lines.ts';
-import { installedName } from './installed-certificates.ts';
 import { defaultFirst, secretDirectory } from './settings/cas.ts';
+import { pseudoId } from './stored-format.ts';
 
 /** `id` is that of the record, and `label` is how an operator knows it. */
 const isEntry = object({
@@ -94,7 +94,7 @@ export function isListed({ fingerprint }: Marker, list: readonly string[]): bool
 
 /** Its revoked intermediates and retired roots, as entries of a journal. */
 export function caEntriesIn({ caRevocations, retirements }: Marker, config: Config): Draft[] {
-  const ca = installedName(defaultFirst(config.ca)[0]!.id);
+  const ca = pseudoId(defaultFirst(config.ca)[0]!.id, 'installed');
   return [
     ...caRevocations.map((revocation) => ({
       kind: CA_REVOCATION.name,

@@ -29,8 +29,8 @@ import {
 import { keyHash, revocationsOf } from './authority/history/derive.ts';
 import { type KeyHistory, newRevocations } from './authority/history/key-history.ts';
 import type { ShareFile } from './file-sharer.ts';
-import { installedName } from './installed-certificates.ts';
 import type { Authorities } from './issuers.ts';
+import { pseudoId } from './stored-format.ts';
 
 interface Host {
   readonly node: Pick<OperatorSide, 'command'>;
@@ -113,7 +113,7 @@ export async function shareCrls(
       if (!isNeeded || crl.der.length > MAX_PARENT_CRL_BYTES) continue;
       if (stored.some(({ der }) => equalBytes(der, crl.der))) continue;
       stored.push(crl);
-      for (const pem of crlFiles(crl)) await share(installedName(id), { pem });
+      for (const pem of crlFiles(crl)) await share(pseudoId(id, 'installed'), { pem });
     }
   }
 }

@@ -78,8 +78,7 @@ export function readStoredCas(store: Pick<Store, 'select'>): Promise<StoredCas> 
 /** For a stopped node, without creating, locking or migrating its database. Rejects with a StoreError. */
 export async function peekCaDatabase(database: DatabaseConfig): Promise<CaDatabase> {
   const read = async (reader: Reader): Promise<CaDatabase> => {
-    const rows = await reader.rows('SELECT meta.key, value FROM meta');
-    const metadata = new Map(rows.map(([key, value]) => [String(key), String(value)]));
+    const metadata = await readMetadata(reader);
     const recordsOf = (kind: string) => recordsWhere(reader, kind);
     return { ...(await readAll(recordsOf)), metadata, lineage: await searchLineage(recordsOf) };
   };
@@ -106,6 +105,12 @@ export async function peek<T>(
   } finally {
     await reader.close();
   }
+}
+
+export async function readMetadata(reader: Reader): Promise<ReadonlyMap<string, string>> {
+  // MariaDB accepts the reserved word `key` only after a table name.
+  const rows = await reader.rows('SELECT meta.key, value FROM meta');
+  return new Map(rows.map(([key, value]) => [String(key), String(value)]));
 }
 
 async function readAll(

@@ -14,7 +14,6 @@ import { attempt } from '../../../io/pki/x509/refusal.ts';
 import { MAX_PAGE_RECORDS, rowToRecord } from '../../../io/store/row.ts';
 import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
 import type { Config } from '../../config/config.ts';
-import { storedKeyIds } from '../ca/authorities.ts';
 import {
   firstSecret,
   parseSecret,
@@ -23,8 +22,8 @@ import {
 import { keyIdsOf } from '../ca/authority/files/database-match.ts';
 import { matchIssuer, parseCertificates } from '../ca/authority/files/read.ts';
 import { identify } from '../ca/former-ids.ts';
-import { localCopy } from '../ca/key-copies.ts';
 import { type CaConfig, clusterSecretFile } from '../ca/settings/cas.ts';
+import { decodeMetadata } from '../ca/stored-format.ts';
 import { SECRET_FINGERPRINT } from '../cluster/node-secret.ts';
 
 /** A file's content, with one character for each byte; undefined if there is no such file. */
@@ -47,7 +46,7 @@ export async function checkKeys(
   read: ReadFile,
 ): Promise<KeyReport> {
   const meta = new Map(await backup.meta());
-  const known = storedKeyIds(meta);
+  const known = decodeMetadata(meta).keyIds;
   // A CA that was added since has nothing to match, unless no CA at all is in the backup.
   const shared = config.ca.filter(({ id }) => known.has(id));
   const cas = shared.length > 0 || known.size === 0 ? shared : config.ca;
@@ -79,7 +78,7 @@ export async function checkKeys(
 
 /** The key IDs of all CAs that a backup's database was used with. */
 export async function caKeyIdsIn(backup: Backup): Promise<readonly string[]> {
-  return [...storedKeyIds(new Map(await backup.meta())).values()].flat();
+  return [...decodeMetadata(new Map(await backup.meta())).keyIds.values()].flat();
 }
 
 async function recordsIn(backup: Backup, kind: string) {
@@ -105,7 +104,7 @@ function requireIssuingKey(
   chain: readonly Certificate[],
   meta: ReadonlyMap<string, string>,
 ): void {
-  const [first] = parseCertificates(localCopy(ca.id, meta)?.pem ?? '');
+  const [first] = parseCertificates(decodeMetadata(meta).keyCopy(ca.id)?.pem ?? '');
   const mayBeRoot = first === undefined || isSelfIssued(first);
   const candidates = chain.filter((each) => mayBeRoot || !isSelfIssued(each));
   matchIssuer(key, candidates, ca.keyFile, ca.certFile);

@@ -17,6 +17,7 @@ import { possibleSigners, uploadError } from '../authority/history/upload.ts';
 import { idFiles } from '../former-ids.ts';
 import { storeCrl } from '../parent-crls.ts';
 import { filesUnder } from '../stored.ts';
+import { decodeOwner } from '../stored-format.ts';
 import type { CaWatch } from '../watch.ts';
 import { ADDED_CA_FILE, CA_FILES, CA_STATE, CA_WITHDRAWAL } from './schemas.ts';
 
@@ -163,8 +164,10 @@ function describeState(
   { source, waitsFor, waitsForNames }: CaWatch,
 ): Infer<typeof CA_STATE> {
   const { issuer, parents, revocation } = latestGeneration(history);
-  const prefixes = [ca.id, ...ca.formerIds].map((id) => `${id}/`);
-  const shared = source.files.filter((file) => prefixes.some((each) => file.ca.startsWith(each)));
+  const shared = source.files.filter((file) => {
+    const { id, role } = decodeOwner(file.ca);
+    return role !== 'added' && [ca.id, ...ca.formerIds].includes(id);
+  });
   const newestCrls = [...history.crls.values()].flatMap((crls) => {
     const sorted = newestFirst(crls);
     const newest = [sorted[0], sorted.find(({ isFull }) => isFull)];

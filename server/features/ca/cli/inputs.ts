@@ -13,11 +13,11 @@ import { CRL_LABEL } from '../authority/chain/root-crl.ts';
 import type { CaFiles } from '../authority/files/create.ts';
 import type { KeyHistory } from '../authority/history/key-history.ts';
 import { replicatedIds } from '../former-ids.ts';
-import { installedName } from '../installed-certificates.ts';
 import { withJournal } from '../journal.ts';
 import { type CaInputs, loadCa } from '../loader.ts';
 import { previewFiles } from '../preview.ts';
 import { type CaDatabase, EMPTY_DATABASE, peekCaDatabase } from '../stored.ts';
+import { decodeOwner, pseudoId } from '../stored-format.ts';
 import { fetchState, type Target } from './server-state.ts';
 
 /** The part of a `CaCommand` that is needed here. */
@@ -66,7 +66,7 @@ export async function fetchDatabase(command: Command): Promise<Fetched | undefin
   }
   // Each of these only becomes known, which is all that an installed file does.
   const known = [...crls, ...certificates].map((pem) => ({
-    ca: installedName(ca.id),
+    ca: pseudoId(ca.id, 'installed'),
     pem,
     atMs: 0,
   }));
@@ -92,7 +92,9 @@ export async function stoppedInputs(
 
 /** Leaves out the certificates and keys that were added to the CAs, but not their CRLs. */
 export function withoutLaterChains(inputs: CaInputs): CaInputs {
-  const files = inputs.files.filter(({ ca, pem }) => ca.includes('/') || pem.includes(CRL_LABEL));
+  const files = inputs.files.filter(
+    ({ ca, pem }) => decodeOwner(ca).role !== 'added' || pem.includes(CRL_LABEL),
+  );
   return { ...inputs, files };
 }
 
