@@ -27,9 +27,6 @@ const NAMES: ReadonlyMap<string, string> = new Map([
   ['1.2.840.113549.1.9.2', 'unstructuredName'],
   ['1.2.840.113549.1.9.7', 'challengePassword'],
   ['1.3.6.1.5.5.7.1.24', 'tlsFeature'],
-  ['1.3.6.1.5.5.7.3.3', 'codeSigning'],
-  ['1.3.6.1.5.5.7.3.4', 'emailProtection'],
-  ['1.3.6.1.5.5.7.3.8', 'timeStamping'],
 ]);
 
 /** By bit number (RFC 5280 §4.2.1.3). */

@@ -41,9 +41,9 @@ export interface CertificateSummary {
 const PURPOSES: ReadonlyMap<string, string> = new Map([
   [OID.serverAuth, 'serverAuth'],
   [OID.clientAuth, 'clientAuth'],
-  ['1.3.6.1.5.5.7.3.3', 'codeSigning'],
-  ['1.3.6.1.5.5.7.3.4', 'emailProtection'],
-  ['1.3.6.1.5.5.7.3.8', 'timeStamping'],
+  [OID.codeSigning, 'codeSigning'],
+  [OID.emailProtection, 'emailProtection'],
+  [OID.timeStamping, 'timeStamping'],
   [OID.ocspSigning, 'OCSPSigning'],
   [OID.anyExtendedKeyUsage, 'anyExtendedKeyUsage'],
 ]);

@@ -6,8 +6,8 @@ import * as assert from 'uvu/assert';
 import type { CertificateTerms } from '../../../../core/features/ca/issuance.ts';
 import { skip } from '../../../../core/testing/skip.ts';
 import { readCsr } from '../../../../io/pki/x509/csr.ts';
+import { OID } from '../../../../io/pki/x509/oids.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
-import { TIME_STAMPING } from './leaves/purposes.ts';
 import { openCa } from './testing/open-ca.ts';
 import {
   caContext,
@@ -72,7 +72,7 @@ function defineTests(): void {
       ca: ca.id,
       validityMs: 3_600_000,
       keyUsages: ['digitalSignature'],
-      purposes: [TIME_STAMPING],
+      purposes: [OID.timeStamping],
       subject: {},
       hasCommonName: true,
       isRevocable: true,

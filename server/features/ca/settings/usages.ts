@@ -10,12 +10,7 @@ import type { KeyKind } from '../../../../io/pki/x509/public-key.ts';
 import type { Config } from '../../../config/config.ts';
 import type { Violation } from '../../../config/violation.ts';
 import { leafKeyUsages } from '../authority/leaves/leaf-policy.ts';
-import {
-  findPurpose,
-  isTimeStampingOnly,
-  isUsable,
-  TIME_STAMPING,
-} from '../authority/leaves/purposes.ts';
+import { findPurpose, isTimeStampingOnly, isUsable } from '../authority/leaves/purposes.ts';
 import { KEY_USAGES, type ProfileConfig, profilesIn, usagesOf } from './profiles.ts';
 
 interface Warning {
@@ -97,7 +92,7 @@ function keyUsageWarnings(profile: ProfileConfig): readonly Warning[] {
 
 function timeStampingWarnings(profile: ProfileConfig): readonly Warning[] {
   const { purposes } = usagesOf(profile);
-  if (!purposes.includes(TIME_STAMPING)) return [];
+  if (!purposes.includes(OID.timeStamping)) return [];
   if (!isTimeStampingOnly(purposes)) {
     const message = 'OpenSSL rejects time_stamping with any other eku (RFC 3161 §2.3)';
     return [{ key: 'eku', message, fix: 'give time_stamping a profile of its own' }];

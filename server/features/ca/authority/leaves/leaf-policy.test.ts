@@ -23,10 +23,10 @@ import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../../../io/pki/x509/name.ts';
-import type { OidName } from '../../../../../io/pki/x509/oids.ts';
+import { OID, type OidName } from '../../../../../io/pki/x509/oids.ts';
 import { leafSerial, planRoot } from '../profile.ts';
 import { issueLeaf, type LeafAuthority, serialText } from './issue.ts';
-import { purposeOid, TIME_STAMPING } from './purposes.ts';
+import { purposeOid } from './purposes.ts';
 
 const START_MS = Date.UTC(2026, 0, 1);
 const filled = (length: number): Uint8Array => new Uint8Array(length).fill(3);
@@ -177,8 +177,8 @@ test('an order gets the serial number that 0.5 gives it, unless the certificates
     return serial === serialText(leafSerial(ca.serialSecret, name, csr));
   };
   assert.ok(sharesSerial(...TERMS.purposes));
-  assert.ok(sharesSerial(...TERMS.purposes, TIME_STAMPING));
-  assert.not(sharesSerial(TIME_STAMPING));
+  assert.ok(sharesSerial(...TERMS.purposes, OID.timeStamping));
+  assert.not(sharesSerial(OID.timeStamping));
 });
 
 test('different terms give a different certificate and serial number', () => {

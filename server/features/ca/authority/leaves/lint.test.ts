@@ -35,11 +35,10 @@ import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { generateCaKey } from '../../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../../../io/pki/x509/name.ts';
-import { encodedOid } from '../../../../../io/pki/x509/oids.ts';
+import { encodedOid, OID } from '../../../../../io/pki/x509/oids.ts';
 import { leafValidity, planLeaf, planRoot } from '../profile.ts';
 import type { LeafPolicy } from './leaf-policy.ts';
 import { CHECKS, type Expectation, lintLeaf } from './lint.ts';
-import { TIME_STAMPING } from './purposes.ts';
 
 const START_MS = Date.UTC(2026, 5, 1);
 const NAMES = [
@@ -255,12 +254,12 @@ const CASES: readonly [check: string, what: string, found: () => readonly string
     'extKeyUsage matches the profile',
     'not critical for time stamping',
     () => {
-      const plan = { ...good, ...replaced(purposes, extKeyUsage([TIME_STAMPING])) };
+      const plan = { ...good, ...replaced(purposes, extKeyUsage([OID.timeStamping])) };
       const terms: CertificateTerms = {
         ca: 'default',
         validityMs: POLICY.validityDays * DAY_MS,
         keyUsages: ['digitalSignature'],
-        purposes: [TIME_STAMPING],
+        purposes: [OID.timeStamping],
         subject: {},
         hasCommonName: true,
         isRevocable: true,

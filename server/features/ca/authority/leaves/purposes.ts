@@ -2,11 +2,7 @@
 // (RFC 5280 §4.2.1.12). Invariant: a certificate is refused only if it can serve none of its EKUs.
 // Never here: which key usages a key supports (leaf-policy.ts), config warnings (settings/usages.ts).
 
-import {
-  LEAF_KEY_USAGES,
-  type LeafKeyUsage,
-  MAIL_PURPOSE,
-} from '../../../../../core/features/ca/issuance.ts';
+import { LEAF_KEY_USAGES, type LeafKeyUsage } from '../../../../../core/features/ca/issuance.ts';
 import type { DottedOid } from '../../../../../core/lib/x509.ts';
 import { OID, type Oid } from '../../../../../io/pki/x509/oids.ts';
 
@@ -19,8 +15,6 @@ export interface Purpose {
   /** Key usages that only some software accepts instead. */
   readonly tolerates: readonly LeafKeyUsage[];
 }
-
-export const TIME_STAMPING: DottedOid = '1.3.6.1.5.5.7.3.8';
 
 const PURPOSES: readonly Purpose[] = [
   // RSA key exchange and static ECDH need no signature, but TLS 1.3 has neither (RFC 8446 §4.4.2.2).
@@ -38,21 +32,21 @@ const PURPOSES: readonly Purpose[] = [
   },
   {
     name: 'code_signing',
-    oid: '1.3.6.1.5.5.7.3.3',
+    oid: OID.codeSigning,
     needs: ['digitalSignature'],
     tolerates: ['contentCommitment'],
   },
   // RFC 8550 §4.4.2: a certificate may be for signing alone, or for encryption alone.
   {
     name: 'email_protection',
-    oid: MAIL_PURPOSE,
+    oid: OID.emailProtection,
     needs: ['digitalSignature', 'contentCommitment', 'keyEncipherment', 'keyAgreement'],
     tolerates: [],
   },
   // RFC 5280 allows either, but Java rejects contentCommitment alone.
   {
     name: 'time_stamping',
-    oid: TIME_STAMPING,
+    oid: OID.timeStamping,
     needs: ['digitalSignature'],
     tolerates: ['contentCommitment'],
   },
@@ -76,7 +70,7 @@ export function findPurpose(oid: DottedOid): Purpose | undefined {
 
 /** RFC 3161 §2.3: a time-stamping authority has only that EKU, and the extension is critical. */
 export function isTimeStampingOnly(purposes: readonly Oid[]): boolean {
-  return purposes.length === 1 && purposes[0] === TIME_STAMPING;
+  return purposes.length === 1 && purposes[0] === OID.timeStamping;
 }
 
 /** RFC 5280 §4.2.1.12: a certificate must not be used unless a key usage and an EKU are consistent. */
