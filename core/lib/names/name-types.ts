@@ -24,6 +24,8 @@ import { readUri } from './uri.ts';
 export interface NameType {
   /** As pages and messages show the type. */
   readonly label: string;
+  /** What an operator may write before a colon to state the type, as in `DNS:example.com`. */
+  readonly prefix: string | undefined;
   /** Parses text, and returns its canonical form. */
   readonly read: (text: string) => IdentifierReading;
   readonly encoding: NameEncoding;
@@ -46,19 +48,23 @@ export interface NameType {
 
 /** Where a certificate holds the name. io/pki/x509/general-name.ts writes and reads each form. */
 export type NameEncoding =
-  /** A choice of GeneralName (RFC 5280 §4.2.1.6), with its number and its name. */
-  | { readonly form: 'ascii' | 'address'; readonly choice: number; readonly field: string }
+  /** A choice of GeneralName (RFC 5280 §4.2.1.6), with its tag and its name. */
+  | { readonly form: 'ascii' | 'address'; readonly tag: number; readonly field: string }
   /** A UTF8String in an otherName. */
   | { readonly form: 'utf8'; readonly otherName: DottedOid }
   | { readonly form: 'device' }
   /** The common name in the subject, and not a SAN. */
   | { readonly form: 'subject' };
 
+/** The DER tags of GeneralName (RFC 5280 §4.2.1.6): [1], [2], [6] and [7], IMPLICIT. */
+export const GENERAL_NAME = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 } as const;
+
 export const NAME_TYPES: { readonly [type in IdentifierType]: NameType } = {
   dns: {
     label: 'DNS name',
+    prefix: 'DNS',
     read: readDnsName,
-    encoding: { form: 'ascii', choice: 2, field: 'a dNSName' },
+    encoding: { form: 'ascii', tag: GENERAL_NAME.dns, field: 'a dNSName' },
     challenges: 'dns-or-connection',
     hostOf: (value) => ({ type: 'dns', value }),
     caa: 'issue',
@@ -67,8 +73,9 @@ export const NAME_TYPES: { readonly [type in IdentifierType]: NameType } = {
   },
   ip: {
     label: 'IP address',
+    prefix: 'IP',
     read: readIpAddress,
-    encoding: { form: 'address', choice: 7, field: 'an iPAddress' },
+    encoding: { form: 'address', tag: GENERAL_NAME.ip, field: 'an iPAddress' },
     // RFC 8738 §7 rules out DNS.
     challenges: 'connection',
     hostOf: (value) => ({ type: 'ip', value }),
@@ -78,8 +85,9 @@ export const NAME_TYPES: { readonly [type in IdentifierType]: NameType } = {
   },
   email: {
     label: 'email address',
+    prefix: 'email',
     read: readMailAddress,
-    encoding: { form: 'ascii', choice: 1, field: 'an rfc822Name' },
+    encoding: { form: 'ascii', tag: GENERAL_NAME.email, field: 'an rfc822Name' },
     challenges: 'email-reply-00',
     hostOf: (value) => ({ type: 'dns', value: domainOf(value) }),
     caa: 'issuemail',
@@ -90,8 +98,9 @@ export const NAME_TYPES: { readonly [type in IdentifierType]: NameType } = {
   'hardware-module': device('hardware-module'),
   uri: {
     label: 'URI',
+    prefix: 'URI',
     read: readUri,
-    encoding: { form: 'ascii', choice: 6, field: 'a uniformResourceIdentifier' },
+    encoding: { form: 'ascii', tag: GENERAL_NAME.uri, field: 'a uniformResourceIdentifier' },
     challenges: 'none',
     hostOf: () => undefined,
     caa: undefined,
@@ -100,6 +109,7 @@ export const NAME_TYPES: { readonly [type in IdentifierType]: NameType } = {
   },
   upn: {
     label: 'UPN',
+    prefix: 'UPN',
     read: readUpn,
     encoding: { form: 'utf8', otherName: '1.3.6.1.4.1.311.20.2.3' },
     challenges: 'none',
@@ -111,6 +121,7 @@ export const NAME_TYPES: { readonly [type in IdentifierType]: NameType } = {
   },
   cn: {
     label: 'common name',
+    prefix: undefined,
     read: readCommonName,
     encoding: { form: 'subject' },
     challenges: 'none',
@@ -133,6 +144,16 @@ export function isIdentifierType(type: unknown): type is IdentifierType {
   return IDENTIFIER_TYPES.some((known) => known === type);
 }
 
+/** Splits off the prefix of a type, in upper or lower case. Without one, `rest` is the whole text. */
+export function splitPrefix(text: string): {
+  readonly type?: IdentifierType;
+  readonly rest: string;
+} {
+  const word = /^([a-z]+):/i.exec(text)?.[1]?.toLowerCase() ?? '';
+  const type = IDENTIFIER_TYPES.find((each) => NAME_TYPES[each].prefix?.toLowerCase() === word);
+  return type === undefined ? { rest: text } : { type, rest: text.slice(word.length + 1) };
+}
+
 export function hostOf({ type, value }: Identifier): Identifier | undefined {
   return NAME_TYPES[type].hostOf(value);
 }
@@ -144,6 +165,7 @@ export function isAltName({ type }: Identifier): boolean {
 function device(type: DeviceType): NameType {
   return {
     label: type,
+    prefix: undefined,
     read: (text) => readDevice(type, text),
     encoding: { form: 'device' },
     challenges: 'device-attest-01',

@@ -3,10 +3,10 @@
 
 import { equalBytes } from '../../../core/lib/bytes.ts';
 import { networkText } from '../../../core/lib/names/ip-network.ts';
+import { GENERAL_NAME, NAME_TYPES } from '../../../core/lib/names/name-types.ts';
 import { quote } from '../../printable.ts';
 import { contextTag } from '../der.ts';
 import { type DerValue, readChildren, readSequence } from '../der-reader.ts';
-import { GENERAL_NAME } from './extensions.ts';
 import { GENERAL_NAME_TYPES } from './general-name.ts';
 import { isPlaceholder } from './placeholders.ts';
 import { nameText } from './summary.ts';
@@ -17,10 +17,9 @@ type Base = Pick<DerValue, 'tag' | 'content'>;
 const DIRECTORY_NAME = contextTag(4, 'constructed');
 const TYPE_LABELS: ReadonlyMap<number, string> = new Map([
   ...GENERAL_NAME_TYPES,
-  [GENERAL_NAME.dns, 'DNS'],
-  [GENERAL_NAME.email, 'email'],
-  [GENERAL_NAME.uri, 'URI'],
-  [GENERAL_NAME.ip, 'IP'],
+  ...Object.values(NAME_TYPES).flatMap(({ encoding, prefix }) =>
+    'tag' in encoding && prefix ? [[encoding.tag, prefix] as const] : [],
+  ),
 ]);
 
 /** Labels for what the extension value `one` allows and `other` does not. Throws DerError. */

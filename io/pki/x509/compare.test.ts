@@ -2,6 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { GENERAL_NAME } from '../../../core/lib/names/name-types.ts';
 import { characterString, contextTag, encode, integer, sequence, setOf, TAG } from '../der.ts';
 import { type Contents, compareCertificates, plannedContents } from './compare.ts';
 import * as x from './extensions.ts';
@@ -17,9 +18,9 @@ const cert = (...extensions: Uint8Array[]) => plannedContents({ ...BASE, extensi
 const withSubject = (...rdns: Uint8Array[]) => ({ ...cert(), subject: sequence(...rdns) });
 const rdn = (type: Oid, text: string, tag: number = TAG.utf8String) =>
   setOf(sequence(encodedOid(type), characterString(tag, text)));
-const dns = (text: string) => characterString(x.GENERAL_NAME.dns, text);
-const uri = (text: string) => characterString(x.GENERAL_NAME.uri, text);
-const ip = (...bytes: number[]) => encode(x.GENERAL_NAME.ip, Uint8Array.from(bytes));
+const dns = (text: string) => characterString(GENERAL_NAME.dns, text);
+const uri = (text: string) => characterString(GENERAL_NAME.uri, text);
+const ip = (...bytes: number[]) => encode(GENERAL_NAME.ip, Uint8Array.from(bytes));
 const withExtension = (oid: Oid, ...members: Uint8Array[]) =>
   cert(x.extension(oid, 'not critical', sequence(...members)));
 

@@ -2,10 +2,10 @@
 // certificate (RFC 5280 §4.2.1.13), and issuingDistributionPoint in the CRL (§5.2.5).
 // Every function throws Refusal or DerError.
 
+import { GENERAL_NAME } from '../../../core/lib/names/name-types.ts';
 import { contextTag, TAG } from '../der.ts';
 import { DerReader, type DerValue, readChildren, readDer, readNamedBits } from '../der-reader.ts';
 import { type Extension, findExtension, isTrue } from './extension-reader.ts';
-import { GENERAL_NAME } from './extensions.ts';
 
 export interface DistributionPoint {
   /** Its GeneralNames, or one name that is relative to the CRL's issuer. */

@@ -4,6 +4,7 @@
 // (extension-reader.ts).
 
 import type { Identifier } from '../../../core/lib/names/identifier.ts';
+import { GENERAL_NAME } from '../../../core/lib/names/name-types.ts';
 import type { DottedOid } from '../../../core/lib/x509.ts';
 import {
   boolean,
@@ -31,9 +32,6 @@ export const KEY_USAGE = {
   crlSign: 6,
 } as const;
 export type KeyUsage = keyof typeof KEY_USAGE;
-
-/** Tags of GeneralName (RFC 5280 §4.2.1.6) that this CA writes: [1], [2], [6] and [7], IMPLICIT. */
-export const GENERAL_NAME = { email: 0x81, dns: 0x82, uri: 0x86, ip: 0x87 } as const;
 
 /** Encodes one Extension. DER omits `criticality` when it has its default value, false. */
 export function extension(

@@ -7,6 +7,7 @@ import type { DeviceName } from '../../../core/lib/names/device.ts';
 import type { Identifier, IdentifierType } from '../../../core/lib/names/identifier.ts';
 import { bytesToIp, ipToBytes } from '../../../core/lib/names/ip-address.ts';
 import {
+  GENERAL_NAME,
   IDENTIFIER_TYPES,
   NAME_TYPES,
   type NameEncoding,
@@ -28,7 +29,7 @@ export const GENERAL_NAME_TYPES: ReadonlyMap<number, string> = new Map([
   [contextTag(3, 'constructed'), 'x400Address'],
   [contextTag(4, 'constructed'), 'directoryName'],
   [contextTag(5, 'constructed'), 'ediPartyName'],
-  [contextTag(6, 'primitive'), 'uniformResourceIdentifier'],
+  [GENERAL_NAME.uri, 'uniformResourceIdentifier'],
   [contextTag(8, 'primitive'), 'registeredID'],
 ]);
 
@@ -37,9 +38,9 @@ export function generalName(name: Identifier): Uint8Array {
   assert(encoding.form !== 'subject', 'a common name must not be encoded as a SAN');
   switch (encoding.form) {
     case 'ascii':
-      return characterString(contextTag(encoding.choice, 'primitive'), name.value);
+      return characterString(encoding.tag, name.value);
     case 'address':
-      return encode(contextTag(encoding.choice, 'primitive'), ipToBytes(name.value)!);
+      return encode(encoding.tag, ipToBytes(name.value)!);
     case 'utf8': {
       const value = characterString(TAG.utf8String, name.value);
       return encode(OTHER_NAME, objectIdentifier(encoding.otherName), explicit(0, value));
@@ -89,10 +90,10 @@ function textOf(name: DerValue, type: IdentifierType, encoding: NameEncoding): s
   const { tag, content } = name;
   switch (encoding.form) {
     case 'ascii':
-      if (tag !== contextTag(encoding.choice, 'primitive')) return undefined;
+      if (tag !== encoding.tag) return undefined;
       return Buffer.from(content).toString('latin1');
     case 'address':
-      if (tag !== contextTag(encoding.choice, 'primitive')) return undefined;
+      if (tag !== encoding.tag) return undefined;
       if (content.length === 4 || content.length === 16) return bytesToIp(content);
       return refuse(`${encoding.field} in a subjectAltName is not 4 or 16 bytes`);
     case 'utf8': {

@@ -1,6 +1,7 @@
 import { sign } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { GENERAL_NAME } from '../../../core/lib/names/name-types.ts';
 import { newKeyPair } from '../crypto/key-pair.ts';
 import {
   bitString,
@@ -16,7 +17,6 @@ import {
 } from '../der.ts';
 import { toPem } from '../pem.ts';
 import { readCsr } from './csr.ts';
-import { GENERAL_NAME } from './extensions.ts';
 import { findCsr, readManualCsr, readName } from './manual-csr.ts';
 import { encodeName } from './name.ts';
 import { encodedOid, OID, type OidName } from './oids.ts';

@@ -14,7 +14,12 @@ import {
   readIpAddress,
 } from '../../../core/lib/names/identifier.ts';
 import { bytesToIp, canonicalIp } from '../../../core/lib/names/ip-address.ts';
-import { IDENTITY_TYPES, NAME_TYPES } from '../../../core/lib/names/name-types.ts';
+import {
+  GENERAL_NAME,
+  IDENTITY_TYPES,
+  NAME_TYPES,
+  splitPrefix,
+} from '../../../core/lib/names/name-types.ts';
 import { scanPem } from '../../../core/lib/pem.ts';
 import { decodeLeniently } from '../../files/operator-file.ts';
 import { octetString, TAG } from '../der.ts';
@@ -30,7 +35,6 @@ import { fromPem } from '../pem.ts';
 import { type CsrKey, MAX_CSR_BYTES, provenKey } from './csr.ts';
 import { altNameLabel, attributeLabel, extensionLabels, subjectLabel } from './csr-labels.ts';
 import { type Field, fieldText, readFields, readMembers, splitCsr } from './csr-parts.ts';
-import { GENERAL_NAME } from './extensions.ts';
 import { GENERAL_NAME_TYPES, type RawName, rawName } from './general-name.ts';
 import { keyIdOf } from './issuer.ts';
 import { OID } from './oids.ts';
@@ -130,9 +134,9 @@ export function readManualCsr(der: Uint8Array): Reading<ManualCsr> {
  * or a URN. Other URIs need `URI:` in front, and UPNs `UPN:`.
  */
 export function readName(written: string): IdentifierReading {
-  const [, prefix = '', text = ''] = /^(?:(DNS|IP|email|URI|UPN):)?(.*)$/is.exec(written.trim())!;
-  if (/^UPN$/i.test(prefix)) return NAME_TYPES.upn.read(text);
-  if (/^URI$/i.test(prefix) || /^(?:spiffe|urn):/i.test(text)) return NAME_TYPES.uri.read(text);
+  const { type, rest: text } = splitPrefix(written.trim());
+  if (type === 'upn') return NAME_TYPES.upn.read(text);
+  if (type === 'uri' || /^(?:spiffe|urn):/i.test(text)) return NAME_TYPES.uri.read(text);
   if (canonicalIp(text) !== undefined) return readIpAddress(text);
   if (text.includes('@')) return readIdentifier({ type: 'email', value: text });
   const host = text.replace(/(?<=.)\.$/, '');

@@ -3,6 +3,7 @@
 
 import { generateKeyPairSync, sign } from 'node:crypto';
 import fc from 'fast-check';
+import { GENERAL_NAME } from '../../../../core/lib/names/name-types.ts';
 import {
   bitString,
   boolean,
@@ -22,7 +23,6 @@ import {
   basicConstraintsLeaf,
   extension,
   extKeyUsage,
-  GENERAL_NAME,
   keyUsage,
 } from '../extensions.ts';
 import { encodedOid, OID } from '../oids.ts';

@@ -2,6 +2,8 @@
 // Commas separate names, but "Doe, Jane A." and some URIs contain them.
 // Invariant: splitting a name that this returns changes nothing, so the server can repeat what the CLI did.
 
+import { splitPrefix } from '../../../../core/lib/names/name-types.ts';
+
 /** Such as `Inc.`, `J.R.`, `Ph.D` or `s.r.o.`, which would also be valid hostnames. */
 const ABBREVIATION = /^(?:(?:\p{Lu}\p{Ll}{0,3}\.)+\p{Lu}?|(?:\p{L}\.){2,})$/u;
 const CAPITALIZED = /^\p{Lu}\p{Ll}/u;
@@ -63,8 +65,8 @@ function splitAltNames(parts: readonly string[]): readonly string[] {
 function continuesUri(names: readonly string[], part: string): boolean {
   const last = names.at(-1) ?? '';
   if (!/(?:^|\s)(?:URI|urn):\S*$/i.test(last) || /^\s/.test(part)) return false;
-  if (names.length === 1 && /^URI:/i.test(last)) return true;
-  return !/^(?:(?:DNS|IP|email|URI|UPN|urn|spiffe):|[^.@:/=]*[.@][^:/=]*$)/i.test(part);
+  if (names.length === 1 && splitPrefix(last).type === 'uri') return true;
+  return !splitPrefix(part).type && !/^(?:(?:urn|spiffe):|[^.@:/=]*[.@][^:/=]*$)/i.test(part);
 }
 
 /** Whether a word is clearly meant as a hostname, an address or a URI, even if it is invalid. */

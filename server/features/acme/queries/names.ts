@@ -1,6 +1,8 @@
 // How lists, confirmations and findings name a certificate.
 // Invariant: it shows every name by which a search finds the certificate. Commands load this file, so
-// it imports nothing.
+// it imports no query.
+
+import { splitPrefix } from '../../../../core/lib/names/name-types.ts';
 
 export interface Named {
   readonly names: readonly string[];
@@ -11,9 +13,9 @@ export interface Named {
 
 /** Drops the type from a name that was copied from a command or a list, such as `UPN:…` or `CN="…"`. */
 export function withoutType(text: string): string {
-  return (
-    /^CN="(.+)"$/i.exec(text)?.[1] ?? text.replace(/^(?:(?:DNS|IP|email|URI|UPN):|CN=)(?=.)/i, '')
-  );
+  const { type, rest } = splitPrefix(text);
+  if (type !== undefined) return /^./.test(rest) ? rest : text;
+  return /^CN="(.+)"$/i.exec(text)?.[1] ?? text.replace(/^CN=(?=.)/i, '');
 }
 
 /** The common names that are not among the names come first, the holder's before its containers'. */

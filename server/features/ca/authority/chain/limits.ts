@@ -111,8 +111,8 @@ function subtreesOf(
 ): Subtrees {
   const entries = IDENTIFIER_TYPES.flatMap((type) => {
     const { encoding } = NAME_TYPES[type];
-    if (!('choice' in encoding)) return [];
-    const own = bases.filter(({ tag }) => tag === contextTag(encoding.choice, 'primitive'));
+    if (!('tag' in encoding)) return [];
+    const own = bases.filter(({ tag }) => tag === encoding.tag);
     const texts = own.flatMap(({ content }) => {
       return encoding.form === 'address' ? networksOf(networkOf(content)) : textOf(content);
     });

@@ -8,8 +8,9 @@ import {
   constraintViolation,
   type NameConstraints,
 } from '../../../../../core/lib/names/name-constraints.ts';
+import { GENERAL_NAME } from '../../../../../core/lib/names/name-types.ts';
 import { characterString, contextTag, encode, sequence } from '../../../../../io/pki/der.ts';
-import { extension, GENERAL_NAME } from '../../../../../io/pki/x509/extensions.ts';
+import { extension } from '../../../../../io/pki/x509/extensions.ts';
 import { isPlaceholder, NO_DOMAIN, NO_HOSTS } from '../../../../../io/pki/x509/placeholders.ts';
 
 const ALL_ADDRESSES = ['0.0.0.0/0', '::/0'].map((text) => parseNetwork(text)!);

@@ -8,7 +8,11 @@ import {
   matchesPattern,
 } from '../../../../../core/features/ca/name-patterns.ts';
 import type { IdentifierType } from '../../../../../core/lib/names/identifier.ts';
-import { IDENTITY_TYPES, NAME_TYPES } from '../../../../../core/lib/names/name-types.ts';
+import {
+  IDENTITY_TYPES,
+  NAME_TYPES,
+  splitPrefix,
+} from '../../../../../core/lib/names/name-types.ts';
 import { hostInCommonName } from '../../../../../core/lib/names/person.ts';
 import type { RawName } from '../../../../../io/pki/x509/general-name.ts';
 import {
@@ -57,7 +61,7 @@ export function chooseNames(
  */
 export function isMeantAsCommonName(text: string, patterns: Patterns): boolean {
   const hasOtherType =
-    /@|:\/\/|^(?:DNS|IP|email|URI|UPN|urn):/i.test(text) || hostInCommonName(text);
+    splitPrefix(text).type || /@|:\/\/|^urn:/i.test(text) || hostInCommonName(text);
   if (hasOtherType || !hasPatternFor(patterns, 'cn')) return false;
   const reading = readName(text);
   return !(reading.ok && matchesPattern(patterns, reading.value));
