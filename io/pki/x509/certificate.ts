@@ -98,7 +98,7 @@ export function readCertificate(der: Uint8Array): Reading<CertificateInfo> {
   });
 }
 
-/** Parses a DER certificate. Throws Refusal or DerError; the signature is not verified. */
+/** Parses a DER certificate. Throws X509Refusal or DerError; the signature is not verified. */
 export function parseCertificate(der: Uint8Array): Certificate {
   const outer = new DerReader(readDer(der, TAG.sequence, 'it').content, 'the certificate');
   const tbs = outer.next(TAG.sequence, 'the signed part');

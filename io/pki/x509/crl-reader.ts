@@ -63,7 +63,7 @@ const KNOWN_OIDS: readonly string[] = [
 /** Every critical extension has these bytes. */
 const BOOLEAN_HEADER = Buffer.of(TAG.boolean, 1);
 
-/** Parses a DER CRL. Throws Refusal or DerError; the signature is not verified. */
+/** Parses a DER CRL. Throws X509Refusal or DerError; the signature is not verified. */
 export function parseCrl(der: Uint8Array): RevocationList {
   const { nextUpdateMs = Number.POSITIVE_INFINITY, ...crl } = parseAnyCrl(der);
   return { ...crl, nextUpdateMs, revoked: crl.entries.map(readCrlEntry) };

@@ -37,7 +37,7 @@ const MAX_FIELDS = 256;
 /** No DER value has this tag. */
 const UNREADABLE: DerValue = { tag: -1, content: new Uint8Array(), bytes: new Uint8Array() };
 
-/** Verifies nothing. Throws Refusal or DerError. */
+/** Verifies nothing. Throws X509Refusal or DerError. */
 export function splitCsr(der: Uint8Array): CsrParts {
   const outer = readSequence(der, 'it');
   const info = outer.next(TAG.sequence, 'the signed part').bytes;
@@ -68,7 +68,7 @@ export function subjectFields(name: DerValue): Field[] {
   return readFields(readMembers(name));
 }
 
-/** The fields in these lists, which share one limit. Throws Refusal. */
+/** The fields in these lists, which share one limit. Throws X509Refusal. */
 export function readFields(lists: readonly DerValue[]): Field[] {
   return bounded(bounded(lists).flatMap(readMembers)).map(readField);
 }

@@ -76,7 +76,7 @@ export function readFullCsr(der: Uint8Array, devices: readonly DeviceName[] = []
 
 /**
  * The CSR's key, if it is allowed in a certificate and has signed the CSR. `legacy` is its signature
- * algorithm, if the caller accepts one that is otherwise refused. Throws Refusal or DerError.
+ * algorithm, if the caller accepts one that is otherwise refused. Throws X509Refusal or DerError.
  */
 export function provenKey(
   { info, algorithm, signature, spki }: CsrParts,

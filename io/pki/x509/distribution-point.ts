@@ -1,6 +1,6 @@
 // Parses the two extensions that say which CRL lists a certificate: cRLDistributionPoints in the
 // certificate (RFC 5280 §4.2.1.13), and issuingDistributionPoint in the CRL (§5.2.5).
-// Every function throws Refusal or DerError.
+// Every function throws X509Refusal or DerError.
 
 import { GENERAL_NAME } from '../../../core/lib/names/name-types.ts';
 import { contextTag, TAG } from '../der.ts';

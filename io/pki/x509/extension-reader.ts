@@ -27,7 +27,7 @@ export interface Extension {
   readonly bytes: Uint8Array;
 }
 
-/** Extensions ::= SEQUENCE OF Extension, as DER. Throws Refusal or DerError. */
+/** Extensions ::= SEQUENCE OF Extension, as DER. Throws X509Refusal or DerError. */
 export function readExtensions(der: Uint8Array, what: string): Extension[] {
   const list = readChildren(readDer(der, TAG.sequence, `the extensions of ${what}`), what);
   const extensions = list.map((member) => readExtension(member, what));
@@ -56,7 +56,7 @@ export function readAltNames(
   return names.map((name) => readGeneralName(name, what, types));
 }
 
-/** The URLs in authorityInfoAccess (RFC 5280 §4.2.2.1). Throws Refusal or DerError. */
+/** The URLs in authorityInfoAccess (RFC 5280 §4.2.2.1). Throws X509Refusal or DerError. */
 export function accessUrlsOf(
   extensions: readonly Extension[],
   method: 'accessOcsp' | 'accessCaIssuers',

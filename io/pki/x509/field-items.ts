@@ -1,6 +1,6 @@
 // Splits a subject or an extension into the items that compare.ts compares, such as single SANs.
 // Invariant: items that differ in meaning have different keys, even if their labels are cut short.
-// Every function throws Refusal or DerError.
+// Every function throws X509Refusal or DerError.
 
 import { toHex } from '../../../core/lib/bytes.ts';
 import { NAME_TYPES } from '../../../core/lib/names/name-types.ts';

@@ -50,7 +50,9 @@ export function generalName(name: Identifier): Uint8Array {
   }
 }
 
-/** The canonical name, if it is valid and has one of these types. Throws Refusal or DerError. */
+/**
+ * The canonical name, if it is valid and has one of these types. Throws X509Refusal or DerError.
+ */
 export function readGeneralName(
   name: DerValue,
   what: string,
@@ -74,7 +76,7 @@ export function readGeneralName(
   return refuse(`${field} in the subjectAltName of ${what} is invalid: ${reading.reason}`);
 }
 
-/** Undefined if the name has none of these types. Throws Refusal or DerError. */
+/** Undefined if the name has none of these types. Throws X509Refusal or DerError. */
 export function rawName(
   name: DerValue,
   types: readonly IdentifierType[] = IDENTIFIER_TYPES,

@@ -14,13 +14,13 @@ export interface Issuer<Key extends Signer = Signer> {
   readonly keyId: Uint8Array;
 }
 
-/** Builds an issuer from its key and DER certificate. Throws Refusal or DerError. */
+/** Builds an issuer from its key and DER certificate. Throws X509Refusal or DerError. */
 export function makeIssuer<Key extends Signer>(key: Key, certificateDer: Uint8Array): Issuer<Key> {
   const certificate = parseCertificate(certificateDer);
   return { key, certificate, keyId: subjectKeyId(certificate, key.publicKey.bits) };
 }
 
-/** See `Issuer.keyId`. Throws Refusal or DerError. */
+/** See `Issuer.keyId`. Throws X509Refusal or DerError. */
 export function subjectKeyId({ extensions }: Certificate, keyBits: Uint8Array): Uint8Array {
   const own = findExtension(extensions, 'subjectKeyIdentifier');
   return own === undefined ? keyIdOf(keyBits) : readSubjectKeyIdentifier(own.value);

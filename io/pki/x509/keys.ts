@@ -70,7 +70,7 @@ export function isInMemory(key: Signer): key is CaKey {
   return 'toPem' in key;
 }
 
-/** Throws Refusal if a CA cannot have this public key. */
+/** Throws X509Refusal if a CA cannot have this public key. */
 export function caVerifier(key: KeyObject): Verifier {
   const type = typeOf(key);
   const spki = key.export({ type: 'spki', format: 'der' });

@@ -25,7 +25,9 @@ export function mlDsaKeyOfSeed(kind: MlDsaKind, seed: Uint8Array): MlDsaKey {
   return { kind, seed, expanded: secretKey, publicKey };
 }
 
-/** Reads PKCS#8 DER; undefined when it holds a key that is not ML-DSA. Throws Refusal, DerError. */
+/**
+ * Reads PKCS#8 DER; undefined when it holds a key that is not ML-DSA. Throws X509Refusal, DerError.
+ */
 export function readMlDsaKey(pkcs8: Uint8Array): MlDsaKey | undefined {
   const what = 'the private key';
   const fields = readSequence(pkcs8, what);

@@ -44,7 +44,9 @@ export function encodeName(parts: NameParts): Uint8Array {
   return sequence(...attributes);
 }
 
-/** A DER name with its last common name replaced, or with one added. Throws Refusal or DerError. */
+/**
+ * A DER name with its last common name replaced, or with one added. Throws X509Refusal or DerError.
+ */
 export function withCommonName(name: Uint8Array, commonName: string): Uint8Array {
   const partsOf = (der: Uint8Array): Uint8Array[] =>
     readChildren(readDer(der, TAG.sequence, 'the name'), 'the name').map(({ bytes }) => bytes);
@@ -60,8 +62,8 @@ export function isEmptyName(name: Uint8Array): boolean {
 }
 
 /**
- * Whether two DER names are equal, regardless of their string types (RFC 5280 §7.1). Throws Refusal
- * or DerError.
+ * Whether two DER names are equal, regardless of their string types (RFC 5280 §7.1). Throws
+ * X509Refusal or DerError.
  */
 export function isSameName(left: Uint8Array, right: Uint8Array): boolean {
   return equalBytes(left, right) || comparable(left) === comparable(right);
@@ -94,7 +96,7 @@ function readAttribute({ bytes }: DerValue): { readonly oid: string; readonly va
   return { oid, value: fields.any('a value') };
 }
 
-/** All common names in a DER name, in order. Throws Refusal or DerError. */
+/** All common names in a DER name, in order. Throws X509Refusal or DerError. */
 export function commonNamesOf(name: Uint8Array, what: string): string[] {
   const relativeNames = readChildren(readDer(name, TAG.sequence, what), what);
   return relativeNames.flatMap((relative) => {

@@ -1,4 +1,4 @@
-// Error handling for parsers of untrusted X.509 data: they throw a Refusal with a one-sentence
+// Error handling for parsers of untrusted X.509 data: they throw an X509Refusal with a one-sentence
 // reason, and the public entry point converts it into a Reading.
 // Invariant: an entry point returns a Reading for any input; only our own bugs escape as
 // exceptions.
@@ -13,16 +13,16 @@ import type { FailedReading, Reading } from '../../../core/lib/json.ts';
 import { DerError } from '../der-reader.ts';
 
 /** Bytes that parse but that we do not accept. The message is the sentence a client sees. */
-export class Refusal extends ExplainedError {
-  override readonly name = 'Refusal';
+export class X509Refusal extends ExplainedError {
+  override readonly name = 'X509Refusal';
 }
 
-/** Throws a Refusal. The reason should name the error and the fix. */
+/** Throws an X509Refusal. The reason should name the error and the fix. */
 export function refuse(reason: Explained): never {
-  throw new Refusal(reason);
+  throw new X509Refusal(reason);
 }
 
-/** Unwraps a Reading, or throws a Refusal with its reason. */
+/** Unwraps a Reading, or throws an X509Refusal with its reason. */
 export function unwrapOrRefuse<T>(reading: Reading<T>): T {
   return reading.ok ? reading.value : refuse(explainReading(reading));
 }
@@ -36,7 +36,7 @@ export function attempt<T>(what: string, read: () => T): Reading<T> {
   try {
     return { ok: true, value: read() };
   } catch (error) {
-    if (error instanceof Refusal) {
+    if (error instanceof X509Refusal) {
       return {
         ok: false,
         reason: error.message,

@@ -86,7 +86,9 @@ export function brokenHash(der: Uint8Array): string | undefined {
   });
 }
 
-/** Parses an AlgorithmIdentifier. `what` names the signed object. Throws Refusal or DerError. */
+/**
+ * Parses an AlgorithmIdentifier. `what` names the signed object. Throws X509Refusal or DerError.
+ */
 export function readSignatureAlgorithm(
   der: Uint8Array,
   what: string,

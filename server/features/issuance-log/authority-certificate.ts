@@ -102,7 +102,7 @@ export function readLogAuthority(der: Uint8Array): Reading<LogAuthority> {
   });
 }
 
-/** The trust anchor id that a name encodes. Throws Refusal or DerError. */
+/** The trust anchor id that a name encodes. Throws X509Refusal or DerError. */
 export function parseAuthorityName(name: Uint8Array): string {
   const expected = readChildren(readDer(name, TAG.sequence, 'the subject'), 'the subject')[0];
   const attribute = expected && readChildren(expected, 'the subject')[0];

@@ -91,7 +91,7 @@ function compareIds(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length || compareBytes(a, b);
 }
 
-/** The log entry for a DER certificate, signed or MTC. Throws Refusal or DerError. */
+/** The log entry for a DER certificate, signed or MTC. Throws X509Refusal or DerError. */
 export function entryOf(der: Uint8Array): Uint8Array {
   const certificate = parseCertificate(der);
   if (!isFromLog(certificate)) return certificateEntry(sha256, der);

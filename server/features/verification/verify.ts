@@ -248,7 +248,7 @@ async function findCrl(
   };
 }
 
-/** An import does not parse these. Throws Refusal or DerError. */
+/** An import does not parse these. Throws X509Refusal or DerError. */
 function readIssuerFields(certificate: Certificate): void {
   crlUrlsOf(certificate.extensions);
   matchesAuthorityKeyId(certificate, certificate);

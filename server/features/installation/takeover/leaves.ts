@@ -23,7 +23,7 @@ interface Issued {
 export class Leaves {
   readonly #byIssuer = new Map<string, Issued>();
 
-  /** Throws Refusal or DerError. */
+  /** Throws X509Refusal or DerError. */
   add({ issuer, extensions, notAfterMs: untilMs }: Certificate): void {
     const usage = findExtension(extensions, 'extKeyUsage');
     // Even an offline root signs the certificate of its OCSP responder.

@@ -109,7 +109,7 @@ function parentCrlsOf(
   return withoutSuperseded(read.filter(({ signer }) => !isSameIssuer(signer, own!)));
 }
 
-/** Throws Refusal or DerError. */
+/** Throws X509Refusal or DerError. */
 function flawOf(
   chain: readonly Certificate[],
   crls: readonly ParentCrl[],

@@ -47,7 +47,7 @@ export function isFromAkamu({ number, thisUpdateMs, nextUpdateMs = 0 }: AnyCrl):
   return thisUpdateMs <= signedMs && signedMs <= nextUpdateMs;
 }
 
-/** Throws Refusal or DerError. */
+/** Throws X509Refusal or DerError. */
 export function crlFacts(crl: AnyCrl): CrlFacts {
   const { thisUpdateMs, nextUpdateMs, number, extensions } = crl;
   const baseNumber = baseNumberOf(crl);

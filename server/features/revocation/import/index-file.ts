@@ -43,7 +43,7 @@ export function isRevokedLine(line: string): boolean {
   return line.startsWith('R');
 }
 
-/** Throws Refusal or DerError. */
+/** Throws X509Refusal or DerError. */
 export function parseIndexLine(line: string): IndexLine {
   const [, expiry = '', revoked = '', digits = '', , subject] = line.split('\t');
   const serial = serialOf(digits);

@@ -41,7 +41,7 @@ interface Constraints {
   readonly hasSubjects: boolean;
 }
 
-/** The intersection of these certificates' constraints. Throws Refusal or DerError. */
+/** The intersection of these certificates' constraints. Throws X509Refusal or DerError. */
 export function chainLimits(chain: readonly Certificate[]): ChainLimits {
   const constraints = chain.flatMap(constraintsIn);
   const purposes = chain.flatMap(({ extensions }) => {

@@ -46,7 +46,7 @@ export interface ParentCrl extends RevocationList, ReceivedCrl {
   readonly isOwn: boolean;
 }
 
-/** Undefined if none of the certificates has signed it. Throws Refusal or DerError. */
+/** Undefined if none of the certificates has signed it. Throws X509Refusal or DerError. */
 export function readParentCrl(
   received: ReceivedCrl,
   certificates: readonly Certificate[],

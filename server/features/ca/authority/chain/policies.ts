@@ -22,7 +22,7 @@ const INHIBIT_MAPPING = contextTag(1, 'primitive');
 
 /**
  * The policies for a leaf under `chain`, which starts with the issuing certificate. Undefined if
- * none is required, and empty if none would be accepted. Throws Refusal or DerError.
+ * none is required, and empty if none would be accepted. Throws X509Refusal or DerError.
  */
 export function requiredPolicies(chain: readonly Certificate[]): readonly DottedOid[] | undefined {
   // A certificate at index `at` has `at` CAs and the leaf below it.

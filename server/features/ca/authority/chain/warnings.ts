@@ -52,7 +52,7 @@ export function newChainWarnings(
   return [...chainWarnings(chain, nowMs), ...applied([earlyExpiryWarning], chain)];
 }
 
-/** What fails path validation (RFC 5280 §6.1) in any client. Throws Refusal or DerError. */
+/** What fails path validation (RFC 5280 §6.1) in any client. Throws X509Refusal or DerError. */
 export function chainErrors(chain: readonly Certificate[], nowMs: number): readonly ChainWarning[] {
   const inTime: Check = (certificate) => timeWarning(certificate, nowMs);
   return applied([inTime, signerWarning, lengthWarning, keyIdWarning, policyWarning], chain);

@@ -78,7 +78,7 @@ function parseCertFile(label: string, path: string, read: () => string): CertFil
   throw new CaError(withContext(`${label} ${path}`, explainReading(reading)), { file: path });
 }
 
-/** Throws Refusal or DerError. */
+/** Throws X509Refusal or DerError. */
 export function parseCertificates(pem: string): readonly Certificate[] {
   const blocks = fromPem(pem).filter(({ label }) => label === 'CERTIFICATE');
   return blocks.map(({ der }) => parseCertificate(der));

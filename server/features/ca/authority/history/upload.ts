@@ -78,7 +78,7 @@ export function possibleSigners(
   return [...(ca.history?.certificates ?? []), ...others];
 }
 
-/** Throws Refusal or DerError if the block is malformed. */
+/** Throws X509Refusal or DerError if the block is malformed. */
 function blockError({ label, der }: PemBlock, known: Known): string | undefined {
   switch (label) {
     case 'CERTIFICATE':

@@ -29,7 +29,7 @@ type Patterns = readonly string[];
 
 /**
  * Combines the CSR's names with the operator's. The CN is the operator's, or the CSR's, or else the first
- * name that fits. Throws Refusal.
+ * name that fits. Throws X509Refusal.
  */
 export function chooseNames(
   csr: ManualCsr,
@@ -67,7 +67,7 @@ export function isMeantAsCommonName(text: string, patterns: Patterns): boolean {
   return !(reading.ok && matchesPattern(patterns, reading.value));
 }
 
-/** Throws Refusal if the name is invalid. */
+/** Throws X509Refusal if the name is invalid. */
 export function toWritten({ type, text }: RawName): WrittenName {
   return { text, name: unwrapOrRefuse(NAME_TYPES[type].read(text)) };
 }

@@ -19,7 +19,10 @@ interface Origin {
   readonly identifiers?: readonly Identifier[];
 }
 
-/** `patterns`: the `allowed_identifiers` of the new certificate's profile. Throws Refusal or DerError. */
+/**
+ * `patterns`: the `allowed_identifiers` of the new certificate's profile. Throws X509Refusal or
+ * DerError.
+ */
 export function renewedNames(
   { subject, extensions }: Certificate,
   { isImported, identifiers = [] }: Origin,
