@@ -7,6 +7,7 @@ import { concatBytes } from '../../core/lib/bytes.ts';
 import { readX509Certificates } from './credentials.ts';
 import { explicit, objectIdentifier, sequence } from './der.ts';
 import { toPem } from './pem.ts';
+import { isSignedWithKeyOf } from './x509/signed-by.ts';
 
 const ANY_PURPOSE = objectIdentifier('2.5.29.37.0');
 /** OpenSSL's trust settings (X509_CERT_AUX). */
@@ -27,7 +28,9 @@ export function readTrustAnchors(file: string): readonly X509Certificate[] {
     return each.ca && !roots.some((root) => root.subject === each.subject);
   });
   const lowest = all.filter((issuer) => {
-    return !intermediates.some((each) => each.checkIssued(issuer) && each.verify(issuer.publicKey));
+    return !intermediates.some(
+      (each) => each.checkIssued(issuer) && isSignedWithKeyOf(each, issuer),
+    );
   });
   // CAs that cross-sign each other have no lowest. Given no CAs, TLS would trust the public roots.
   return lowest.length > 0 ? lowest : all;

@@ -3,6 +3,7 @@
 
 import { constants, X509Certificate } from 'node:crypto';
 import { withSuccessors } from '../../../core/features/ca/rollover.ts';
+import { isSignedWithKeyOf } from '../../../io/pki/x509/signed-by.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 import { keyHash } from './authority/history/derive.ts';
 import { type KnownIssuer, uniqueCertificates } from './authority/history/key-history.ts';
@@ -36,7 +37,7 @@ export function revokedChainError(
   cas: readonly OpenedCa[],
 ): string | undefined {
   const revoked =
-    revokedIssuers(cas).find((issuer) => chain.some((each) => isSignedWith(each, issuer))) ??
+    revokedIssuers(cas).find((issuer) => chain.some((each) => isSignedWithKeyOf(each, issuer))) ??
     chain.find((each) => cas.flatMap(withSuccessors).some((key) => isListedByRoot(each, key)));
   return (
     revoked &&
@@ -89,16 +90,7 @@ function allIssuers(cas: readonly OpenedCa[]): readonly IssuerCertificates[] {
 }
 
 function hasSigned({ certificates }: IssuerCertificates, leaf: X509Certificate): boolean {
-  return certificates.some(({ der }) => isSignedWith(leaf, new X509Certificate(der)));
-}
-
-/** Node.js cannot load every type of key, such as ML-DSA. TLS accepts no chain with such a key. */
-function isSignedWith(certificate: X509Certificate, issuer: X509Certificate): boolean {
-  try {
-    return certificate.verify(issuer.publicKey);
-  } catch {
-    return false;
-  }
+  return certificates.some((issuer) => isSignedWithKeyOf(leaf, issuer));
 }
 
 /** A root can also revoke CAs that this node does not run. */

@@ -11,12 +11,12 @@ import { passwordFileOf, readPassword, SET_PASSWORD } from '../../../io/pki/sign
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import { readExtensions } from '../../../io/pki/x509/extension-reader.ts';
+import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
 import type { Signer } from '../../../io/pki/x509/signer.ts';
 import type { Config } from '../../config/config.ts';
 import { databaseName } from '../../node/store.ts';
 import { knownKeyIds, refuseByClock } from './authorities.ts';
 import type { OpenedCa } from './authority/ca.ts';
-import { isSignedBy } from './authority/chain/chain.ts';
 import { constraintsIn } from './authority/chain/limits.ts';
 import { nameConstraints, withoutPlaceholders } from './authority/chain/name-constraints.ts';
 import { caPaths } from './authority/config.ts';

@@ -12,13 +12,13 @@ import { passwordFileOf, SET_PASSWORD } from '../../../io/pki/signer/password.ts
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { isSelfIssued } from '../../../io/pki/x509/certificate.ts';
 import { isInMemory } from '../../../io/pki/x509/keys.ts';
+import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
 import type { Signer } from '../../../io/pki/x509/signer.ts';
 import { ServerUnavailable } from '../../../io/store/sql/session.ts';
 import { StoreError } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
 import type { FileCheck } from '../../config/file-settings.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
-import { isSignedBy } from '../ca/authority/chain/chain.ts';
 import {
   firstSecret,
   readSecretFile,

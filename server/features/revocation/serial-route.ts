@@ -1,11 +1,11 @@
 // The admin route that revokes by CA and serial number, without the certificate.
 // Never here: judging the number (core/features/revocation/revoke-serial.ts).
 
+import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
 import { route } from '../../api/route.ts';
 import { optionalFlag } from '../../api/shape.ts';
 import { REVOCATION_BODY, revocationResponse } from '../acme/api/certificates.ts';
 import { REVOKED_CERTIFICATE } from '../acme/api/schemas/certificates.ts';
-import { isSignedBy } from '../ca/authority/chain/chain.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { knownIssuers, ownCertificates } from './import/issuers.ts';
 

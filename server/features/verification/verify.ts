@@ -8,8 +8,8 @@ import { type Certificate, formatIssuer, formatSubject } from '../../../io/pki/x
 import { crlUrlsOf } from '../../../io/pki/x509/distribution-point.ts';
 import { accessUrlsOf } from '../../../io/pki/x509/extension-reader.ts';
 import { attempt, unlessMalformed } from '../../../io/pki/x509/refusal.ts';
+import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
 import { formatDate } from '../../../io/printable.ts';
-import { isSignedBy } from '../ca/authority/chain/chain.ts';
 import { chainErrors, matchesAuthorityKeyId } from '../ca/authority/chain/warnings.ts';
 
 /** What clients can get from a node. */

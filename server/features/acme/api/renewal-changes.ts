@@ -7,7 +7,7 @@ import { compareCertificates, plannedContents } from '../../../../io/pki/x509/co
 import { purposeLabel } from '../../../../io/pki/x509/csr-labels.ts';
 import { findExtension } from '../../../../io/pki/x509/extension-reader.ts';
 import { extensionItems } from '../../../../io/pki/x509/field-items.ts';
-import { isSignedBy } from '../../ca/authority/chain/chain.ts';
+import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
 import type { LeafPolicy } from '../../ca/authority/leaves/leaf-policy.ts';
 import type { LeafContents } from '../../ca/authority/leaves/manual-leaf.ts';
 import type { Authorities } from '../../ca/issuers.ts';

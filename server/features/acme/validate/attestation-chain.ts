@@ -9,6 +9,7 @@ import { equalBytes, fromBase64 } from '../../../../core/lib/bytes.ts';
 import { readCertificateParts } from '../../../../io/pki/certificate-parts.ts';
 import { TAG } from '../../../../io/pki/der.ts';
 import { readSequence, readSmallInteger } from '../../../../io/pki/der-reader.ts';
+import { isSignedWithKeyOf } from '../../../../io/pki/x509/signed-by.ts';
 import type { CborValue } from './cbor-reader.ts';
 
 /** Why an attestation was rejected, as a sentence for the device's administrator. */
@@ -100,7 +101,7 @@ function hasIssued(issuer: X509Certificate, certificate: X509Certificate, below:
     issuer.ca &&
     certificate.checkIssued(issuer) &&
     below <= pathLengthOf(issuer) &&
-    certificate.verify(issuer.publicKey)
+    isSignedWithKeyOf(certificate, issuer)
   );
 }
 

@@ -15,9 +15,9 @@ import {
   formatIssuer,
   isSelfIssued,
 } from '../../../../io/pki/x509/certificate.ts';
+import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
 import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import { textOption } from '../../../cli/command.ts';
-import { isSignedBy } from '../authority/chain/chain.ts';
 import { requireSwitched } from '../authority/changes/new-root.ts';
 import { CaError } from '../authority/config.ts';
 import { latestGeneration } from '../authority/history/key-history.ts';

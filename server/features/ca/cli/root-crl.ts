@@ -14,12 +14,12 @@ import {
 import type { RevokedEntry } from '../../../../io/pki/x509/crl.ts';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { type Issuer, makeIssuer } from '../../../../io/pki/x509/issuer.ts';
+import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
 import { truncateList } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { messageText, paragraphs } from '../../../cli/layout.ts';
 import { show } from '../../../cli/server-command.ts';
 import { fingerprint } from '../authorities.ts';
-import { isSignedBy } from '../authority/chain/chain.ts';
 import { CRL_LABEL } from '../authority/chain/root-crl.ts';
 import { requireSwitched } from '../authority/changes/new-root.ts';
 import {

@@ -6,7 +6,7 @@ import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { type Certificate, isSelfIssued } from '../../../../io/pki/x509/certificate.ts';
 import { spkiOfPrivateKey } from '../../../../io/pki/x509/keys.ts';
 import { isSameName } from '../../../../io/pki/x509/name.ts';
-import { isSignedBy } from '../../ca/authority/chain/chain.ts';
+import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
 import type { Folder, KeyFile } from './folder.ts';
 import { findOldCa, type OldCa } from './old-ca.ts';
 

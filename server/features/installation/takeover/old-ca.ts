@@ -7,12 +7,8 @@ import { type Certificate, isSelfIssued } from '../../../../io/pki/x509/certific
 import { isCrlSignedBy } from '../../../../io/pki/x509/crl-reader.ts';
 import { isSameName } from '../../../../io/pki/x509/name.ts';
 import { attempt, explainReading } from '../../../../io/pki/x509/refusal.ts';
-import {
-  findParentChains,
-  isSameIssuer,
-  isSignedBy,
-  refuseBroken,
-} from '../../ca/authority/chain/chain.ts';
+import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
+import { findParentChains, isSameIssuer, refuseBroken } from '../../ca/authority/chain/chain.ts';
 import { chainLimits } from '../../ca/authority/chain/limits.ts';
 import {
   type ParentCrl,

@@ -12,9 +12,9 @@ import type { ImportItem } from '../../../../core/features/revocation/import.ts'
 import type { UnappliedLine } from '../../../../core/features/revocation/index-lines.ts';
 import { type Certificate, parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
+import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
 import { groupBy } from '../../../api/find.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
-import { isSignedBy } from '../../ca/authority/chain/chain.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import { type IndexLine, mismatch, parseIndexLine, readableSubject } from './index-file.ts';
 import { casByIssuer, type ImportIssuer, knownIssuers, ownCertificates } from './issuers.ts';

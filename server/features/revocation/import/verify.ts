@@ -29,8 +29,8 @@ import {
 import { leafNames } from '../../../../io/pki/x509/leaf-names.ts';
 import { commonNamesOf } from '../../../../io/pki/x509/name.ts';
 import { attempt, refuse, unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
+import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
 import { quote } from '../../../../io/printable.ts';
-import { isSignedBy } from '../../ca/authority/chain/chain.ts';
 import type { Authorities } from '../../ca/issuers.ts';
 import { MAX_CERTIFICATE_BYTES, MAX_NAMES, type SkipReason } from './contract.ts';
 import { crlFacts, isFromAkamu, wasIssuedByAkamu } from './facts.ts';

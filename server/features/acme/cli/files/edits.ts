@@ -18,7 +18,7 @@ import {
   parseCertificate,
 } from '../../../../../io/pki/x509/certificate.ts';
 import { readCaKey } from '../../../../../io/pki/x509/keys.ts';
-import { isSignedBy } from '../../../ca/authority/chain/chain.ts';
+import { isSignedBy } from '../../../../../io/pki/x509/signed-by.ts';
 import { certificateIn, copiesOf, keysOf, possibleKeysOf } from './contents.ts';
 import type { Issued } from './output.ts';
 

@@ -3,7 +3,6 @@
 // Invariant: each certificate in a chain is signed by the next.
 // Never here: whether clients will accept the chain (warnings.ts).
 
-import { createPublicKey, X509Certificate } from 'node:crypto';
 import { equalBytes } from '../../../../../core/lib/bytes.ts';
 import {
   type Certificate,
@@ -12,13 +11,8 @@ import {
   isSelfIssued,
 } from '../../../../../io/pki/x509/certificate.ts';
 import { isSameName } from '../../../../../io/pki/x509/name.ts';
-import { readPublicKey } from '../../../../../io/pki/x509/public-key.ts';
-import { attempt } from '../../../../../io/pki/x509/refusal.ts';
-import {
-  brokenHash,
-  readSignatureAlgorithm,
-  verifySignature,
-} from '../../../../../io/pki/x509/signature-algorithm.ts';
+import { brokenHash } from '../../../../../io/pki/x509/signature-algorithm.ts';
+import { isSignedBy } from '../../../../../io/pki/x509/signed-by.ts';
 import { CaError, type CaPaths, rootBeside } from '../config.ts';
 import { type ChainWarning, chainWarnings } from './warnings.ts';
 
@@ -134,26 +128,6 @@ export function rootCrlSigner(chains: Partial<Chain>): Certificate | undefined {
 /** Whether what one of them has signed also verifies under the other. */
 export function isSameIssuer(a: Certificate, b: Certificate): boolean {
   return equalBytes(a.spki, b.spki) && isSameName(a.subject, b.subject);
-}
-
-/** Loading a key costs more than verifying with it, and an import verifies many certificates. */
-const ISSUER_KEYS = new WeakMap<Certificate, ReturnType<typeof readPublicKey>>();
-
-/** Whether `upper` signed `lower`, for any key type that OpenSSL supports. */
-export function isSignedBy(lower: Certificate, upper: Certificate): boolean {
-  if (!isSameName(lower.issuer, upper.subject)) return false;
-  const key = ISSUER_KEYS.get(upper) ?? readPublicKey(upper.spki);
-  ISSUER_KEYS.set(upper, key);
-  const algorithm = attempt('it', () => readSignatureAlgorithm(lower.signatureAlgorithm, 'it'));
-  if (key.ok && algorithm.ok) {
-    return verifySignature(algorithm.value, key.value, lower.tbs, lower.signature);
-  }
-  try {
-    const spki = { key: Buffer.from(upper.spki), format: 'der', type: 'spki' } as const;
-    return new X509Certificate(lower.der).verify(createPublicKey(spki));
-  } catch {
-    return false;
-  }
 }
 
 function findParents(issuing: Certificate, known: readonly Certificate[]): readonly Certificate[] {

@@ -27,8 +27,9 @@ import {
   issuingPointOf,
 } from '../../../../../io/pki/x509/distribution-point.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
+import { isSignedBy } from '../../../../../io/pki/x509/signed-by.ts';
 import { formatDate } from '../../../../../io/printable.ts';
-import { isSameIssuer, isSignedBy } from './chain.ts';
+import { isSameIssuer } from './chain.ts';
 
 export interface ReceivedCrl {
   readonly der: Uint8Array;

@@ -18,8 +18,9 @@ import {
 import { keyIdOf } from '../../../../../io/pki/x509/issuer.ts';
 import { signCsr } from '../../../../../io/pki/x509/make-csr.ts';
 import { commonNamesOf, encodeName } from '../../../../../io/pki/x509/name.ts';
+import { isSignedBy } from '../../../../../io/pki/x509/signed-by.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
-import { findParentChains, isSignedBy } from '../chain/chain.ts';
+import { findParentChains } from '../chain/chain.ts';
 import { nameConstraints } from '../chain/name-constraints.ts';
 import { validFirst } from '../chain/valid-first.ts';
 import { type AuthorityConfig, CaError } from '../config.ts';

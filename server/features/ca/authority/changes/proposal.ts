@@ -18,9 +18,10 @@ import {
 import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { isInMemory } from '../../../../../io/pki/x509/keys.ts';
 import { isSameName } from '../../../../../io/pki/x509/name.ts';
+import { isSignedBy } from '../../../../../io/pki/x509/signed-by.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../../io/printable.ts';
-import { findParentChains, isSignedBy, refuseBroken } from '../chain/chain.ts';
+import { findParentChains, refuseBroken } from '../chain/chain.ts';
 import { readParentCrls, receivedAt } from '../chain/parent-crl.ts';
 import { CRL_LABEL } from '../chain/root-crl.ts';
 import { chainErrors } from '../chain/warnings.ts';

@@ -26,8 +26,9 @@ import { type Certificate, isSelfIssued } from '../../../../../io/pki/x509/certi
 import { subjectKeyId } from '../../../../../io/pki/x509/issuer.ts';
 import { readPublicKey } from '../../../../../io/pki/x509/public-key.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
+import { isSignedBy } from '../../../../../io/pki/x509/signed-by.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
-import { isSignedBy, rootCrlSigner } from '../chain/chain.ts';
+import { rootCrlSigner } from '../chain/chain.ts';
 import { servedCrl } from '../chain/parent-crl.ts';
 import { chainWarnings } from '../chain/warnings.ts';
 import type { CaFiles, Replacement } from '../files/create.ts';

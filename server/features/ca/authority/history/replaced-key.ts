@@ -9,7 +9,7 @@ import type { ClusterSecret } from '../../../../../io/peer/identity/cluster-secr
 import { toPem } from '../../../../../io/pki/pem.ts';
 import { type Issuer, makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import { isInMemory } from '../../../../../io/pki/x509/keys.ts';
-import { isSignedBy } from '../chain/chain.ts';
+import { isSignedBy } from '../../../../../io/pki/x509/signed-by.ts';
 import { type AuthorityConfig, CaError, type CaPaths, caPaths } from '../config.ts';
 import type { CaFiles, KeyCopy } from '../files/create.ts';
 import { publicHalf } from '../files/public-half.ts';

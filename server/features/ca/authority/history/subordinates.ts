@@ -14,7 +14,7 @@ import {
   readBasicConstraints,
 } from '../../../../../io/pki/x509/extension-reader.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
-import { isSignedBy } from '../chain/chain.ts';
+import { isSignedBy } from '../../../../../io/pki/x509/signed-by.ts';
 import { constraintsIn } from '../chain/limits.ts';
 import { readableCertificates } from './chain-record.ts';
 import { keyHash } from './derive.ts';

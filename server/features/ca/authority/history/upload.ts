@@ -15,9 +15,9 @@ import {
 } from '../../../../../io/pki/x509/certificate.ts';
 import { splitCsr } from '../../../../../io/pki/x509/csr-parts.ts';
 import { attempt } from '../../../../../io/pki/x509/refusal.ts';
+import { isSignedBy } from '../../../../../io/pki/x509/signed-by.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import type { OpenedCa } from '../ca.ts';
-import { isSignedBy } from '../chain/chain.ts';
 import { readParentCrl } from '../chain/parent-crl.ts';
 import { CRL_LABEL } from '../chain/root-crl.ts';
 import { CSR_LABEL } from '../changes/external-parent.ts';

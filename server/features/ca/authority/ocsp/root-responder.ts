@@ -15,9 +15,9 @@ import {
 import { makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import type { Standing } from '../../../../../io/pki/x509/ocsp-response.ts';
 import { type PublicKey, readPublicKey } from '../../../../../io/pki/x509/public-key.ts';
+import { isSignedBy } from '../../../../../io/pki/x509/signed-by.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import type { OpenedCa } from '../ca.ts';
-import { isSignedBy } from '../chain/chain.ts';
 import { chainLimits } from '../chain/limits.ts';
 import { CaError } from '../config.ts';
 import { openKey } from '../files/read.ts';
