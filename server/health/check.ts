@@ -23,7 +23,7 @@ export interface FindingType {
   readonly severity: Severity;
   /** `cluster`: every node finds it, so only one of them sends the notification. */
   readonly scope: 'node' | 'cluster';
-  /** The cause and the next step, in Markdown, for the table in docs/topics/troubleshooting.md. */
+  /** The cause, with a link to any longer steps, for the table in docs/topics/troubleshooting.md. */
   readonly doc: string;
   /** A restart causes it too, so it is logged and notified only if it lasts. */
   readonly canBeTransient?: true;

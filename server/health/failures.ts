@@ -16,7 +16,7 @@ export const TASK_CHECK: Check = check({
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: 'Background work fails, such as renewing a TLS certificate or writing the journal. Fix the error shown.',
+      doc: 'Background work fails, such as renewing a TLS certificate or writing the journal.',
     },
   },
   run: async ({ components, self }) => {

@@ -70,7 +70,7 @@ const CHECK_FAILED: FindingType = {
   severity: 'warning',
   scope: 'node',
   canBeTransient: true,
-  doc: 'A check failed or is taking minutes, so the list may be incomplete. Fix the error shown.',
+  doc: 'A check failed or is taking minutes, so the list may be incomplete.',
 };
 
 /** How long a caller waits for a check before it gets the previous result. */

@@ -35,7 +35,7 @@ export const REFERENCE: Readonly<Record<string, Readonly<Record<string, string>>
     roles: table(['Task', 'Minimum role', 'If limited to some CAs'], roleRows(ROUTES)),
   },
   'docs/topics/troubleshooting.md': {
-    findings: table(['Code', 'Severity', 'What to do'], findingRows()),
+    findings: table(['Code', 'Severity', 'Description'], findingRows()),
   },
   'docs/reference/configuration.md': {
     settings: table(

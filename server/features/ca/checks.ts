@@ -47,7 +47,7 @@ const validity = check({
     'ca-revoked': {
       severity: 'error',
       scope: 'cluster',
-      doc: 'The intermediate was revoked. Run the command shown, usually `akamu ca renew --new-key`.',
+      doc: 'The intermediate was revoked.',
     },
   },
   run: ({ config, authorities, nowMs }) =>
@@ -63,7 +63,7 @@ const changes = check<ChangeCode>({
     'root-crl-incomplete': {
       severity: 'error',
       scope: 'cluster',
-      doc: 'The root CRL is missing a revoked intermediate. Run `akamu ca root-list`.',
+      doc: 'The root CRL is missing a revoked intermediate.',
     },
     'ca-key-missing': {
       severity: 'warning',

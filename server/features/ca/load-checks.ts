@@ -26,13 +26,13 @@ const reload = check({
       severity: 'error',
       scope: 'node',
       canBeTransient: true,
-      doc: 'This node cannot apply changes to a CA, and may issue with a replaced or revoked key. Fix the error shown.',
+      doc: 'This node cannot apply changes to a CA, and may issue with a replaced or revoked key.',
     },
     'ca-key-unreadable': {
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: 'The node cannot read or decrypt a key in `next_key_files`. Replace the file, or remove it from the list.',
+      doc: 'The node cannot read or decrypt a key in `next_key_files`.',
     },
   },
   run: ({ caWatch, engine, self }) => [
@@ -47,7 +47,7 @@ const profiles = check({
     'profile-unavailable': {
       severity: 'error',
       scope: 'node',
-      doc: "A profile is not offered, because its CA is not loaded or does not allow its `eku`. Follow the finding's next step.",
+      doc: 'A profile is not offered, because its CA is not loaded or does not allow its `eku`.',
     },
   },
   run: ({ config, authorities, nowMs }) =>
@@ -69,7 +69,7 @@ function flawCheck(): Check {
       'ca-misconfigured': {
         severity: 'warning',
         scope: 'node',
-        doc: 'Two CAs have the same name, a key file is not encrypted although a password is configured, or a CRL in `cert_file` is unusable. Follow the next step shown.',
+        doc: 'Two CAs have the same name, a key file is not encrypted although a password is configured, or a CRL in `cert_file` is unusable.',
       },
       'ca-imperfect': {
         severity: 'advice',

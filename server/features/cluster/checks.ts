@@ -19,35 +19,29 @@ const cluster = check<Code>({
   finds: {
     'node-unreachable': error(
       'cluster',
-      'Another node [is down](failures.md#when-a-peer-is-down) or cut off. Start it or check the network. If it is lost, [remove it](nodes.md#remove-a-node).',
+      'Another node [is down](failures.md#when-a-peer-is-down) or cut off.',
     ),
-    'peer-never-reached': error(
-      'node',
-      'No node has answered at a URL in `[gossip] peers`. Start that node, or correct or delete the URL.',
-    ),
+    'peer-never-reached': error('node', 'No node has answered at a URL in `[gossip] peers`.'),
     'peer-unconfirmed': error(
       'node',
-      "This node has not synced with another node lately, so it cannot tell whether that node is up. List that node in this node's `[gossip] peers`, and reload.",
+      'This node has not synced with another node lately, so it cannot tell whether that node is up.',
     ),
     'one-way-link': error(
       'node',
-      'Two nodes can connect in [only one direction](failures.md#one-way-links). Open the gossip port in both directions.',
+      'Two nodes can connect in [only one direction](failures.md#one-way-links).',
     ),
-    'own-url-broken': error(
-      'node',
-      'Another node responds at the URL that this node advertises. Set `[gossip] advertise_url` to an address of this node, and restart.',
-    ),
+    'own-url-broken': error('node', 'Another node responds at the URL that this node advertises.'),
     'strict-without-peer': error(
       'node',
-      'The node refuses every change, because its [durability](../guide/cluster.md#durability) is `strict` and it is the only member. Add a node, or change the setting.',
+      'The node refuses every change, because its [durability](../guide/cluster.md#durability) is `strict` and it is the only member.',
     ),
     'data-differs': error(
       'cluster',
-      'Two nodes have different data, and are [repairing that](failures.md#when-a-database-has-lost-rows). Check their disks.',
+      'Two nodes have different data, and are [repairing that](failures.md#when-a-database-has-lost-rows).',
     ),
     'clock-skew': error(
       'cluster',
-      'The [clocks](../guide/cluster.md#run-the-cluster) of two nodes are over 5 seconds apart. Run NTP on both.',
+      'The [clocks](../guide/cluster.md#run-the-cluster) of two nodes are over 5 seconds apart.',
     ),
     'settings-differ': {
       ...error('cluster', 'A shared setting differs. Use the same value on every node.'),
@@ -72,11 +66,11 @@ const replica = check({
     'duplicate-node': {
       severity: 'error',
       scope: 'node',
-      doc: 'This node refuses clients, because [a copy of it](nodes.md#if-a-node-runs-twice) is running. Shut down one of the two.',
+      doc: 'This node refuses clients, because [a copy of it](nodes.md#if-a-node-runs-twice) is running.',
     },
     'data-incomplete': error(
       'node',
-      'The node is serving, but may be missing accounts or revocations. Either it is still catching up with a peer, or its cluster [was formed while a peer was unreachable](provisioning.md#the-first-start). Start or reconnect that peer.',
+      'The node is serving, but may be missing accounts or revocations. Either it is still catching up with a peer, or its cluster [was formed while a peer was unreachable](provisioning.md#the-first-start).',
     ),
   },
   needs: 'running',

@@ -43,7 +43,7 @@ const schedule = check({
     'backups-stopped': {
       severity: 'warning',
       scope: 'cluster',
-      doc: 'Regular [backups](../guide/backup.md#notice-when-backups-stop) have stopped. Repair the job that makes them.',
+      doc: 'Regular [backups](../guide/backup.md#notice-when-backups-stop) have stopped.',
     },
   },
   needs: 'ready',
@@ -66,7 +66,7 @@ const age = check({
     'backup-old': {
       severity: 'advice',
       scope: 'cluster',
-      doc: 'The last [backup](../guide/backup.md#notice-when-backups-stop) is over 30 days old, and certificates have been issued or revoked since. Make a new one.',
+      doc: 'The last [backup](../guide/backup.md#notice-when-backups-stop) is over 30 days old, and certificates have been issued or revoked since.',
     },
   },
   needs: 'ready',

@@ -12,7 +12,7 @@ const stalled = check({
       severity: 'error',
       scope: 'cluster',
       canBeTransient: true,
-      doc: 'The [issuance log](issuance-log.md) needs a majority of its voting nodes, and too few can vote. Start or repair the nodes that the finding names.',
+      doc: 'The [issuance log](issuance-log.md) needs a majority of its voting nodes, and too few can vote.',
     },
   },
   needs: 'ready',
@@ -49,7 +49,7 @@ const paused = check({
     'log-paused': {
       severity: 'error',
       scope: 'node',
-      doc: "The node cannot use the issuance log's key or vote file. Give the server read and write access to the path shown.",
+      doc: "The node cannot use the issuance log's key or vote file.",
     },
   },
   needs: 'running',

@@ -28,7 +28,7 @@ const delivery = check({
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: 'The last notification from this node failed. Fix the receiver, and run `akamu notify test` there.',
+      doc: 'The last notification from this node failed.',
     },
   },
   run: ({ config, slots, self }) => {

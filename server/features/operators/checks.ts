@@ -18,7 +18,7 @@ const operators = check({
       severity: 'warning',
       scope: 'cluster',
       minRole: 'administrator',
-      doc: "An operator's token expires within two weeks, or has just expired. Replace the token, or disable the operator.",
+      doc: "An operator's token expires within two weeks, or has just expired.",
     },
     'no-operator': {
       severity: 'advice',
@@ -68,7 +68,7 @@ const locks = check({
       severity: 'warning',
       scope: 'node',
       minRole: 'administrator',
-      doc: "An operator's token or role was changed after the backup that you restored, so this node rejects that operator. Check their role, and replace their token.",
+      doc: "An operator's token or role was changed after the backup that you restored, so this node rejects that operator.",
     },
   },
   needs: 'ready',

@@ -19,7 +19,7 @@ const readiness = check({
       severity: 'error',
       scope: 'node',
       canBeTransient: true,
-      doc: 'The database [is down](failures.md#when-the-database-fails), [hangs](failures.md#when-storage-hangs) or cannot be written. Check its disk or server.',
+      doc: 'The database [is down](failures.md#when-the-database-fails), [hangs](failures.md#when-storage-hangs) or cannot be written.',
     },
     'not-ready': {
       severity: 'error',
@@ -30,7 +30,7 @@ const readiness = check({
     'node-unstable': {
       severity: 'warning',
       scope: 'node',
-      doc: 'The node failed and recovered three times in ten minutes. Fix the error shown.',
+      doc: 'The node failed and recovered three times in ten minutes.',
     },
   },
   run: ({ engine: { unreadyReason, reason, isDatabaseDown, repeatedFailure }, self }) => {

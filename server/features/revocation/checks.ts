@@ -21,7 +21,7 @@ export function recallCheck(): Check {
       'recall-deadline': {
         severity: 'warning',
         scope: 'cluster',
-        doc: 'A recall is halfway to its deadline, and will revoke certificates that have not been replaced. Renew them, or cancel the revocations with `akamu recall end`.',
+        doc: 'A recall is halfway to its deadline, and will revoke certificates that have not been replaced.',
       },
     },
     isCostly: true,

@@ -139,7 +139,7 @@ const crlUrl = check({
     'no-crl-url': {
       severity: 'advice',
       scope: 'node',
-      doc: 'New certificates do not say where their [CRL](../guide/revocation.md#crls) is. Set `ca_listen_addr` or `crl_url`.',
+      doc: 'New certificates do not say where their [CRL](../guide/revocation.md#crls) is.',
     },
   },
   run: ({ config }) => {

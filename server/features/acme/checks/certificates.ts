@@ -28,7 +28,7 @@ export function certificateCheck(): Check {
       'certificates-overdue': {
         severity: 'warning',
         scope: 'cluster',
-        doc: 'A certificate is about to expire, and its client should have renewed it by now. This is reported in the last sixth of its lifetime, but at most 14 days ahead: 4 hours ahead for a 24-hour certificate. Check the client, or revoke the certificate if the host is retired.',
+        doc: 'A certificate is about to expire, and its client should have renewed it by now. This is reported in the last sixth of its lifetime, but at most 14 days ahead: 4 hours ahead for a 24-hour certificate.',
       },
       'certificates-expired': {
         severity: 'warning',

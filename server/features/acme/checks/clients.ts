@@ -26,7 +26,7 @@ export const CLIENT_CHECK = check({
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: 'In the last day, the node turned away clients that have not obtained a certificate since. If they should get one, correct the client or the [policy](../guide/policy.md).',
+      doc: 'In the last day, the node turned away clients that have not obtained a certificate since.',
     },
   },
   run: async ({ refusedClients, node, reader, nowMs }) => {

@@ -16,7 +16,7 @@ export const LISTENER_CHECK = check({
     'tls-certificate': {
       severity: 'warning',
       scope: 'node',
-      doc: 'Clients reject the certificate in `[tls] cert_file`, or soon will. Replace it.',
+      doc: 'Clients reject the certificate in `[tls] cert_file`, or soon will.',
     },
   },
   run: ({ listenerCertificate, config, self, nowMs }) => {

@@ -21,7 +21,7 @@ export function untrustedCheck(): Check {
       'certificates-untrusted': {
         severity: 'error',
         scope: 'cluster',
-        doc: 'A CA certificate in the chain of some certificates is revoked, withdrawn or expired, so clients reject them. Renew those certificates. Clients that support ARI do that by themselves.',
+        doc: 'A CA certificate in the chain of some certificates is revoked, withdrawn or expired, so clients reject them.',
       },
     },
     isCostly: true,
