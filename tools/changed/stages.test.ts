@@ -9,7 +9,10 @@ const WITHOUT_RULE = ['apt-update', 'nodes', 'slow', 'slow-core', 'slow-sim', 'm
 test('a change selects the stages of its folder, each once', () => {
   assert.equal(touchedStages(['docs/topics/vpn.md', 'docs/guide/backup.md']), ['pages', 'vpn']);
   assert.ok(touchedStages(['io/store/sql/postgres.ts']).includes('crash-pg'));
-  assert.equal(touchedStages(['core/crdt/merge.test.ts', 'docs/internals/ca.md', 'LICENSE']), []);
+  assert.equal(
+    touchedStages(['core/crdt/merge.test.ts', 'docs/internals/reference/ca.md', 'LICENSE']),
+    [],
+  );
 });
 
 test('the rules name exactly the stages that are only in the full tier', () => {

@@ -1,5 +1,5 @@
 // The one loader of a CA. The start, a running node, `akamu config check` and the `akamu ca` commands
-// all build a CA here, from its files and from `CaInputs`. See docs/internals/ca.md.
+// all build a CA here, from its files and from `CaInputs`. See docs/internals/reference/ca.md.
 // Invariant: the same inputs give the same CA, wherever they were read.
 // Never here: reading the CA's files, the database or the API.
 

@@ -1,5 +1,5 @@
 // How a CA is stored: the pseudo-IDs of its replicated files, and its entries in a node's metadata.
-// See docs/internals/ca.md.
+// See docs/internals/reference/ca.md.
 // Invariant: no other file spells these names. They never change, because earlier releases and
 // backups use them.
 // Never here: database access (stored.ts), or the kinds of record (core/features/ca).

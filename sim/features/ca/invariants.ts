@@ -1,5 +1,5 @@
 // The invariants of CA rollover and of revoked intermediates, written from docs/topics/rollover.md and
-// docs/internals/ca.md. Misses: mistakes in parsing and verifying X.509, which the server does.
+// docs/internals/reference/ca.md. Misses: mistakes in parsing and verifying X.509, which the server does.
 
 import type { CaPolicy } from '../../../core/features/ca/policy.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
