@@ -7,6 +7,7 @@ import { concatBytes } from '../../core/lib/bytes.ts';
 import { readX509Certificates } from './credentials.ts';
 import { explicit, objectIdentifier, sequence } from './der.ts';
 import { toPem } from './pem.ts';
+import type { Certificate } from './x509/certificate.ts';
 import { isSignedWithKeyOf } from './x509/signed-by.ts';
 
 const ANY_PURPOSE = objectIdentifier('2.5.29.37.0');
@@ -52,8 +53,8 @@ export function tlsTrust(anchors: readonly X509Certificate[], nowMs: number = Da
 }
 
 /** Entries for the `ca` option that make OpenSSL reject any path through these CAs. They go first. */
-export function tlsDistrust(cas: readonly X509Certificate[]): string {
-  return cas.map(({ raw }) => toPem('TRUSTED CERTIFICATE', concatBytes(raw, REJECTED))).join('');
+export function tlsDistrust(cas: readonly Certificate[]): string {
+  return cas.map(({ der }) => toPem('TRUSTED CERTIFICATE', concatBytes(der, REJECTED))).join('');
 }
 
 function isSelfIssued({ subject, issuer }: X509Certificate): boolean {

@@ -3,6 +3,8 @@
 
 import { constants, X509Certificate } from 'node:crypto';
 import { withSuccessors } from '../../../core/features/ca/rollover.ts';
+import { type Certificate, parseCertificate } from '../../../io/pki/x509/certificate.ts';
+import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import { isSignedWithKeyOf } from '../../../io/pki/x509/signed-by.ts';
 import type { CertificateAuthority, OpenedCa } from './authority/ca.ts';
 import { keyHash } from './authority/history/derive.ts';
@@ -11,7 +13,7 @@ import { type KnownIssuer, uniqueCertificates } from './authority/history/key-hi
 type IssuerCertificates = Pick<KnownIssuer, 'id' | 'certificates'>;
 
 /** The certificates of revoked and withdrawn keys, also of subordinate CAs, and of retired roots. */
-export function revokedIssuers(cas: readonly OpenedCa[]): readonly X509Certificate[] {
+export function revokedIssuers(cas: readonly OpenedCa[]): readonly Certificate[] {
   const histories = cas.flatMap(({ history }) => history ?? []);
   const held = cas.flatMap(withSuccessors);
   const revoked = [
@@ -26,9 +28,7 @@ export function revokedIssuers(cas: readonly OpenedCa[]): readonly X509Certifica
   ];
   // A revoked cross-certificate has the key of a root that is still in use.
   const inUse = held.flatMap(({ revocation, spkiHashes }) => (revocation ? [] : [...spkiHashes]));
-  return uniqueCertificates(revoked)
-    .filter((each) => !inUse.includes(keyHash(each)))
-    .map(({ der }) => new X509Certificate(der));
+  return uniqueCertificates(revoked).filter((each) => !inUse.includes(keyHash(each)));
 }
 
 /** Why these certificates must be rejected: a revoked key has signed one, or a root's CRL lists it. */
@@ -36,13 +36,14 @@ export function revokedChainError(
   chain: readonly X509Certificate[],
   cas: readonly OpenedCa[],
 ): string | undefined {
-  const revoked =
-    revokedIssuers(cas).find((issuer) => chain.some((each) => isSignedWithKeyOf(each, issuer))) ??
-    chain.find((each) => cas.flatMap(withSuccessors).some((key) => isListedByRoot(each, key)));
-  return (
-    revoked &&
-    `the chain depends on the revoked CA certificate ${revoked.serialNumber.toLowerCase()}`
+  const parsed = chain.map(fromTls);
+  const signer = revokedIssuers(cas).find((issuer) =>
+    parsed.some((each) => isSignedWithKeyOf(each, issuer)),
   );
+  const keys = cas.flatMap(withSuccessors);
+  const listed = chain.find((each) => keys.some((key) => isListedByRoot(each, key)));
+  const serial = signer?.serial ?? listed?.serialNumber.toLowerCase();
+  return serial && `the chain depends on the revoked CA certificate ${serial}`;
 }
 
 /** For TLS servers that check `presentedChain`, because a resumed session has only the leaf. */
@@ -90,7 +91,15 @@ function allIssuers(cas: readonly OpenedCa[]): readonly IssuerCertificates[] {
 }
 
 function hasSigned({ certificates }: IssuerCertificates, leaf: X509Certificate): boolean {
-  return certificates.some((issuer) => isSignedWithKeyOf(leaf, issuer));
+  return certificates.some((issuer) => isSignedWithKeyOf(fromTls(leaf), issuer));
+}
+
+/**
+ * Node.js 20 cannot verify ML-DSA, and the admin listener admits a pinned certificate from any issuer.
+ * So only a certificate that our parser refuses is left to OpenSSL.
+ */
+function fromTls(certificate: X509Certificate): Certificate | X509Certificate {
+  return unlessMalformed(() => parseCertificate(certificate.raw)) ?? certificate;
 }
 
 /** A root can also revoke CAs that this node does not run. */
