@@ -13,7 +13,7 @@ import { findInSyntax } from './testing/syntax.ts';
 
 /** The only places that may build a pattern at run time, where this test cannot read it. */
 const BUILT_AT_RUN_TIME = [
-  // The operator's own `allowed_identifiers`: docs/guide/policy.md#profiles warns about backtracking.
+  // The operator's own `allowed_identifiers`: docs/reference/policy.md warns about backtracking.
   'core/features/ca/name-patterns.ts',
   // Checks the syntax of the same patterns, and never runs them.
   'server/config/setting/format.ts',
