@@ -94,7 +94,7 @@ async function render(
   const { page, id } = pageAt(site.pages, path)!;
   const params = page.query?.(query) ?? query;
   const targets = page.routes.map((target, at) => {
-    const fullPath = target.replace('*', () => id);
+    const fullPath = target.replace(/\{\w+\}/, () => id);
     return at === 0 && params.size > 0 ? `${fullPath}?${params.toString()}` : fullPath;
   });
   // The start page is the first one that the viewer may open.
@@ -112,8 +112,9 @@ async function render(
     return refusal(answers.refused, message, ssoUrl);
   }
   if (destination(answers.caller) !== path) return goTo(UI + destination(answers.caller));
-  const [data, ...others] = answers.results.map((result) => {
-    if (!result.ok && result.code === 'not_enabled' && page.allowsDisabled) return null;
+  const [data, ...others] = answers.results.map((result, at) => {
+    const mayBeDisabled = page.routes[at] === page.allowsDisabled;
+    if (!result.ok && result.code === 'not_enabled' && mayBeDisabled) return null;
     // Bidirectional control characters could make text appear different from what was sent.
     return result.ok ? printableData(result.value) : undefined;
   });

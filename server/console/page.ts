@@ -1,6 +1,7 @@
 // The definition of a console page. Its data comes from admin routes, called with the viewer's role.
 // Invariant: a page shows nothing that its viewer could not get from the API.
 
+import type { Api } from '../api/route.ts';
 import type { Viewer } from './frame.ts';
 import type { Html } from './html.ts';
 
@@ -13,12 +14,12 @@ export interface ConsolePage {
   readonly title: string;
   /** Where the navigation links to it, for viewers who may call its first route. */
   readonly section?: (typeof SECTIONS)[number];
-  /** The GET routes that it reads, with the ID in place of `*`. The first gets the page's query. */
+  /** The GET routes that it reads, with the ID in place of `{…}`. The first gets the page's query. */
   readonly routes: readonly [string, ...string[]];
   /** Changes the query on its way to the first route. */
   readonly query?: (query: URLSearchParams) => URLSearchParams;
-  /** A `not_enabled` response is no error, and reaches `render` as null. */
-  readonly allowsDisabled?: true;
+  /** The route whose `not_enabled` response is no error, and reaches `render` as null. */
+  readonly allowsDisabled?: string;
   /** Makes this page the target of the search box. `query` turns the text into the page's query. */
   readonly search?: {
     readonly label: string;
@@ -26,7 +27,36 @@ export interface ConsolePage {
     readonly query: (text: string) => Readonly<Record<string, string>>;
   };
   /** Gets the JSON of the first response, and then of the others: undefined for one that failed. */
-  render(response: unknown, viewer: Viewer, ...others: unknown[]): Html;
+  readonly render: (response: unknown, viewer: Viewer, ...others: unknown[]) => Html;
+}
+
+/** The response of each GET route, by its path. */
+type Responses = {
+  [Name in keyof Api as Name extends `GET ${infer Path}` ? Path : never]: Api[Name]['response'];
+};
+type GetPath = keyof Responses;
+type ResponseOf<Path extends GetPath, Disabled> =
+  Responses[Path] | (Path extends Disabled ? null : never);
+
+/** Defines a page, type-checking `render` against the responses of its routes. */
+export function consolePage<
+  First extends GetPath,
+  const Others extends readonly GetPath[],
+  Disabled extends GetPath = never,
+>(
+  page: Omit<ConsolePage, 'routes' | 'allowsDisabled' | 'render'> & {
+    readonly routes: readonly [First, ...Others];
+    readonly allowsDisabled?: Disabled;
+    readonly render: NoInfer<
+      (
+        response: ResponseOf<First, Disabled>,
+        viewer: Viewer,
+        ...others: { [Index in keyof Others]: ResponseOf<Others[Index], Disabled> | undefined }
+      ) => Html
+    >;
+  },
+): ConsolePage {
+  return page as unknown as ConsolePage;
 }
 
 /** The page for a path, and the id in that path, still encoded. */

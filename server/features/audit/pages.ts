@@ -13,7 +13,7 @@ import {
 } from '../../console/controls.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
-import type { ConsolePage } from '../../console/page.ts';
+import { type ConsolePage, consolePage } from '../../console/page.ts';
 import { UI } from '../../console/paths.ts';
 import { type Column, hrefWith, renderResults, renderTabs } from '../../console/tables.ts';
 import { withNodeNames, writerName } from './node-names.ts';
@@ -30,7 +30,7 @@ import {
 } from './sentences.ts';
 
 export const AUDIT_PAGES: readonly ConsolePage[] = [
-  {
+  consolePage({
     path: '/audit',
     title: 'Audit log',
     section: 'Security',
@@ -43,7 +43,7 @@ export const AUDIT_PAGES: readonly ConsolePage[] = [
       ]);
     },
     render: auditPage,
-  },
+  }),
 ];
 
 const COLUMNS: readonly Column[] = [['Event', 'wrap'], 'Time (UTC)', 'Node'];

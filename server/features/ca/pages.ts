@@ -7,7 +7,7 @@ import { certificateButtons, copyable, pemLink } from '../../console/controls.ts
 import { badge, dateTime, day, mono, pluralize, relative } from '../../console/format.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
-import type { ConsolePage } from '../../console/page.ts';
+import { type ConsolePage, consolePage } from '../../console/page.ts';
 import { UI } from '../../console/paths.ts';
 import { type Detail, empty, renderDetails, renderTable } from '../../console/tables.ts';
 import type { CaList } from './api/authorities.ts';
@@ -15,14 +15,19 @@ import type { CaDetails, ChainCertificate, Endpoint } from './queries.ts';
 import { permittedText, type SubordinateDetails } from './subordinates/queries.ts';
 
 export const CA_PAGES: readonly ConsolePage[] = [
-  {
+  consolePage({
     path: '/cas',
     title: 'Certificate authorities',
     section: 'Infrastructure',
     routes: ['/admin/ca'],
     render: casPage,
-  },
-  { path: '/cas/*', title: 'Certificate authority', routes: ['/admin/ca/*'], render: caPage },
+  }),
+  consolePage({
+    path: '/cas/*',
+    title: 'Certificate authority',
+    routes: ['/admin/ca/{ca}'],
+    render: caPage,
+  }),
 ];
 
 const EXPIRING_MS = 90 * DAY_MS;

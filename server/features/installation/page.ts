@@ -6,17 +6,17 @@ import { renderCommand } from '../../console/controls.ts';
 import { mono } from '../../console/format.ts';
 import { heading } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
-import type { ConsolePage } from '../../console/page.ts';
+import { type ConsolePage, consolePage } from '../../console/page.ts';
 import { empty } from '../../console/tables.ts';
 
 export const SETTINGS_PAGES: readonly ConsolePage[] = [
-  {
+  consolePage({
     path: '/settings',
     title: 'Settings',
     section: 'Infrastructure',
     routes: ['/admin/config'],
     render: settingsPage,
-  },
+  }),
 ];
 
 const PROFILE_PREFIX = /^profiles\.providers\..+?\.profiles\./;

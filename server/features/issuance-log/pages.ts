@@ -8,19 +8,19 @@ import { filterForm, renderCommand, searchField } from '../../console/controls.t
 import { badge, dateTime, day, mono, namesText, number } from '../../console/format.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
-import type { ConsolePage } from '../../console/page.ts';
+import { type ConsolePage, consolePage } from '../../console/page.ts';
 import { UI } from '../../console/paths.ts';
 import { empty, renderDetails, renderTable } from '../../console/tables.ts';
 import type { LogStatus, NoLog } from './schemas.ts';
 
 export const LOG_PAGES: readonly ConsolePage[] = [
-  {
+  consolePage({
     path: '/log',
     title: 'Issuance log',
     section: 'Security',
     routes: ['/admin/log', '/admin/gossip/status'],
     render: logPage,
-  },
+  }),
 ];
 
 const REFRESH_SECS = 5;

@@ -6,19 +6,19 @@ import { renderDialog, renderSelect } from '../../console/controls.ts';
 import { badge, capitalized, dateTime, day, roleName } from '../../console/format.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
-import type { ConsolePage } from '../../console/page.ts';
+import { type ConsolePage, consolePage } from '../../console/page.ts';
 import { type Column, empty, renderTable } from '../../console/tables.ts';
 import { loginMethods, loginStatus, roleReasons, ssoIdentity } from './login-methods.ts';
 import type { Operator } from './schemas.ts';
 
 export const OPERATOR_PAGES: readonly ConsolePage[] = [
-  {
+  consolePage({
     path: '/operators',
     title: 'Operators',
     section: 'Security',
     routes: ['/admin/operators'],
     render: operatorsPage,
-  },
+  }),
 ];
 
 const COLUMNS: readonly Column[] = [

@@ -6,7 +6,7 @@ import { formatDate, formatSecond } from '../../../io/printable.ts';
 import { capitalized, number } from '../../console/format.ts';
 import { heading, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
-import type { ConsolePage } from '../../console/page.ts';
+import { type ConsolePage, consolePage } from '../../console/page.ts';
 import { UI } from '../../console/paths.ts';
 import { barPlot } from '../../console/plots.ts';
 import { empty, renderTable } from '../../console/tables.ts';
@@ -20,14 +20,14 @@ import { findingsCard } from './findings-card.ts';
 import type { FindingList } from './schemas.ts';
 
 export const OVERVIEW_PAGES: readonly ConsolePage[] = [
-  {
+  consolePage({
     path: '/',
     title: 'Overview',
     section: 'Home',
     routes: ['/admin/stats', '/admin/gossip/status', '/admin/ca', '/admin/findings'],
-    allowsDisabled: true,
+    allowsDisabled: '/admin/gossip/status',
     render: overview,
-  },
+  }),
 ];
 
 const REFRESH_SECS = 5;

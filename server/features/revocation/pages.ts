@@ -4,20 +4,20 @@ import { renderCommand, renderDialog } from '../../console/controls.ts';
 import { badge, dateTime, day, mono, number } from '../../console/format.ts';
 import { heading, may, type Viewer } from '../../console/frame.ts';
 import { type Html, html } from '../../console/html.ts';
-import type { ConsolePage } from '../../console/page.ts';
+import { type ConsolePage, consolePage } from '../../console/page.ts';
 import { UI } from '../../console/paths.ts';
 import { type Column, empty, renderTable } from '../../console/tables.ts';
 import type { RecallProgress } from '../acme/queries/states.ts';
 import type { RecallItem } from './queries.ts';
 
 export const RECALL_PAGES: readonly ConsolePage[] = [
-  {
+  consolePage({
     path: '/recalls',
     title: 'Recalls',
     section: 'Issuance',
     routes: ['/admin/recalls'],
     render: recallsPage,
-  },
+  }),
 ];
 
 const REFRESH_SECS = 5;

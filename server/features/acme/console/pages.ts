@@ -1,7 +1,7 @@
 // The console pages for certificates, orders, accounts and EAB keys.
 
 import { serialPrefix } from '../../../../core/lib/serial.ts';
-import type { ConsolePage } from '../../../console/page.ts';
+import { type ConsolePage, consolePage } from '../../../console/page.ts';
 import { withoutBlankNames } from '../api/name-filters.ts';
 import { accountPage, accountsPage } from './accounts.ts';
 import { certificatePage } from './certificate.ts';
@@ -10,7 +10,7 @@ import { keysPage } from './eab-keys.ts';
 import { orderPage, ordersPage } from './orders.ts';
 
 export const ACME_PAGES: readonly ConsolePage[] = [
-  {
+  consolePage({
     path: '/certificates',
     title: 'Certificates',
     section: 'Issuance',
@@ -22,37 +22,47 @@ export const ACME_PAGES: readonly ConsolePage[] = [
       query: searchQuery,
     },
     render: certificatesPage,
-  },
-  {
+  }),
+  consolePage({
     path: '/certificates/*',
     title: 'Certificate',
-    routes: ['/admin/certs/*', '/admin/ca', '/admin/certs/*/same-holder'],
+    routes: ['/admin/certs/{serial}', '/admin/ca', '/admin/certs/{serial}/same-holder'],
     render: certificatePage,
-  },
-  {
+  }),
+  consolePage({
     path: '/orders',
     title: 'Orders',
     section: 'Issuance',
     routes: ['/admin/orders'],
     query: withoutBlankNames,
     render: ordersPage,
-  },
-  { path: '/orders/*', title: 'Order', routes: ['/admin/orders/*'], render: orderPage },
-  {
+  }),
+  consolePage({
+    path: '/orders/*',
+    title: 'Order',
+    routes: ['/admin/orders/{order}'],
+    render: orderPage,
+  }),
+  consolePage({
     path: '/accounts',
     title: 'Accounts',
     section: 'Issuance',
     routes: ['/admin/accounts'],
     render: accountsPage,
-  },
-  { path: '/accounts/*', title: 'Account', routes: ['/admin/accounts/*'], render: accountPage },
-  {
+  }),
+  consolePage({
+    path: '/accounts/*',
+    title: 'Account',
+    routes: ['/admin/accounts/{account}'],
+    render: accountPage,
+  }),
+  consolePage({
     path: '/keys',
     title: 'EAB keys',
     section: 'Issuance',
     routes: ['/admin/eab'],
     render: keysPage,
-  },
+  }),
 ];
 
 /** Searches by serial number, key or account if the text looks like one, and else by name. */

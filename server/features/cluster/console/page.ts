@@ -5,7 +5,7 @@ import { renderCommand, renderFix } from '../../../console/controls.ts';
 import { badge, capitalized, hostOf, number } from '../../../console/format.ts';
 import { heading } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
-import type { ConsolePage } from '../../../console/page.ts';
+import { type ConsolePage, consolePage } from '../../../console/page.ts';
 import { UI } from '../../../console/paths.ts';
 import {
   type Cell,
@@ -27,14 +27,14 @@ import {
 import { clusterMap } from './map.ts';
 
 export const CLUSTER_PAGES: readonly ConsolePage[] = [
-  {
+  consolePage({
     path: '/cluster',
     title: 'Cluster',
     section: 'Infrastructure',
     routes: ['/admin/gossip/status'],
-    allowsDisabled: true,
+    allowsDisabled: '/admin/gossip/status',
     render: clusterPage,
-  },
+  }),
 ];
 
 type ShownProblem = Pick<Problem, 'text' | 'details' | 'fix' | 'command'>;
