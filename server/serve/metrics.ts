@@ -1,9 +1,9 @@
 // Connects the features' metrics to the core and to each scrape. Invariant: measuring has no side
 // effects.
 
-import { nodeNames } from '../../core/features/cluster/names.ts';
 import { stoppedLog } from '../../core/features/issuance-log/status.ts';
 import { retentionStatus } from '../../core/features/retention/status.ts';
+import { nodeNames } from '../../core/gossip/members/names.ts';
 import type { Input } from '../../core/modules.ts';
 import { labelOf } from '../../core/runtime/labels.ts';
 import type { Metrics } from '../../io/metrics.ts';

@@ -5,7 +5,7 @@ import { hostname } from 'node:os';
 import type { Draft } from '../../core/crdt/record.ts';
 import type { Policy } from '../../core/features/acme/policy.ts';
 import { activeIssuer } from '../../core/features/ca/rollover.ts';
-import { nodeNames } from '../../core/features/cluster/names.ts';
+import { nodeNames } from '../../core/gossip/members/names.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { parseDatabaseUrl } from '../../io/address.ts';
 import type { Fallible } from '../../io/failure.ts';

@@ -16,6 +16,7 @@ import {
 import { DUPLICATE_REASON } from '../../gossip/members/duplicates.ts';
 import { membershipError, storedDescriptor } from '../../gossip/members/handshake.ts';
 import type { MembershipView } from '../../gossip/members/membership.ts';
+import { nodeNames } from '../../gossip/members/names.ts';
 import { replacedBy } from '../../gossip/members/replacement.ts';
 import { allGates } from '../../gossip/versions/gates.ts';
 import { settingsDrift } from '../../gossip/versions/settings-drift.ts';
@@ -24,7 +25,6 @@ import { done, refusal } from '../../runtime/result.ts';
 import { callsOf } from '../acme/forwarding/forwarding.ts';
 import type { Transaction } from './app.ts';
 import { audit } from './events.ts';
-import { nodeNames } from './names.ts';
 
 /** The error for any cluster command in single-node mode. */
 export const SINGLE_NODE = refusal(

@@ -1,8 +1,8 @@
 // The names under which people see and address nodes.
 // Invariant: a name stands for one node, whatever the nodes announce, and is never another's ID.
 
-import type { NodeNames } from '../../gossip/contract.ts';
-import type { MembershipView } from '../../gossip/members/membership.ts';
+import type { NodeNames } from '../contract.ts';
+import type { MembershipView } from './membership.ts';
 
 const SHORT_ID_LENGTH = 6;
 
