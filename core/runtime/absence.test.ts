@@ -33,7 +33,7 @@ test('no command reports a record as missing until every member has answered', (
     assert.is(read(whole.administer(command)!).body['code'], 'not_found', command.kind);
     const { body } = read(alone.administer(command)!);
     assert.is(body['code'], 'peers_unreachable', command.kind);
-    assert.match(body['error'], `${urlOf('b')} is unreachable`);
+    assert.match(body['error'], `but ${urlOf('b').split('/')[2]} is unreachable`);
   }
 });
 

@@ -2,6 +2,7 @@
 // command through `confirmAbsence`, so a command cannot forget to ask the other members.
 // Invariant: a command reports a record as missing only if every member has answered a sync since.
 
+import { peerNameAt } from '../gossip/members/names.ts';
 import { type CommandErrors, type Result, withUnreachable } from './result.ts';
 import type { Transaction } from './transaction.ts';
 
@@ -9,7 +10,9 @@ import type { Transaction } from './transaction.ts';
 export function confirmAbsence(tx: Transaction, result: Result, errors: CommandErrors): Result {
   if (result.ok || !errors.isAbsence(result)) return result;
   const isConfirmed = tx.syncBarrier('a refusal', 'all');
-  const doubtful = withUnreachable(result, unreachablePeers(tx));
+  const { gossip } = tx.node;
+  const names = gossip ? unreachablePeers(tx).map((url) => peerNameAt(gossip.membership, url)) : [];
+  const doubtful = withUnreachable(result, names);
   // A listed peer that was never a member may never become one, so it holds up no answer.
   return isConfirmed ? doubtful : errors.unconfirmed(doubtful);
 }

@@ -53,15 +53,15 @@ export function adviceOf({ fix, advice }: Refusal): NextStep {
   return advice ?? { fix };
 }
 
-/** Adds to an error that the nodes at these URLs, if there are any, might have prevented it. */
-export function withUnreachable(refused: Refusal, urls: readonly string[]): Refusal {
-  if (urls.length === 0) return refused;
-  const error = `${refused.error}, but ${unreachableText(urls)}`;
+/** Adds to an error that the nodes with these names, if there are any, might have prevented it. */
+export function withUnreachable(refused: Refusal, names: readonly string[]): Refusal {
+  if (names.length === 0) return refused;
+  const error = `${refused.error}, but ${unreachableText(names)}`;
   const { fix, command } = adviceOf(refused);
   const next = { fix: `retry when all nodes are up, or ${fix}`, command };
   return refusal(refused.code, error, next, refused.details);
 }
 
-export function unreachableText(urls: readonly string[]): string {
-  return `${urls.join(', ')} ${urls.length === 1 ? 'is' : 'are'} unreachable and may have newer data`;
+export function unreachableText(names: readonly string[]): string {
+  return `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} unreachable and may have newer data`;
 }

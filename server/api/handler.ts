@@ -15,7 +15,7 @@ import type { Engine } from '../node/engine.ts';
 import { type Answer, rendered, withCookie, withHeader } from './answer.ts';
 import { isEncrypted, isForged, isLocalConnection, queryString } from './caller.ts';
 import { ALLOWED, DRY_RUN } from './dry-run.ts';
-import { UNREACHABLE_HEADER, WARNING_HEADER } from './headers.ts';
+import { UNREACHABLE_HEADER, UNREACHABLE_NAMES_HEADER, WARNING_HEADER } from './headers.ts';
 import type { Refusals } from './refusals.ts';
 import {
   ANONYMOUS,
@@ -58,8 +58,8 @@ export type Answers =
 interface Call extends Found {
   readonly caller: Caller;
   readonly message: IncomingMessage;
-  /** Collects the URLs of the nodes whose records the answer may be missing. */
-  readonly unreachable: Set<string>;
+  /** Collects the names of the nodes whose records the answer may be missing, by URL. */
+  readonly unreachable: Map<string, string>;
 }
 
 /** Thrown when a handler uses the node while it is stopped. */
@@ -113,14 +113,17 @@ export class OperatorRoutes {
       if (identified === undefined) return this.#notReady();
       if ('refused' in identified) return identified.refused;
       const { caller, cookie } = identified;
-      const unreachable = new Set<string>();
+      const unreachable = new Map<string, string>();
       const call = { ...found, caller, message, unreachable };
       const denied = await this.#authorize(call);
       if (denied !== undefined) return denied;
       if (queryString(message) === DRY_RUN) return ALLOWED;
       let response = await this.#run(call, bytes, queryString(message));
-      if (unreachable.size > 0)
-        response = withHeader(response, UNREACHABLE_HEADER, [...unreachable].join(' '));
+      if (unreachable.size > 0) {
+        const names = [...unreachable.values()].map(encodeURIComponent);
+        response = withHeader(response, UNREACHABLE_HEADER, [...unreachable.keys()].join(' '));
+        response = withHeader(response, UNREACHABLE_NAMES_HEADER, names.join(' '));
+      }
       if (message.method !== 'GET') await this.#server.audit.settled();
       const warning = await this.#warning(found.route);
       if (warning !== undefined && rendered(response).status === 200) {
@@ -150,7 +153,7 @@ export class OperatorRoutes {
     if (identified === undefined) return { refused: this.#notReady() };
     if ('refused' in identified) return identified;
     const { caller } = identified;
-    const unreachable = new Set<string>();
+    const unreachable = new Map<string, string>();
     const answer = async (target: string): Promise<Result> => {
       const [path = '', ...search] = target.split('?');
       const found = this.#router(path).find(({ route }) => route.method === 'GET')!;
@@ -161,7 +164,7 @@ export class OperatorRoutes {
       return result;
     };
     const results = await Promise.all(targetsFor(caller).map(answer));
-    return { ...identified, results, unreachable: [...unreachable] };
+    return { ...identified, results, unreachable: [...unreachable.values()] };
   }
 
   /** What to tell the caller if the request has succeeded. */
@@ -192,12 +195,12 @@ export class OperatorRoutes {
     try {
       const request = this.#parse(call, bytes, search);
       const unreachable = await syncFor(call.route, request.query, this.#view());
-      for (const url of unreachable) call.unreachable.add(url);
+      for (const [url, name] of unreachable) call.unreachable.set(url, name);
       const answer = await call.route.run(request).catch((error: unknown) => {
         if (error instanceof OutOfScope) return this.#deny(call, error.answer);
         throw error;
       });
-      return qualified(answer ?? this.#notReady(), unreachable);
+      return qualified(answer ?? this.#notReady(), [...unreachable.values()]);
     } catch (error) {
       if (error instanceof Stopped) return this.#notReady();
       if (!(error instanceof BadRequest)) throw error;

@@ -1,7 +1,9 @@
 // The response headers that qualify an answer of the admin API.
 // Invariant: the CLI loads this file, so it imports nothing.
 
-/** Names the nodes whose records the answer may be missing. */
+/** The URLs of the nodes whose records the answer may be missing. */
 export const UNREACHABLE_HEADER = 'Akamu-Unreachable';
+/** The names of the same nodes, each percent-encoded. */
+export const UNREACHABLE_NAMES_HEADER = 'Akamu-Unreachable-Names';
 /** A sentence for the operator about a request that has succeeded. */
 export const WARNING_HEADER = 'Akamu-Warning';

@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runCommand } from '../cli/testing/command.ts';
+import { UI } from '../console/paths.ts';
 import type { Member } from '../testing/member.ts';
 import { withMembers } from '../testing/members.ts';
 import { UNREACHABLE_HEADER } from './headers.ts';
@@ -27,7 +28,10 @@ test('every answer from the records names the members that it leaves out', async
     assert.is((await get(b, 'config')).headers.get(UNREACHABLE_HEADER), null);
     const missing = await get(b, 'certs/ab');
     assert.is(missing.status, 404);
-    assert.match(await missing.text(), `certificate not found, but ${a.url} is unreachable`);
+    assert.match(await missing.text(), 'certificate not found, but a is unreachable');
+    const target = `${UI}/certificates`;
+    const page = await fetch(b.url + target, { headers: b.asHost('GET', target) });
+    assert.match(await page.text(), 'may be incomplete:</b> a is unreachable');
     const operator = { name: 'jane', role: 'ca_ra' };
     const { token } = await new ApiClient(b.url, new Coverage())
       .with(b.asHost('POST', '/admin/operators', JSON.stringify(operator)))
@@ -36,7 +40,7 @@ test('every answer from the records names the members that it leaves out', async
     const revoke = ['cert', 'revoke', '--name', 'a.test', '--yes'];
     const { code, err } = await runCommand(revoke, { env });
     assert.is(code, 0, err);
-    assert.is(err.split(`may be incomplete: ${a.url} is unreachable`).length, 2, err);
+    assert.is(err.split('may be incomplete: a is unreachable').length, 2, err);
   });
 });
 

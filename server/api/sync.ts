@@ -10,17 +10,19 @@ import type { Route, RouteRequest } from './route.ts';
 /** Longer than a sync barrier can take. A node whose disk hangs can still answer some searches. */
 const TIMEOUT_MS = 5_000;
 
-/** Syncs if the request needs that. Returns the URLs of the nodes that could not be reached. */
+/** Syncs if the request needs that. Returns the names of the unreachable nodes, by URL. */
 export async function syncFor(
   { method, syncsFirst = method === 'GET' }: Route,
   query: RouteRequest['query'],
   node: OperatorView,
-): Promise<readonly string[]> {
+): Promise<ReadonlyMap<string, string>> {
   // The first page has synced for the whole search.
-  if (!syncsFirst || query['after'] !== undefined) return [];
-  if (node === 'stopped' || node.cluster === undefined) return [];
+  if (!syncsFirst || query['after'] !== undefined) return new Map();
+  if (node === 'stopped' || node.cluster === undefined) return new Map();
   const result = await within(TIMEOUT_MS, node.command({ kind: 'sync' }));
-  return result?.ok ? result.value.unreachable : node.cluster.peerUrls();
+  const { peerUrls, peerNameAt } = node.cluster;
+  const urls = result?.ok ? result.value.unreachable : peerUrls();
+  return new Map(urls.map((url) => [url, peerNameAt(url)]));
 }
 
 /** Says in a "not found" error that one of these nodes may have the object. */

@@ -3,13 +3,14 @@
 
 import { type IncomingHttpHeaders, request } from 'node:http';
 import { type RequestOptions, request as requestTls } from 'node:https';
+import { unescape as percentDecode } from 'node:querystring';
 import { type Explained, type Explanation, withContext } from '../../core/lib/explanation.ts';
 import { isJsonObject, type JsonObject, ownValue, parseJson } from '../../core/lib/json.ts';
 import { parseListenAddress } from '../../io/address.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { printable, printableData } from '../../io/printable.ts';
 import { DRY_RUN } from '../api/dry-run.ts';
-import { UNREACHABLE_HEADER, WARNING_HEADER } from '../api/headers.ts';
+import { UNREACHABLE_HEADER, UNREACHABLE_NAMES_HEADER, WARNING_HEADER } from '../api/headers.ts';
 import type { Api, Method } from '../api/route.ts';
 import type { Config } from '../config/config.ts';
 import { decodeExplanation, EXPLANATION_HEADER } from '../http/explanation.ts';
@@ -54,7 +55,7 @@ export class AdminFailure extends OperatorError {
 export interface AdminServer extends Config, Pick<Context, 'hostProof'> {
   readonly remote?: Remote;
   /** Is given the URLs of the nodes whose records a successful response may be missing. */
-  readonly onUnreachable?: (urls: readonly string[]) => void;
+  readonly onUnreachable?: (names: readonly string[]) => void;
   readonly onWarning?: (warning: Explained) => void;
 }
 
@@ -105,8 +106,12 @@ export async function requestAdmin(
   const { status, text } = response;
   const json = parseJson(text);
   if (status >= 200 && status < 300 && json !== undefined) {
-    const urls = response.headers[UNREACHABLE_HEADER.toLowerCase()];
-    if (typeof urls === 'string') server.onUnreachable?.(printableData(urls.split(' ')));
+    // An earlier release sends only the URLs.
+    const names =
+      response.headers[UNREACHABLE_NAMES_HEADER.toLowerCase()] ??
+      response.headers[UNREACHABLE_HEADER.toLowerCase()];
+    if (typeof names === 'string')
+      server.onUnreachable?.(printableData(names.split(' ').map((name) => percentDecode(name))));
     const warning = response.headers[WARNING_HEADER.toLowerCase()];
     if (typeof warning === 'string') {
       const explanation = decodeExplanation(response.headers[EXPLANATION_HEADER.toLowerCase()]);

@@ -23,10 +23,10 @@ export async function findServer(
   const { env, hostProof, schema } = context;
   const { config } = requireConfig(await schema(), textOption(values, 'config'), secrets);
   let hasWarned = false;
-  const onUnreachable = (urls: readonly string[]): void => {
+  const onUnreachable = (names: readonly string[]): void => {
     const fix = 'run this command again when all nodes are up';
     if (!hasWarned)
-      warn(context, { problem: `this result may be incomplete: ${unreachableText(urls)}`, fix });
+      warn(context, { problem: `this result may be incomplete: ${unreachableText(names)}`, fix });
     hasWarned = true;
   };
   const warnings = new Set<string>();

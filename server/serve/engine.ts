@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import type { Policy } from '../../core/features/acme/policy.ts';
 import { respondWithoutNode } from '../../core/features/acme/routes.ts';
 import type { GossipOptions } from '../../core/gossip/gossip.ts';
+import { peerNameAt } from '../../core/gossip/members/names.ts';
 import { admitsClients, type HostConditions, unreadyReason } from '../../core/gossip/readiness.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
 import type { Explanation } from '../../core/lib/explanation.ts';
@@ -232,6 +233,7 @@ export class ServerEngine implements Engine {
         duplicateUrl: gossip.membership.duplicateUrl,
         servesIncompleteData: () => gossip.servesIncompleteData(context),
         peerUrls: () => gossip.membership.peers.map((peer) => gossip.membership.urlOf(peer)),
+        peerNameAt: (url) => peerNameAt(gossip.membership, url),
         missingPeers: () => gossip.missingPeers,
         describeDrift: (config) => membership.driftValues.describe(gossip.membership, config),
         rotate: (by) => new Promise((resolve) => rotation!.run(resolve, by)),

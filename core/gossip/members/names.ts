@@ -28,3 +28,9 @@ export function nodeNames(membership: MembershipView): NodeNames {
     nodes.map((node, at) => [node, candidates[at]!.find((name) => uses.get(name) === 1) ?? node]),
   );
 }
+
+/** The name of the peer at this URL. A peer that has never responded has only its URL. */
+export function peerNameAt(membership: MembershipView, url: string): string {
+  const peer = membership.peers.find((each) => membership.urlOf(each) === url);
+  return (peer && nodeNames(membership)[peer]) ?? url;
+}

@@ -57,6 +57,7 @@ export interface ClusterSide {
   readonly duplicateUrl: string | undefined;
   readonly servesIncompleteData: () => boolean;
   readonly peerUrls: () => readonly string[];
+  readonly peerNameAt: (url: string) => string;
   /** The URLs of the peers that the cluster was founded without. */
   readonly missingPeers: () => readonly string[];
   /** The shared settings that differ, with their values. It may call the peers that differ. */
