@@ -29,6 +29,27 @@ test('an unknown command is reported with the closest match', () => {
   assert.is(usageError('help', 'initt'), 'unknown command "initt"; did you mean "init"? []');
 });
 
+test('a long form, plural, abbreviation or synonym suggests its command', () => {
+  for (const [typed, intended] of [
+    ['certificate list', 'cert'],
+    ['Certificates', 'cert'],
+    ['configuration check', 'config'],
+    ['conf', 'config'],
+    ['eab-keys', 'eab'],
+    ['cas', 'ca'],
+    ['authorities', 'ca'],
+    ['statistics', 'stats'],
+    ['simulate', 'sim'],
+    ['cert ls', 'list'],
+    ['node delete', 'remove'],
+    ['operator remove', 'delete'],
+    ['list certificates', 'cert list'],
+  ] as const) {
+    assert.match(usageError(...typed.split(' ')), `did you mean "${intended}"?`);
+  }
+  assert.is(usageError('cancel'), 'unknown command "cancel" []');
+});
+
 test('every argument and option takes an account ID that begins with dashes', () => {
   for (const id of ['-cJx0Z3kq8Lw_1uYtR5nVgh3AcJ', '--Jx0Z3kq8Lw_1uYtR5nVgh3AcJ']) {
     for (const { words, argument, options } of COMMANDS.filter((each) => !each.readsItself)) {

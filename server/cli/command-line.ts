@@ -9,6 +9,7 @@ import { ownValue } from '../../core/lib/json.ts';
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote } from '../../io/printable.ts';
 import type { Command, Option, OptionValues } from './command.ts';
+import { intendedWord } from './intended-word.ts';
 
 export type CommandLine =
   /** `rest`: the remaining arguments, for a command that parses its own. */
@@ -131,7 +132,7 @@ class Reader {
     const known = nextWords(words, this.#commands);
     if (!known.includes(argument)) {
       const scope = words.length === 0 ? '' : ` for ${quote(words.join(' '))}`;
-      const close = nearest(argument, known) ?? this.#turnedRound(argument, next);
+      const close = intendedWord(argument, known) ?? this.#turnedRound(argument, next);
       throw new Misuse(`unknown command ${quote(argument)}${scope}`, close);
     }
     words.push(argument);
@@ -143,7 +144,7 @@ class Reader {
     if (this.words.length > 0) return undefined;
     const ending = this.#commands.filter(({ words }) => words.length > 1 && words.at(-1) === last);
     const heads = ending.map(({ words }) => words[0]!);
-    const head = first === undefined || heads.includes(first) ? first : nearest(first, heads);
+    const head = first && intendedWord(first, heads);
     const suggestion =
       ending.length === 1 ? ending[0] : ending.find(({ words }) => words[0] === head);
     return suggestion?.words.join(' ');
