@@ -259,6 +259,8 @@ suiteInChromium('pages for operators', (test, start) => {
         await browser.goTo(at(path));
         const beyond = await browser.run('document.documentElement.scrollWidth - innerWidth');
         assert.ok((beyond as number) <= 0, `${path} is wider than a telephone`);
+        // The issuance log is off, so the navigation has no link to it.
+        if (path === '/log') continue;
         const isSeen = `document.querySelector('[aria-current]').getBoundingClientRect().right <= innerWidth`;
         await browser.until(isSeen);
       }

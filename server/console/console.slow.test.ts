@@ -325,6 +325,14 @@ test('a single node is labelled as such, but not when its status cannot be read'
   assert.match(clusterSummary(undefined).markup, 'status unavailable');
 });
 
+test('the navigation omits features that are off, but their pages still open', async () => {
+  const target = `${UI}/log`;
+  const page = await (await get(target, node.asHost('GET', target))).text();
+  assert.match(page, 'The issuance log is off');
+  assert.match(page, '>Audit log</a>');
+  assert.not.match(page, />(?:Issuance log|Cluster)<\/a>/);
+});
+
 test('the cluster page has the name and lag of each node, and says what to do if one is down', () => {
   const up = PEER_B;
   const down = {

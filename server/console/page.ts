@@ -2,6 +2,7 @@
 // Invariant: a page shows nothing that its viewer could not get from the API.
 
 import type { Api } from '../api/route.ts';
+import type { Config } from '../config/config.ts';
 import type { Viewer } from './frame.ts';
 import type { Html } from './html.ts';
 
@@ -13,7 +14,9 @@ export interface ConsolePage {
   readonly path: string;
   readonly title: string;
   /** Where the navigation links to it, for viewers who may call its first route. */
-  readonly section?: (typeof SECTIONS)[number];
+  readonly section?: (typeof SECTIONS)[number] | undefined;
+  /** Whether its feature is on. By default it is. */
+  readonly isEnabled?: (config: Config) => boolean;
   /** The GET routes that it reads, with the ID in place of `{…}`. The first gets the page's query. */
   readonly routes: readonly [string, ...string[]];
   /** Changes the query on its way to the first route. */
@@ -57,6 +60,16 @@ export function consolePage<
   },
 ): ConsolePage {
   return page as unknown as ConsolePage;
+}
+
+/** Takes features that are off out of the navigation. Their pages still say how to turn them on. */
+export function unlinkDisabled(
+  pages: readonly ConsolePage[],
+  config: Config,
+): readonly ConsolePage[] {
+  return pages.map((page) =>
+    page.isEnabled?.(config) === false ? { ...page, section: undefined } : page,
+  );
 }
 
 /** The page for a path, and the id in that path, still encoded. */

@@ -13,6 +13,7 @@ import type { ServerSide } from '../api/route.ts';
 import { programVersion } from '../cli/run.ts';
 import { sharesAdminPort } from '../config/peer-address.ts';
 import { openConsole } from '../console/console.ts';
+import { unlinkDisabled } from '../console/page.ts';
 import { underBasePath } from '../features/acme/http/base-path.ts';
 import { describeClient } from '../features/acme/http/client.ts';
 import { admitClients, clientTrust } from '../features/acme/http/client-certificates.ts';
@@ -138,7 +139,11 @@ export class NodeListeners {
       first: this.firstLogin,
       refusals: this.#refusals,
       server: serverSide(this.#node),
-      pages: openConsole(() => ({ caName: caName(), routes: ROUTES, pages: PAGES })),
+      pages: openConsole(() => ({
+        caName: caName(),
+        routes: ROUTES,
+        pages: unlinkDisabled(PAGES, live.current),
+      })),
       secret: () => this.#node.secret.current,
       settings: () => live.current.admin,
       names,

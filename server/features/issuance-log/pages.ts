@@ -18,6 +18,7 @@ export const LOG_PAGES: readonly ConsolePage[] = [
     path: '/log',
     title: 'Issuance log',
     section: 'Security',
+    isEnabled: ({ mtc }) => mtc.enabled,
     routes: ['/admin/log', '/admin/gossip/status'],
     render: logPage,
   }),

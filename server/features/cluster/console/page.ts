@@ -31,6 +31,7 @@ export const CLUSTER_PAGES: readonly ConsolePage[] = [
     path: '/cluster',
     title: 'Cluster',
     section: 'Infrastructure',
+    isEnabled: ({ gossip }) => gossip !== undefined,
     routes: ['/admin/gossip/status'],
     allowsDisabled: '/admin/gossip/status',
     render: clusterPage,
