@@ -253,6 +253,16 @@ suiteInChromium('pages for operators', (test, start) => {
       const csv = `fetch(document.querySelector('[href*=csv]').href).then((reply) => reply.text())`;
       assert.match(await browser.run(csv), /^"serial",.*\r\n.*"db\.example\.com".*\r\n$/);
 
+      // Filters that are not set are folded away.
+      await browser.resize(1400);
+      await browser.goTo(at('/certificates?renewal=overdue&source=users'));
+      const shownFilters = `[...document.querySelectorAll('.filters [name]')]
+        .filter((field) => field.checkVisibility()).map(({ name }) => name)`;
+      assert.equal(await browser.run(shownFilters), ['name', 'state', 'renewal']);
+      assert.match(await text(), 'Filters (1)');
+      await pressOn('[data-fold]');
+      assert.match(await text(), 'Expires from');
+
       // On a phone.
       await browser.resize(360);
       for (const { path } of PAGES.filter((page) => !page.path.includes('*'))) {

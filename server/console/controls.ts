@@ -41,7 +41,10 @@ export function activeFields(
   return active.map(([name, title]) => searchField(query, name, title));
 }
 
-/** On a phone, all fields but the first fold away behind a button. */
+/**
+ * A form with six or more fields shows the first two and any that are set, and folds the rest away
+ * behind a button. On a phone, every form shows only its first field.
+ */
 export function filterForm(...fields: readonly Html[]): Html {
   return html`<form class="filters">${fields}<button>Search</button><button type="button" data-fold aria-expanded="false">Filters</button></form>`;
 }

@@ -95,6 +95,8 @@ button:disabled { opacity: .6; cursor: progress; }
 .filters input:not([type=checkbox]), .filters select { display: block; width: 100%; margin-top: .15rem; font-size: .875rem; }
 .filters .check { padding-bottom: .4rem; font-size: inherit; color: inherit; white-space: nowrap; }
 [data-fold] { display: none; }
+label:nth-of-type(6) ~ [data-fold] { display: inline-flex; }
+.filters:has(label:nth-of-type(6) ~ [aria-expanded=false]) label:nth-of-type(n+3):not(.set) { display: none; }
 [data-fold][aria-expanded=true] { background: var(--good-soft); }
 .tabs { display: flex; gap: 0 1.4rem; margin-bottom: 1rem; overflow-x: auto; box-shadow: inset 0 -1px var(--line); }
 .tabs a { padding: .45rem 0; border-bottom: 2px solid transparent; color: var(--soft); white-space: nowrap; outline-offset: -2px; }

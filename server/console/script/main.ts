@@ -74,7 +74,7 @@ document.addEventListener('input', ({ target }) => {
 
 for (const region of document.querySelectorAll<HTMLElement>('[data-live]')) keepAlive(region);
 for (const button of document.querySelectorAll<HTMLButtonElement>('[data-fold]'))
-  countFilters(button);
+  markSetFilters(button);
 void beginFirst();
 // On a phone, the navigation row is wider than the window.
 document
@@ -241,11 +241,15 @@ function copyBySelection(shown: Element | null, text: string): string {
 }
 
 /** A filter that is folded away still applies, so the button says how many are set. */
-function countFilters(button: HTMLButtonElement): void {
+function markSetFilters(button: HTMLButtonElement): void {
   const query = new URLSearchParams(location.search);
   const fields = button.form!.querySelectorAll<HTMLInputElement>('label ~ label [name]');
-  const { length } = [...fields].filter(({ name }) => query.get(name));
-  if (length > 0) button.append(` (${length})`);
+  // The first option of a menu is its default, which the form also submits.
+  const set = [...fields].filter(
+    (field) => query.get(field.name) && !field.querySelector(':checked:first-child'),
+  );
+  for (const field of set) field.closest('label')?.classList.add('set');
+  if (set.length > 0) button.append(` (${set.length})`);
 }
 
 function leave({ dataset }: HTMLElement): void {

@@ -143,6 +143,7 @@ function filters(query: URLSearchParams): Html {
   const progress = html`<label>Progress ${renderSelect('progress', PROGRESS, query.get('progress'))}</label>`;
   return filterForm(
     searchField(query, 'name', 'Name', '*.example.com'),
+    html`<label>Status ${renderSelect('state', STATES, query.get('state'))}</label>`,
     searchField(query, 'exactName', 'Exact name'),
     searchField(query, 'address', 'Client address', '10.0.0.7'),
     ...activeFields(query, [
@@ -157,7 +158,6 @@ function filters(query: URLSearchParams): Html {
       ['recall', 'Recall'],
     ]),
     ...(query.get('recall') ? [progress] : []),
-    html`<label>Status ${renderSelect('state', STATES, query.get('state'))}</label>`,
     html`<label>Renewal ${renderSelect('renewal', RENEWALS, query.get('renewal'))}</label>`,
     html`<label>Requested by ${renderSelect('source', SOURCES, query.get('source'))}</label>`,
     dateField(query, 'endsAfter', 'Expires from'),
