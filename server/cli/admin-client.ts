@@ -54,7 +54,7 @@ export class AdminFailure extends OperatorError {
 /** A server's configuration, optionally with a remote URL and credentials. */
 export interface AdminServer extends Config, Pick<Context, 'hostProof'> {
   readonly remote?: Remote;
-  /** Is given the URLs of the nodes whose records a successful response may be missing. */
+  /** Is given the names of the nodes whose records a successful response may be missing. */
   readonly onUnreachable?: (names: readonly string[]) => void;
   readonly onWarning?: (warning: Explained) => void;
 }

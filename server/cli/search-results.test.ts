@@ -2,6 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { shortSerial } from '../../core/lib/serial.ts';
@@ -137,6 +138,21 @@ test('bulk revocation needs a preview first, and happens only once', async () =>
     /no valid certificates match; nothing to revoke/,
   );
   assert.match((await akamu('stats')).out, /^0 valid certificates, 1 account\n/);
+});
+
+test('--state renewed selects the certificates that the list shows as renewed', async () => {
+  const client = new AcmeClient();
+  await client.register(member);
+  await client.certificate([member], 'twice.test');
+  // A renewal must expire later, and expiry is counted in seconds.
+  await sleep(1100);
+  await client.certificate([member], 'twice.test');
+  const { out } = await akamu('cert', 'list', '--state', 'renewed', '--limit', '1');
+  assert.match(out, /^SERIAL.*\n.* renewed +twice\.test\n$/);
+  assert.match((await akamu('cert', 'list', '--state', 'valid')).out, / valid .*\n.* renewed /);
+  const target = '/admin/certs?state=renewed&total=true&after=1.a';
+  const response = await fetch(member.url + target, { headers: member.asHost('GET', target) });
+  assert.match(await response.text(), '"total":{"count":1,');
 });
 
 test('an EAB key is created, shown once, and listed without its secret', async () => {

@@ -89,6 +89,8 @@ export const CERTIFICATE_ROUTES = [
       const search = {
         ...rest,
         serial,
+        state: query.state === 'renewed' ? ('valid' as const) : query.state,
+        onlyRenewed: query.state === 'renewed',
         ...span,
         cas,
         formerIds: issuer?.id === query.ca ? issuer?.formerIds : undefined,

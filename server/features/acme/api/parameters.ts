@@ -6,7 +6,7 @@ import { optionalFlag, optionalText } from '../../../api/shape.ts';
 import {
   ACCOUNT_STATES,
   CERTIFICATE_SOURCES,
-  CERTIFICATE_STATES,
+  CERTIFICATE_STATE_FILTERS,
   MISSED_DAYS,
   ORDER_STATES,
   RECALL_PROGRESS,
@@ -63,7 +63,11 @@ export const CERTIFICATE_QUERY = {
     doc: 'Filter by public key hash, as shown by `akamu cert show`.',
   }),
   ...CLIENT,
-  state: stateFilter(CERTIFICATE_STATES, 'valid', 'Filter by state.'),
+  state: stateFilter(
+    CERTIFICATE_STATE_FILTERS,
+    'valid',
+    'Filter by state. `valid` includes `renewed`.',
+  ),
   endsAfter: optionalText(
     '2027-01-01',
     'Only certificates expiring at or after this UTC date or time.',

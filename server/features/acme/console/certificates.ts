@@ -30,7 +30,7 @@ import { withoutBlankNames } from '../api/name-filters.ts';
 import { MAX_EXPORTED } from '../queries/certificate-export.ts';
 import type { CertificateItem } from '../queries/certificates.ts';
 import { shownNames } from '../queries/names.ts';
-import { CERTIFICATE_STATES, MISSED_DAYS, RECALL_PROGRESS } from '../queries/states.ts';
+import { CERTIFICATE_STATE_FILTERS, MISSED_DAYS, RECALL_PROGRESS } from '../queries/states.ts';
 import { manualDialogs } from './manual.ts';
 import { renderRequester } from './requester.ts';
 
@@ -42,7 +42,7 @@ const COLUMNS: readonly Column[] = [
   'Expires',
   ['Requested by', 'cut'],
 ];
-const STATES = anyOf(CERTIFICATE_STATES);
+const STATES = anyOf(CERTIFICATE_STATE_FILTERS);
 const PROGRESS = anyOf(RECALL_PROGRESS);
 const RENEWALS: readonly Choice[] = [
   ['', 'Any'],

@@ -9,6 +9,7 @@ import {
   type CertificateSearch,
   filtersOf,
   findPositions,
+  itemsAt,
   matchesFilters,
 } from './certificates.ts';
 
@@ -32,8 +33,9 @@ export async function countCertificates(
 ): Promise<Total> {
   const { cas, notRenewed, renewal, ca, userAgent, recall, issuedAfterMs, issuedBeforeMs } = search;
   const needsRecords =
+    search.onlyRenewed ||
     (search.exactName ?? ca ?? userAgent ?? recall ?? issuedAfterMs ?? issuedBeforeMs) !==
-    undefined;
+      undefined;
   if (!needsRecords && cas === undefined && notRenewed !== true && renewal === undefined) {
     const { sql, values } = all(await filtersOf(reader, search, nowMs));
     const counting = `SELECT count(*) FROM
@@ -49,6 +51,10 @@ export async function countCertificates(
   const ids = positions.slice(0, caps.read).map(({ id }) => id);
   const isCapped = positions.length > caps.read;
   if (!needsRecords) return { count: ids.length, isCapped };
+  if (search.onlyRenewed) {
+    const items = await itemsAt(reader, positions.slice(0, caps.read), search, nowMs);
+    return { count: items.size, isCapped };
+  }
   const records = [...(await loadRecords(reader, 'certificate', ids)).values()];
   return { count: records.filter((record) => matchesFilters(record, search)).length, isCapped };
 }

@@ -54,10 +54,15 @@ import { hasUntrustedChain } from './untrusted.ts';
 type DateFilter = 'issuedAfter' | 'issuedBefore' | 'endsAfter' | 'endsBefore';
 type ParsedDates = { readonly [name in `${DateFilter}Ms`]?: number | undefined };
 
-/** `exactName`, `ca`, `userAgent` and the issue times filter a page after it was read, and can shorten it. */
-export type CertificateSearch = Omit<Inputs<typeof CERTIFICATE_QUERY>, DateFilter> &
+/**
+ * `exactName`, `ca`, `userAgent`, `onlyRenewed` and the issue times filter a page after it was read,
+ * and can shorten it.
+ */
+export type CertificateSearch = Omit<Inputs<typeof CERTIFICATE_QUERY>, DateFilter | 'state'> &
   ParsedDates &
   Paging & {
+    readonly state?: CertificateItem['state'] | undefined;
+    readonly onlyRenewed?: boolean;
     readonly pem?: boolean | undefined;
     /** The only CAs that the caller may know about. */
     readonly cas?: readonly string[] | undefined;
@@ -107,7 +112,8 @@ export async function itemsAt(
   const matching = [...records.values()].filter((record) => matchesFilters(record, search));
   const renewed = await renewedAmong(reader, notRenewed ? [] : matching, nowMs, cas, hitCache);
   const name = search.exactName ?? search.name;
-  const items = matching.map((each) => ({
+  const selected = search.onlyRenewed ? matching.filter(({ id }) => renewed.has(id)) : matching;
+  const items = selected.map((each) => ({
     ...itemOf(each, nowMs, renewed.has(each.id), search.issuers),
     ...(name !== undefined && { matchedName: matchedName(each, name) ?? null }),
     ...(search.pem && contents(each)),

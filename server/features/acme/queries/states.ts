@@ -2,6 +2,8 @@
 // console can list them without loading the search code.
 
 export const CERTIFICATE_STATES = ['valid', 'untrusted', 'expired', 'revoked'] as const;
+/** `renewed` selects the valid certificates that lists show as renewed. */
+export const CERTIFICATE_STATE_FILTERS = [...CERTIFICATE_STATES, 'renewed'] as const;
 
 export const ACCOUNT_STATES = ['valid', 'deactivated', 'revoked'] as const;
 
