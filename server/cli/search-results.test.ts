@@ -1,5 +1,6 @@
 // `akamu cert`, `account`, `order`, `eab create` and `stats` against a running server.
 
+import { rejects } from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -7,6 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { shortSerial } from '../../core/lib/serial.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
+import type { Validator } from '../features/acme/validate/validator.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
 import { Member } from '../testing/member.ts';
 import type { Context } from './command.ts';
@@ -19,9 +21,10 @@ const directory = tempDir();
 let member: Member;
 let config = '';
 let account = '';
+let validation: Awaited<ReturnType<Validator['validate']>> = { ok: true };
 
 test.before(async () => {
-  member = await Member.start({ directory, name: 'a' });
+  member = await Member.start({ directory, name: 'a', validate: async () => validation });
   config = join(directory, 'akamu.toml');
   writeFileSync(config, `[admin]\nlisten_addr = "127.0.0.1:${member.port}"\n`);
   const client = new AcmeClient();
@@ -153,6 +156,23 @@ test('--state renewed selects the certificates that the list shows as renewed', 
   const target = '/admin/certs?state=renewed&total=true&after=1.a';
   const response = await fetch(member.url + target, { headers: member.asHost('GET', target) });
   assert.match(await response.text(), '"total":{"count":1,');
+});
+
+test("on a terminal, a failed order's names stay in its row, and the reason goes below", async () => {
+  const client = new AcmeClient();
+  await client.register(member);
+  validation = { ok: false, type: 'connection', detail: 'connection refused' };
+  await rejects(client.certificate([member], 'failed.example.com'));
+  const list = ['order', 'list', '--name', 'failed', '--config', config];
+  const { out } = await runCommand(list, { isTerminal: true });
+  assert.match(out, / invalid +failed\.example\.com\n {2}reason: \w.*\n$/);
+  assert.match((await runCommand(list)).out, / invalid +\(connection\) failed\.example\.com\n$/);
+});
+
+test('a wide terminal keeps long names in their row', async () => {
+  const widths = { print: 160, stderr: 160 };
+  const { out } = await runCommand(['order', 'list', '--config', config], { widths });
+  assert.match(out, new RegExp(` valid +${LONG_NAME}`));
 });
 
 test('an EAB key is created, shown once, and listed without its secret', async () => {

@@ -1,18 +1,13 @@
 // Fetches search results page by page, and prints them as a table.
 // Invariant: it fetches no more than it shows.
 
+import { wrap } from '../../io/printable.ts';
 import type { Page } from '../api/find.ts';
 import type { Api } from '../api/route.ts';
 import { parseTimeParameter } from '../api/search.ts';
 import { type AdminServer, callRoute } from './admin-client.ts';
-import {
-  type Context,
-  type OptionValues,
-  printsToTerminal,
-  textOption,
-  UsageError,
-} from './command.ts';
-import { columns, definitions, WIDTH, wrapLine } from './layout.ts';
+import { type Context, type OptionValues, textOption, UsageError } from './command.ts';
+import { columns, definitions, WIDTH } from './layout.ts';
 import { findServer, show } from './server-command.ts';
 
 /** The server's maximum page size. */
@@ -69,7 +64,7 @@ export async function* fetchPages<Name extends Search>(
   } while (after !== undefined && left > 0);
 }
 
-/** Prints the results. `moreOf` adds lines to the last column. */
+/** Prints the results. `moreOf` adds lines below a row; a pipe gets them in the last column. */
 export function showFound<T>(
   values: OptionValues,
   context: Context,
@@ -78,12 +73,21 @@ export function showFound<T>(
   rowOf: (item: T) => readonly string[],
   moreOf: (item: T) => readonly string[] = () => [],
 ): void {
-  const blanks = titles.slice(1).map(() => '');
-  const rowsOf = (item: T) => [rowOf(item), ...moreOf(item).map((line) => [...blanks, line])];
-  show(values, context, found, ({ items }) => {
-    if (items.length === 0) return '';
-    return `${table([titles, ...items.flatMap(rowsOf)], printsToTerminal(context)).join('\n')}\n`;
-  });
+  const width = context.widths?.print;
+  const linesOf = (items: readonly T[]): readonly string[] => {
+    if (width === undefined) {
+      const blanks = titles.slice(1).map(() => '');
+      const rowsOf = (item: T) => [rowOf(item), ...moreOf(item).map((line) => [...blanks, line])];
+      return columns([titles, ...items.flatMap(rowsOf)]);
+    }
+    const more = [[], ...items.map((item) => moreOf(item))];
+    return table([titles, ...items.map((item) => rowOf(item))], width).flatMap((row, index) => {
+      return [row, ...more[index]!.map((line) => indented(line, width))];
+    });
+  };
+  show(values, context, found, ({ items }) =>
+    items.length === 0 ? '' : `${linesOf(items).join('\n')}\n`,
+  );
   if (values.has('json')) return;
   if (found.items.length === 0) context.stderr('no results\n');
   else if (found.next !== null) {
@@ -91,20 +95,21 @@ export function showFound<T>(
   }
 }
 
-/**
- * One string per row, and nothing is cut off. On a terminal, a last cell that does not fit goes below
- * its row. A pipe gets one line per row, for grep.
- */
+/** One string per row, and nothing is cut off. A last cell that does not fit goes below its row. */
 export function table(
   rows: readonly (readonly string[])[],
-  isTerminal: boolean,
+  width: number = WIDTH,
 ): readonly string[] {
   return columns(rows).map((line, index) => {
     const last = rows[index]!.at(-1)!.trimEnd();
-    if (!isTerminal || line.length <= WIDTH || last === '') return line;
+    if (line.length <= width || last === '') return line;
     const start = line.slice(0, -last.length).trimEnd();
-    return `${start && `${start}\n`}  ${wrapLine(last, true)}`;
+    return `${start}\n${indented(last, width)}`;
   });
+}
+
+function indented(text: string, width: number): string {
+  return `  ${wrap(text, width - 2).join('\n  ')}`;
 }
 
 /** A UTC date or time, in Unix milliseconds. */

@@ -130,10 +130,7 @@ function listOf(operators: readonly Operator[]): string {
     const created = createdMs === null ? '-' : formatDate(createdMs);
     return [name, roleOf(operator), loginStatus(operator), created, createdBy ?? '-'];
   });
-  const [header, ...lines] = table(
-    [['NAME', 'ROLE', 'STATUS', 'CREATED', 'CREATED BY'], ...rows],
-    true,
-  );
+  const [header, ...lines] = table([['NAME', 'ROLE', 'STATUS', 'CREATED', 'CREATED BY'], ...rows]);
   const entries = operators.map((operator, index) => {
     return [lines[index], ...loginMethods(operator, Date.now())].join('\n  ');
   });

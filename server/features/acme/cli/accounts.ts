@@ -4,12 +4,21 @@
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, shellWord } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
-import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
+import {
+  type Context,
+  type OptionValues,
+  printsToTerminal,
+  textOption,
+} from '../../../cli/command.ts';
 import { readRouteOptions } from '../../../cli/route-options.ts';
 import { formatDetails, formatTimestamp, search, showFound } from '../../../cli/search-results.ts';
 import { alreadySuffix, findServer, report, show } from '../../../cli/server-command.ts';
 import { ACCOUNT_QUERY, EAB_KEY_BODY, ORDER_QUERY } from '../api/parameters.ts';
 import type { BindingItem } from '../queries/eab-keys.ts';
+
+const ORDER_TITLES = ['ID', 'CREATED', 'STATE', 'NAMES'];
+/** Why an order is invalid if nothing failed. */
+const NO_FAILURE = 'expired or deactivated';
 
 export async function listAccounts(values: OptionValues, context: Context): Promise<void> {
   const query = readRouteOptions(ACCOUNT_QUERY, values);
@@ -28,12 +37,29 @@ export async function listAccounts(values: OptionValues, context: Context): Prom
 export async function listOrders(values: OptionValues, context: Context): Promise<void> {
   const query = readRouteOptions(ORDER_QUERY, values);
   const found = await search(values, context, 'GET /admin/orders', query);
+  if (printsToTerminal(context)) {
+    // A row has no room for both the names and the reason.
+    return showFound(
+      values,
+      context,
+      found,
+      ORDER_TITLES,
+      ({ id, createdMs, state, names }) => [
+        id,
+        formatTimestamp(createdMs),
+        state,
+        names.join(', '),
+      ],
+      ({ state, failure }) =>
+        state === 'invalid' ? [`reason: ${failure?.words ?? NO_FAILURE}`] : [],
+    );
+  }
   const isFailed = query.state === 'invalid';
-  const titles = isFailed ? ['ID', 'REASON', 'NAMES'] : ['ID', 'CREATED', 'STATE', 'NAMES'];
+  const titles = isFailed ? ['ID', 'REASON', 'NAMES'] : ORDER_TITLES;
   showFound(values, context, found, titles, (item) => {
     const { id, failure } = item;
     const names = item.names.join(', ');
-    if (isFailed) return [id, failure?.words ?? 'expired or deactivated', names];
+    if (isFailed) return [id, failure?.words ?? NO_FAILURE, names];
     const why = failure === null ? '' : `(${failure.type}) `;
     return [id, formatTimestamp(item.createdMs), item.state, why + names];
   });

@@ -7,14 +7,8 @@ import { pluralize } from '../../../../core/lib/time.ts';
 import { printable, quote } from '../../../../io/printable.ts';
 import { groupBy, type Page } from '../../../api/find.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
-import {
-  type Context,
-  type OptionValues,
-  printsToTerminal,
-  textOption,
-  UsageError,
-} from '../../../cli/command.ts';
-import { columns, wrapLine } from '../../../cli/layout.ts';
+import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
+import { table } from '../../../cli/search-results.ts';
 import { confirm, findServer, show, warn } from '../../../cli/server-command.ts';
 import { nodeName } from '../../../health/check.ts';
 import { writerName } from '../../audit/node-names.ts';
@@ -111,7 +105,7 @@ export async function reviewChanges(values: OptionValues, context: Context): Pro
   }
   const items = await fetchChanges(server, filters);
   if (filters.node && cluster) checkNode(filters.node, cluster, items);
-  show(values, context, { items }, () => formatChanges(items, names, printsToTerminal(context)));
+  show(values, context, { items }, () => formatChanges(items, names, context.widths?.print));
   if (isFiltered)
     warn(context, {
       problem: 'a stolen node can forge times and origins',
@@ -317,7 +311,7 @@ function withdrawal(type: 'key' | 'chain' | 'file'): Remedy {
   };
 }
 
-function formatChanges(items: readonly Change[], names: NodeNames, isTerminal: boolean): string {
+function formatChanges(items: readonly Change[], names: NodeNames, width = Infinity): string {
   if (items.length === 0) return 'no changes found\n';
   const rows = items.map(({ atMs, node, type, id, summary }) => {
     const time = atMs === null ? '-' : new Date(atMs).toISOString();
@@ -325,8 +319,8 @@ function formatChanges(items: readonly Change[], names: NodeNames, isTerminal: b
       type === 'node' ? summary.replace(id, () => printable(nodeName(names, id))) : summary;
     return [time, node === null ? '-' : printable(writerName(node, names)), type, text];
   });
-  return columns([['TIME', 'BY NODE', 'TYPE', 'CHANGE'], ...rows])
-    .map((line) => `${wrapLine(line, isTerminal)}\n`)
+  return table([['TIME', 'BY NODE', 'TYPE', 'CHANGE'], ...rows], width)
+    .map((line) => `${line}\n`)
     .join('');
 }
 

@@ -36,7 +36,7 @@ export async function previewSelection(
     const missed = printableData(found.items.filter(({ serial }) => !selected.has(serial)));
     if (missed.length === 0) return;
     const count = `${found.next === null ? '' : 'at least '}${pluralize(missed.length, 'valid certificate')}`;
-    const rows = truncateList(table(missed.map(rowOf), true), PREVIEW).map((row) => `  ${row}`);
+    const rows = truncateList(table(missed.map(rowOf)), PREVIEW).map((row) => `  ${row}`);
     warn(context, {
       problem: `not selected: ${count} ${description}`,
       fix,
@@ -73,7 +73,7 @@ function printSelected(context: Context, { name }: Query, items: readonly Certif
       return partial.has(item) ? row.with(-1, `${row.at(-1)} (${kind})`) : row;
     });
   const rest = items.length > PREVIEW ? [`and ${items.length - PREVIEW} more`] : [];
-  context.stderr(`${[...table([TITLES, ...rows], true), ...rest].join('\n')}\n`);
+  context.stderr(`${[...table([TITLES, ...rows]), ...rest].join('\n')}\n`);
   if (name === undefined || partial.size === 0) return;
   const hasWhole = partial.size < items.length;
   // A pattern is meant to match many names, unless it is also the name of a wildcard certificate.

@@ -99,7 +99,7 @@ function listText(certificates: readonly CoverageItem[]): string {
   const rows = printableData(certificates).map(({ serial, gap, names }) => {
     return [shortSerial(serial), gap!, names.join(', ')];
   });
-  return `${table([['SERIAL', 'PROBLEM', 'NAMES'], ...rows], true).join('\n')}\n`;
+  return `${table([['SERIAL', 'PROBLEM', 'NAMES'], ...rows]).join('\n')}\n`;
 }
 
 /** Not a table, because revoking needs the full serial number, which fills half a line. */
