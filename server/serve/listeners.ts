@@ -29,6 +29,7 @@ import { ownNames } from '../features/cluster/options.ts';
 import { withLog } from '../features/issuance-log/route.ts';
 import { FirstLogin } from '../features/operators/first-login.ts';
 import { withCrlHealth } from '../features/revocation/crl-health.ts';
+import { CoverageSearch } from '../features/revocation/import/queries.ts';
 import { caServer } from '../features/revocation/listener.ts';
 import { OcspResponses } from '../features/revocation/ocsp.ts';
 import { withOcsp } from '../features/revocation/ocsp-http.ts';
@@ -237,6 +238,8 @@ function serverSide(node: ServerNode): ServerSide {
     config,
     audit,
     reader,
+    coverageGaps: (serials) =>
+      node.slots.get(CoverageSearch).gaps(node.engine.operator(), reader, authorities, serials),
     certificateNames: (revocations) => certificateNames(reader, authorities, revocations),
     statistics,
     secret: () => node.secret.current,

@@ -1,9 +1,9 @@
 // The answer to a certificate search: a page of JSON, optionally with a total, or a CSV file.
 // Invariant: the caller's CAs are part of the search, so they apply to every form of the answer.
 
-import type { Reader } from '../../../../io/store/reader.ts';
 import type { Answer } from '../../../api/answer.ts';
 import type { Page } from '../../../api/find.ts';
+import type { ServerSide } from '../../../api/route.ts';
 import { found } from '../../../api/search.ts';
 import { optionalFlag } from '../../../api/shape.ts';
 import { type Export, exportCertificates, MAX_EXPORTED } from '../queries/certificate-export.ts';
@@ -15,6 +15,7 @@ import {
 } from '../queries/certificates.ts';
 import { withRequesters } from '../queries/requesters.ts';
 import { similarNames } from '../queries/similar-names.ts';
+import { withCoverageGaps } from './coverage-gaps.ts';
 
 export interface CertificateList extends Page<CertificateItem> {
   /** Only if the query asked for it. */
@@ -42,22 +43,24 @@ type Request = CertificateSearch & {
   readonly suggest?: boolean;
 };
 
-export function listCertificates(reader: Reader, request: Request): Promise<Answer> {
+export function listCertificates(server: ServerSide, request: Request): Promise<Answer> {
   const { format, ...search } = request;
-  if (format === 'csv') return download(exportCertificates(reader, search, Date.now()));
-  return found(list(reader, search, Date.now()));
+  if (format === 'csv') return download(exportCertificates(server.reader, search, Date.now()));
+  return found(list(server, search, Date.now()));
 }
 
 async function list(
-  reader: Reader,
+  { reader, coverageGaps }: ServerSide,
   { total, suggest, ...search }: Request,
   nowMs: number,
 ): Promise<CertificateList> {
   const { items, next } = await findCertificates(reader, search, nowMs);
   const { exactName, cas } = search;
   const needsSuggestions = suggest && exactName !== undefined && items.length === 0;
+  // `akamu cert export` writes items with `pem` to its archive, where coverage would go stale.
+  const marked = search.pem ? items : await withCoverageGaps(items, coverageGaps);
   const page = {
-    items: await withRequesters(reader, items, cas),
+    items: await withRequesters(reader, marked, cas),
     next,
     ...(needsSuggestions && { similarNames: await similarNames(reader, exactName, cas, nowMs) }),
   };

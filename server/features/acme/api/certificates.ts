@@ -17,6 +17,7 @@ import { namedAs } from '../queries/renewals.ts';
 import { withRequester } from '../queries/requesters.ts';
 import { findSameHolder } from '../queries/same-holder.ts';
 import { LIST_OPTIONS, listCertificates } from './certificate-list.ts';
+import { withCoverageGaps } from './coverage-gaps.ts';
 import { refuseBlankNames } from './name-filters.ts';
 import { CERTIFICATE_QUERY } from './parameters.ts';
 import {
@@ -99,7 +100,7 @@ export const CERTIFICATE_ROUTES = [
         ...parsePaging(query),
       };
       const hitCache = await server.slots.get(SharedHitCache).current(node);
-      return listCertificates(server.reader, { ...search, hitCache });
+      return listCertificates(server, { ...search, hitCache });
     },
   }),
   route({
@@ -114,9 +115,10 @@ export const CERTIFICATE_ROUTES = [
       const issuers = issuerStandings(server.authorities);
       const lookup = showCertificate(server.reader, params.serial, Date.now(), cas, issuers);
       return found(
-        lookup.then((shown) =>
-          withRequester(server.reader, requireScope(cas, shown, missing), cas),
-        ),
+        lookup.then(async (shown) => {
+          const item = await withRequester(server.reader, requireScope(cas, shown, missing), cas);
+          return item && (await withCoverageGaps([item], server.coverageGaps))[0];
+        }),
         UNKNOWN,
       );
     },

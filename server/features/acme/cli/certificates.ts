@@ -12,6 +12,7 @@ import {
   type Context,
   type OptionValues,
   operatorPath,
+  printsToTerminal,
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
@@ -46,7 +47,10 @@ export async function listCertificates(values: OptionValues, context: Context): 
   const limit = limitOption(values);
   const server = await findServer(values, context);
   const found = await fetchFound(server, 'GET /admin/certs', query, limit);
-  showFound(values, context, found, TITLES, rowOf);
+  showFound(values, context, found, TITLES, rowOf, ({ coverageGap }) => {
+    // A pipe gets one line for each certificate.
+    return coverageGap && printsToTerminal(context) ? [gapText(coverageGap)] : [];
+  });
   if (found.items.length === 0) await warnAboutFilters(server, query, context);
 }
 
@@ -178,6 +182,10 @@ export function rowOf(item: CertificateItem): readonly string[] {
   return [shortSerial(serial), formatDate(notAfterMs), standing, names];
 }
 
+function gapText(coverageGap: string): string {
+  return `may be revoked: ${coverageGap}`;
+}
+
 function textOf(certificate: CertificateDetails): string {
   const { serial, state, notBeforeMs, notAfterMs, account, order, ca, key } = certificate;
   const { revokedMs, reason, renewed, profile = null, operator = null, pem } = certificate;
@@ -190,6 +198,7 @@ function textOf(certificate: CertificateDetails): string {
     ['names', shownNames(certificate).join(', ')],
     ['UPN', upns.join(', ')],
     ['state', `${state}${since}`],
+    ['warning', certificate.coverageGap ? gapText(certificate.coverageGap) : null],
     ['valid', `${formatTimestamp(notBeforeMs)} to ${formatTimestamp(notAfterMs)} UTC`],
     [
       'renewed',

@@ -10,6 +10,7 @@ import {
   type Choice,
   certificateButtons,
   copyable,
+  renderCommand,
   renderDialog,
   renderSelect,
 } from '../../../console/controls.ts';
@@ -44,7 +45,7 @@ export function certificatePage(
   caList?: CaList,
   others?: SameHolder,
 ): Html {
-  const { serial, state, pem, revokedMs, reason } = certificate;
+  const { serial, state, pem, revokedMs, reason, coverageGap } = certificate;
   const canRevoke =
     (state === 'valid' || state === 'untrusted') && may(viewer, 'POST /admin/revoke');
   const actions = html`${certificateButtons(pem, serial)}
@@ -53,6 +54,7 @@ ${canRevoke ? revocation(certificate, others) : undefined}`;
   return html`${heading(namesText(shownNames(certificate), 1) || serial, { parent: ['/certificates', 'Certificates'], actions })}
 ${revokedMs === null ? undefined : html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}. Reason: ${reason ?? 'unspecified'}.${sameHolderSentence(others)}</p>`}
 ${state === 'untrusted' ? html`<p class="notice"><b>Untrusted:</b> part of the chain that it was issued with is revoked, withdrawn or expired.</p>` : undefined}
+${coverageGap && html`<p class="notice"><b>The old CA may have revoked this certificate:</b> ${coverageGap}. <span class="detail">Akamu treats it as valid. Import a fresh CRL from the old CA, revoke the certificate, or vouch for it: ${renderCommand('akamu cert vouch')}</span></p>`}
 ${renderDetails(contentsOf(certificate, viewer))}
 ${renderSameHolder(others)}
 ${renderSharedName(others)}

@@ -97,8 +97,9 @@ ${totalOf(found)}${suggestions(found, viewer)}${macAddressHint(found, query)}
 ${results}`;
 }
 
-export function statusBadge({ state, renewed }: CertificateItem): Html {
-  return html`${badge(state)}${(state === 'valid' || state === 'untrusted') && renewed ? html` <span class="note">renewed</span>` : undefined}`;
+export function statusBadge({ state, renewed, coverageGap }: CertificateItem): Html {
+  const status = coverageGap === undefined ? badge(state) : badge('may be revoked', 'warn');
+  return html`${status}${(state === 'valid' || state === 'untrusted') && renewed ? html` <span class="note">renewed</span>` : undefined}`;
 }
 
 function totalOf({ items, total }: CertificateList): Html | undefined {

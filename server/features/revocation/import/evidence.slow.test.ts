@@ -14,6 +14,7 @@ import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
+import { UI } from '../../../console/paths.ts';
 
 const test = skipIf(suite(), NO_OPENSSL);
 const CONFIG = `[ca]
@@ -91,6 +92,22 @@ async function expectFinding(text: string | undefined): Promise<void> {
     return text === undefined ? details === undefined : details?.startsWith(text) === true;
   };
   await until(holds, () => `expected the finding ${text}, but got ${details}`, 330_000, 200);
+}
+
+/** Checks whether the console and the commands warn about this certificate. */
+async function expectMarked(serial: string, isMarked: boolean): Promise<void> {
+  const list = ['cert', 'list', '--serial', serial, '--config', node.configFile];
+  const outputs = [
+    await akamu(`cert show ${serial}`),
+    (await runCommand(list, { isTerminal: true })).out,
+  ];
+  for (const path of [`certificates/${serial}`, `certificates?serial=${serial}`]) {
+    const response = await fetch(`${node.adminUrl}${UI}/${path}`);
+    assert.is(response.status, 200);
+    outputs.push(await response.text());
+  }
+  for (const output of outputs) assert.is(output.includes('may be revoked'), isMarked, output);
+  assert.not.match((await runCommand(list)).out, 'may be revoked');
 }
 
 async function revokedSerials(): Promise<readonly string[]> {
@@ -171,6 +188,7 @@ test('uncovered certificates are a finding until a better CRL arrives', async ()
   assert.match(output, `warning: CA "default" has 2 imported certificates that ${UNCOVERED}`);
   assert.match(output, 'warning: pki/index.txt may have revocations');
   await expectFinding('2 certificates: a delta CRL is missing');
+  await expectMarked('01', true);
   writeFileSync('own.crl', await (await fetch(`${node.baseUrl}/ca/crl.pem`)).text());
   assert.match(await akamu('cert import own.crl'), /Akamu signed it.*may have been revoked/s);
   await node.stop();
@@ -178,6 +196,7 @@ test('uncovered certificates are a finding until a better CRL arrives', async ()
   await expectFinding('2 certificates');
   oldCa('-gencrl -out delta.pem -crlexts delta');
   assert.match(await akamu('cert import delta.pem'), '2 certificates: not revoked as of');
+  await expectMarked('01', false);
   await expectFinding(undefined);
 });
 
@@ -192,8 +211,10 @@ test('an administrator vouches only for what was listed', async () => {
   await akamu('cert import bob.pem');
   assert.match(await akamu('cert vouch --dry-run'), /^04 +issued-later +bob$/m);
   await akamu('cert vouch', 1);
+  await expectMarked('04', true);
   await expectFinding('1 certificate: issued after the CRL');
   assert.match(await akamu('cert vouch --yes'), 'vouched for 1 certificate');
+  await expectMarked('04', false);
   await expectFinding(undefined);
   assert.match(await akamu('audit list'), 'vouched for');
   postdated('carol', '05');

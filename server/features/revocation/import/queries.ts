@@ -29,6 +29,7 @@ import { findPositions } from '../../acme/queries/certificates.ts';
 import { shownNames } from '../../acme/queries/names.ts';
 import { namedAs } from '../../acme/queries/renewals.ts';
 import { type Authorities, issuerStandings } from '../../ca/issuers.ts';
+import { GAP_TEXTS } from './coverage-counts.ts';
 import { certificateFacts } from './facts.ts';
 import { knownIssuers } from './issuers.ts';
 import type { CoverageItem, RevokedSerial } from './schemas.ts';
@@ -59,10 +60,7 @@ export class CoverageSearch {
     nowMs: number,
   ): Promise<Page<CoverageItem>> {
     const { records, next } = await findImported(reader, authorities, paging, nowMs);
-    const key = knownIssuers(authorities).map(({ ids }) => ids);
-    const evidence = await this.#evidence.read(node, { key }, (previous) => {
-      return previous ?? evidenceByIssuer(reader, authorities);
-    });
+    const evidence = await this.#readEvidence(node, reader, authorities);
     const items = records.flatMap((record): CoverageItem[] => {
       const coverage = coverageOf(record, evidence);
       if (coverage === undefined) return [];
@@ -70,6 +68,30 @@ export class CoverageSearch {
       return [{ serial: record.id, names, importedAt: importedAtOf(record), ...coverage }];
     });
     return { items, next: next ? formatCursor(next) : null };
+  }
+
+  /** Describes the gap of each of these certificates that has one, by serial number. */
+  async gaps(
+    node: ChangeSource | 'stopped',
+    reader: Reader,
+    authorities: Authorities,
+    serials: readonly string[],
+  ): Promise<ReadonlyMap<string, string>> {
+    const evidence = await this.#readEvidence(node, reader, authorities);
+    const gaps = new Map<string, string>();
+    for (const [serial, record] of await loadRecords(reader, CERTIFICATE.name, serials)) {
+      const gap = coverageOf(record, evidence)?.gap;
+      if (gap !== undefined) gaps.set(serial, GAP_TEXTS[gap]);
+    }
+    return gaps;
+  }
+
+  #readEvidence(node: ChangeSource | 'stopped', reader: Reader, authorities: Authorities) {
+    if (node === 'stopped') return evidenceByIssuer(reader, authorities);
+    const key = knownIssuers(authorities).map(({ ids }) => ids);
+    return this.#evidence.read(node, { key }, (previous) => {
+      return previous ?? evidenceByIssuer(reader, authorities);
+    });
   }
 }
 

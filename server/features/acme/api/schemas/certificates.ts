@@ -14,6 +14,11 @@ const CERTIFICATE = {
     CERTIFICATE_STATES,
     'Certificate state. It is `untrusted` if part of the chain that it was issued with is revoked, withdrawn or expired.',
   ),
+  coverageGap: s.optional(
+    s.text(
+      'For a valid imported certificate that its old CA may have revoked: why no CRL covers it, in words. Absent from a search with `pem=true`.',
+    ),
+  ),
   issuedMs: s.time('Issue time'),
   notBeforeMs: s.time('Start of validity'),
   notAfterMs: s.time('Expiry'),
