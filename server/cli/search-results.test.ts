@@ -161,7 +161,7 @@ test('--state renewed selects the certificates that the list shows as renewed', 
 test("on a terminal, a failed order's names stay in its row, and the reason goes below", async () => {
   const client = new AcmeClient();
   await client.register(member);
-  validation = { ok: false, type: 'connection', detail: 'connection refused' };
+  validation = { ok: false, problem: 'connection', detail: 'connection refused' };
   await rejects(client.certificate([member], 'failed.example.com'));
   const list = ['order', 'list', '--name', 'failed', '--config', config];
   const { out } = await runCommand(list, { isTerminal: true });

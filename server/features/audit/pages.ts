@@ -78,7 +78,7 @@ function currentTab(query: URLSearchParams): string {
   return query.get('chain') || (isSearch ? 'all' : 'operators');
 }
 
-function auditPage(found: Page<AuditLine>, viewer: Viewer, cluster?: { names: NodeNames }): Html {
+function auditPage(found: Page<AuditLine>, viewer: Viewer, cluster?: { names?: NodeNames }): Html {
   const names = cluster?.names ?? {};
   const { query } = viewer;
   const sorted = { ...found, items: newestFirst(found.items) };

@@ -21,7 +21,7 @@ export const SETTINGS_PAGES: readonly ConsolePage[] = [
 
 const PROFILE_PREFIX = /^profiles\.providers\..+?\.profiles\./;
 
-export function settingsPage({ shared }: { readonly shared: readonly SharedValue[] }): Html {
+export function settingsPage({ shared = [] }: { readonly shared?: readonly SharedValue[] }): Html {
   const profiles = shared.filter(({ section }) => PROFILE_PREFIX.test(section));
   const policy = shared.filter(({ section }) => section.split('.')[0] === 'policy');
   const listed = new Set([...profiles, ...policy]);
