@@ -18,7 +18,7 @@ type Verdict = 'public' | 'private' | 'service' | 'never' | number;
 /** The non-public addresses that are allowed: all, none, or those in the given networks. */
 export type Allowed = boolean | readonly IpNetwork[];
 
-export interface Refusal {
+export interface AddressRefusal {
   /** The kind of address, phrased to follow "a". */
   readonly label: string;
   /** True when the operator could allow it. */
@@ -96,13 +96,13 @@ export function widensPolicy(network: IpNetwork): boolean {
 }
 
 /** Why `address` (any textual form) must not be connected to, or undefined when it may be. */
-export function checkAddress(address: string, allowed: Allowed): Refusal | undefined {
+export function checkAddress(address: string, allowed: Allowed): AddressRefusal | undefined {
   const bytes = ipToBytes(address);
   if (bytes === undefined) return { label: 'malformed address', optional: false };
   return classify(bytes, allowed);
 }
 
-function classify(bytes: Uint8Array, allowed: Allowed): Refusal | undefined {
+function classify(bytes: Uint8Array, allowed: Allowed): AddressRefusal | undefined {
   const row = TABLE.find((candidate) => covers(candidate, bytes));
   assert(row !== undefined, 'the address policy must have a row for every IP address');
   const { verdict, label } = row;

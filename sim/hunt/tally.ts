@@ -3,7 +3,7 @@
 import type { Verdict } from '../check/verdict.ts';
 import type { Feedback } from './chooser.ts';
 
-export interface Failure {
+export interface SeedFailure {
   /** Failures with the same cause share one scenario. */
   readonly cause: string;
   readonly code: number;
@@ -15,7 +15,7 @@ export interface Trial extends Feedback {
   readonly seed: number;
   /** A capped run hit the event limit without a violation. Its final checks did not run. */
   readonly outcome: Verdict | 'capped' | 'nondeterministic' | 'simulator error';
-  readonly failure?: Failure;
+  readonly failure?: SeedFailure;
 }
 
 /** The number of seeds in a group, and the first few of them. */

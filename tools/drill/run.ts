@@ -49,10 +49,10 @@ export type Command = fc.AsyncCommand<Model, System>;
 export interface Result {
   /** Without the steps that were not possible. */
   readonly steps: readonly string[];
-  readonly failure?: Failure;
+  readonly failure?: DrillFailure;
 }
 
-export interface Failure {
+export interface DrillFailure {
   /** The same for every run that fails in this way. */
   readonly kind: string;
   readonly message: string;
@@ -136,7 +136,10 @@ function check(model: Model, { site, judge }: System, step: Performed): Promise<
   return judge.check(step);
 }
 
-function describeFailure(error: Error, { transcript, nodes, standby, directory }: Site): Failure {
+function describeFailure(
+  error: Error,
+  { transcript, nodes, standby, directory }: Site,
+): DrillFailure {
   const isViolation = error instanceof Violation;
   const logs = nodes
     .concat(standby ?? [])

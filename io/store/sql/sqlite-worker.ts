@@ -20,12 +20,12 @@ type Method = 'commit' | 'load' | 'read' | 'meta' | 'check' | 'vacuum' | 'close'
 export type Request = { [M in Method]: readonly [M, ...Parameters<SqliteDatabase[M]>] }[Method];
 
 /** The response to a failed request. Any other response is the bare value, or null for none. */
-export interface Failure {
+export interface WorkerFailure {
   readonly fault: StoreErrorKind;
   readonly detail: Explained;
 }
 
-/** The first message is the `SqliteInfo` of the opened database, or a `Failure`. */
+/** The first message is the `SqliteInfo` of the opened database, or a `WorkerFailure`. */
 function main(port: NonNullable<typeof parentPort>): void {
   const { file, options } = workerData as WorkerStart;
   let database: SqliteDatabase;
@@ -51,7 +51,7 @@ function answer(database: SqliteDatabase, [method, ...args]: Request): unknown {
   }
 }
 
-function failureOf(error: unknown): Failure {
+function failureOf(error: unknown): WorkerFailure {
   const { fault, detail } = explainSqlite((workerData as WorkerStart).file, error);
   return { fault, detail };
 }

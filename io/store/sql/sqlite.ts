@@ -20,7 +20,7 @@ import {
 } from '../store.ts';
 import type { PackedBatch } from './sqlite-database.ts';
 import type { SqliteOptions } from './sqlite-open.ts';
-import type { Failure, Request, WorkerStart } from './sqlite-worker.ts';
+import type { Request, WorkerFailure, WorkerStart } from './sqlite-worker.ts';
 
 export type { SqliteOptions } from './sqlite-open.ts';
 
@@ -184,6 +184,6 @@ function flatten(rows: readonly (readonly Cell[])[]): Cell[] {
   return cells;
 }
 
-function isFailure(answer: unknown): answer is Failure {
+function isFailure(answer: unknown): answer is WorkerFailure {
   return typeof answer === 'object' && answer !== null && 'fault' in answer;
 }

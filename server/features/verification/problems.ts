@@ -8,10 +8,10 @@ import type { Reader } from '../../../io/store/reader.ts';
 import { countCertificates, type Total } from '../acme/queries/certificate-total.ts';
 import type { CertificateSearch } from '../acme/queries/certificates.ts';
 import type { Sample } from './groups.ts';
-import type { Diagnosis, Expiry, Failure, Success, Verdict } from './verify.ts';
+import type { Diagnosis, Expiry, Success, Verdict, VerificationFailure } from './verify.ts';
 
 export interface Problem extends Diagnosis {
-  readonly outcome: Failure['outcome'] | 'expiring' | 'broken-url';
+  readonly outcome: VerificationFailure['outcome'] | 'expiring' | 'broken-url';
   readonly sample: Sample;
   readonly search: CertificateSearch;
   readonly total: Total;

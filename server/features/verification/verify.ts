@@ -61,8 +61,10 @@ export interface Expiry extends Diagnosis {
  * `rejected`: a valid certificate does not verify. `unlisted`: the CRL omits a revoked one.
  * `unpublished`: there is no CRL that could list it.
  */
-export type Failure = Diagnosis & { readonly outcome: 'rejected' | 'unlisted' | 'unpublished' };
-export type Verdict = Failure | Success;
+export type VerificationFailure = Diagnosis & {
+  readonly outcome: 'rejected' | 'unlisted' | 'unpublished';
+};
+export type Verdict = VerificationFailure | Success;
 
 export interface Success {
   readonly outcome: 'ok';
@@ -254,7 +256,7 @@ function readIssuerFields(certificate: Certificate): void {
   matchesAuthorityKeyId(certificate, certificate);
 }
 
-function dateFailure(name: string, crl: Crl, nowMs: number): Failure | undefined {
+function dateFailure(name: string, crl: Crl, nowMs: number): VerificationFailure | undefined {
   const { thisUpdateMs, nextUpdateMs, isAutomatic } = crl;
   if (nowMs < thisUpdateMs) {
     const reason = `${name} is not valid until ${new Date(thisUpdateMs).toISOString()}`;
@@ -284,7 +286,7 @@ function crlExpiry(name: string, { thisUpdateMs: fromMs, nextUpdateMs: untilMs }
   };
 }
 
-function rejected(reason: string, repair: string): Failure {
+function rejected(reason: string, repair: string): VerificationFailure {
   return { outcome: 'rejected', reason, fix: `${repair}, or ${REPLACE}` };
 }
 

@@ -16,11 +16,11 @@ import {
   renderTabs,
 } from '../../../console/tables.ts';
 import type { AuthorizationItem, OrderDetails, OrderItem } from '../queries/orders.ts';
-import type { Failure } from '../queries/problems.ts';
+import type { OrderFailure } from '../queries/problems.ts';
 import { ORDER_STATES } from '../queries/states.ts';
 import { clientRows, renderRequester } from './requester.ts';
 
-type Reason = Pick<Failure, 'words' | 'detail'>;
+type Reason = Pick<OrderFailure, 'words' | 'detail'>;
 
 const ALL: readonly Column[] = [['Names', 'wide'], 'Status', ['Requested by', 'cut'], 'Created'];
 const FAILED: readonly Column[] = [

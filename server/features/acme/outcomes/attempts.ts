@@ -3,12 +3,12 @@
 
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { putLatest } from '../../../../io/bounded-map.ts';
-import { type Failure, MAX_CLIENTS, mostCommon } from './tally.ts';
+import { type ClientFailure, MAX_CLIENTS, mostCommon } from './tally.ts';
 
 export type Step = 'handshake' | 'account' | 'order' | 'challenge' | 'certificate';
 
 /** Where a client has stopped, for now. */
-export interface Stop extends Failure {
+export interface Stop extends ClientFailure {
   readonly step: Step;
   /** Where an order came from. */
   readonly address?: string | undefined;

@@ -5,7 +5,7 @@ import { putLatest } from '../../../../io/bounded-map.ts';
 import { sanitizeLine } from '../../../../io/printable.ts';
 import { groupBy } from '../../../api/find.ts';
 
-export interface Failure {
+export interface ClientFailure {
   readonly atMs: number;
   /** The same for failures that are alike. */
   readonly cause: string;
@@ -27,14 +27,14 @@ export interface Threshold {
 export interface FailingRun {
   readonly clients: number;
   /** The newest first. */
-  readonly failures: readonly Failure[];
+  readonly failures: readonly ClientFailure[];
   readonly firstMs: number;
   readonly lastMs: number;
 }
 
 interface Outcome {
   readonly atMs: number;
-  readonly failure?: Failure;
+  readonly failure?: ClientFailure;
   /** Other clients have succeeded since, so this failure was the client's own, or is over. */
   isSettled?: boolean;
 }
@@ -63,14 +63,14 @@ export class ClientTally {
     putLatest(this.#outcomes, client, { atMs }, MAX_CLIENTS);
   }
 
-  fail(client: string, failure: Failure): void {
+  fail(client: string, failure: ClientFailure): void {
     this.#streak = 0;
     this.#failingSinceMs ??= failure.atMs;
     putLatest(this.#outcomes, client, { atMs: failure.atMs, failure }, MAX_CLIENTS);
   }
 
   /** Like `fail`, but a client that keeps failing does not count as a new failure. */
-  failOnce(client: string, failure: Failure): void {
+  failOnce(client: string, failure: ClientFailure): void {
     const known = this.#outcomes.get(client);
     if (known?.failure === undefined) this.fail(client, failure);
     else {
@@ -88,7 +88,7 @@ export class ClientTally {
 
   /** The longest run that meets the threshold, so that earlier successes do not hide an outage. */
   failingRun(threshold: Threshold, nowMs: number): FailingRun | undefined {
-    const failures: Failure[] = [];
+    const failures: ClientFailure[] = [];
     let run: FailingRun | undefined;
     for (const [index, { failure }] of this.#current(nowMs).entries()) {
       if (failure === undefined) continue;
@@ -123,7 +123,7 @@ export class ClientTally {
 }
 
 /** A client that keeps no state registers a new account for each attempt, but wants the same names. */
-function distinctClients(failures: readonly Failure[]): number {
+function distinctClients(failures: readonly ClientFailure[]): number {
   return new Set(failures.map((failure) => failure.names ?? failure)).size;
 }
 
@@ -137,7 +137,7 @@ export function isRecent(atMs: number, nowMs: number): boolean {
 }
 
 /** The first failure with the most common cause. */
-export function mostCommon<T extends Failure>(failures: readonly T[]): T {
+export function mostCommon<T extends ClientFailure>(failures: readonly T[]): T {
   const groups = [...groupBy(failures, ({ cause }) => cause).values()];
   return groups.sort((a, b) => b.length - a.length)[0]![0]!;
 }

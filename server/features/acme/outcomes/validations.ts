@@ -2,7 +2,7 @@
 
 import { OFFERED_TYPES } from '../../../../core/features/acme/contract/validation.ts';
 import { putLatest } from '../../../../io/bounded-map.ts';
-import { ClientTally, type FailingRun, type Failure, type Threshold } from './tally.ts';
+import { type ClientFailure, ClientTally, type FailingRun, type Threshold } from './tally.ts';
 
 interface Validation {
   readonly account: string;
@@ -36,7 +36,7 @@ export class ValidationOutcomes {
   /** By node ID, the least recently active first. */
   readonly #peers = new Map<string, Tallies>();
 
-  note({ account, type, atMs, peer }: Validation, failure?: Failure): void {
+  note({ account, type, atMs, peer }: Validation, failure?: ClientFailure): void {
     for (const tallies of [peer === undefined ? this.#own : this.#talliesOf(peer), this.#cluster]) {
       for (const key of [type, ALL_TYPES]) {
         const tally = tallies.get(key) ?? new ClientTally();

@@ -43,14 +43,14 @@ const WORDS: { readonly [type in ProblemType]: string } = {
 
 const URN = 'urn:ietf:params:acme:error:';
 
-export type Failure = Infer<typeof FAILURE>;
+export type OrderFailure = Infer<typeof FAILURE>;
 
 export function describeProblem(type: string): string {
   return Object.hasOwn(WORDS, type) ? WORDS[type as ProblemType] : 'other error';
 }
 
 /** Parses the `error` field of an order or an authorization. */
-export function parseFailure(error: Json | undefined): Failure | null {
+export function parseFailure(error: Json | undefined): OrderFailure | null {
   if (!isJsonObject(error)) return null;
   const { type, detail } = error as { readonly [member: string]: Json };
   const name = String(type).replace(URN, '');

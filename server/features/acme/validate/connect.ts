@@ -9,7 +9,7 @@ import { canonicalIp } from '../../../../core/lib/names/ip-address.ts';
 import { formatDuration } from '../../../../core/lib/time.ts';
 import { withoutOpenSslPrefix } from '../../../../io/connection-error.ts';
 import type { Resolver } from '../../../../io/dns/resolver.ts';
-import type { Refusal } from '../../../../io/http/address-policy.ts';
+import type { AddressRefusal } from '../../../../io/http/address-policy.ts';
 import { type HttpProxy, openTunnel, ProxyError, proxyFor } from '../../../../io/http/proxy.ts';
 import type { Attempt } from './attempt.ts';
 import { failed, lookupFailed, type ProbeFailure, quoted, reasonOf, refused } from './failure.ts';
@@ -19,7 +19,7 @@ import type { ValidationLimits } from './limits.ts';
 export interface ProbeTools {
   readonly resolver: Resolver;
   /** The address policy: why an address must not be connected to. */
-  readonly refusalOf: (address: string) => Refusal | undefined;
+  readonly refusalOf: (address: string) => AddressRefusal | undefined;
   readonly limits: ValidationLimits;
   readonly proxy?: HttpProxy | undefined;
 }
@@ -179,7 +179,7 @@ async function allowedAddresses(
 }
 
 /** Mentions the setting only if it could allow the address. */
-function described({ label, optional }: Refusal): string {
+function described({ label, optional }: AddressRefusal): string {
   return optional ? `${label}; the CA's operator can allow it in validation_networks` : label;
 }
 

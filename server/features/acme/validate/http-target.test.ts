@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { ValidationResult } from '../../../../core/features/acme/contract/validation.ts';
 import { createResolver } from '../../../../io/dns/resolver.ts';
-import { checkAddress, type Refusal } from '../../../../io/http/address-policy.ts';
+import { type AddressRefusal, checkAddress } from '../../../../io/http/address-policy.ts';
 import { AttemptSet } from './attempt.ts';
 import { probeHttp01 } from './http-01.ts';
 import { validationLimits } from './limits.ts';
@@ -99,7 +99,7 @@ async function runAmongPublic(handler: Handler, allowed = ['127.0.0.1']): Promis
   world.handler = handler;
   const limits = validationLimits(ONCE);
   const resolver = createResolver({ dnsServers: [world.dnsAddress], limits });
-  const policy = (address: string): Refusal | undefined =>
+  const policy = (address: string): AddressRefusal | undefined =>
     allowed.includes(address) ? undefined : checkAddress(address, false);
   const ports = { http: world.httpPort, https: world.httpsPort };
   const tools = { resolver, limits, ports, refusalOf: policy };

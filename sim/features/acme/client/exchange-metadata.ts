@@ -34,11 +34,11 @@ export interface RequestMetadata {
   readonly payload: JsonObject | undefined;
   readonly defect: Defect | undefined;
   readonly isPreflight?: boolean;
-  readonly refusal?: Refusal | undefined;
+  readonly refusal?: ExpectedRefusal | undefined;
 }
 
 /** How a request must be rejected: its status and problem type, and a pattern for its detail. */
-export interface Refusal {
+export interface ExpectedRefusal {
   readonly outcome: string;
   readonly phrase: string;
 }

@@ -10,9 +10,9 @@ import type { SimKey } from '../crypto.ts';
 import { BASE_URL } from '../policy.ts';
 import {
   type Defect,
+  type ExpectedRefusal,
   type Inner,
   noteRequest,
-  type Refusal,
   routeOf,
 } from './exchange-metadata.ts';
 import type { ClientState } from './state.ts';
@@ -27,7 +27,7 @@ export interface RequestSpec {
   readonly defect?: Defect;
   /** It must be rejected, whatever the node has stored. */
   readonly isInvalid?: boolean;
-  readonly refusal?: Refusal;
+  readonly refusal?: ExpectedRefusal;
   /** The payload in its usual form, if the one that is sent has another. */
   readonly meaning?: JsonObject;
   /** Overrides members of the protected header. */
@@ -49,7 +49,11 @@ const BAD_NONCES: { readonly [B in Defect]?: (client: ClientState) => string } =
 };
 
 /** An unsigned request. */
-export function plainRequest(target: string, method = 'GET', refusal?: Refusal): WebRequest {
+export function plainRequest(
+  target: string,
+  method = 'GET',
+  refusal?: ExpectedRefusal,
+): WebRequest {
   const web: WebRequest = { method, target, contentType: '', body: '' };
   noteRequest(web, {
     ...routeOf(target),
