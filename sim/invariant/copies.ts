@@ -37,7 +37,7 @@ export function copies(): Checker {
         hasYielded: false,
       };
       const peers = nodes.filter((each) => each.id !== id).map(({ index }) => processes[index]!);
-      // A third copy settles nothing: a peer may have restarted, and met the second one first.
+      // With a third copy, the winner is unknown: a restarted peer may have met the second first.
       const [original, another] = nodes.filter((each) => each.id === id && each.index !== node);
       if (!original?.isUp || another !== undefined) return;
       const at = processes[original.index]!;

@@ -95,7 +95,7 @@ test('if votes cannot be written, only the log pauses, and it resumes by itself'
     await client.certificate([member], 'c.example.com');
     assert.is(member.engine.unreadyReason, undefined);
     const { status } = await answerTo(upkeep.opened!.view(), `${LOG_PATH}/1/checkpoint`);
-    assert.is(status, 200, 'it is served all the same');
+    assert.is(status, 200, 'it must still be served');
     assert.not(member.lines.some((line) => line.includes('request processing failed')));
     const logged = lines.filter((line) => line.startsWith('issuance log paused'));
     assert.is(logged.length, 1, logged.join('\n'));

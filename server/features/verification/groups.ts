@@ -1,4 +1,4 @@
-// Takes samples from the groups of certificates that verify alike, through the search index.
+// Takes samples from each group of certificates (certificate-group.ts), through the search index.
 // Invariant: the groups come from what is stored, not from what is configured, and finding them
 // costs a few index lookups each, however many certificates there are.
 

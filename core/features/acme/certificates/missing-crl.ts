@@ -1,5 +1,5 @@
 // Says why this node serves no CRL that could list a certificate, and how to get one back.
-// Invariant: such a revocation is stored all the same, so it is published once the CRL returns.
+// Invariant: such a revocation is still stored, so it is published once the CRL returns.
 
 import type { Draft } from '../../../crdt/record.ts';
 import { caById } from '../../ca/policy.ts';

@@ -1,6 +1,7 @@
-// Groups the certificates that verify alike: those of one CA key that share the issuer's name, the
-// authorityKeyIdentifier with any serial number in it, and the CRL URLs (RFC 5280 §4.1). Those of a
-// subgroup also share their OCSP and issuer URLs. Databases store both IDs, so neither may change.
+// Groups the certificates that are verified with the same chain and CRLs: those of one CA key that
+// share the issuer's name, the authorityKeyIdentifier with any serial number in it, and the CRL URLs
+// (RFC 5280 §4.1). Those of a subgroup also share their OCSP and issuer URLs.
+// Databases store both IDs, so neither may change.
 // Invariant: any text has a group, because a peer's record must not be able to stop this node.
 
 import { shortHash } from '../../../lib/short-hash.ts';

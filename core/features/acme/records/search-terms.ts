@@ -149,7 +149,7 @@ export function successorTerm(key: string): string {
   return TERMS.successor + shortHash(withoutSource(key));
 }
 
-/** The terms of the certificates that verify alike. */
+/** The terms for a certificate's group and subgroup (certificate-group.ts). */
 export function groupTerms(fields: Fields): readonly SearchTerm[] {
   const { notAfterMs, ca, der } = membersOf(registerValue(fields['made']));
   if (typeof ca !== 'string' || typeof der !== 'string') return NONE;

@@ -114,7 +114,7 @@ export const CERTIFICATE_QUERY = {
   },
   group: optionalText(
     '9f86d081884c7d65',
-    'Only the certificates that verify alike, by the group that a finding names.',
+    'Only the certificates in the group that a finding names. They have the same issuer and CRL URLs.',
     { value: 'ID' },
   ),
   recall: optionalText('incident-7', 'Filter by the name of a recall.', { value: 'RECALL' }),

@@ -16,7 +16,7 @@ export const SKIP_REASONS = {
   'other-issuer': 'signed by another issuer',
   'untrusted-issuer': 'signed by a key that is revoked, withdrawn or not on this node',
   expired: 'expired',
-  'ca-certificate': "this CA's own certificate, or one that a parent has signed",
+  'ca-certificate': "this CA's own certificate, or that of another CA under its parent",
   'serial-taken': 'another certificate has this serial number',
   hold: 'a hold, which Akamu cannot release',
   refused: "a parent's CRL that an import cannot apply",
