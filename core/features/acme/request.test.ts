@@ -208,6 +208,9 @@ test('RFC 8555 §6.3: POST-as-GET is distinguished from a POST with a payload', 
     '/acme/new-authz',
     '/acme/revoke-cert',
     '/acme/key-change',
+    '/acme/order/any/finalize',
+    '/acme/default/new-order',
+    '/acme/profile/any/new-authz',
   ];
   for (const target of needObject) {
     refused(client.post(target, undefined), 'malformed', /requires a JSON object/);

@@ -201,8 +201,17 @@ export interface AccountCall extends Call {
   readonly signed: SignedRequest & { readonly account: Draft };
 }
 
+/** What it gets if the route does not accept POST-as-GET. */
+export type WithPayload<C extends SignedCall> = C & {
+  readonly signed: { readonly payload: JsonObject };
+};
+
 export type CallSignedBy<S extends Signer> = S extends 'account' ? AccountCall : SignedCall;
 
 export function isSignedBy<S extends Signer>(call: Call, signer: S): call is CallSignedBy<S> {
   return call.signed !== undefined && (signer !== 'account' || call.signed.account !== undefined);
+}
+
+export function hasPayload<C extends SignedCall>(call: C): call is WithPayload<C> {
+  return call.signed.payload !== undefined;
 }

@@ -46,10 +46,12 @@ import {
   authenticate,
   type Call,
   type CallSignedBy,
+  hasPayload,
   isSignedBy,
   type SignedRequest,
   type Signer,
   type Wait,
+  type WithPayload,
   withCurrentAccount,
 } from './request.ts';
 import { currentCertificate, updateOrder } from './star/star-certificate.ts';
@@ -87,21 +89,21 @@ type Deferred =
 const ROUTES: readonly Route[] = [
   open('directory', 'acme/directory', directory),
   open('new-nonce', 'acme/new-nonce', newNonce),
-  signed('new-account', 'acme/new-account', 'key', 'post', newAccount),
+  post('new-account', 'acme/new-account', 'key', newAccount),
   signed('account', 'acme/account/*', 'account', 'both', updateAccount),
   signed('orders', 'acme/account/*/orders', 'account', 'get', listOrders),
-  signed('new-order', 'acme/new-order', 'account', 'post', newOrder),
+  post('new-order', 'acme/new-order', 'account', newOrder),
   signed('order', 'acme/order/*', 'account', 'both', updateOrder),
   open('star-certificate', 'acme/order/*/certificate', currentCertificate, 'records'),
-  signed('finalize', 'acme/order/*/finalize', 'account', 'post', finalizeOrder),
-  signed('new-authz', 'acme/new-authz', 'account', 'post', newAuthorization),
+  post('finalize', 'acme/order/*/finalize', 'account', finalizeOrder),
+  post('new-authz', 'acme/new-authz', 'account', newAuthorization),
   signed('authz', 'acme/authz/*', 'account', 'both', updateAuthorization),
   signed('challenge', 'acme/chall/*/*', 'account', 'both', respondToChallenge),
   signed('cert', 'acme/cert/*', 'account', 'get', downloadCertificate),
   signed('cert-full', 'acme/cert/*/full', 'account', 'get', downloadFullChain),
   signed('cert-alternate', 'acme/cert/*/alternate', 'account', 'get', downloadAlternateChain),
-  signed('revoke-cert', 'acme/revoke-cert', 'either', 'post', revokeCertificate),
-  signed('key-change', 'acme/key-change', 'account', 'post', changeKey),
+  post('revoke-cert', 'acme/revoke-cert', 'either', revokeCertificate),
+  post('key-change', 'acme/key-change', 'account', changeKey),
   open('renewal-info', 'acme/renewal-info/*', renewalInformation, 'records'),
   open('crl', CA_PATHS.crl, revocationList, 'records'),
   open('crl-of', CA_PATHS['crl-of'], revocationList, 'records'),
@@ -123,14 +125,8 @@ const ROUTES: readonly Route[] = [
     const prefix = directoryPrefix({ [member]: '*' }).slice(1);
     return [
       open('directory', `${prefix}/directory`, scopedBy(member, directory)),
-      signed('new-order', `${prefix}/new-order`, 'account', 'post', scopedBy(member, newOrder)),
-      signed(
-        'new-authz',
-        `${prefix}/new-authz`,
-        'account',
-        'post',
-        scopedBy(member, newAuthorization),
-      ),
+      post('new-order', `${prefix}/new-order`, 'account', scopedBy(member, newOrder)),
+      post('new-authz', `${prefix}/new-authz`, 'account', scopedBy(member, newAuthorization)),
     ];
   }),
 ];
@@ -430,4 +426,17 @@ function signed<S extends Signer>(
     return handler(call);
   };
   return { name, path: path.split('/'), signer, payload, about: 'records', run };
+}
+
+/** A route that requires a payload, which `checkPayload` enforces. */
+function post<S extends Signer>(
+  name: string,
+  path: string,
+  signer: S,
+  handler: (call: WithPayload<CallSignedBy<S>>) => Outcome | Throttled,
+): Route {
+  return signed(name, path, signer, 'post', (call) => {
+    assert(hasPayload(call), 'the payload must be checked before the handler runs');
+    return handler(call);
+  });
 }

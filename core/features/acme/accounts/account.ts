@@ -20,7 +20,7 @@ import { enforceAccountLimit } from '../orders/rules.ts';
 import type { Policy } from '../policy.ts';
 import { ACCOUNT, KEY, ORDER } from '../records/kinds.ts';
 import { accountStatus, loadAuthorizations, orderSpec, orderStatus } from '../records/records.ts';
-import { type AccountCall, requireValid, type SignedCall } from '../request.ts';
+import { type AccountCall, requireValid, type SignedCall, type WithPayload } from '../request.ts';
 import { answer, type Outcome } from '../web/answer.ts';
 import { optionalBoolean, optionalMember } from '../web/payload-members.ts';
 import { problem, STALE } from '../web/problem.ts';
@@ -29,10 +29,10 @@ import { bindExternalAccount } from './external-account.ts';
 import { accountIdsFor, accountOfKey } from './key-holder.ts';
 
 /** POST new-account (§7.3, §7.3.1). */
-export function newAccount(call: SignedCall): Outcome {
+export function newAccount(call: WithPayload<SignedCall>): Outcome {
   const { tx, policy, signed } = call;
   const { client } = call.web;
-  const { payload = {}, key } = signed;
+  const { payload, key } = signed;
   const holder = accountOfKey(tx, key.thumbprint);
   if (holder.account !== undefined) return existing(tx, policy, holder.account);
   if (optionalBoolean(payload, 'onlyReturnExisting') === true) {

@@ -21,7 +21,6 @@ import { accountOfKey } from './key-holder.ts';
 export function changeKey(call: AccountCall): Outcome {
   const { tx, policy, signed } = call;
   const account = signed.account;
-  if (signed.payload === undefined) throw problem('malformed', 'key-change requires an inner JWS');
   const inner = parseInnerKeyChange(signed.jws);
   const reading = tx.primitives.readKey(inner.jwk);
   if (!reading.ok) throw problem('badPublicKey', reading.reason);

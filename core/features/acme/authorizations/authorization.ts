@@ -34,7 +34,7 @@ import {
   loadAuthorizations,
   nameKey,
 } from '../records/records.ts';
-import type { AccountCall, Call } from '../request.ts';
+import type { AccountCall, Call, WithPayload } from '../request.ts';
 import { reusableOf } from '../state.ts';
 import { answer, type Outcome, type Throttled, waitFor } from '../web/answer.ts';
 import { stringMember } from '../web/payload-members.ts';
@@ -45,10 +45,9 @@ import { recordMembers } from './persistent-record.ts';
 import { type Cover, coveringAuthorizations, domainKey, wantsSubdomains } from './subdomain.ts';
 
 /** POST new-authz (§7.4.1). */
-export function newAuthorization(call: AccountCall): Outcome | Throttled {
+export function newAuthorization(call: WithPayload<AccountCall>): Outcome | Throttled {
   const { tx, policy, signed } = call;
-  const payload = signed.payload;
-  if (payload === undefined) throw problem('malformed', 'new-authz requires a payload');
+  const { payload } = signed;
   const holder = signed.account;
   const { ca } = chosenIssuer(call, holder, undefined);
   const reading = readCertifiable(policy, ca, holder, payload['identifier']);

@@ -28,7 +28,7 @@ import {
 } from '../records/records.ts';
 import type { Revocation } from '../records/serial-entry.ts';
 import { SERVER } from '../records/server-account.ts';
-import type { AccountCall, SignedCall } from '../request.ts';
+import type { AccountCall, SignedCall, WithPayload } from '../request.ts';
 import { answer, busyAnswer, type Outcome } from '../web/answer.ts';
 import { derMember, optionalMember, stringMember } from '../web/payload-members.ts';
 import { problem, STALE } from '../web/problem.ts';
@@ -60,10 +60,9 @@ export function downloadAlternateChain(call: AccountCall): Outcome {
 }
 
 /** POST revoke-cert. */
-export function revokeCertificate(call: SignedCall): Outcome {
+export function revokeCertificate(call: WithPayload<SignedCall>): Outcome {
   const { tx, signed } = call;
-  const payload = signed.payload;
-  if (payload === undefined) throw problem('malformed', 'revoke-cert requires a payload');
+  const { payload } = signed;
   const text = stringMember(payload, 'certificate');
   if (text === undefined)
     throw problem('malformed', '"certificate" must be the DER certificate in unpadded base64url');

@@ -46,7 +46,7 @@ import {
   orderStatus,
   storedSender,
 } from '../records/records.ts';
-import type { AccountCall } from '../request.ts';
+import type { AccountCall, WithPayload } from '../request.ts';
 import { answer, type Outcome, waitFor } from '../web/answer.ts';
 import { derMember, stringMember } from '../web/payload-members.ts';
 import { errorObject, problem } from '../web/problem.ts';
@@ -56,10 +56,10 @@ import { orderAnswer, ownOrder } from './order.ts';
 const attemptOf = slot((_: Memory) => ({ hasStartedIssuance: false }));
 
 /** POST order/{id}/finalize. */
-export function finalizeOrder({ tx, policy, signed, ids }: AccountCall): Outcome {
+export function finalizeOrder({ tx, policy, signed, ids }: WithPayload<AccountCall>): Outcome {
   const account = signed.account;
   const order = ownOrder(tx, account.id, ids[0]!);
-  const csr = signed.payload && stringMember(signed.payload, 'csr');
+  const csr = stringMember(signed.payload, 'csr');
   if (csr === undefined) throw problem('malformed', 'finalize requires a payload with a "csr"');
   const status = orderStatus(tx, order);
   if (status === 'ready') {

@@ -38,7 +38,7 @@ import {
   orderSpec,
   orderStatus,
 } from '../records/records.ts';
-import type { AccountCall } from '../request.ts';
+import type { AccountCall, WithPayload } from '../request.ts';
 import { readAutoRenewal, renewalBody } from '../star/auto-renewal.ts';
 import { answer, type Outcome, type Throttled, waitFor } from '../web/answer.ts';
 import { optionalString } from '../web/payload-members.ts';
@@ -48,10 +48,9 @@ import { type Choice, chosenIssuer, mailTerms, requireAllowedNames } from './pro
 import { enforceMailLimit, enforceOrderLimits, hasExemptionsLeft } from './rules.ts';
 
 /** POST new-order (§7.4). */
-export function newOrder(call: AccountCall): Outcome | Throttled {
+export function newOrder(call: WithPayload<AccountCall>): Outcome | Throttled {
   const { tx, policy, signed } = call;
-  const payload = signed.payload;
-  if (payload === undefined) throw problem('malformed', 'new-order requires a payload');
+  const { payload } = signed;
   const account = signed.account.id;
   const { ca, choice } = chosenIssuer(call, signed.account, optionalString(payload, 'profile'));
   const ancestors: Ancestors = new Map();
