@@ -2,9 +2,11 @@
 // Invariant: it never throws or calls exit. Every outcome is an exit code, and every failure also
 // prints a reason.
 
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { ExplainedError, toExplanation } from '../../core/lib/explanation.ts';
 import { describeError, OperatorError } from '../../io/operator-error.ts';
+import { packageVersion } from '../../io/package-version.ts';
 import { problemText } from '../../io/problem-text.ts';
 import { renderErrors } from '../config/error.ts';
 import {
@@ -115,10 +117,6 @@ export function reportFailure(words: readonly string[], error: unknown, context:
   );
 }
 
-/** The version and, if the build knew it, the commit: `0.7.0+1a2b3c4`. */
 export function programVersion(): string {
-  const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
-  const { version } = JSON.parse(read('../../../package.json')) as { version: string };
-  const commit = read('../commit.txt');
-  return commit === '' ? version : `${version}+${commit}`;
+  return packageVersion(fileURLToPath(new URL('../../../', import.meta.url)));
 }

@@ -1,9 +1,10 @@
 // Identifies the code that is running, since a seed reproduces a run only on the same code.
 
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { packageVersion } from '../../io/package-version.ts';
 
 export const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const GIT_TIMEOUT_MS = 10_000;
@@ -13,17 +14,9 @@ export function revisionText(root: string = ROOT): string {
   // Without this test, a package installed inside another project would report that one's commit.
   const isCheckout = existsSync(join(root, '.git'));
   const commit = isCheckout ? git(root, 'rev-parse', '--short=8', 'HEAD') : undefined;
-  if (commit === undefined) return `version ${versionOf(root)}`;
+  if (commit === undefined) return `version ${packageVersion(root)}`;
   const isClean = git(root, 'status', '--porcelain', '--untracked-files=no') === '';
   return `commit ${commit}${isClean ? '' : '-dirty'}`;
-}
-
-/** The version of a package and, if its build recorded one, the commit. */
-function versionOf(root: string): string {
-  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const file = join(root, 'dist/server/commit.txt');
-  const commit = existsSync(file) ? readFileSync(file, 'utf8') : '';
-  return commit === '' ? version : `${version}+${commit}`;
 }
 
 /** Undefined if git is missing or fails. */
