@@ -77,6 +77,8 @@ interface Route {
   readonly payload: 'get' | 'post' | 'both';
   /** `records`: a node that is behind could respond wrongly, such as with an incomplete CRL. */
   readonly about: 'records' | 'this node';
+  /** Whether a client may repeat a request with a payload whose forwarded response was lost. */
+  readonly isIdempotent: boolean;
   readonly run: (call: Call) => Outcome | Throttled;
   /** Set if a GET needs only the policy. */
   readonly runWithoutNode?: (call: CaCall) => Outcome;
@@ -90,20 +92,20 @@ const ROUTES: readonly Route[] = [
   open('directory', 'acme/directory', directory),
   open('new-nonce', 'acme/new-nonce', newNonce),
   post('new-account', 'acme/new-account', 'key', newAccount),
-  signed('account', 'acme/account/*', 'account', 'both', updateAccount),
+  nonIdempotent(signed('account', 'acme/account/*', 'account', 'both', updateAccount)),
   signed('orders', 'acme/account/*/orders', 'account', 'get', listOrders),
   post('new-order', 'acme/new-order', 'account', newOrder),
-  signed('order', 'acme/order/*', 'account', 'both', updateOrder),
+  nonIdempotent(signed('order', 'acme/order/*', 'account', 'both', updateOrder)),
   open('star-certificate', 'acme/order/*/certificate', currentCertificate, 'records'),
   post('finalize', 'acme/order/*/finalize', 'account', finalizeOrder),
   post('new-authz', 'acme/new-authz', 'account', newAuthorization),
-  signed('authz', 'acme/authz/*', 'account', 'both', updateAuthorization),
+  nonIdempotent(signed('authz', 'acme/authz/*', 'account', 'both', updateAuthorization)),
   signed('challenge', 'acme/chall/*/*', 'account', 'both', respondToChallenge),
   signed('cert', 'acme/cert/*', 'account', 'get', downloadCertificate),
   signed('cert-full', 'acme/cert/*/full', 'account', 'get', downloadFullChain),
   signed('cert-alternate', 'acme/cert/*/alternate', 'account', 'get', downloadAlternateChain),
-  post('revoke-cert', 'acme/revoke-cert', 'either', revokeCertificate),
-  post('key-change', 'acme/key-change', 'account', changeKey),
+  nonIdempotent(post('revoke-cert', 'acme/revoke-cert', 'either', revokeCertificate)),
+  nonIdempotent(post('key-change', 'acme/key-change', 'account', changeKey)),
   open('renewal-info', 'acme/renewal-info/*', renewalInformation, 'records'),
   open('crl', CA_PATHS.crl, revocationList, 'records'),
   open('crl-of', CA_PATHS['crl-of'], revocationList, 'records'),
@@ -238,7 +240,7 @@ function dispatch(tx: Transaction, input: ClientRequest): WebResponse | Wait {
   const match = findRoute(path);
   try {
     if (match === undefined) throw problem('malformed', 'not found', { status: 404 });
-    const elsewhere = gossip && relay(tx, gossip, input);
+    const elsewhere = gossip && relay(tx, gossip, input, match.route.isIdempotent);
     if (elsewhere?.kind === 'wait') return elsewhere;
     if (elsewhere?.kind === 'yours') return YOURS;
     if (elsewhere?.kind === 'relayed') {
@@ -411,7 +413,15 @@ function open(
   run: Route['run'],
   about: Route['about'] = 'this node',
 ): Route {
-  return { name, path: path.split('/'), signer: 'none', payload: 'get', about, run };
+  return {
+    name,
+    path: path.split('/'),
+    signer: 'none',
+    payload: 'get',
+    about,
+    isIdempotent: true,
+    run,
+  };
 }
 
 function signed<S extends Signer>(
@@ -425,7 +435,15 @@ function signed<S extends Signer>(
     assert(isSignedBy(call, signer), 'the request must be authenticated as its route requires');
     return handler(call);
   };
-  return { name, path: path.split('/'), signer, payload, about: 'records', run };
+  return {
+    name,
+    path: path.split('/'),
+    signer,
+    payload,
+    about: 'records',
+    isIdempotent: true,
+    run,
+  };
 }
 
 /** A route that requires a payload, which `checkPayload` enforces. */
@@ -439,4 +457,8 @@ function post<S extends Signer>(
     assert(hasPayload(call), 'the payload must be checked before the handler runs');
     return handler(call);
   });
+}
+
+function nonIdempotent(route: Route): Route {
+  return { ...route, isIdempotent: false };
 }

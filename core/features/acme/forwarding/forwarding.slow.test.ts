@@ -289,6 +289,11 @@ test('after a lost response, the client retries idempotent requests', () => {
     ['/acme/key-change', {}, 'serverInternal', 503],
     ['/acme/revoke-cert', {}, 'serverInternal', 503],
     [account, { status: 'deactivated' }, 'serverInternal', 503],
+    ['/acme/authz/x', { status: 'deactivated' }, 'serverInternal', 503],
+    ['/acme/order/x', { status: 'canceled' }, 'serverInternal', 503],
+    ['/acme/order/x/finalize', {}, 'badNonce', 400],
+    ['/acme/order/x?y', { status: 'canceled' }, 'serverInternal', 503],
+    ['/acme/key-change-lab/new-order', ORDER, 'badNonce', 400],
   ];
   for (const [target, payload, problem, status] of cases) {
     const reply = travelling(target, payload)()!;

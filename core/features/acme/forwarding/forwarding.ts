@@ -69,9 +69,6 @@ export type Elsewhere =
   | { readonly kind: 'wait'; readonly key: RecordKey; readonly ms: number }
   | { readonly kind: 'relayed'; readonly from: string; readonly answer: Relayed };
 
-/** Routes that are not idempotent. If a forwarded response is lost, return 503, not badNonce. */
-const ONCE =
-  /^\/acme\/(?:key-change|revoke-cert|account\/(?![\w-]+\/orders)|authz\/|order\/[\w-]+$)/;
 const NO_ANSWER = 'the node that issued this nonce is unreachable';
 
 /** Forwards a request if needed; undefined if it is served here. Throws if no node can serve it. */
@@ -79,10 +76,12 @@ export function relay(
   tx: Transaction,
   cluster: Gossip,
   input: ClientRequest,
+  isIdempotent: boolean,
 ): Elsewhere | undefined {
   const { forwarding } = progressOf(tx.memory);
   if (forwarding === undefined) return begin(tx, cluster, input);
-  return forwarding.to === undefined ? undefined : conclude(tx, cluster, forwarding, input.web);
+  if (forwarding.to === undefined) return undefined;
+  return conclude(tx, cluster, forwarding, input.web, isIdempotent);
 }
 
 /** Whether this node serves the request because the creator of its object is unavailable. */
@@ -236,6 +235,7 @@ function conclude(
   cluster: Gossip,
   { isSpent }: Extract<Forwarding, { readonly to: string }>,
   web: WebRequest,
+  isIdempotent: boolean,
 ): Elsewhere | undefined {
   const progress = progressOf(tx.memory);
   const { ended, jws } = progress;
@@ -272,8 +272,8 @@ function conclude(
   }
   if (isSpent) tx.mark('a request was served without the creator of its object');
   if (isSpent || why === 'not understood') return undefined;
-  const isOnce = ONCE.test(web.target) && !isPostAsGet(jws!);
-  if (why === 'not taken' || !isOnce) throw problem('badNonce', NO_ANSWER);
+  const mayRetry = why === 'not taken' || isIdempotent || isPostAsGet(jws!);
+  if (mayRetry) throw problem('badNonce', NO_ANSWER);
   throw problem(
     'serverInternal',
     'the request may or may not have been applied; check the result before you try again',
