@@ -42,6 +42,12 @@ test('RFC 8555 §7.3.5: an inner JWS with the wrong structure is malformed', () 
   }
 });
 
+test('RFC 8555 §7.3.5: a signed inner JWS without a payload is malformed', () => {
+  const { client, next } = pair();
+  const inner = next.sign({ alg: 'ES256', jwk: next.jwk, url: `${BASE_URL}/acme/key-change` }, '');
+  refused(client.post('/acme/key-change', inner), 'malformed', /payload is empty/);
+});
+
 test('RFC 8555 §7.3.5: an inner payload that names another account or old key is malformed', () => {
   const { client, next } = pair();
   const other = Client.registered(client.rig);

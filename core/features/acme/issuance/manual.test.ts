@@ -4,6 +4,7 @@ import { registerMember } from '../../../crdt/fields.ts';
 import type { Identifier } from '../../../lib/names/identifier.ts';
 import { DAY_MS } from '../../../lib/time.ts';
 import { Client, type Reply, read } from '../../../testing/client.ts';
+import { Cluster } from '../../../testing/cluster.ts';
 import { encodeCsr, POLICY, plainIssue, Rig } from '../../../testing/rig.ts';
 import type { IssueRequest } from '../../ca/issuance.ts';
 import type { Profile } from '../../ca/profile.ts';
@@ -206,6 +207,21 @@ test('an IP address is not the CN where clients would check it against DNS name 
   assert.is(commonName(new Rig(), ip), ip.value);
   assert.is(commonName(constrained, ip, dns('nas.test')), ip.value);
   assert.is(commonName(constrained, ip), undefined);
+});
+
+test("a renewal syncs only when it issues, and then sees a peer's revocation", () => {
+  const cluster = new Cluster(['a', 'b']);
+  cluster.run(2);
+  const renews = String(issue(cluster.rig('a')).body['serial']);
+  cluster.run(2);
+  cluster.split(['a'], ['b']);
+  cluster.rig('a').administer({ kind: 'revoke', serial: renews });
+  cluster.heal();
+  const rig = cluster.rig('b');
+  const before = cluster.messages;
+  assert.is(rig.administer({ kind: 'resolve-manually', renews, isPreview: false })?.status, 200);
+  assert.is(cluster.messages, before, 'looking up a known certificate must not sync');
+  denied(issue(rig, { renews }), /is revoked/);
 });
 
 test('a renewal records its predecessors, unless it renews an ACME certificate', () => {
