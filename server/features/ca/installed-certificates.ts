@@ -12,7 +12,7 @@ import { readableCertificates } from './authority/history/chain-record.ts';
 import { keyHash } from './authority/history/derive.ts';
 import type { ShareFile } from './file-sharer.ts';
 import type { Authorities } from './issuers.ts';
-import type { CaDatabase } from './stored.ts';
+import { type CaDatabase, filesUnder } from './stored.ts';
 import { certificateEntry, decodeMetadata, pseudoId } from './stored-format.ts';
 
 /**
@@ -27,7 +27,8 @@ export function installedCertificates(
   nowMs: number,
 ): readonly LaterFile[] {
   const names = ids.map((id) => pseudoId(id, 'installed'));
-  const shared = files.filter(({ ca, key }) => names.includes(ca) && key === undefined);
+  const certificates = files.filter(({ key }) => key === undefined);
+  const shared = filesUnder(names, certificates).toSorted((a, b) => a.atMs - b.atMs);
   const local = decodeMetadata(metadata);
   const overwritten = ids
     .flatMap((id) => local.certificates.get(id) ?? [])
@@ -36,11 +37,10 @@ export function installedCertificates(
       if (earlier === undefined) return false;
       return equalBytes(earlier.spki, current.spki) && !equalBytes(earlier.der, current.der);
     });
-  const all = [
-    ...shared.toSorted((a, b) => a.atMs - b.atMs),
-    ...overwritten.map((pem) => ({ pem, atMs: nowMs })),
-  ];
-  return all.filter((file) => file === all.find(({ pem }) => pem === file.pem));
+  const unshared = [...new Set(overwritten)].filter((pem) =>
+    shared.every((file) => file.pem !== pem),
+  );
+  return [...shared, ...unshared.map((pem) => ({ pem, atMs: nowMs }))];
 }
 
 /** One of several certificates that a CA's key has had. */
