@@ -61,7 +61,7 @@ export async function startCluster(
   { directory, validation }: Testbed,
   size: number,
   options: Partial<AkamuOptions> = {},
-  { isDirect = true } = {},
+  { isDirect = true, isTls = false } = {},
 ): Promise<TestCluster> {
   const cluster = await TestCluster.start({
     directory: mkdtempSync(join(directory, 'cluster-')),
@@ -69,6 +69,7 @@ export async function startCluster(
     validation,
     each: { gossip: {}, ...options },
     isDirect,
+    isTls,
   });
   await untilEqual(cluster.nodes).catch(async (error: unknown) => {
     await cluster.close();

@@ -124,6 +124,12 @@ export class AkamuProcess extends ServerProcess {
     return this.#options.gossip !== undefined;
   }
 
+  /** Without a listener of its own, gossip uses the admin port. */
+  get gossipUrl(): string {
+    const address = this.#options.gossip?.['listen_addr'];
+    return address === undefined ? this.adminUrl : `http://${address}`;
+  }
+
   /** Copies CA files as an operator does for a new node, without the log votes and the journal. */
   copyCa(from: string): void {
     const filter = (file: string): boolean =>
@@ -145,8 +151,8 @@ export class AkamuProcess extends ServerProcess {
 
   /** From the next start on, the node talks directly to the others among these. */
   setPeers(nodes: readonly AkamuProcess[]): this {
-    const peers = nodes.filter((node) => node !== this).map(({ adminUrl }) => adminUrl);
-    return this.setGossip({ peers, advertise_url: this.adminUrl });
+    const peers = nodes.filter((node) => node !== this).map(({ gossipUrl }) => gossipUrl);
+    return this.setGossip({ peers, advertise_url: this.gossipUrl });
   }
 
   /** From the next start on, the server runs this build. */

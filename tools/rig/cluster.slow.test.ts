@@ -44,4 +44,21 @@ test("nodes accept each other's nonces as soon as all are ready, even over slow 
   }
 });
 
+test('with isTls, nodes serve HTTPS and reach each other on separate gossip ports', async () => {
+  const testbed = await openTestbed();
+  let cluster: TestCluster | undefined;
+  try {
+    cluster = await TestCluster.start({ ...testbed, databases: ['sqlite', 'sqlite'], isTls: true });
+    const { baseUrl, origins, nodes } = cluster;
+    for (const { origin, gossipUrl, adminUrl } of nodes) {
+      assert.match(origin, /^https:/);
+      assert.is.not(gossipUrl, adminUrl);
+    }
+    assert.is(await badNonces(baseUrl, origins[0]!, origins[1]!), 0);
+  } finally {
+    await cluster?.close();
+    testbed.close();
+  }
+});
+
 test.run();

@@ -26,6 +26,11 @@ export interface ClusterOptions {
   readonly roundTripMs?: number;
   /** Nodes call each other without links, whose CPU time would distort a benchmark. */
   readonly isDirect?: boolean;
+  /**
+   * Nodes serve HTTPS and gossip on a separate port, as after `akamu init --cluster`. Clients must
+   * then use `origins`, because the balancer forwards plain HTTP.
+   */
+  readonly isTls?: boolean;
   /** Each node records its core's inputs and effects in `records` in its directory. */
   readonly isRecorded?: boolean;
 }
@@ -92,10 +97,11 @@ export class TestCluster {
         validation: options.validation,
         databaseUrl: database.url,
         plainHost: `127.0.0.${index + 1}`,
-        tls: false,
+        ...(!options.isTls && { tls: false }),
         baseUrl: `https://localhost:${port}`,
         trustFile: identity.certificateFile,
       });
+      if (options.isTls) node.setGossip({ listen_addr: `127.0.0.1:${await freeStablePort()}` });
       databases.push(database);
       nodes.push(node);
     }
@@ -156,7 +162,7 @@ export class TestCluster {
   async #openLinks(roundTripMs: number | undefined): Promise<void> {
     for (const [from, node] of this.nodes.entries()) {
       for (const to of this.peersOf(from)) {
-        this.#links.set(`${from} ${to}`, await Link.open(this.nodes[to]!.adminUrl, roundTripMs));
+        this.#links.set(`${from} ${to}`, await Link.open(this.nodes[to]!.gossipUrl, roundTripMs));
       }
       node.setGossip({ peers: this.peersOf(from).map((to) => this.link(from, to).url) });
     }
