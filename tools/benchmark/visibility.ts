@@ -13,6 +13,7 @@ import {
 import { startCluster } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { type LoadResult, openClients, runFlows } from '../load/load.ts';
+import type { AcmeClient } from '../rig/acme-client.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
 import { untilEqual } from '../rig/cluster-status.ts';
 import { cpuMsOf, machineCpuMs, ownCpuMs } from '../rig/process-usage.ts';
@@ -45,37 +46,40 @@ export async function measureVisibility(
   const cluster = await startCluster(testbed, count);
   const { nodes, origins } = cluster;
   try {
-    const probe = new Probe(nodes);
-    try {
-      const idle = await measure(nodes, probe, writes, undefined);
-      const load = { name: 'load', workers: LOAD_CLIENTS, accounts: LOAD_CLIENTS };
-      const known = testbed.responder.keyAuthorizations;
-      const clients = await openClients(load, nodes[0]!.directoryUrl, known, origins);
-      let isOver = false;
-      const running = runFlows(clients, new CsrPool(`v${count}x`), { isOver: () => isOver });
-      await sleep(1_000);
-      const stop = async (): Promise<LoadResult> => {
-        isOver = true;
-        return await running;
-      };
-      const loaded = await measure(nodes, probe, writes, stop);
-      for (const client of clients) client.close();
-      await untilEqual(nodes);
-      return [idle, loaded];
-    } finally {
-      probe.close();
-    }
+    const idle = await measure(nodes, writes, undefined);
+    const load = { name: 'load', workers: LOAD_CLIENTS, accounts: LOAD_CLIENTS };
+    const known = testbed.responder.keyAuthorizations;
+    const clients = await openClients(load, nodes[0]!.directoryUrl, known, origins);
+    const loaded = await measureVisibilityUnderLoad(nodes, clients, writes);
+    for (const client of clients) client.close();
+    await untilEqual(nodes);
+    return [idle, loaded];
   } finally {
     await cluster.close();
   }
 }
 
+/** Measures running nodes while the clients order certificates. */
+export async function measureVisibilityUnderLoad(
+  nodes: readonly AkamuProcess[],
+  clients: readonly AcmeClient[],
+  writes: number,
+): Promise<Visibility> {
+  let isOver = false;
+  const running = runFlows(clients, new CsrPool(`v${nodes.length}x`), { isOver: () => isOver });
+  await sleep(1_000);
+  return measure(nodes, writes, () => {
+    isOver = true;
+    return running;
+  });
+}
+
 async function measure(
   nodes: readonly AkamuProcess[],
-  probe: Probe,
   writes: number,
   stop: (() => Promise<LoadResult>) | undefined,
 ): Promise<Visibility> {
+  const probe = new Probe(nodes);
   const failures: string[] = [];
   const everywhereMs: number[] = [];
   const ourCpuMs = (): number => nodes.reduce((sum, { pid }) => sum + cpuMsOf(pid), ownCpuMs());
@@ -89,6 +93,7 @@ async function measure(
     }
     await sleep(PAUSE_MS + 100 * Math.random());
   }
+  probe.close();
   const usedMs = machineCpuMs() - machine;
   const othersPercent = (100 * (usedMs - (ourCpuMs() - ours))) / usedMs;
   const run = await stop?.();
