@@ -20,7 +20,7 @@ function part(
     failures,
   };
   const cpu = { serverCpuMs: certificates, clientCpuMs: certificates, othersCpuMs: 0 };
-  return { name, nodes: name === 'one node' ? 1 : 3, result, ...cpu };
+  return { name, nodes: name === 'one node' ? 1 : 3, result, ...cpu, peakBytes: 2 ** 20 };
 }
 
 const RESULT = {
@@ -30,6 +30,7 @@ const RESULT = {
     clients: 10,
     seconds: 4,
     rounds: 1,
+    warmupSeconds: 60,
     before: undefined,
     withLog: false,
     withSticky: false,
@@ -40,6 +41,7 @@ const RESULT = {
   parts: [part('one node', 100), part('cluster', 60)],
   ownNonceMs: [1, 1, 1],
   foreignNonceMs: [1.5, 1.5, 9],
+  replicationMs: [90, 20, 30],
   equalMs: 80,
   peerBytes: 30_000,
   startMs: [1500, 2500, 1000],
@@ -67,6 +69,13 @@ test('the cluster is compared with one node, and a foreign nonce with a local on
     text,
     /3 new nodes that were started together served after 1\.50 s \(at most 2\.50\)/,
   );
+});
+
+test("the report has any round's highest memory, and the median replication delay", () => {
+  const parts = [...RESULT.parts, { ...part('cluster', 60), peakBytes: 234 * 2 ** 20 }];
+  const text = renderCluster({ ...RESULT, parts });
+  assert.match(text, /^cluster .* 234 /m);
+  assert.match(text, /every node in a median of 30\.0 ms/);
 });
 
 test('clients that stay with one node are compared with those that do not', () => {

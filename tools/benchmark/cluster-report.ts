@@ -11,12 +11,13 @@ export interface ClusterSummary {
   readonly p99Ms: number;
   readonly serverCpuMsPerCert: number;
   readonly clientCpuMsPerCert: number;
+  readonly peakBytes: number;
   readonly othersPercent: number;
   readonly requestsPerCert: number;
   readonly failures: number;
 }
 
-/** Medians over the rounds, per kind of part. */
+/** Medians over the rounds and the peak memory, per kind of part. */
 export function summarizeCluster(parts: readonly ClusterPart[]): readonly ClusterSummary[] {
   return groupBy(parts, ({ name }) => name).map((group) => {
     const middle = (read: (part: ClusterPart) => number): number => median(group.map(read));
@@ -30,6 +31,7 @@ export function summarizeCluster(parts: readonly ClusterPart[]): readonly Cluste
       p99Ms: middle(({ result }) => percentile(result.latenciesMs, 99)),
       serverCpuMsPerCert: middle((part) => part.serverCpuMs / count(part)),
       clientCpuMsPerCert: middle((part) => part.clientCpuMs / count(part)),
+      peakBytes: Math.max(...group.map(({ peakBytes }) => peakBytes)),
       othersPercent: middle(({ othersCpuMs, serverCpuMs, clientCpuMs }) => {
         return (100 * othersCpuMs) / (othersCpuMs + serverCpuMs + clientCpuMs);
       }),
@@ -85,11 +87,12 @@ export function renderCluster(result: ClusterResult): string {
     `The nonce of another node costs ${figure(foreign![0] - own![0])} ms more at the median ` +
       `(own ${figure(own![0])}, foreign ${figure(foreign![0])}; ` +
       `p99 ${figure(own![1])}, ${figure(foreign![1])}).`,
+    `Under load, a write reached every node in a median of ${figure(median(result.replicationMs))} ms.`,
     `After the load all digests were equal within ${figure(result.equalMs)} ms.`,
     `${options.nodes} new nodes that were started together served after ${figure(usual / 1000)} s ` +
       `(at most ${figure(slowest / 1000)}).`,
   ];
-  const legend = `Medians over ${options.rounds} interleaved rounds of ${options.seconds} s, ${options.clients} clients, plain HTTP. Unless sticky, every
+  const legend = `Medians over ${options.rounds} interleaved rounds of ${options.seconds} s, ${options.clients} clients, HTTPS. Unless sticky, every
 request goes to a node at random, so all but 1 in ${options.nodes} bring a nonce of another node. others: CPU time
 of everything but these servers and the client, as a share of all that was used.`;
   const list = failures.map((failure) => `\n  ${failure}`).join('');
@@ -108,9 +111,10 @@ function resultTable(summaries: readonly ClusterSummary[]): string {
     figure(row.p99Ms),
     figure(row.serverCpuMsPerCert),
     figure(row.clientCpuMsPerCert),
+    figure(row.peakBytes / 2 ** 20),
     figure(row.othersPercent),
     figure(row.requestsPerCert),
     String(row.failures),
   ]);
-  return table([[...head, 'others %', 'requests', 'failures'], ...rows]);
+  return table([[...head, 'peak MiB', 'others %', 'requests', 'failures'], ...rows]);
 }

@@ -11,10 +11,11 @@ import type { AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
 import type { TestCluster } from '../rig/cluster.ts';
 import { untilEqual } from '../rig/cluster-status.ts';
 import { Connection, originOf } from '../rig/connection.ts';
-import { cpuMsOf, machineCpuMs, ownCpuMs } from '../rig/process-usage.ts';
+import { cpuMsOf, machineCpuMs, ownCpuMs, peakResidentBytesOf } from '../rig/process-usage.ts';
 import { SigningKey } from '../rig/signing-key.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { ClusterBenchOptions } from './options.ts';
+import { measureVisibilityUnderLoad } from './visibility.ts';
 
 export interface ClusterPart {
   readonly name:
@@ -31,6 +32,8 @@ export interface ClusterPart {
   readonly serverCpuMs: number;
   readonly clientCpuMs: number;
   readonly othersCpuMs: number;
+  /** The highest resident memory of any node since its start. */
+  readonly peakBytes: number;
 }
 
 export interface ClusterResult {
@@ -40,6 +43,8 @@ export interface ClusterResult {
   /** Sequential requests on an idle cluster. */
   readonly ownNonceMs: readonly number[];
   readonly foreignNonceMs: readonly number[];
+  /** For each write under load, the time from its response until every node had stored it. */
+  readonly replicationMs: readonly number[];
   /** The time from the end of the load until all digests matched. */
   readonly equalMs: number;
   /** Samples of the time until the same number of new nodes, started together, were serving. */
@@ -56,10 +61,9 @@ interface Group {
   readonly nodes: readonly AkamuProcess[];
 }
 
-/** Warm-up per node: code is slow until the JIT has optimized it. */
-const WARMUP_FLOWS = 2_500;
-/** Split into turns, because a process that idles for a minute drops its compiled code. */
+/** Groups warm up in turns, because a process that idles for a minute drops its compiled code. */
 const WARMUP_TURNS = 10;
+const REPLICATED_WRITES = 40;
 const TRAFFIC_FLOWS = 600;
 const STARTS = 5;
 const NONCE_REQUESTS = 500;
@@ -77,7 +81,7 @@ export async function runCluster(
   const clusters: TestCluster[] = [];
   const groups: Group[] = [];
   const start = async (name: Group['name'], size: number, each?: Partial<AkamuOptions>) => {
-    const cluster = await startCluster(testbed, size, each);
+    const cluster = await startCluster(testbed, size, each, { isTls: true });
     clusters.push(cluster);
     groups.push({ name, nodes: cluster.nodes });
     return cluster;
@@ -109,7 +113,7 @@ async function measureAll(
   cluster: readonly AkamuProcess[],
   print: (line: string) => void,
 ): Promise<ClusterResult> {
-  const { clients: workers, rounds, seconds, before } = options;
+  const { clients: workers, rounds, seconds, warmupSeconds, before } = options;
   const pool = new CsrPool('c');
   const known = testbed.responder.keyAuthorizations;
   const load = { name: `${workers} clients`, workers, accounts: workers };
@@ -128,7 +132,7 @@ async function measureAll(
     for (let turn = 0; turn < WARMUP_TURNS; turn++) {
       print(`warming up: ${turn + 1} of ${WARMUP_TURNS}`);
       for (const { nodes, clients } of all) {
-        await runAfresh(clients, pool, { flows: (WARMUP_FLOWS * nodes.length) / WARMUP_TURNS });
+        await runAfresh(clients, pool, { seconds: (warmupSeconds * nodes.length) / WARMUP_TURNS });
       }
     }
     for (let round = 1; round <= rounds; round++) {
@@ -143,6 +147,8 @@ async function measureAll(
         print(`round ${round}: ${part.name}, ${rate} certificates/s`);
       }
     }
+    const { clients } = all.find(({ nodes }) => nodes === cluster)!;
+    const visibility = await measureVisibilityUnderLoad(cluster, clients, REPLICATED_WRITES);
     const name = '1 account, 16 orders';
     const flows = ONE_ACCOUNT_FLOWS;
     parts.push(await measurePart(name, cluster, () => runFlows(shared, pool, { flows })));
@@ -158,6 +164,7 @@ async function measureAll(
       isInMemory: testbed.isInMemory,
       parts,
       ...nonces,
+      replicationMs: visibility.everywhereMs,
       equalMs,
       startMs,
       peerBytes: await measureTraffic(testbed, options.nodes, load),
@@ -166,7 +173,7 @@ async function measureAll(
           program: programIn(before),
         }),
       }),
-      failures,
+      failures: [...failures, ...visibility.failures],
     };
   } finally {
     for (const client of [...all.flatMap(({ clients }) => clients), ...shared]) client.close();
@@ -190,7 +197,7 @@ async function measureTraffic(
   load: Load,
   each?: Partial<AkamuOptions>,
 ): Promise<number> {
-  const cluster = await startCluster(testbed, size, each, { isDirect: false });
+  const cluster = await startCluster(testbed, size, each, { isDirect: false, isTls: true });
   let clients: readonly AcmeClient[] = [];
   try {
     const { nodes, origins } = cluster;
@@ -244,7 +251,8 @@ async function measurePart(
   const serverCpuMs = cpuMs() - servers;
   const clientCpuMs = ownCpuMs() - client;
   const othersCpuMs = machineCpuMs() - machine - serverCpuMs - clientCpuMs;
-  return { name, nodes: nodes.length, result, serverCpuMs, clientCpuMs, othersCpuMs };
+  const peakBytes = Math.max(...nodes.map(({ pid }) => peakResidentBytesOf(pid)));
+  return { name, nodes: nodes.length, result, serverCpuMs, clientCpuMs, othersCpuMs, peakBytes };
 }
 
 /**

@@ -82,9 +82,10 @@ test('the new-node benchmark defaults to a million records and four clients', ()
 
 test('a cluster has at least two nodes, and three by default', () => {
   assert.throws(() => parseOptions(['cluster', '--nodes', '1']), isUsageError);
-  const options = parseOptions(['cluster', '--clients', '7']);
+  const options = parseOptions(['cluster', '--clients', '7', '--warmup-seconds', '5']);
   assert.ok(options.command === 'cluster');
   assert.equal([options.nodes, options.clients, options.rounds], [3, 7, 3]);
+  assert.is(options.warmupSeconds, 5);
 });
 
 test('the CPU benchmark measures an idle node before a loaded one, and refuses unknown parts', () => {

@@ -70,6 +70,8 @@ export interface ClusterBenchOptions {
   readonly clients: number;
   readonly seconds: number;
   readonly rounds: number;
+  /** Per node. Code is slow until the JIT has optimized it. */
+  readonly warmupSeconds: number;
   /** Another built checkout, to compare with. */
   readonly before: string | undefined;
   /** Whether to also measure a single node and a cluster with the issuance log enabled. */
@@ -211,11 +213,12 @@ import: akamu cert import while a client gets certificates (takes --dir and --js
 gossip: what a round costs, by records held, changes and nodes; how soon a write is everywhere
   --quick              fewer sizes, less than a minute
 
-cluster: what several nodes cost and give, clients choosing a node at random for every request
+cluster: issuance over HTTPS on one node and on several, with a random node for each request
   --nodes 3            nodes of the cluster
   --clients 10         clients, each with its own account
   --seconds 4          length of a measured part
   --rounds 3           interleaved rounds; medians are printed
+  --warmup-seconds 60  unmeasured load before the first round, per node
   --before CHECKOUT    also measure another built checkout
   --log                one node and a cluster that keep the issuance log take part
   --sticky             a cluster takes part whose clients stay with one node each
@@ -248,7 +251,7 @@ issuance:
   --dir DIRECTORY      where the temporary directory with the databases goes
   --json               the result as JSON on standard output
 
-growth, join, gossip, cluster, overload and log: --dir and --json as well; plain HTTP throughout
+growth, join, gossip, cluster, overload and log: --dir and --json as well; only cluster uses HTTPS
 
 Exit code: 0 everything issued, 1 any failure, 2 usage. A peer that hangs is restarted and measured
 again, and reported, but is no failure.
@@ -313,7 +316,18 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   log: ['from', 'to', 'dir', 'json'],
   search: ['hosts', 'expired', 'rounds', 'database', 'json'],
   renewals: ['from', 'to', 'rounds', 'database', 'json'],
-  cluster: ['nodes', 'clients', 'seconds', 'rounds', 'before', 'log', 'sticky', 'dir', 'json'],
+  cluster: [
+    'warmup-seconds',
+    'nodes',
+    'clients',
+    'seconds',
+    'rounds',
+    'before',
+    'log',
+    'sticky',
+    'dir',
+    'json',
+  ],
 };
 
 /** Where to find the test database servers. */
@@ -508,6 +522,7 @@ function clusterOptions(values: Values): ClusterBenchOptions {
     clients: parseInteger('clients', values.clients ?? '10', 1, 256),
     seconds: parseInteger('seconds', values.seconds ?? '4', 1, 600),
     rounds: parseInteger('rounds', values.rounds ?? '3', 1, 100),
+    warmupSeconds: parseInteger('warmup-seconds', values['warmup-seconds'] ?? '60', 0, 600),
     before: values.before,
     withLog: values.log ?? false,
     withSticky: values.sticky ?? false,
