@@ -208,7 +208,7 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   assert.is(aboutAccounts.length, 1);
   assert.match(aboutAccounts[0]!, /^eab-key web.*its\s2\saccounts/s);
   assert.not.match(declined.out, /.{81}/);
-  assert.match(declined.out, / node .* root\s+\S*foreign.* eab-key +before/s);
+  assert.match(declined.out, / node\s.* root\s+\S*foreign.* eab-key\s+before/s);
   assert.match(declined.err, 'undid 0 changes');
   const undone = await attempt(a, ...undo, `--node=${id}`, '--yes');
   assert.is(undone.code, 0, undone.err);
