@@ -1,16 +1,15 @@
 // Migrations, the views for operators, and which index serves which selection.
 
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Selection } from '../../../core/crdt/columns.ts';
-import type { StoredRecord } from '../../../core/crdt/record.ts';
-import type { Json } from '../../../core/lib/json.ts';
-import { DAY_MS } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
-import { recordToRow } from '../changes.ts';
+import { tempDir } from '../../testing/temp-dir.ts';
 import type { Cell } from '../row.ts';
-import type { StoreError } from '../store.ts';
+import { type Dialect, SCHEMA_CASES, type SqlFixture } from '../testing/schema.contract.ts';
 import { MIGRATIONS, type Migration } from './schema.ts';
+import { openSqlite } from './sqlite.ts';
 import { connectSqlite, type SqliteConnection } from './sqlite-driver.ts';
 import { APPLICATION_ID, migrate } from './sqlite-open.ts';
 import { selectionQuery } from './sqlite-select.ts';
@@ -58,22 +57,10 @@ test('a failed migration leaves the database as it was', () =>
     fresh.close();
   }));
 
-test('a database from a newer version is rejected with a remedy, and left untouched', () =>
+test('the error for a newer schema names the file', () =>
   withDatabase((database) => {
     migrate(database, 'x.db', [...MIGRATIONS, NEXT]);
-    const before = schemaOf(database);
-    try {
-      migrate(database, '/var/lib/akamu/x.db');
-      assert.unreachable();
-    } catch (error) {
-      assert.is((error as StoreError).fault, 'newer');
-      assert.match(
-        (error as StoreError).message,
-        `/var/lib/akamu/x.db has schema version ${NEXT.version}, but this Akamu supports up to ${MIGRATIONS.length}`,
-      );
-      assert.match((error as StoreError).message, 'restore a backup');
-    }
-    assert.equal(schemaOf(database), before);
+    assert.throws(() => migrate(database, 'akamu.db'), /akamu\.db has schema version/);
   }));
 
 test('migrations are numbered without a gap, recorded, and applied once', () =>
@@ -147,35 +134,12 @@ test("the protocol's queries use an index and never scan", () =>
     }
   }));
 
-/** A database with these records in it, for queries as an operator would type them. */
-function withRecords(records: StoredRecord[], run: (database: SqliteConnection) => void): void {
+test("an operator's query for expiring certificates uses an index", () =>
   withDatabase((database) => {
     migrate(database, 'x.db');
-    const insert = database.prepare('INSERT INTO records VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)');
-    for (const record of records) insert.run(...recordToRow(SCHEMA, record));
-    run(database);
-  });
-}
-
-function certificate(
-  id: string,
-  notAfterMs: number,
-  more: StoredRecord['fields'] = {},
-): StoredRecord {
-  const identifiers = [{ type: 'dns', value: `${id}.example` }];
-  const last = { der: 'MIIB', profile: 'web' };
-  const times = { notBeforeMs: notAfterMs - 90 * DAY_MS, notAfterMs };
-  const value = { ca: 'root', order: 'o1', account: 'ann', identifiers, ...last, ...times };
-  return recordOf('certificate', id, { made: at(value), status: 'valid', ...more });
-}
-
-function recordOf(kind: string, id: string, fields: StoredRecord['fields']): StoredRecord {
-  return { kind, id, fields, dot: { origin: 'node.1', seq: 1 } };
-}
-
-function at(value: Json): Json {
-  return { at: [1, 0, 'node'], value };
-}
+    const sql = 'SELECT serial FROM certificates WHERE not_after_ms < ? ORDER BY not_after_ms';
+    assert.match(planOf(database, sql, [5]), 'records_by_expiry');
+  }));
 
 test('a view keeps its columns and their order from version to version', () =>
   withDatabase((database) => {
@@ -192,130 +156,31 @@ test('a view keeps its columns and their order from version to version', () =>
     assert.ok(VIEW_NAMES.every((name) => before.get(name)!.length > 0));
   }));
 
-test('a plain SELECT finds the certificates that expire this week', () => {
-  const nowMs = Date.now();
-  const revocation = at({ atMs: nowMs, reason: 4 });
-  const records = [
-    certificate('gone', nowMs - DAY_MS),
-    certificate('soon', nowMs + 2 * DAY_MS),
-    certificate('withdrawn', nowMs + 3 * DAY_MS, { status: 'revoked', revocation }),
-    certificate('later', nowMs + 8 * DAY_MS),
-  ];
-  withRecords(records, (database) => {
-    const week = `SELECT serial, names, account, status FROM certificates
-      WHERE not_after BETWEEN datetime('now') AND datetime('now', '+7 days') AND status = 'valid'`;
-    assert.equal(database.prepare(week).all(), [['soon', 'soon.example', 'ann', 'valid']]);
-    const byMs = `SELECT serial FROM certificates WHERE not_after_ms < ? ORDER BY not_after_ms`;
-    const until = nowMs + 7 * DAY_MS;
-    assert.equal(columnOf(database, byMs, until), ['gone', 'soon', 'withdrawn']);
-    assert.match(planOf(database, byMs, [until]), 'records_by_expiry');
-  });
-});
+const DIALECT: Dialect = {
+  isStrict: false,
+  daysFromNow: (days) => `datetime('now', '+${days} days')`,
+  timeText: (column) => column,
+};
 
-test('the certificates view shows every attribute, with times as UTC text and ms', () => {
-  const revocation = at({ atMs: Date.UTC(2026, 0, 2, 3, 4, 5), reason: 1 });
-  const notAfterMs = Date.UTC(2026, 2, 1);
-  const records = [certificate('0a', notAfterMs, { status: 'revoked', revocation })];
-  withRecords(records, (database) => {
-    const names = columnOf(database, "SELECT name FROM pragma_table_info('certificates')");
-    const row = database.prepare('SELECT * FROM certificates').get()!;
-    assert.equal(Object.fromEntries(row.map((value, at) => [names[at], value])), {
-      serial: '0a',
-      names: '0a.example',
-      account: 'ann',
-      order_id: 'o1',
-      ca: 'root',
-      status: 'revoked',
-      not_before: '2025-12-01 00:00:00',
-      not_after: '2026-03-01 00:00:00',
-      not_before_ms: notAfterMs - 90 * DAY_MS,
-      not_after_ms: notAfterMs,
-      revoked_at: '2026-01-02 03:04:05',
-      revoked_at_ms: Date.UTC(2026, 0, 2, 3, 4, 5),
-      revocation_reason: 1,
-      spki_hash: null,
-      der: 'MIIB',
-      profile: 'web',
-    });
-  });
-});
+function newDatabase(): SqlFixture {
+  const file = join(tempDir(), 'akamu.db');
+  return {
+    open: () => openSqlite(SCHEMA, file),
+    sql: async (text) => {
+      const database = connectSqlite(file);
+      try {
+        if (text.startsWith('SELECT')) return database.prepare(text).all();
+        database.exec(text);
+        return [];
+      } finally {
+        database.close();
+      }
+    },
+  };
+}
 
-test('orders, accounts and authorizations read as tables', () => {
-  const createdMs = Date.UTC(2026, 0, 1);
-  const expiresMs = createdMs + DAY_MS;
-  const identifier = { type: 'dns', value: 'h.example' };
-  const order = { account: 'ann', identifiers: [identifier], authorizations: ['z'], createdMs };
-  const authorization = { account: 'ann', identifier, wildcard: true, createdMs, expiresMs };
-  const records = [
-    recordOf('order', 'o', {
-      made: at({ ...order, expiresMs, ca: 'root', profile: 'web' }),
-      status: 'valid',
-      csr: at({ csr: 'AA', atMs: createdMs + 1_000 }),
-      certificate: at({ serial: '0a' }),
-    }),
-    recordOf('account', 'ann', {
-      made: at({ createdMs }),
-      status: 'valid',
-      key: { version: 1, at: 1, value: { jwk: {}, thumbprint: 'tp' } },
-      contact: { version: 1, at: 1, value: ['mailto:a@h.example'] },
-    }),
-    recordOf('authorization', 'z', {
-      made: at(authorization),
-      status: 'valid',
-      'dns-01': 'valid',
-      validated: at({ type: 'dns-01', atMs: createdMs + 2_000 }),
-    }),
-  ];
-  withRecords(records, (database) => {
-    const orders = `SELECT id, names, account, status, authorizations, certificate_serial, created,
-      finalized, expires, expires_ms, profile FROM orders`;
-    assert.equal(database.prepare(orders).get(), [
-      ...['o', 'h.example', 'ann', 'valid', '["z"]', '0a', '2026-01-01 00:00:00'],
-      ...['2026-01-01 00:00:01', '2026-01-02 00:00:00', expiresMs, 'web'],
-    ]);
-    const accounts = 'SELECT id, status, thumbprint, contact, created FROM accounts';
-    assert.equal(database.prepare(accounts).get(), [
-      ...['ann', 'valid', 'tp', '["mailto:a@h.example"]', '2026-01-01 00:00:00'],
-    ]);
-    const authorizations = `SELECT id, name, account, status, wildcard, http_01, dns_01,
-      validated_by, validated, expires FROM authorizations`;
-    assert.equal(database.prepare(authorizations).get(), [
-      ...['z', '*.h.example', 'ann', 'valid', 1, null, 'valid', 'dns-01'],
-      ...['2026-01-01 00:00:02', '2026-01-02 00:00:00'],
-    ]);
-  });
-});
-
-test('the view shows the effective revocation reason, even if it was raised later', () => {
-  const revocation = { at: 1, value: { atMs: 5, reason: 4 } };
-  const compromise = { at: 2, value: { atMs: 6 } };
-  const records = [
-    recordOf('certificate', 'a', { revocation }),
-    recordOf('certificate', 'b', { revocation, compromise }),
-  ];
-  withRecords(records, (database) => {
-    const rows = database.prepare('SELECT serial, revocation_reason FROM certificates');
-    assert.equal(rows.all(), [
-      ['a', 4],
-      ['b', 1],
-    ]);
-  });
-});
-
-test('a record of odd shape does not break the views', () => {
-  const odd = [
-    recordOf('certificate', 'x', {}),
-    recordOf('certificate', 'y', { made: 'text', revocation: [1] }),
-    certificate('z', 1e300),
-  ];
-  withRecords(odd, (database) => {
-    const rows = database.prepare('SELECT serial, not_after, revoked_at FROM certificates');
-    assert.equal(rows.all(), [
-      ['x', null, null],
-      ['y', null, null],
-      ['z', null, null],
-    ]);
-  });
-});
+for (const [title, run] of Object.entries(SCHEMA_CASES)) {
+  test(title, () => run(newDatabase(), DIALECT));
+}
 
 test.run();
