@@ -94,7 +94,7 @@ test('an effect that throws after its commit fails the node', () => {
   executor.submit([persist('a'), { kind: 'sign' }]);
   turn();
   commits[0]!.done();
-  assert.equal(failures, [new Error('no key')]);
+  assert.equal(failures.map(String), ['Error: no key']);
 });
 
 test('an effect caused by a released one does not overtake those still held', () => {

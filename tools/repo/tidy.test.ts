@@ -144,6 +144,14 @@ test('every test file runs its tests, and none is silently skipped', () => {
   assert.equal(found, []);
 });
 
+test('no test expects an error from assert.equal, which ignores its message', () => {
+  const comparison = /assert\.equal\([^;]*?,[\s[]*new \w*Error\([^()]*\)[\s,\]]*\);/;
+  assert.equal(
+    SOURCES.filter(({ text }) => comparison.test(text)).map(({ path }) => path),
+    [],
+  );
+});
+
 test('tests get their temporary directories from io/testing/temp-dir.ts', () => {
   const creators = SOURCES.filter(
     ({ isTest, text }) => isTest && /\bmkdtemp(?:Sync)?\(/.test(text),
