@@ -6,7 +6,7 @@ import { stream } from '../lib/prng.ts';
 import { isJoiner } from '../plan/members.ts';
 import type { Decision, Planner } from '../plan/plan.ts';
 import { upgradeUs } from '../world/release.ts';
-import { type Cast, crash, drawCast, empty, restore, scheduled } from './script.ts';
+import { type Cast, crash, drawCast, oldDiskReturns, scheduled } from './script.ts';
 
 const COMEBACK = stream('comeback');
 /** Long enough for the peers to give up on a node, if they gossip every few seconds. */
@@ -29,11 +29,9 @@ function originalReturns({ draw, node, peer }: Cast): readonly Decision[] {
   ];
 }
 
-/** A node is rebuilt under a new ID, and then gets its old disk back. */
 function replacedNodeReturns({ draw, node, options }: Cast): readonly Decision[] {
   if (options.rebuilds === 0) return [];
-  const secs = draw.between(5, 12);
-  return [empty(secs, node), restore(secs + AWAY_SECS + draw.below(10), node, secs - 1)];
+  return oldDiskReturns(draw.between(5, 12), node, AWAY_SECS + draw.below(10));
 }
 
 /** Node 0 is upgraded again before node 1 is, so no feature gate opens during the rollback. */

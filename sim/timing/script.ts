@@ -31,7 +31,7 @@ export interface Cast {
   readonly node: number;
   readonly peer: number;
   readonly client: number;
-  /** A number that no other script has. */
+  /** A random number, which another script is unlikely to have. */
   readonly pick: number;
 }
 
@@ -121,6 +121,11 @@ export function restore(secs: number, node: number, backupSecs: number): Decisio
     backupUs: backupSecs * SECOND,
     downUs: DOWN_US,
   };
+}
+
+/** A node is rebuilt on an empty disk, and gets its old disk back after `awaySecs`. */
+export function oldDiskReturns(secs: number, node: number, awaySecs: number): readonly Decision[] {
+  return [empty(secs, node), restore(secs + awaySecs, node, secs - 1)];
 }
 
 export function damage(secs: number, node: number, pick: number): Decision {

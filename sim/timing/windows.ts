@@ -9,7 +9,16 @@ import type { Options } from '../plan/options.ts';
 import type { Decision } from '../plan/plan.ts';
 import type { Opener } from '../world/triggers.ts';
 import type { NodeView } from '../world/world.ts';
-import { atAnyNode, type Cast, crash, damage, empty, isolate, pause, restore } from './script.ts';
+import {
+  atAnyNode,
+  type Cast,
+  crash,
+  damage,
+  empty,
+  isolate,
+  oldDiskReturns,
+  pause,
+} from './script.ts';
 import { emits, marks, type Window, type Windows } from './window.ts';
 
 /** A lease changes state between steps, so its window stays open for this long. */
@@ -20,7 +29,7 @@ export function leaseTimeouts({ ownershipTtlSecs }: Options): readonly number[] 
   return [333, 1000, 1050].map((perSecond) => ownershipTtlSecs * perSecond);
 }
 
-export function syncTimeouts({ exchangeTimeoutMs }: Options): readonly number[] {
+function syncTimeouts({ exchangeTimeoutMs }: Options): readonly number[] {
   return [exchangeTimeoutMs, LIMITS.directSyncMs, LIMITS.storageDeadlineMs, TIMEOUT_MS];
 }
 
@@ -102,7 +111,7 @@ export const WINDOWS: Windows = {
     opens: marks('a replaced node came back'),
     timeoutsMs: syncTimeouts,
     canOpen: ({ nodes, rebuilds }) => nodes > 1 && rebuilds === 1,
-    causes: ({ node }) => [empty(-15, node), restore(0, node, -16)],
+    causes: ({ node }) => oldDiskReturns(-15, node, 15),
   },
   repairing: {
     opens: marks('a divergence was noticed'),
