@@ -12,6 +12,7 @@ import { covers, sameVector } from '../../core/crdt/version-vector.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { fieldTexts } from '../check/versions.ts';
 import { type Explored, visit } from './breadth-first.ts';
+import { memo } from './memo.ts';
 import { type Engine, Nodes, REAL_ENGINE, type SmallNode } from './node.ts';
 import {
   type Action,
@@ -81,9 +82,7 @@ class Search {
   /** The nodes' final states after healing, or the reason that they do not converge. */
   #end(world: SmallWorld): readonly SmallNode[] | string {
     const key = world.nodes.map(({ id }) => id).join();
-    let end = this.#closed.get(key);
-    if (end === undefined) this.#closed.set(key, (end = this.#close(world.nodes)));
-    return end;
+    return memo(this.#closed, key, () => this.#close(world.nodes));
   }
 
   #close(began: readonly SmallNode[]): readonly SmallNode[] | string {

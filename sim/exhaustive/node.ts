@@ -33,6 +33,7 @@ import { nextIncarnation } from '../../core/gossip/sync/incarnation.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { fakeSha256 } from '../lib/hash.ts';
+import { memo } from './memo.ts';
 
 export interface SmallNode {
   /** Equal nodes have equal ids. */
@@ -81,7 +82,12 @@ export class Nodes {
   readonly #pageRecords: number;
   readonly #nodes = new Map<string, SmallNode>();
   readonly #letters = new Map<string, Message>();
-  readonly #taken = new Map<number, Map<number, StepResult>>();
+  readonly #restarted = new Map<string, SmallNode>();
+  readonly #written = new Map<string, StepResult>();
+  readonly #purged = new Map<SmallNode, SmallNode>();
+  readonly #requests = new Map<string, Message>();
+  readonly #responses = new Map<string, Message>();
+  readonly #taken = new Map<string, StepResult>();
   readonly #pages = new WeakMap<Message, Delta>();
 
   constructor(engine: Engine, pageRecords: number) {
@@ -96,21 +102,27 @@ export class Nodes {
 
   /** Restarts a node from its durable state, for the `start`-th time. */
   restart(node: SmallNode, index: number, start: number): SmallNode {
-    const metadata = new Map<string, string>();
-    for (const [name, value] of changedMetadata(undefined, node.replica))
-      metadata.set(name, value!);
-    const replica = replicaFrom(SCHEMA, metadata, `b${index}-${start}`) as ReplicaState;
-    const next = this.#engine.reincarnate(replica, nextIncarnation(replica));
-    return this.#node(next, node.records);
+    return memo(this.#restarted, `${node.id} ${index} ${start}`, () => {
+      const metadata = new Map<string, string>();
+      for (const [name, value] of changedMetadata(undefined, node.replica))
+        metadata.set(name, value!);
+      const replica = replicaFrom(SCHEMA, metadata, `b${index}-${start}`) as ReplicaState;
+      const next = this.#engine.reincarnate(replica, nextIncarnation(replica));
+      return this.#node(next, node.records);
+    });
   }
 
   write(node: SmallNode, change: Change): StepResult {
-    return this.#after(node, this.#engine.write(node.replica, HASH, [change]));
+    return memo(this.#written, `${node.id} ${JSON.stringify(change)}`, () => {
+      return this.#after(node, this.#engine.write(node.replica, HASH, [change]));
+    });
   }
 
   purge(node: SmallNode): SmallNode {
-    const tombstones = [...node.records.values()].filter((record) => SCHEMA.isTombstone(record));
-    return this.#after(node, this.#engine.purge(node.replica, tombstones, LATER_MS, 0)).node;
+    return memo(this.#purged, node, () => {
+      const tombstones = [...node.records.values()].filter((record) => SCHEMA.isTombstone(record));
+      return this.#after(node, this.#engine.purge(node.replica, tombstones, LATER_MS, 0)).node;
+    });
   }
 
   /** Adopts orphans: records whose dots no version vector covers. */
@@ -121,28 +133,28 @@ export class Nodes {
 
   /** The sync request from `from` to `to`. */
   syncRequest(node: SmallNode, from: number, to: number): Message {
-    return this.#letter('ask', from, to, encodeRequest(syncRequest(node.replica, `n${to}`)));
+    return memo(this.#requests, `${node.id} ${from} ${to}`, () => {
+      return this.#letter('ask', from, to, encodeRequest(syncRequest(node.replica, `n${to}`)));
+    });
   }
 
   /** The node's response to a sync request. */
-  answer(node: SmallNode, { from, to, json }: Message): Message {
-    const limits = { records: this.#pageRecords, bytes: BYTES };
-    const page = this.#engine.serve(node.replica, viewOf(node), decodeRequest(json)!, limits);
-    return this.#letter('page', to, from, encodeDelta(page));
+  answer(node: SmallNode, { id, from, to, json }: Message): Message {
+    return memo(this.#responses, `${node.id} ${id}`, () => {
+      const limits = { records: this.#pageRecords, bytes: BYTES };
+      const page = this.#engine.serve(node.replica, viewOf(node), decodeRequest(json)!, limits);
+      return this.#letter('page', to, from, encodeDelta(page));
+    });
   }
 
   /** Merges a delta, as core/gossip/sync/session.ts does. */
   take(node: SmallNode, letter: Message): StepResult {
-    let known = this.#taken.get(node.id);
-    if (known === undefined) this.#taken.set(node.id, (known = new Map()));
-    let taken = known.get(letter.id);
-    if (taken === undefined) known.set(letter.id, (taken = this.#take(node, letter)));
-    return taken;
+    return memo(this.#taken, `${node.id} ${letter.id}`, () => this.#take(node, letter));
   }
 
   #take(node: SmallNode, letter: Message): StepResult {
     const peer = `n${letter.from}`;
-    const page = this.#pageOf(letter);
+    const page = memo(this.#pages, letter, () => decodeDelta(SCHEMA, letter.json)!);
     const receipt = this.#engine.receive(node.replica, viewOf(node), HASH, peer, page, 0);
     if (receipt.result === 'forgotten') {
       const wrong = 'a peer has seen writes of this node that it never made';
@@ -153,12 +165,6 @@ export class Nodes {
     const healing = pullEverything(taken.node.replica, peer);
     const wrong = 'digests differ at equal vectors';
     return { ...taken, node: this.#node(healing, taken.node.records), wrong };
-  }
-
-  #pageOf(letter: Message): Delta {
-    let page = this.#pages.get(letter);
-    if (page === undefined) this.#pages.set(letter, (page = decodeDelta(SCHEMA, letter.json)!));
-    return page;
   }
 
   #after(node: SmallNode, { state, put, remove }: ReplicaUpdate): StepResult {
@@ -182,22 +188,12 @@ export class Nodes {
 
   #node(replica: ReplicaState, records: ReadonlyMap<string, StoredRecord>): SmallNode {
     const key = nodeText(replica, records);
-    let node = this.#nodes.get(key);
-    if (node === undefined) {
-      node = { id: this.#nodes.size, replica, records };
-      this.#nodes.set(key, node);
-    }
-    return node;
+    return memo(this.#nodes, key, () => ({ id: this.#nodes.size, replica, records }));
   }
 
   #letter(kind: Message['kind'], from: number, to: number, json: Json): Message {
     const key = `${kind} ${from} ${to} ${JSON.stringify(json)}`;
-    let letter = this.#letters.get(key);
-    if (letter === undefined) {
-      letter = { id: this.#letters.size, kind, from, to, json };
-      this.#letters.set(key, letter);
-    }
-    return letter;
+    return memo(this.#letters, key, () => ({ id: this.#letters.size, kind, from, to, json }));
   }
 }
 

@@ -6,6 +6,7 @@ import { leqFields } from '../../core/crdt/merge.ts';
 import { keyText, type StoredRecord } from '../../core/crdt/record.ts';
 import { dotText } from '../../core/crdt/version-vector.ts';
 import { SCHEMA } from '../../core/modules.ts';
+import { memo } from './memo.ts';
 import type { Message, Nodes, SmallNode, StepResult } from './node.ts';
 
 /** How many actions of each kind may still occur. This keeps the state space finite. */
@@ -57,6 +58,9 @@ export interface Action {
   readonly wrong?: string;
 }
 
+/** Most transitions write nothing, so their states share one map of events. */
+const EVENT_TEXTS = new WeakMap<SmallWorld['events'], string>();
+
 export function firstWorld(
   nodes: Nodes,
   count: number,
@@ -90,17 +94,21 @@ export function actionsOf(
 
 /** A key that identifies the state. */
 export function worldText({ nodes, letters, events, done, starts, budget }: SmallWorld): string {
-  const known = [...events].map(([dot, { record, mustLast }]) => {
-    return `${dot}${mustLast ? '' : '?'}${JSON.stringify(record.fields)}`;
-  });
   return [
     nodes.map(({ id }) => id).join(),
     letters.map(({ id }) => id).join(),
-    known.sort().join(),
+    memo(EVENT_TEXTS, events, () => eventsText(events)),
     done.map(Number).join(''),
     starts.join(),
     Object.values(budget).join(),
   ].join(' ');
+}
+
+function eventsText(events: SmallWorld['events']): string {
+  const texts = [...events].map(([dot, { record, mustLast }]) => {
+    return `${dot}${mustLast ? '' : '?'}${JSON.stringify(record.fields)}`;
+  });
+  return texts.sort().join();
 }
 
 function writing(

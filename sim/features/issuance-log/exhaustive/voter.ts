@@ -9,6 +9,7 @@ import {
   step,
   type WriteSlot,
 } from '../../../../core/features/issuance-log/write-slot.ts';
+import { memo } from '../../../exhaustive/memo.ts';
 
 export interface SmallVoter {
   readonly id: number;
@@ -58,11 +59,7 @@ export class Voters {
 
   /** Restarts a voter from its durable state. */
   restart({ id, slot }: SmallVoter): SmallVoter {
-    let next = this.#restarted.get(id);
-    if (next === undefined) {
-      this.#restarted.set(id, (next = this.start(slot.node, slot.votes)));
-    }
-    return next;
+    return memo(this.#restarted, id, () => this.start(slot.node, slot.votes));
   }
 
   /** Starts a process on a disk that has lost every vote after these. */
@@ -71,35 +68,23 @@ export class Voters {
   }
 
   event(to: number, process: number, input: SlotInput): LogEvent {
-    const key = `${to} ${process} ${JSON.stringify(input)}`;
-    let event = this.#events.get(key);
-    if (event === undefined) {
+    return memo(this.#events, `${to} ${process} ${JSON.stringify(input)}`, () => {
       const question = input.kind === 'asked' ? JSON.stringify(input.question) : undefined;
-      event = { id: this.#events.size, to, process, input, question };
-      this.#events.set(key, event);
-    }
-    return event;
+      return { id: this.#events.size, to, process, input, question };
+    });
   }
 
   take(voter: SmallVoter, event: LogEvent): VoterStep {
-    const key = `${voter.id} ${event.id}`;
-    let taken = this.#steps.get(key);
-    if (taken === undefined) {
+    return memo(this.#steps, `${voter.id} ${event.id}`, () => {
       const [slot, effects] = this.#engine.step(voter.slot, event.input);
-      this.#steps.set(key, (taken = { voter: this.#voter(slot), effects }));
-    }
-    return taken;
+      return { voter: this.#voter(slot), effects };
+    });
   }
 
   #voter(slot: WriteSlot): SmallVoter {
     const agreed = [...(slot.asking?.agreed ?? [])].sort(([a], [b]) => (a < b ? -1 : 1));
     const question = slot.asking === null ? undefined : JSON.stringify(slot.asking.question);
     const key = JSON.stringify([slot.node, slot.votes, question, slot.asking?.wish, agreed]);
-    let voter = this.#voters.get(key);
-    if (voter === undefined) {
-      voter = { id: this.#voters.size, slot, question };
-      this.#voters.set(key, voter);
-    }
-    return voter;
+    return memo(this.#voters, key, () => ({ id: this.#voters.size, slot, question }));
   }
 }
