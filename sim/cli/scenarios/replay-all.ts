@@ -10,7 +10,7 @@ import { explanationText } from '../../../core/lib/explanation.ts';
 import { wrap } from '../../../io/printable.ts';
 import { EXIT_CODES, type Result, USAGE_CODE } from '../../check/verdict.ts';
 import { WIDTH } from '../../report/layout.ts';
-import { judge, type ScenarioOutcome } from '../../scenario/run.ts';
+import { hasViolated, judge, type ScenarioOutcome } from '../../scenario/run.ts';
 import {
   readScenario,
   type Scenario,
@@ -172,7 +172,8 @@ async function replayScenario(file: string, isRewriting: boolean): Promise<Outco
       if (isNew) writeFileSync(file, renewed);
       judged = judge(readScenario(renewed, file), setup);
     }
-    const drift = judged.problem === undefined ? await checkUndo(file, scenario) : undefined;
+    const drift =
+      judged.problem === undefined ? await checkUndo(file, scenario, judged.result) : undefined;
     if (drift !== undefined) return { mark: 'FAIL', text: drift, code: EXIT_CODES.safety };
     return outcomeOf(judged, isNew, performance.now() - startMs);
   } catch (error) {
@@ -182,12 +183,19 @@ async function replayScenario(file: string, isRewriting: boolean): Promise<Outco
 }
 
 /** Returns an error message if the scenario is a kept bug that no longer reproduces. */
-async function checkUndo(file: string, { plan, undo }: Scenario): Promise<string | undefined> {
+async function checkUndo(
+  file: string,
+  { plan, undo }: Scenario,
+  withFix: Result,
+): Promise<string | undefined> {
   if (undo === undefined || isInterrupted()) return undefined;
   const isReproduced = await withBrokenBuild(undo.edits, (broken) => {
-    return withSeeds(plan, UNDO_SEEDS).some(
-      (one) => !isInterrupted() && reproduces(broken, one, undo.violates),
-    );
+    return withSeeds(plan, UNDO_SEEDS).some((one) => {
+      if (isInterrupted()) return false;
+      if (one.seed !== plan.seed) return reproduces(broken, one, undo.violates);
+      // The scenario's own seed has just run with the fix.
+      return withFix.verdict === 'pass' && hasViolated(broken.runPlan(one), undo.violates);
+    });
   });
   return isReproduced ? undefined : driftText(file, undo);
 }
