@@ -10,8 +10,6 @@ import { tempDir } from '../../io/testing/temp-dir.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const PROGRAM = /^dist\/(?:core|io|server|sim)\/.+\.js$/;
-/** The bundle contains these, so a package needs only those that another file imports. */
-const BUNDLED = /^dist\/server\/(?!main\.js|bundle\.js)/;
 const ONLY_FOR_TESTS = /\.(?:test|contract)\.js$|\/testing\//;
 const IMPORT = /^(?:import|export)\b[^;]*?\bfrom "([^"]+)"|\bimport\("([^"]+)"\)/gm;
 
@@ -35,7 +33,6 @@ test('a package has the compiled program, the docs, the deployment files and the
   assert.ok(program.includes('dist/server/console/script/main.js'), 'the web console');
   assert.ok(program.includes('dist/server/host/build-date.js'), 'the file that dates the build');
   assert.ok(program.includes('dist/sim/cli/main.js'), 'the simulator');
-  assert.not.ok(program.includes('dist/server/program.js'), 'the bundle replaces it');
 });
 
 test('a package has every file that its docs link to', () => {
@@ -61,17 +58,13 @@ test('a package has no tests and none of their tools', () => {
 test('whatever the packed program imports is in the package or in its dependencies', () => {
   const { dependencies, optionalDependencies } = readManifest();
   const packages = Object.keys({ ...dependencies, ...optionalDependencies });
-  const used = new Set(program.filter((path) => !BUNDLED.test(path)));
-  const missing: string[] = [];
-  // The iteration also visits the modules that it adds.
-  for (const path of used) {
-    if (!program.includes(path)) missing.push(path);
-    for (const name of importsOf(path)) {
+  const missing = program.flatMap((path) =>
+    importsOf(path).filter((name) => {
+      if (name.startsWith('.')) return !program.includes(join(path, '..', name));
       const isPackage = packages.some((known) => name === known || name.startsWith(`${known}/`));
-      if (name.startsWith('.')) used.add(join(path, '..', name));
-      else if (!name.startsWith('node:') && !isPackage) missing.push(name);
-    }
-  }
+      return !name.startsWith('node:') && !isPackage;
+    }),
+  );
   assert.equal(missing, [], 'package.json must list these in "files" or "dependencies"');
 });
 
