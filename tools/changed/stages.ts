@@ -10,7 +10,7 @@ interface Rule {
 export const RULES: readonly Rule[] = [
   {
     paths: ['core/', 'sim/', 'scenarios/', '.ci/allowances'],
-    stages: ['sim-200', 'liars', 'allowances'],
+    stages: ['small', 'sim-200', 'liars', 'allowances'],
   },
   { paths: ['sim/', 'core/lib/', '.ci/replay'], stages: ['replay'] },
   {
