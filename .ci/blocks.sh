@@ -16,10 +16,26 @@ extract_blocks() {
   done
 }
 
-# Prints the named shell blocks, and records them as run.
+# borrow_blocks PAGE…: extracts the blocks of pages that another stage covers, so they need not all run.
+borrow_blocks() {
+  extract_blocks "$@"
+  local page
+  for page; do list_blocks | grep "^$(basename "$page" .md)/" >>"$scratch/used"; done
+}
+
+list_blocks() {
+  (cd "$scratch/blocks" && printf '%s\n' */* | sort)
+}
+
+# take_files BLOCK.LANGUAGE…: prints the blocks, and records them as used.
+take_files() {
+  printf '%s\n' "$@" >>"$scratch/used"
+  (cd "$scratch/blocks" && cat "$@")
+}
+
+# The same for shell blocks, which are named without their language.
 take_blocks() {
-  printf '%s.sh\n' "$@" >>"$scratch/ran"
-  (cd "$scratch/blocks" && cat "${@/%/.sh}")
+  take_files "${@/%/.sh}"
 }
 
 # follow HOST BLOCK…: runs the blocks in one shell, up to the first command that fails.
@@ -32,7 +48,14 @@ follow() {
 
 # Like `follow`, and standard input is typed on a terminal.
 follow_on_terminal() {
-  on "$1" timeout "$wait_limit_secs" script -qec "set -e; $(take_blocks "$2")" /dev/null
+  local commands
+  commands=$(take_blocks "$2") &&
+    on "$1" env SHELL="$BASH" timeout $((2 * wait_limit_secs)) script -qec "set -exo pipefail; $commands" /dev/null
+}
+
+# Types yes every second, for a block that may ask at any point.
+keep_confirming() {
+  for _ in $(seq "$wait_limit_secs"); do sleep 1 && echo yes; done
 }
 
 # fill_in BLOCK PLACEHOLDER VALUE
@@ -40,8 +63,21 @@ fill_in() {
   sed -i "s/\b$2\b/$3/" "$scratch/blocks/$1.sh"
 }
 
-# has_run_all_blocks [EXCEPTION…]: prints the shell blocks that have not run.
+# add_settings HOST BLOCK [CONFIG_FILE]: adds a `toml` block to the section that its comment names, as in
+# "# In [server]:", or else to the end of the file.
+add_settings() {
+  local file=${3-/etc/akamu/akamu.toml} section line='$'
+  section=$(take_files "$2.toml" | sed -n 's/^ *# In \(\[.*]\):$/\1/p')
+  [[ -z $section ]] || line=$(on "$1" grep -nxFm 1 "$section" "$file" | cut -d : -f 1)
+  on "$1" sed -i "${line}r $scratch/blocks/$2.toml" "$file"
+}
+
+# has_used_blocks PATTERN [EXCEPTION.LANGUAGE…]: prints the matching blocks that were not used.
+has_used_blocks() {
+  diff <(list_blocks | grep "$1") <(printf '%s\n' "${@:2}" | sort -u - "$scratch/used" | grep "$1")
+}
+
+# has_run_all_blocks [EXCEPTION…]: the same for shell blocks.
 has_run_all_blocks() {
-  diff <(cd "$scratch/blocks" && printf '%s\n' */*.sh | sort) \
-    <(for block; do echo "$block.sh"; done | sort -u - "$scratch/ran")
+  has_used_blocks '\.sh$' "${@/%/.sh}"
 }

@@ -4,7 +4,6 @@
 # The host `pki` has the old CA, and then the first node and the proxy. `www` has the clients.
 
 old_url=http://old.example.com:8200/v1/pki
-new_directory=https://ca.example.com:8443/acme/directory
 
 migrate() {
   create_migration_hosts
@@ -15,6 +14,7 @@ migrate() {
   forward_old_urls
   connect_clients
   recover_lost_accounts
+  grant_names
   change_address
 }
 
@@ -72,14 +72,13 @@ END
 
 take_over_ca() {
   step 'two nodes take over its key, and both know what it issued and revoked'
-  fill_in migration/take-over.1 init 'init --cluster --port 8443'
   follow pki migration/take-over.{1,2}
-  on pki akamu cluster invite | tee "$scratch/invitation"
+  follow pki cluster/invite-the-other-nodes.1 | tee "$scratch/invitation"
   join peer pki
   local host
   for host in pki peer; do
-    eventually has_status "http://${address[$host]}:8080/ca" revoked.pem revoked
-    eventually has_status "http://${address[$host]}:8080/ca" good.pem good
+    eventually has_status "http://${address[$host]}/ca" revoked.pem revoked
+    eventually has_status "http://${address[$host]}/ca" good.pem good
   done
 }
 
@@ -108,8 +107,8 @@ connect_clients() {
   on www cp akamu.crt /etc/ssl/certs/ca-certificates.crt
   on www install -D /dev/stdin /etc/letsencrypt/cli.ini <<<'non-interactive = true'
   follow www clients/get-a-certificate-with-http-01.1
-  run_lego "$new_directory" run
-  run_caddy "$new_directory"
+  run_lego run
+  run_caddy
 }
 
 recover_lost_accounts() {
@@ -117,12 +116,20 @@ recover_lost_accounts() {
   local caddy=.local/share/caddy
   on www find /etc/letsencrypt/accounts .lego/accounts "$caddy/acme" -name '*.json' \
     -exec sed -i 's|/acme/account/....|/acme/account/lost|' {} +
-  (! run_lego "$new_directory" run) 2>&1 | grep accountDoesNotExist
-  follow www clients/register-again.1
+  (! run_lego run) 2>&1 | grep accountDoesNotExist
+  follow www troubleshooting/register-again.1
   on www certbot renew --cert-name www.example.com --force-renewal --no-random-sleep-on-renew
-  on www rm -r .lego/accounts/ca.example.com_8443 "$caddy"/{acme/ca.example.com-8443-acme-directory,certificates}
-  run_lego "$new_directory" run
-  run_caddy "$new_directory"
+  on www rm -r .lego/accounts/ca.example.com "$caddy"/{acme/ca.example.com-acme-directory,certificates}
+  run_lego run
+  run_caddy
+}
+
+grant_names() {
+  step 'a client gets a granted wildcard without a challenge'
+  local block=validation/grant-names-without-a-challenge key
+  key=$(follow pki "$block.1" | find_hmac_key)
+  fill_in "$block.2" KEY "$key"
+  follow www "$block.2"
 }
 
 change_address() {
@@ -133,9 +140,9 @@ address add 10.0.0.12/24 dev eth0"
   fill_in nodes/change-a-node-s-address.1 2 "${address[peer]##*.}"
   follow peer nodes/change-a-node-s-address.1
   await_ready peer
-  eventually on peer akamu revoke "$(on pki openssl x509 -noout -serial -in good.pem | cut -d = -f 2)"
+  eventually on peer akamu revoke "$(serial_of pki good.pem)"
   eventually has_status "$old_url" good.pem revoked
-  eventually on pki sh -c 'akamu cluster balancer haproxy | grep -F 10.0.0.12:8443'
+  eventually on pki sh -c 'akamu cluster balancer haproxy | grep -F 10.0.0.12:443'
 }
 
 # has_status URL CERTIFICATE good|revoked: whether both URL/ocsp and URL/crl say so.
@@ -146,15 +153,14 @@ has_status() {
     grep "${verdict[$3]}" <(on pki openssl verify -crl_check -CRLfile current.crl -CAfile demoCA/chain.pem "$2" 2>&1)
 }
 
-# run_lego DIRECTORY COMMAND…
 run_lego() {
-  on www lego --server "$1" --accept-tos --email ops@example.com --http --domains www.example.com "${@:2}"
+  on www lego --server "$directory" --accept-tos --email ops@example.com --http --domains www.example.com "$@"
 }
 
-# run_caddy DIRECTORY: until it serves a trusted certificate.
+# Runs Caddy until it serves a trusted certificate.
 run_caddy() {
   on www tee Caddyfile >/dev/null <<<"{
-  acme_ca $1
+  acme_ca $directory
 }
 www.example.com"
   on www caddy run >"$scratch/www.log" 2>&1 &

@@ -96,8 +96,10 @@ export const RULES: readonly Rule[] = [
     ],
     stages: ['drill', 'drill-old'],
   },
+  { paths: ['docs/guide/', 'deploy/', 'server/', '.ci/procedures'], stages: ['guide', 'pages'] },
+  { paths: ['README.md', '.ci/guide'], stages: ['guide'] },
   {
-    paths: ['README.md', 'docs/', 'deploy/', 'server/', '.ci/pages', '.ci/migration'],
+    paths: ['docs/topics/', 'docs/reference/search.md', '.ci/pages', '.ci/migration'],
     stages: ['pages'],
   },
   {
@@ -159,7 +161,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     paths: ['.ci/host', '.ci/blocks', '.ci/checks'],
-    stages: ['pages', 'vpn', 'renewal', 'verifiers', 'monitoring', 'syslog', 'mail'],
+    stages: ['guide', 'pages', 'vpn', 'renewal', 'verifiers', 'monitoring', 'syslog', 'mail'],
   },
   {
     paths: [

@@ -61,7 +61,7 @@ export async function join(values: OptionValues, context: Context): Promise<void
   for (const password of new Set(config.ca.flatMap((ca) => ca.keyPasswordFile ?? []))) {
     warn(context, {
       problem: `${password} is the password of the keys`,
-      fix: 'move it out of data/, and update key_password_file',
+      fix: 'unless you install the service, move it out of data/, and update key_password_file',
     });
   }
   context.stderr(
