@@ -7,7 +7,11 @@ import { RULES, touchedStages } from './stages.ts';
 const WITHOUT_RULE = ['apt-update', 'nodes', 'slow', 'slow-core', 'slow-sim', 'mutants'];
 
 test('a change selects the stages of its folder, each once', () => {
-  assert.equal(touchedStages(['docs/topics/vpn.md', 'docs/guide/backup.md']), ['guide', 'pages', 'vpn']);
+  assert.equal(touchedStages(['docs/topics/vpn.md', 'docs/guide/backup.md']), [
+    'guide',
+    'pages',
+    'vpn',
+  ]);
   assert.ok(touchedStages(['io/store/sql/postgres.ts']).includes('crash-pg'));
   assert.equal(
     touchedStages(['core/crdt/merge.test.ts', 'docs/internals/reference/ca.md', 'LICENSE']),

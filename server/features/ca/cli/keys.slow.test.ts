@@ -134,7 +134,10 @@ test('a node that joins gets no plain key, and is told to move the password', as
   assert.is(invited.code, 0, invited.err);
   enter(join(directory, 'guest'), { passphrase });
   const line = ['cluster', 'join', '../host/akamu.invite', ...options, '127.0.0.2'];
-  assert.match((await runCommand(line)).err, 'unless you install the service, move it out of data/');
+  assert.match(
+    (await runCommand(line)).err,
+    'unless you install the service, move it out of data/',
+  );
   assert.equal(plainSecretsIn('data'), []);
   assert.is(readSecretFile(SECRET, configAt().ca)!.secret.fingerprint, secret.fingerprint);
 });
