@@ -5,7 +5,7 @@ import { type Certificate, parseCertificate, signCertificate } from './certifica
 import { basicConstraintsCa } from './extensions.ts';
 import { generateCaKey } from './keys.ts';
 import { encodeName } from './name.ts';
-import { isSignedBy, isSignedWithKeyOf, lowestOf } from './signed-by.ts';
+import { isSignedBy, isSignedWithKeyOf } from './signed-by.ts';
 
 function party(commonName: string) {
   return { name: encodeName({ commonName }), key: generateCaKey('ec:P-256', randomBytes) };
@@ -51,11 +51,6 @@ test('a certificate that only OpenSSL can parse is still verified', () => {
   const der = certify(host, ca, [basicConstraintsCa(0), basicConstraintsCa(0)]);
   assert.throws(() => parseCertificate(der), /twice/);
   assert.ok(isSignedWithKeyOf(new X509Certificate(der), issuer));
-});
-
-test('the lowest certificate is found in any order', () => {
-  assert.equal([...lowestOf([issuer, leaf], isSignedBy)], [leaf]);
-  assert.equal([...lowestOf([leaf, issuer], isSignedBy)], [leaf]);
 });
 
 test.run();

@@ -38,16 +38,6 @@ export function isSignedWithKeyOf(lower: AnyCertificate, upper: AnyCertificate):
   }
 }
 
-/** The certificates that have issued none of the others, in order. Each is found only on demand. */
-export function* lowestOf<T extends AnyCertificate>(
-  certificates: readonly T[],
-  isIssuedBy: (lower: T, upper: T) => boolean,
-): Generator<T, undefined> {
-  for (const upper of certificates) {
-    if (!certificates.some((lower) => isIssuedBy(lower, upper))) yield upper;
-  }
-}
-
 function keyOf(certificate: AnyCertificate): KeyObject {
   if (!('der' in certificate)) return certificate.publicKey;
   return createPublicKey({ key: Buffer.from(certificate.spki), format: 'der', type: 'spki' });

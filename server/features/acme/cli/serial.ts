@@ -7,7 +7,6 @@ import { SERIAL_DIGITS, serialOf, serialPrefix } from '../../../../core/lib/seri
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { readX509Certificates } from '../../../../io/pki/credentials.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
-import { lowestOf } from '../../../../io/pki/x509/signed-by.ts';
 import { quote, shellWord } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, operatorPath, UsageError } from '../../../cli/command.ts';
@@ -142,12 +141,17 @@ function pemIn(file: string): string | undefined {
   }
 }
 
-/** The file's leaf, or else its lowest CA. */
 function readLeaf(file: string): X509Certificate {
-  const all = readX509Certificates(file);
-  const leaves = all.filter(({ ca }) => !ca);
-  const [leaf, ...others] =
-    leaves.length > 0 ? leaves : lowestOf(all, (each, ca) => each !== ca && each.checkIssued(ca));
+  const [leaf, ...others] = lowestOf(readX509Certificates(file));
   if (leaf !== undefined && others.length === 0) return leaf;
   throw new FileError(file, 'has several certificates', 'give one at a time');
+}
+
+/** The leaves, or else the CAs that have issued no other certificate in the file. */
+function lowestOf(certificates: readonly X509Certificate[]): readonly X509Certificate[] {
+  const leaves = certificates.filter(({ ca }) => !ca);
+  if (leaves.length > 0) return leaves;
+  return certificates.filter(
+    (ca) => !certificates.some((each) => each !== ca && each.checkIssued(ca)),
+  );
 }

@@ -1,7 +1,13 @@
+import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { toPem } from '../../../../io/pki/pem.ts';
+import { signCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { basicConstraintsCa } from '../../../../io/pki/x509/extensions.ts';
+import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
+import { encodeName } from '../../../../io/pki/x509/name.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { readFolder } from './folder.ts';
 
@@ -24,6 +30,38 @@ test('a skipped file may be a CRL by its name or by its content', () => {
     'truncated.pem',
   ]);
 });
+
+test('the lowest certificate of a long file is found in linear time, wherever it is', () => {
+  const lowest = caCertificate('CA 3', 'CA 2');
+  const parents = caCertificate('CA 2', 'CA 1').pem.repeat(10_000);
+  const cpuTimeOf = (pem: string): number => {
+    const directory = tempDir();
+    writeFileSync(join(directory, 'bundle.pem'), pem);
+    const start = process.cpuUsage();
+    const { namesakes } = readFolder(directory, () => {});
+    assert.ok(namesakes.of(join(directory, 'bundle.key'))?.equals(lowest.spki));
+    return process.cpuUsage(start).user;
+  };
+  const whenFirst = cpuTimeOf(lowest.pem + parents);
+  const whenLast = cpuTimeOf(parents + lowest.pem);
+  assert.ok(whenLast < 4 * whenFirst, `${whenLast} µs must be close to ${whenFirst} µs`);
+});
+
+/** A scan verifies no signature, so the certificate's own key signs it. */
+function caCertificate(subject: string, issuer: string) {
+  const key = generateCaKey('ec:P-256', randomBytes);
+  const { spki } = key.publicKey;
+  const plan = {
+    serial: Uint8Array.of(1),
+    issuer: encodeName({ commonName: issuer }),
+    subject: encodeName({ commonName: subject }),
+    notBeforeMs: 0,
+    notAfterMs: 1e12,
+    spki,
+    extensions: [basicConstraintsCa(1)],
+  };
+  return { spki, pem: toPem('CERTIFICATE', signCertificate(plan, key)) };
+}
 
 const cwd = process.cwd();
 test.after(() => process.chdir(cwd));

@@ -3,7 +3,6 @@
 // many thousands.
 
 import { readFileSync, statSync } from 'node:fs';
-import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { CRL_LABEL } from '../../../../core/lib/pem.ts';
 import { decodeLeniently, FileError, systemError } from '../../../../io/files/operator-file.ts';
 import { readCertificates, recognizedItems } from '../../../../io/pki/credentials.ts';
@@ -16,7 +15,6 @@ import {
 } from '../../../../io/pki/x509/certificate.ts';
 import { type AnyCrl, parseAnyCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { attempt } from '../../../../io/pki/x509/refusal.ts';
-import { lowestOf } from '../../../../io/pki/x509/signed-by.ts';
 import { truncateList } from '../../../../io/printable.ts';
 import { MAX_TEXT_LENGTH } from '../../revocation/import/contract.ts';
 import { filesBelow } from '../../revocation/import/files.ts';
@@ -110,9 +108,8 @@ function addFile(folder: Folder, file: string, bytes: Buffer): void {
     if (!reading.ok)
       skip(folder, new FileError(file, reading.reason, 'copy it again'), kind === 'CRL');
   }
-  const [lowest] = lowestOf(certificates, (each, ca) => equalBytes(each.issuer, ca.subject));
   const publicPart =
-    (lowest ?? certificates[0])?.spki ??
+    endOfChain(certificates)?.spki ??
     items.find(({ kind }) => kind === 'request' || kind === 'public key')?.der ??
     (SSH_PUBLIC_KEY.test(bytes.toString('latin1', 0, 16)) ? bytes : undefined);
   if (publicPart !== undefined) folder.namesakes.add(file, publicPart);
@@ -133,6 +130,13 @@ function addCertificate({ cas, leaves }: Folder, der: Uint8Array): Certificate {
 function addCrl({ crls }: Folder, file: string, der: Uint8Array): void {
   const isKnown = crls.some((each) => Buffer.compare(each.der, der) === 0);
   if (!isKnown) crls.push({ ...parseAnyCrl(der), file });
+}
+
+/** The certificate that has issued none of the others, wherever it is in the file. */
+function endOfChain(chain: readonly Certificate[]): Certificate | undefined {
+  const text = (name: Uint8Array): string => Buffer.from(name).toString('latin1');
+  const issuers = new Set(chain.map(({ issuer }) => text(issuer)));
+  return chain.find(({ subject }) => !issuers.has(text(subject))) ?? chain[0];
 }
 
 /** Reads any file that `akamu cert import` could take for a CRL. */
