@@ -223,6 +223,22 @@ test('a program in a home directory is copied with the versions of its dependenc
   assert.not.match(unit(), '/opt/akamu');
 });
 
+test('an installation from the earlier copy says that it is not an upgrade', async () => {
+  put(packageAt('checkout'));
+  assert.not.match(await install({ package: `${root}/home/me/checkout` }), 'note:');
+  const output = await install({ package: `${root}/usr/local/lib/akamu` });
+  assert.match(output, 'the copy in /usr/local/lib/akamu, which npm does not update');
+});
+
+test('a copy that the unit no longer uses is reported, and kept', async () => {
+  assert.not.match(await install(), 'note:');
+  const copy = `${root}/usr/local/lib/akamu`;
+  put({ ...packageAt(copy), ...packageAt(`${copy}-next`), [`${copy}/bin/node`]: 'node' });
+  assert.not.match(await install({ node: `${copy}/bin/node` }), 'note:');
+  assert.match(await install({ package: `${copy}-next` }), 'no longer uses /usr/local/lib/akamu;');
+  assert.ok(existsSync(`${copy}/dist/server/main.js`));
+});
+
 test('a path with special characters stays one word in the unit', async () => {
   put(packageAt(`${root}/opt/a $b 5%`));
   await install({ package: `${root}/opt/a $b 5%` });

@@ -67,6 +67,21 @@ export function installProgram(system: System): Program {
   return at(target);
 }
 
+/** Explains a copy that this installation has left as it was, which may be an older release. */
+export function earlierCopyNote(system: System, program: Program): string | undefined {
+  const { program: target } = servicePaths(system);
+  if (system.package === target) {
+    return (
+      `this command ran from the copy in ${target}, which npm does not update; ` +
+      `to upgrade, run: node NEW_PACKAGE/${MAIN} service install`
+    );
+  }
+  const isUsed = isWithin(target, program.node) || isWithin(target, program.package);
+  if (isUsed || !existsSync(target)) return undefined;
+  // A running node, a drop-in or a script may still need it.
+  return `the unit no longer uses ${target}; you can delete it once the node has restarted`;
+}
+
 /** Copies the package with its runtime dependencies, wherever the package manager has put them. */
 function copyPackage(source: string, target: string): void {
   for (const name of SHIPPED) copy(join(source, name), join(target, name), NOT_SHIPPED);

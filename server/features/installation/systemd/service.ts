@@ -40,7 +40,7 @@ import { serviceUser } from '../server-user.ts';
 import { passwordGrants } from '../service-access.ts';
 import { InstalledService, runAsService } from './installed-service.ts';
 import { mountUnitsFor, writablePathFor } from './journal-volume.ts';
-import { installProgram, MAIN, type Program } from './program.ts';
+import { earlierCopyNote, installProgram, MAIN, type Program } from './program.ts';
 import { copyFiles, type Move, planRelocation, requireNothingLeftBehind } from './relocation.ts';
 import {
   isCredential,
@@ -108,6 +108,8 @@ export async function installService(system: System, installation: Installation)
   install(paths.unit, unitText(program, writable, journal ? mountUnitsFor(journal) : []), 0o644);
   report(`wrote ${paths.unit}`);
   if (installCommand(system, program)) report(`wrote ${paths.command}`);
+  const note = earlierCopyNote(system, program);
+  if (note !== undefined) report(`note: ${note}`);
   retire(isSameInode(loaded.file, paths.config) ? undefined : loaded.file, plan.moves, report);
   for (const file of plan.exposedPasswords) {
     report(
