@@ -298,7 +298,7 @@ suiteInChromium('pages for operators', (test, start) => {
       assert.is(await browser.run('navigator.clipboard.readText()'), token);
       await browser.press('Enter');
       await browser.until(
-        `/eve/.test(document.querySelector('td')?.parentNode.parentNode.innerText)`,
+        `/\\beve\\b/.test(document.querySelector('td')?.parentNode.parentNode.innerText)`,
       );
       // The command in an error gets a copy button.
       await on('[data-open=create]', 'click()');
