@@ -64,6 +64,7 @@ import { readAnswer } from '../../../server/features/acme/validate/mail-reply.ts
 import { verifyCopy } from '../../../server/features/audit/testing/copy.ts';
 import { parseChainRecord } from '../../../server/features/ca/authority/history/chain-record.ts';
 import { parseReason } from '../../../server/features/ca/cli/reason.ts';
+import { decodeOwner } from '../../../server/features/ca/stored-format.ts';
 import { readRequest } from '../../../server/features/ca/subordinates/request.ts';
 import { readCheckpoint } from '../../../server/features/issuance-log/checkpoint.ts';
 import { readNote } from '../../../server/features/issuance-log/note.ts';
@@ -109,6 +110,7 @@ export const TEXT_PARSERS: readonly Parser[] = [
   text('JWS', parseJws, '{«"a§":"é",»"b":"«c»"}'),
   text('account URL', parseAccountId, 'https://«a.»test«/b»/acme/account/«c»'),
   text('tagged path', parseTaggedTarget, `/acme/cert/«0a»?n=${'a'.repeat(NODE_TAG_LENGTH)}`),
+  text("CA file's owner", decodeOwner, '«a»«/first»'),
   text('DNS name', (value) => readIdentifier({ type: 'dns', value }), '*.«a.»«b»'),
   text('IP address', (value) => readIdentifier({ type: 'ip', value }), '«1:»:«2»'),
   text('email address', (value) => readIdentifier({ type: 'email', value }), '«a.»b«+»@«c.»test'),
