@@ -192,3 +192,21 @@ export function unreadyReason(host: HostConditions, core: string | undefined): s
 export function admitsClients(host: HostConditions): boolean {
   return clockErrorOf(host.clock) === undefined;
 }
+
+/** What a node accepts new connections for. `crls` holds only while it has a CRL to serve. */
+export type ClientService = 'all' | 'crls' | 'none';
+
+/**
+ * For a node that refuses connections while it is not ready, so that clients try another address.
+ * Without its signer it does so only if a peer can issue. Otherwise the outage of a shared HSM would
+ * close every node, and no client could revoke.
+ */
+export function clientService(
+  host: HostConditions,
+  core: string | undefined,
+  canPeerIssue: boolean,
+): ClientService {
+  if (host.outage !== undefined || host.clock?.action === 'stop' || core !== undefined)
+    return 'none';
+  return host.isStopping || (canPeerIssue && host.signerError() !== undefined) ? 'crls' : 'all';
+}

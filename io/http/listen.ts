@@ -2,9 +2,10 @@
 // Invariant: a Unix socket is private to its owner and group, and is replaced only if it refuses
 // connections. Files of any other type are never touched.
 
+import { once } from 'node:events';
 import { chmodSync, lstatSync, unlinkSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';
-import { type AddressInfo, connect, type ListenOptions } from 'node:net';
+import { type AddressInfo, connect, Server as NetServer } from 'node:net';
 import {
   type Explained,
   ExplainedError,
@@ -47,21 +48,30 @@ export async function listen(
   const address = parseListenAddress(text);
   if (address === undefined)
     throw new OperatorError(`${key}: "${text}" is not a valid listen address`);
-  follow(server);
+  if (!inFlight.has(server)) follow(server);
   try {
     if (address.kind === 'unix') await removeStaleSocket(address.path);
-    await bind(server, everywhere && address.kind === 'tcp' ? { port: address.port } : address);
+    server.listen(everywhere && address.kind === 'tcp' ? { port: address.port } : address);
+    await once(server, 'listening');
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     const reason = ownValue(LISTEN_ERRORS, code) ?? explainError(error);
     throw new OperatorError(withContext(`${key} = "${text}"`, reason));
   }
+  server.off('request', closeAfter);
   if (address.kind === 'unix') {
     chmodSync(address.path, 0o660);
     return text;
   }
   const { address: host, port } = server.address() as AddressInfo;
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** Refuses new connections until `listen` is called again. Each open one may finish a request. */
+export function stopListening(server: Server): void {
+  endKeepAlive(server);
+  // An HTTP server's own `close` drops idle connections, on which a request may be on its way.
+  NetServer.prototype.close.call(server);
 }
 
 /**
@@ -104,16 +114,6 @@ function follow(server: Server): void {
   server.prependListener('request', (_, reply: ServerResponse) => {
     const ticket = replies.add(reply);
     reply.once('close', () => replies.take(ticket));
-  });
-}
-
-function bind(server: Server, address: ListenOptions): Promise<void> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(address, () => {
-      server.off('error', reject);
-      resolve();
-    });
   });
 }
 

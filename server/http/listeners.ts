@@ -24,12 +24,18 @@ const BINDINGS: { readonly [name in Name]: Binding } = {
 const NAMES = Object.keys(BINDINGS) as Name[];
 
 export type Listeners = { readonly [name in Name]: Server };
+type Addresses = { readonly [name in Name]?: string };
+
+export interface BoundListener {
+  readonly name: Name;
+  readonly server: Server;
+  /** With the port that the system chose, if the setting has 0. */
+  readonly address: string;
+  readonly setting: string;
+}
 
 /** Binds the servers to their configured addresses, and returns the addresses in use. */
-export async function openListeners(
-  config: Config,
-  servers: Listeners,
-): Promise<{ readonly [name in Name]?: string }> {
+export async function openListeners(config: Config, servers: Listeners): Promise<Addresses> {
   const addresses: { [name in Name]?: string } = {};
   for (const name of NAMES) {
     const { setting, address } = BINDINGS[name];
@@ -40,6 +46,18 @@ export async function openListeners(
     else Object.assign(addresses, { admin: text, gossip: shared });
   }
   return addresses;
+}
+
+/** The ACME listener and, if there is one, the listener for CRLs. */
+export function clientListeners(
+  servers: Listeners,
+  addresses: Addresses,
+): readonly BoundListener[] {
+  return (['acme', 'ca'] as const).flatMap((name) => {
+    const address = addresses[name];
+    const { setting } = BINDINGS[name];
+    return address === undefined ? [] : { name, server: servers[name], address, setting };
+  });
 }
 
 /**

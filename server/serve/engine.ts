@@ -6,7 +6,13 @@ import type { Policy } from '../../core/features/acme/policy.ts';
 import { respondWithoutNode } from '../../core/features/acme/routes.ts';
 import type { GossipOptions } from '../../core/gossip/gossip.ts';
 import { peerNameAt } from '../../core/gossip/members/names.ts';
-import { admitsClients, type HostConditions, unreadyReason } from '../../core/gossip/readiness.ts';
+import {
+  admitsClients,
+  type ClientService,
+  clientService,
+  type HostConditions,
+  unreadyReason,
+} from '../../core/gossip/readiness.ts';
 import { fromBase64Url, toHex } from '../../core/lib/bytes.ts';
 import type { Explanation } from '../../core/lib/explanation.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
@@ -61,6 +67,7 @@ import {
   type SupervisorOptions,
 } from '../node/supervisor.ts';
 import { recordedNode, type Steppable } from '../recorder.ts';
+import type { ClientPorts } from './client-ports.ts';
 
 export interface EngineOptions extends Pick<SupervisorOptions<Running>, 'open' | 'log'> {
   readonly primitives: Primitives;
@@ -94,6 +101,8 @@ export class ServerEngine implements Engine {
   readonly refusedCrls: RefusedCrls = new RefusedCrls();
   /** The flight recorder starts again with each core. */
   readonly recorder: { failures: readonly Failure[] } = { failures: [] };
+  /** Set if the node listens only when it is ready. */
+  clientPorts: ClientPorts | undefined;
   readonly #options: EngineOptions;
   readonly #supervisor: Supervisor<Running>;
   readonly #handover = new Handover();
@@ -137,7 +146,18 @@ export class ServerEngine implements Engine {
   }
 
   get unreadyReason(): string | undefined {
-    return unreadyReason(this.#conditions, this.running?.node.unready);
+    const reason = unreadyReason(this.#conditions, this.running?.node.unready);
+    return reason ?? this.clientPorts?.closedReason;
+  }
+
+  /** What to accept connections for. Without a signer, this makes the node poll its peers. */
+  decideService(): ClientService {
+    const conditions = this.#conditions;
+    const peers = this.running?.membership?.calls.clocks.peers;
+    const { monoMs } = hostNow();
+    peers?.noteSigner(conditions.signerError() === undefined, monoMs);
+    const canPeerIssue = peers?.canPeerIssue(monoMs) === true;
+    return clientService(conditions, this.running?.node.unready, canPeerIssue);
   }
 
   get unreadyExplanation(): Explanation | undefined {
@@ -258,6 +278,7 @@ export class ServerEngine implements Engine {
   /** Reports the node as not ready, although it still serves. */
   announceStop(): void {
     this.#isStopping = true;
+    this.clientPorts?.update();
   }
 
   /**
@@ -386,7 +407,12 @@ export class ServerEngine implements Engine {
         const signing = buildRevocationList(store, findAuthority(authorities, order.ca)!, order);
         return this.refusedCrls.track(order.ca, signing);
       },
-      log: (line) => writeLogEffect(log, notices, line),
+      log: (line) => {
+        const write = (): void => writeLogEffect(log, notices, line);
+        // Scripts start their clients when gossip logs that the node is ready.
+        if (line.target === 'gossip' && this.clientPorts) this.clientPorts.update(write);
+        else write();
+      },
       audited,
       watch,
     };

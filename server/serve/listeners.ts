@@ -28,7 +28,7 @@ import { withStartPage } from '../features/acme/welcome/start-page.ts';
 import { ownNames } from '../features/cluster/options.ts';
 import { withLog } from '../features/issuance-log/route.ts';
 import { FirstLogin } from '../features/operators/first-login.ts';
-import { withCrlHealth } from '../features/revocation/crl-health.ts';
+import { probeCrl, withCrlHealth } from '../features/revocation/crl-health.ts';
 import { CoverageSearch } from '../features/revocation/import/queries.ts';
 import { caServer } from '../features/revocation/listener.ts';
 import { OcspResponses } from '../features/revocation/ocsp.ts';
@@ -38,11 +38,12 @@ import { certificateNames } from '../features/revocation/revoked-names.ts';
 import { thisMachine } from '../host/machine.ts';
 import { acceptProxyProtocol } from '../http/client-address.ts';
 import { acceptTlsOnSamePort } from '../http/dual-protocol.ts';
-import { type Listeners, openListeners } from '../http/listeners.ts';
+import { clientListeners, type Listeners, openListeners } from '../http/listeners.ts';
 import { createServer, type Observer, observeExceptions } from '../http/server.ts';
 import { ListenerTls } from '../http/tls.ts';
 import { PAGES, ROUTES, SINGLE_SIGN_ON } from '../routes.ts';
 import { type AdminHandler, adminHandler, adminServer, peerServer } from './admin.ts';
+import { ClientPorts } from './client-ports.ts';
 import { exposition } from './metrics.ts';
 import type { ServerNode } from './node.ts';
 
@@ -95,7 +96,7 @@ export class NodeListeners {
 
   /** Starts listening, unless it already does, and returns the addresses in use. */
   open(): ReturnType<typeof openListeners> {
-    this.#addresses ??= openListeners(this.#node.config, this.servers);
+    this.#addresses ??= this.#bind();
     return this.#addresses;
   }
 
@@ -116,6 +117,7 @@ export class NodeListeners {
   async close(): Promise<void> {
     const { engine, log } = this.#node;
     const { acme, ca, admin, gossip } = this.servers;
+    await engine.clientPorts?.stop();
     // A finalize request also waits for its certificate.
     await Promise.all([
       engine.leave(),
@@ -128,6 +130,21 @@ export class NodeListeners {
     await engine.sendStopNotices();
     await Promise.all([drain(admin, DRAIN_MS), drain(gossip, DRAIN_MS)]);
     this.#refusals.close();
+  }
+
+  /** Also binds the ports that close until the node is ready, so that a taken one fails the start. */
+  async #bind(): ReturnType<typeof openListeners> {
+    const { config, engine, components, log } = this.#node;
+    const addresses = await openListeners(config, this.servers);
+    if (!config.server.listenOnlyWhenReady) return addresses;
+    engine.clientPorts = new ClientPorts({
+      listeners: clientListeners(this.servers, addresses),
+      service: () => engine.decideService(),
+      probeCrl: (done) => probeCrl(config, engine, done),
+      log,
+    });
+    components.push(engine.clientPorts);
+    return addresses;
   }
 
   /** The routes for operators and peers: the admin API, the web console and gossip. */

@@ -2,7 +2,7 @@
 // issue certificates with the wrong validity, so it leaves its clients to a peer if one can serve.
 // A gap to a peer's clock matters if it is large, or if syncs fail because of it. Ours is then the
 // wrong clock if more nodes agree with the peer's. In a tie, as between two nodes, it is the clock
-// that jumped.
+// that jumped. A node without its signer also learns here whether a peer can serve instead.
 // Invariant: a node whose clock agrees with a majority of the nodes that it has heard is never at
 // fault. A node stops only for a peer that is ready and has no such doubt, so two never both stop.
 
@@ -77,6 +77,8 @@ export class PeerClocks {
   #ownOffsetMs = 0;
   readonly #local: LocalState;
   #measureMonoMs = 0;
+  /** Since when this node has been without its signer. */
+  #signerLostMonoMs: number | undefined;
 
   constructor(local: LocalState = { ownClock: () => 'steady', isReady: () => true }) {
     this.#local = local;
@@ -188,13 +190,26 @@ export class PeerClocks {
     return this.verdict(now) === undefined && this.#local.isReady();
   }
 
-  /** The input that starts a sync with all peers, if the verdict needs their latest state now. */
+  noteSigner(isAvailable: boolean, monoMs: number): void {
+    this.#signerLostMonoMs = isAvailable ? undefined : (this.#signerLostMonoMs ?? monoMs);
+  }
+
+  /** Whether a peer has said that it is ready since we lost our signer, which it may share. */
+  canPeerIssue(monoMs: number): boolean {
+    const sinceMonoMs = this.#signerLostMonoMs ?? Number.POSITIVE_INFINITY;
+    return [...this.#peers.values()].some((peer) => {
+      return peer.monoMs > sinceMonoMs && peer.canServe && isReachable(peer, monoMs);
+    });
+  }
+
+  /** The input that starts a sync with all peers, if a decision needs their latest state now. */
   takeMeasurement(now: Now): NetworkInput | undefined {
-    const verdict = now.monoMs < this.#measureMonoMs ? undefined : this.verdict(now);
-    if (verdict === undefined) return undefined;
+    if (now.monoMs < this.#measureMonoMs) return undefined;
+    const verdict = this.verdict(now);
+    if (verdict === undefined && this.#signerLostMonoMs === undefined) return undefined;
     this.#measureMonoMs = now.monoMs + MEASURE_PAUSE_MS;
     for (const peer of this.#peers.values()) peer.silentSinceMonoMs ??= now.monoMs;
-    return { kind: 'measure-clocks', hasStopped: verdict.action === 'stop' };
+    return { kind: 'measure-clocks', hasStopped: verdict?.action === 'stop' };
   }
 
   #errorAgainst(peer: Peer, { wallMs, monoMs }: Now): Explanation | undefined {

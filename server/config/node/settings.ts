@@ -89,6 +89,16 @@ const CONNECTIONS = {
       'If your load balancer needs longer to notice, clients see errors during a restart. If you ' +
       'raise it, raise the stop timeout of the service or container by as much.',
   },
+  listen_only_when_ready: {
+    type: 'flag',
+    scope: 'node',
+    default: false,
+    doc:
+      'While the node is not ready, refuse connections to listen_addr, and to ca_listen_addr ' +
+      "unless it can serve CRLs. Clients then try the hostname's next address, so a cluster " +
+      'needs no load balancer.',
+    breaks: 'A liveness probe on either port would restart a node that is only catching up.',
+  },
 } satisfies SettingTable;
 
 const CLIENTS = {

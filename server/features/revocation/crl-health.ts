@@ -2,7 +2,6 @@
 
 import type { RequestListener } from 'node:http';
 import { caUrl } from '../../../core/features/ca/paths.ts';
-import type { WebResponse } from '../../../core/lib/web.ts';
 import type { Config } from '../../config/config.ts';
 import { renderPage, withHealth } from '../../http/health.ts';
 import { send } from '../../http/server.ts';
@@ -15,7 +14,7 @@ const SERVING = { status: 200, type: 'text/plain', body: 'serving CRLs\n' };
 
 /** Like `withHealth`, with this check added. */
 export function withCrlHealth(
-  { ca }: Config,
+  config: Config,
   engine: Engine,
   next: RequestListener,
 ): RequestListener {
@@ -24,24 +23,29 @@ export function withCrlHealth(
   return (message, reply) => {
     if (message.url !== CRL_HEALTH || engine.unreadyReason === undefined)
       return rest(message, reply);
-    const open = new Set<() => void>();
-    reply.once('close', () => {
-      for (const abandon of open) abandon();
+    const cancel = probeCrl(config, engine, (isServed) => {
+      if (!isServed) return rest(message, reply);
+      const page = renderPage(message.method, () => SERVING);
+      send(message, reply, page);
     });
-    const statuses: (number | undefined)[] = [];
-    const collect = (response: WebResponse | undefined): void => {
-      if (statuses.push(response?.status) < ca.length) return;
-      if (statuses.includes(200))
-        send(
-          message,
-          reply,
-          renderPage(message.method, () => SERVING),
-        );
-      else rest(message, reply);
-    };
-    for (const { id } of ca) {
-      const request = { method: 'GET', target: caUrl('', 'crl-of', id), contentType: '', body: '' };
-      open.add(engine.answer(request, collect));
-    }
+    reply.once('close', cancel);
+  };
+}
+
+/** Finds out whether the node serves the CRL of any CA. Returns a function that cancels this. */
+export function probeCrl(
+  { ca }: Config,
+  engine: Engine,
+  done: (isServed: boolean) => void,
+): () => void {
+  const statuses: (number | undefined)[] = [];
+  const open = ca.map(({ id }) => {
+    const request = { method: 'GET', target: caUrl('', 'crl-of', id), contentType: '', body: '' };
+    return engine.answer(request, (response) => {
+      if (statuses.push(response?.status) === ca.length) done(statuses.includes(200));
+    });
+  });
+  return () => {
+    for (const abandon of open) abandon();
   };
 }

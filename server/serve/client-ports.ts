@@ -1,0 +1,118 @@
+// With `listen_only_when_ready`, opens and closes the ACME and CRL ports as the node's readiness
+// changes. A client tries the next address of a name if a connection is refused, but not after a 503.
+// Invariant: a request in flight is never cut off.
+// Never here: which ports should be open (core/gossip/readiness.ts).
+
+import type { ClientService } from '../../core/gossip/readiness.ts';
+import { errorMessage } from '../../core/lib/errors.ts';
+import type { Failure, Fallible } from '../../io/failure.ts';
+import { listen, stopListening } from '../../io/http/listen.ts';
+import type { Log } from '../../io/log.ts';
+import type { BoundListener } from '../http/listeners.ts';
+
+const CHECK_MS = 100;
+/** In checks. */
+const CRL_PROBE_EVERY = 20;
+
+interface ClientPortsOptions {
+  readonly listeners: readonly BoundListener[];
+  readonly service: () => ClientService;
+  /** Finds out whether the node can serve a CRL. Returns a function that cancels the probe. */
+  readonly probeCrl: (done: (isServed: boolean) => void) => () => void;
+  readonly log: Log;
+}
+
+export class ClientPorts implements Fallible {
+  readonly #options: ClientPortsOptions;
+  readonly #timer: NodeJS.Timeout;
+  readonly #failures = new Map<BoundListener, Failure>();
+  #opening: Promise<void> | undefined;
+  #cancelProbe: (() => void) | undefined;
+  #servesCrls = false;
+  #isStopped = false;
+  #checks = 0;
+
+  constructor(options: ClientPortsOptions) {
+    this.#options = options;
+    this.#timer = setInterval(() => this.#check(), CHECK_MS).unref();
+    this.update();
+  }
+
+  get failures(): readonly Failure[] {
+    return [...this.#failures.values()];
+  }
+
+  /** Undefined if both ports are open. */
+  get closedReason(): string | undefined {
+    const closed = this.#options.listeners.find(({ server }) => !server.listening);
+    return closed && (this.#failures.get(closed)?.reason ?? `opening ${closed.address}`);
+  }
+
+  /** Opens and closes the ports as needed, and then calls `done`. */
+  update(done: () => void = () => {}): void {
+    if (!this.#isStopped) this.#opening ??= this.#apply(this.#options.service());
+    if (this.#opening === undefined) done();
+    else void this.#opening.then(done);
+  }
+
+  /** Leaves the ports as they are from now on. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    clearInterval(this.#timer);
+    this.#cancelProbe?.();
+    await this.#opening;
+  }
+
+  #check(): void {
+    const { service, probeCrl } = this.#options;
+    if (service() === 'crls' && this.#checks++ % CRL_PROBE_EVERY === 0) {
+      this.#cancelProbe?.();
+      this.#cancelProbe = probeCrl((isServed) => {
+        this.#servesCrls = isServed;
+      });
+    }
+    this.update();
+  }
+
+  /** Returns a promise only if a port has to be opened. */
+  #apply(service: ClientService): Promise<void> | undefined {
+    const opening: Promise<void>[] = [];
+    if (service !== 'crls') this.#servesCrls = service === 'all';
+    for (const listener of this.#options.listeners) {
+      const isWanted = listener.name === 'ca' ? this.#servesCrls : service === 'all';
+      if (!isWanted) this.#close(listener, service);
+      else if (!listener.server.listening) opening.push(this.#open(listener));
+    }
+    if (opening.length === 0) return undefined;
+    return Promise.all(opening).then(() => {
+      this.#opening = undefined;
+    });
+  }
+
+  #close(listener: BoundListener, service: ClientService): void {
+    const { server, address } = listener;
+    this.#failures.delete(listener);
+    // The next request on an idle connection would get a 503. A node that is stopping serves it.
+    if (service === 'none' || listener.name === 'ca') server.closeIdleConnections();
+    if (!server.listening) return;
+    stopListening(server);
+    this.#options.log.info('node', 'refusing connections while not ready', { address });
+  }
+
+  async #open(listener: BoundListener): Promise<void> {
+    const { server, address, setting } = listener;
+    const { log } = this.#options;
+    try {
+      await listen(server, address, setting);
+      this.#failures.delete(listener);
+      log.info('node', 'accepting connections', { address });
+    } catch (error) {
+      const action = `listen on ${address}`;
+      const reason = errorMessage(error);
+      if (!this.#failures.has(listener))
+        log.error('node', `cannot ${action}; retrying`, { reason });
+      const fix = 'fix the error shown; the node retries by itself';
+      this.#failures.set(listener, { action, reason, fix });
+    }
+  }
+}
