@@ -23,6 +23,8 @@ interface Transfer {
   target: VersionVector | undefined;
   /** The position of the cursor. */
   received: VersionVector;
+  /** The furthest writes that have arrived. Urgent records run ahead of the cursor. */
+  furthest: VersionVector;
   progressMonoMs: number;
 }
 
@@ -53,9 +55,11 @@ export class Backlog {
     const { peer, endsSync, result } = synced;
     if (endsSync && result.gain?.isComplete) this.#transfers.delete(peer);
     else if (result.followUp === 'again') this.#noteMissing(node, synced);
-    // Another peer may have supplied the writes.
-    for (const [source, { target, received }] of this.#transfers)
-      if (coversAll(vectorOf(node.replica), target ?? received)) this.#transfers.delete(source);
+    for (const [source, { target, furthest }] of this.#transfers) {
+      // Another peer may have supplied the writes. A partial delta never ends its own transfer.
+      const awaited = target ?? (source === peer ? undefined : furthest);
+      if (awaited && coversAll(vectorOf(node.replica), awaited)) this.#transfers.delete(source);
+    }
   }
 
   /** Forgets all other peers. */
@@ -78,6 +82,7 @@ export class Backlog {
         progressMonoMs: monoMs,
         target: undefined,
         received: EMPTY_VECTOR,
+        furthest: EMPTY_VECTOR,
       };
       this.#transfers.set(peer, transfer);
     }
@@ -87,6 +92,7 @@ export class Backlog {
     const isPastTarget = target !== undefined && coversAll(joinVectors(vector, received), target);
     if (!isPastTarget || pull.scan?.done === false) transfer.progressMonoMs = monoMs;
     transfer.received = pull.cursor?.bulk ?? received;
+    transfer.furthest = joinVectors(transfer.received, pull.cursor?.urgent ?? transfer.furthest);
   }
 }
 
