@@ -1,10 +1,12 @@
-// A graceful shutdown. The node releases its cluster-wide jobs, the log's write slot and its orders,
-// so that others take over at once. It keeps its challenges, because some are emails already sent.
+// A graceful shutdown. The node releases its validations, orders, cluster-wide jobs and the log's write
+// slot, so that others take over at once. It keeps email challenges, whose email may be on its way.
 // It also pushes its last writes: clients continue at other nodes, and this one may never return.
 // Invariant: it ends within a timeout. If no peer is notified, the leases expire as after a crash.
 
+import type { RecordKey } from './crdt/record.ts';
 import { vectorOf } from './crdt/replica.ts';
 import { EMPTY_VECTOR, hasUnseenWrites, withDot } from './crdt/version-vector.ts';
+import { isMailing } from './features/acme/records/records.ts';
 import { LIMITS } from './lib/limits.ts';
 import { slot } from './runtime/context.ts';
 import { departureOf, release } from './runtime/leases.ts';
@@ -15,15 +17,23 @@ import type { Memory, Transaction } from './runtime/transaction.ts';
 export const SHUTDOWN_LIMITS = {
   /** How long a stopping node waits for its peers to learn of the leases it has released. */
   leaveMs: 2_000,
-  /** How many leases it releases. */
+  /** How many leases it releases in one step. */
   leftAtOnce: 256,
-  /** For how long it then stays away from cluster-wide work. */
+  /** For how long it then leaves work to its peers. */
   awayMs: 30_000,
 } as const;
 
 export const shutdown = { commands: { leave: { run: leave, runsUnready: true } } } satisfies Module;
 
-const progressOf = slot((_: Memory): { left?: number; untilMonoMs?: number } => ({}));
+interface Progress {
+  /** How many leases were released. */
+  left: number;
+  /** The leases that remain for later steps. Undefined until the first step has run. */
+  remaining?: readonly RecordKey[];
+  untilMonoMs?: number;
+}
+
+const progressOf = slot((_: Memory): Progress => ({ left: 0 }));
 
 /**
  * Returns once every reachable member (or just `to`) has all of this node's writes, or on timeout.
@@ -41,11 +51,11 @@ function leave(
   if (gossip === undefined || gossip.membership.isStopped) return done({ left: 0 });
   const { membership, links } = gossip;
   const progress = progressOf(tx.memory);
-  if (progress.left === undefined) {
-    progress.left = releaseAll(tx);
-    // This is the last chance for peers that are backing off.
-    if (to === undefined) tx.gossip({ kind: 'retry-peers' });
-  }
+  const isFirstStep = progress.remaining === undefined;
+  const hasMore = releaseSome(tx, progress);
+  if (isFirstStep) departureOf(tx.node).untilMonoMs = now.monoMs + SHUTDOWN_LIMITS.awayMs;
+  // This is the last chance for peers that are backing off.
+  if (isFirstStep && to === undefined) tx.gossip({ kind: 'retry-peers' });
   const { left } = progress;
   const untilMonoMs = (progress.untilMonoMs ??= now.monoMs + SHUTDOWN_LIMITS.leaveMs);
   // Including the writes of this step.
@@ -53,7 +63,9 @@ function leave(
   const vector = withDot(vectorOf(replica), last);
   const behind = membership.peers.filter((peer) => {
     const seen = links.to(peer).seen ?? EMPTY_VECTOR;
-    return peer === (to ?? peer) && hasUnseenWrites(membership.self.node, vector, seen);
+    return (
+      peer === (to ?? peer) && (hasMore || hasUnseenWrites(membership.self.node, vector, seen))
+    );
   });
   if (behind.length === 0) return done({ left });
   if (now.monoMs >= untilMonoMs || !behind.some((peer) => links.to(peer).mayBeUp())) {
@@ -64,11 +76,13 @@ function leave(
   return { key: gossip.nextBarrier, ms: LIMITS.waitCheckMs };
 }
 
-function releaseAll(tx: Transaction): number {
-  const own = tx.node.leases!.own.filter(({ kind }) => kind !== 'authorization');
+/** Releases the next batch of leases. Returns whether any remain. */
+function releaseSome(tx: Transaction, progress: Progress): boolean {
+  const { remaining = tx.node.leases!.own } = progress;
   const released = tx
-    .records(own.slice(0, SHUTDOWN_LIMITS.leftAtOnce))
-    .filter((record) => record && release(tx, record));
-  departureOf(tx.node).untilMonoMs = tx.now.monoMs + SHUTDOWN_LIMITS.awayMs;
-  return released.length;
+    .records(remaining.slice(0, SHUTDOWN_LIMITS.leftAtOnce))
+    .filter((record) => record && !isMailing(record) && release(tx, record));
+  progress.left += released.length;
+  progress.remaining = remaining.slice(SHUTDOWN_LIMITS.leftAtOnce);
+  return progress.remaining.length > 0;
 }

@@ -24,6 +24,7 @@ data:
     [gossip]
     peers = ["http://akamu-0.akamu-nodes:8081", "http://akamu-1.akamu-nodes:8081", "http://akamu-2.akamu-nodes:8081"]
     clock_skew_tolerance_secs = 30
+    ownership_ttl_secs = 45
     [server]
     cluster_secret_file = "/var/lib/akamu/cluster-secret.pem"
     validation_networks = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"]

@@ -26,6 +26,11 @@ export const LEASE = kind('lease', {
 
 /** The default of `ownership_ttl_secs`. */
 export const OWNERSHIP_TTL_MS = 150_000;
+/**
+ * The value for a new cluster: short enough for a takeover before certbot gives up, at 90 seconds.
+ * It must exceed the 40 seconds of a pause and a validation, or of a CAA lookup and a signature.
+ */
+export const NEW_CLUSTER_TTL_SECS = 45;
 /** The pause between two batches of takeovers. */
 const BATCH_PAUSE_MS = 100;
 /** The step between candidates for a released lease. It is short because they are all alive. */
@@ -265,18 +270,23 @@ export class Leases {
     return lease?.node === this.#options.node && !lease.released;
   }
 
-  /** How many live nodes come before this one. The node that released the lease comes last. */
+  /** How many live nodes come before this one. The holder comes last: it has probably stopped. */
   #rank(record: string, { lease }: Watched, live: readonly string[]): number {
     const { node: own, sha256 } = this.#options;
-    const leaver = lease?.released ? lease.node : undefined;
-    const others = live.filter((node) => node !== own && node !== leaver);
-    if (own === leaver) return others.length;
+    const holder = lease?.node;
+    const others = live.filter((node) => node !== own && node !== holder);
+    if (own === holder) return others.length;
     const score = (node: string): string => toHex(sha256(`lease ${record} ${node}`));
     return others.filter((node) => score(node) < score(own)).length;
   }
 }
 
 type Transitions = { readonly [R in LeaseRequest['kind']]?: 'claim' | 'renew' | 'release' };
+
+/** How often a holder must ask for a lease to keep it. It renews after a third of the TTL. */
+export function leasePollMs(ttlMs: number = OWNERSHIP_TTL_MS): number {
+  return Math.ceil(ttlMs / 2);
+}
 
 /** Whether this node may act on a record whose lease is in this state. */
 export function mayAct(state: LeaseState): boolean {

@@ -6,7 +6,7 @@ import { parse, stringify } from 'smol-toml';
 import { indexToml, type Path } from './locate.ts';
 
 export type Table = { [key: string]: unknown };
-export type Change = readonly [path: Path, value: string | boolean | readonly string[]];
+export type Change = readonly [path: Path, value: string | number | boolean | readonly string[]];
 
 /** `text` must be valid TOML. Comments are lost only if a key must be added to an inline table. */
 export function withSettings(text: string, changes: readonly Change[]): string {

@@ -3,6 +3,7 @@
 // Invariant: the file loads without warnings, and still loads with every setting uncommented.
 // Settings are commented out as `#key`, and prose is written as `# text`.
 
+import { NEW_CLUSTER_TTL_SECS } from '../../core/lease/leases.ts';
 import { listenText } from '../../io/address.ts';
 import { isLoopbackHost } from '../../io/own-addresses.ts';
 
@@ -172,6 +173,8 @@ function clusterSections(address: string): string {
 # Other nodes connect to this address. To add one, run: akamu cluster invite
 listen_addr = ${toml(listenText(address, GOSSIP_PORT))}
 discovery = true
+# If a node crashes, another takes over its work after about this long.
+ownership_ttl_secs = ${NEW_CLUSTER_TTL_SECS}
 # Prometheus can scrape /metrics at the same address.
 serve_metrics = true
 `;

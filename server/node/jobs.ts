@@ -40,18 +40,24 @@ export interface RunningJobs extends Fallible {
   readonly stop: () => void;
 }
 
-const EVERY_MS = 30_000;
 /** A single failure is usually that of a peer or a database that was restarting. */
 const MIN_FAILED_RUNS = 2;
 
-/** Starts running the jobs. A job counts as failing until it succeeds, or is no longer this node's to run. */
+/**
+ * Starts running the jobs. A job counts as failing until it succeeds, or is no longer this node's to
+ * run. A short lease would expire between two runs, so it is renewed within every `leasePollMs`.
+ */
 export function runSingletonJobs(
   view: () => OperatorView,
   holdsLease: (node: OperatorSide) => Promise<boolean>,
   tasks: readonly Task[],
   log: Log,
-  everyMs: number = EVERY_MS,
+  everyMs: number,
+  leasePollMs: number = everyMs,
 ): RunningJobs {
+  const ticksPerRun = Math.ceil(everyMs / leasePollMs);
+  let ticks = 0;
+  let wantsLease = false;
   let isPolling = false;
   let isStopped = false;
   const running = new Set<Task>();
@@ -72,14 +78,14 @@ export function runSingletonJobs(
       })
       .finally(() => running.delete(task));
   };
-  const poll = async (): Promise<void> => {
-    const node = view();
+  const poll = async (node: OperatorView): Promise<void> => {
     for (const task of nodeTasks) start(task, () => task.run(node));
     if (isPolling || node === 'stopped') return;
     isPolling = true;
     try {
       const wanted = await wantedOf(clusterTasks, node);
-      const isOurs = !isStopped && wanted.length > 0 && (await holdsLease(node));
+      wantsLease = wanted.length > 0;
+      const isOurs = !isStopped && wantsLease && (await holdsLease(node));
       for (const task of clusterTasks) {
         if (isOurs && wanted.includes(task)) start(task, () => task.run(node));
         else failed.delete(task);
@@ -88,7 +94,12 @@ export function runSingletonJobs(
       isPolling = false;
     }
   };
-  const timer = setInterval(() => void poll(), everyMs).unref();
+  const tick = (): void => {
+    const node = view();
+    if (++ticks % ticksPerRun === 0) void poll(node);
+    else if (wantsLease && node !== 'stopped') void holdsLease(node);
+  };
+  const timer = setInterval(tick, everyMs / ticksPerRun).unref();
   return {
     get failures() {
       return [...failed]

@@ -2,6 +2,7 @@
 // the CA files.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { leasePollMs } from '../../core/lease/leases.ts';
 import { errorMessage } from '../../core/lib/errors.ts';
 import { auditPendingExports } from '../features/ca/key-export.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
@@ -11,6 +12,8 @@ import { runSingletonJobs } from '../node/jobs.ts';
 import type { ServerNode } from './node.ts';
 
 const READY_CHECK_MS = 500;
+/** The time between two runs of the jobs. */
+const JOBS_MS = 30_000;
 
 export class BackgroundTasks {
   readonly #node: ServerNode;
@@ -34,7 +37,9 @@ export class BackgroundTasks {
     const jobs = await Promise.all(FEATURES.map((feature) => feature.jobs?.(context) ?? []));
     // The checks start first, so that the other jobs can wait for their result.
     const tasks = [health.task, secret.task, rowCheck, backfill ?? [], ...jobs].flat();
-    const running = runSingletonJobs(engine.operator, holdsJobsLease, tasks, log);
+    const { gossip } = live.current;
+    const pollMs = gossip && leasePollMs(gossip.ownershipTtlSecs * 1000);
+    const running = runSingletonJobs(engine.operator, holdsJobsLease, tasks, log, JOBS_MS, pollMs);
     this.#node.components.push(running);
     this.#stops.push(running.stop);
   }

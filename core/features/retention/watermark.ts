@@ -4,7 +4,7 @@
 // that have just answered. It does not advance while the clock guard has doubts.
 
 import { positionOf, WATERMARK, WATERMARK_KEY, type Watermark } from '../../crdt/pruning.ts';
-import { OWNERSHIP_TTL_MS } from '../../lease/leases.ts';
+import { leasePollMs } from '../../lease/leases.ts';
 import { CLOCK_GRACE_MS, formatTime } from '../../lib/time.ts';
 import { clockDoubt, clockRefusal } from '../../runtime/clock-guard.ts';
 import { slot } from '../../runtime/context.ts';
@@ -49,8 +49,8 @@ export const ADVANCE: Job<RetentionApp> = {
     takeDue: (node) => {
       if (node.now.monoMs < nextMonoMs(node)) return false;
       // A lease that one check claims must still be held at the next.
-      const ttlMs = node.options.gossip?.ownershipTtlMs ?? OWNERSHIP_TTL_MS;
-      const delayMs = Math.min(RETENTION_LIMITS.pruneCheckMs, Math.ceil(ttlMs / 2));
+      const pollMs = leasePollMs(node.options.gossip?.ownershipTtlMs);
+      const delayMs = Math.min(RETENTION_LIMITS.pruneCheckMs, pollMs);
       paceOf(node).checkMonoMs = node.now.monoMs + delayMs;
       if (withOtherRetention(node).length > 0) paceOf(node).sinceMonoMs = node.now.monoMs;
       return node.unready === undefined;

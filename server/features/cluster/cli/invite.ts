@@ -4,6 +4,7 @@
 
 import { hostname } from 'node:os';
 import { basename } from 'node:path';
+import { NEW_CLUSTER_TTL_SECS } from '../../../../core/lease/leases.ts';
 import { isLoopback, listenText, parseListenAddress } from '../../../../io/address.ts';
 import { MAX_FILE_BYTES } from '../../../../io/files/operator-file.ts';
 import { readPassphrase, requireLength } from '../../../../io/files/passphrase.ts';
@@ -95,6 +96,8 @@ function clustered(loaded: LoadedConfig, values: OptionValues): LoadedConfig {
   const { gossip, listenAddr } = loaded.config;
   if (callsPeers(gossip)) return loaded;
   const changes: Change[] = [[['gossip', 'discovery'], true]];
+  // A node that has the section may have peers already, and must keep the value that they share.
+  if (gossip === undefined) changes.push([['gossip', 'ownership_ttl_secs'], NEW_CLUSTER_TTL_SECS]);
   const isReachable =
     gossip && !isLoopbackHost(new URL(advertisedUrl(loaded.config, 'host')).hostname);
   if (!isReachable && (gossip?.listenAddr ?? gossip?.advertiseUrl) === undefined) {
