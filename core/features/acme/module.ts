@@ -43,7 +43,13 @@ import {
   ORDER,
   RESERVED,
 } from './records/kinds.ts';
-import { authorizationSpec, caOf, certificateSpec, orderSpec } from './records/records.ts';
+import {
+  authorizationSpec,
+  caOf,
+  certificateSpec,
+  loadAuthorizations,
+  orderSpec,
+} from './records/records.ts';
 import { entriesOf, REVOKED_SERIAL } from './records/revoked-serial.ts';
 import { handleRequest, rejectRequest } from './routes.ts';
 import { crlsOf, ratesOf, reusableOf } from './state.ts';
@@ -108,6 +114,10 @@ export const acme = defineModule<AcmeApp>()({
     {
       kind: AUTHORIZATION.name,
       needs: (record) => [{ kind: 'account', id: authorizationSpec(record).account }],
+      prepare: (tx, page) => {
+        const partners = page.flatMap((row) => authorizationSpec(row).partner ?? []);
+        loadAuthorizations(tx, partners);
+      },
       run: (tx, record) => validateAgain(tx, tx.policy, record),
     },
     {

@@ -1,6 +1,7 @@
 // The CAs in the form that the core uses. The server reads them from their files.
 
 import type { NameConstraints } from '../../lib/names/name-constraints.ts';
+import type { DottedOid } from '../../lib/x509.ts';
 import type { IssuerStanding, KeyStanding } from './standing.ts';
 
 export interface CaPolicy {
@@ -51,6 +52,8 @@ export interface CaPolicy {
   readonly isForServers: boolean;
   /** Whether the chain allows S/MIME certificates. */
   readonly isForMail: boolean;
+  /** The extended key usages of a certificate without a profile. */
+  readonly defaultPurposes: readonly DottedOid[];
 }
 
 /** A key that a CA has had, even one that this node cannot sign with. */

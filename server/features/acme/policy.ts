@@ -10,8 +10,10 @@ import { LOG_CA, type LogPolicy } from '../../../core/features/issuance-log/cont
 import { toBase64, toBase64Url } from '../../../core/lib/bytes.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { toPem } from '../../../io/pki/pem.ts';
+import { OID } from '../../../io/pki/x509/oids.ts';
 import type { Config } from '../../config/config.ts';
 import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import { LEAF_PURPOSES } from '../ca/authority/leaves/leaf-policy.ts';
 import { type Authorities, aliasesOf, issuerStandings, issuingFrom } from '../ca/issuers.ts';
 import { buildProfiles } from '../ca/profiles.ts';
 import { type CaConfig, defaultFirst } from '../ca/settings/cas.ts';
@@ -129,6 +131,7 @@ function caPolicy(config: CaConfig, authority: CertificateAuthority, nowMs: numb
     caaIdentities: config.caaIdentities,
     nameConstraints: authority.limits.names,
     isForServers: authority.limits.allowsPurpose('serverAuth'),
+    defaultPurposes: (authority.leafPolicy.purposes ?? LEAF_PURPOSES).map((name) => OID[name]),
     isForMail: authority.limits.allowsPurpose(MAIL_PURPOSE),
   };
 }

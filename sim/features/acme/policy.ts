@@ -33,6 +33,7 @@ export const POLICY: Policy = {
       caaIdentities: ['ca.sim'],
       nameConstraints: [],
       isForServers: true,
+      defaultPurposes: ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'],
       isForMail: true,
     },
   ],

@@ -43,6 +43,7 @@ import { retryAfterSecs } from './attempts.ts';
 import { startMailChallenge } from './mail-reply.ts';
 import { recordMembers } from './persistent-record.ts';
 import { type Cover, coveringAuthorizations, domainKey, wantsSubdomains } from './subdomain.ts';
+import type { PairedIds } from './wildcard-pair.ts';
 
 /** POST new-authz (§7.4.1). */
 export function newAuthorization(call: WithPayload<AccountCall>): Outcome | Throttled {
@@ -174,6 +175,7 @@ export function minReuseLifetimeMs({ orderExpiryMs, authorizationExpiryMs }: Pol
 
 interface AuthorizationOptions {
   readonly subdomains?: boolean;
+  readonly pair?: PairedIds | undefined;
   /** The EAB key that grants the name. */
   readonly grantedBy?: string | undefined;
   /** The request, if this is a pre-authorization (§7.4.1). */
@@ -186,9 +188,9 @@ export function createAuthorization(
   policy: Policy,
   account: string,
   identifier: Identifier,
-  { subdomains = false, grantedBy, request }: AuthorizationOptions = {},
+  { subdomains = false, pair, grantedBy, request }: AuthorizationOptions = {},
 ): string {
-  const id = newObjectId(tx);
+  const id = pair?.id ?? newObjectId(tx);
   const wildcard = isWildcard(identifier);
   const value = wildcard ? identifier.value.slice(2) : identifier.value;
   const isGranted = grantedBy !== undefined;
@@ -197,6 +199,7 @@ export function createAuthorization(
     identifier: { type: identifier.type, value },
     wildcard,
     ...(subdomains && { subdomains }),
+    ...(pair && { partner: pair.partner }),
     ...(isGranted && { grantedBy }),
     ...(request && { alone: { ...(request.client !== undefined && { client: request.client }) } }),
     createdMs: tx.now.wallMs,

@@ -44,6 +44,7 @@ import {
   requireSameDomain,
   wantedRecord,
 } from './persistent-record.ts';
+import { hasStaleProof, withPartnerProof } from './wildcard-pair.ts';
 
 type Validated = InputOf<'validated'>;
 
@@ -83,6 +84,10 @@ export function concludeValidation(
   if (authorization === undefined || !isInProgress(authorization, type)) return;
   if (!holdsLease(tx, authorization)) {
     tx.mark('a result arrived after its lease expired');
+    return;
+  }
+  if (found.ok && hasStaleProof(tx, authorization, attempt)) {
+    validate(tx, authorization, { ...attempt, afterMs: 0 });
     return;
   }
   const result = attempt.record === undefined ? found : recheckResult(tx, authorization, found);
@@ -127,7 +132,7 @@ export function concludeValidation(
   }
   // Renew the lease, or another node would take over while this one waits to retry.
   tx.put(AUTHORIZATION, id, { error, ...renewed(tx, authorization, at) });
-  tx.emit({ kind: 'validate', authorization: id, request });
+  validate(tx, authorization, request);
   tx.log('debug', 'acme', 'validation failed; retrying', why);
 }
 
@@ -148,6 +153,11 @@ export function validateAgain(tx: Transaction, policy: Policy, authorization: Dr
     type === undefined
       ? mailRequest(tx, policy, authorization, account)
       : validationRequest(tx, policy, authorization, account, type);
+  validate(tx, authorization, request);
+}
+
+function validate(tx: Transaction, authorization: Draft, attempt: ValidationRequest): void {
+  const request = withPartnerProof(tx, authorization, attempt);
   tx.emit({ kind: 'validate', authorization: authorization.id, request });
 }
 
@@ -188,8 +198,7 @@ function start(call: AccountCall, authorization: Draft, account: Draft, type: Of
     ...owner,
   });
   const current = tx.get('authorization', authorization.id)!;
-  const request = validationRequest(tx, policy, current, account, type);
-  tx.emit({ kind: 'validate', authorization: authorization.id, request });
+  validate(tx, current, validationRequest(tx, policy, current, account, type));
 }
 
 /** Checks the type's own status, because two nodes may have started different challenges. */

@@ -46,6 +46,8 @@ export interface ValidationRequest extends CaaQuestion {
   readonly token: string;
   /** `token || '.' || thumbprint` (RFC 8555 §8.1). */
   readonly keyAuthorization: string;
+  /** A TXT record may have this one's digest instead: see ../authorizations/wildcard-pair.ts. */
+  readonly partnerKeyAuthorization?: string;
   /** The account URL under former base URLs, for DNS names and records derived from the URL. */
   readonly formerAccountUrls?: readonly string[];
   /** For dns-persist-01. */

@@ -21,6 +21,7 @@ import {
 } from '../authorizations/authorization.ts';
 import { startMailChallenge } from '../authorizations/mail-reply.ts';
 import { ancestorOf } from '../authorizations/subdomain.ts';
+import { type PairedIds, pairUp } from '../authorizations/wildcard-pair.ts';
 import { isDueRenewal, replacedCertificate } from '../certificates/renewal.ts';
 import { audit } from '../events.ts';
 import { requireFresh } from '../forwarding/fresh-reads.ts';
@@ -43,8 +44,14 @@ import { readAutoRenewal, renewalBody } from '../star/auto-renewal.ts';
 import { answer, type Outcome, type Throttled, waitFor } from '../web/answer.ts';
 import { optionalString } from '../web/payload-members.ts';
 import { errorObject, type Problem, problem, type Subproblem } from '../web/problem.ts';
-import { cappedByChain, readPeriod } from './period.ts';
-import { type Choice, chosenIssuer, mailTerms, requireAllowedNames } from './profile.ts';
+import { cappedByChain, readPeriod, shortLifetimeMs } from './period.ts';
+import {
+  type Choice,
+  chosenIssuer,
+  defaultTerms,
+  mailTerms,
+  requireAllowedNames,
+} from './profile.ts';
 import { enforceMailLimit, enforceOrderLimits, hasExemptionsLeft } from './rules.ts';
 
 /** POST new-order (§7.4). */
@@ -58,7 +65,9 @@ export function newOrder(call: WithPayload<AccountCall>): Outcome | Throttled {
   if (choice !== undefined) requireAllowedNames(choice, identifiers);
   requireOneKind(identifiers);
   const capped = cappedByChain(tx, ca);
-  const period = readPeriod(capped, payload, tx.now.wallMs);
+  const shortMs = shortLifetimeMs(ca, payload, tx.now.wallMs);
+  const validityMs = shortMs ?? ca.validityMs;
+  const period = readPeriod({ ...capped, validityMs }, payload, tx.now.wallMs);
   const autoRenewal = readAutoRenewal(policy, capped, payload, tx.now.wallMs);
   const replaces = optionalString(payload, 'replaces');
   const replaced =
@@ -80,13 +89,15 @@ export function newOrder(call: WithPayload<AccountCall>): Outcome | Throttled {
   }
   const granted = fresh.filter((name) => grantingKey(tx, signed.account, name) !== undefined);
   const grantedBy = granted[0] && grantingKey(tx, signed.account, granted[0]);
+  const ordinary = fresh.filter((name) => !granted.includes(name) && !ancestors.has(name.value));
+  const pairs = pairUp(tx, ordinary);
   const authorizations = identifiers.map((identifier, index) => {
     if (granted.includes(identifier)) {
       return createAuthorization(tx, policy, account, identifier, { grantedBy });
     }
     // An attestation covers one key, so it cannot be reused for another order.
     const held = isDevice(identifier) ? undefined : reused[index];
-    return held ?? authorize(call, identifier, ancestors);
+    return held ?? authorize(call, identifier, ancestors, pairs.get(identifier));
   });
   const id = newObjectId(tx);
   const at = tx.timestamp();
@@ -103,7 +114,7 @@ export function newOrder(call: WithPayload<AccountCall>): Outcome | Throttled {
     expiresMs:
       autoRenewal?.endMs ??
       Math.min(tx.now.wallMs + policy.orderExpiryMs, period.notAfterMs ?? Infinity, ...expiries),
-    ...issuerFields(ca, choice, identifiers),
+    ...issuerFields({ ...ca, validityMs }, choice, identifiers, shortMs !== undefined),
     ...(autoRenewal && { autoRenewal, issuer: ca.id, ca: `${ca.id}:auto-renewal` }),
     ...(call.web.client !== undefined && { client: call.web.client }),
     ...senderMember(call.web.sender),
@@ -251,12 +262,17 @@ function readIdentifiers(
 type Ancestors = Map<string, { readonly domain: string; authorization?: string }>;
 
 /** Creates an authorization for a name, or one for its parent domain that siblings share. */
-function authorize(call: AccountCall, name: Identifier, ancestors: Ancestors): string {
+function authorize(
+  call: AccountCall,
+  name: Identifier,
+  ancestors: Ancestors,
+  pair: PairedIds | undefined,
+): string {
   const { tx, policy, signed } = call;
   const account = signed.account.id;
   const ancestor = ancestors.get(name.value);
   if (ancestor === undefined) {
-    const id = createAuthorization(tx, policy, account, name);
+    const id = createAuthorization(tx, policy, account, name, { pair });
     if (name.type === 'email') startMailChallenge(call, id);
     return id;
   }
@@ -294,14 +310,17 @@ function issuerFields(
   ca: CaPolicy,
   choice: Choice | undefined,
   identifiers: readonly Identifier[],
+  isShort: boolean,
 ): Pick<OrderSpec, 'ca' | 'profile' | 'terms'> {
-  const { id } = ca;
+  const { id, validityMs } = ca;
   if (choice !== undefined) {
     const { name, profile } = choice;
-    return { ca: `${id}:${name}`, profile: name, terms: profile.terms };
+    return { ca: `${id}:${name}`, profile: name, terms: { ...profile.terms, validityMs } };
   }
   const isForMail = identifiers.some(({ type }) => type === 'email');
-  return isForMail ? { ca: `${id}:email`, terms: mailTerms(ca) } : { ca: id };
+  if (isForMail) return { ca: `${id}:email`, terms: mailTerms(ca) };
+  // Every release goes by the validity in the terms to tell that `notBefore` is the default.
+  return isShort ? { ca: `${id}:short`, terms: defaultTerms(ca) } : { ca: id };
 }
 
 function plain({ type, value }: Identifier): Identifier {

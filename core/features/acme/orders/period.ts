@@ -27,6 +27,19 @@ export function cappedByChain({ node }: Transaction, ca: CaPolicy): CaPolicy {
   return { ...ca, validUntilMs: chainValidUntilMs };
 }
 
+/** The lifetime that the client asks for, if it is short enough to need less backdating. */
+export function shortLifetimeMs(
+  ca: CaPolicy,
+  payload: JsonObject,
+  nowMs: number,
+): number | undefined {
+  if (optionalTime(payload, 'notBefore') !== undefined) return undefined;
+  const notAfterMs = wholeSecond(optionalTime(payload, 'notAfter'));
+  if (notAfterMs === undefined || notAfterMs <= nowMs) return undefined;
+  const lifetimeMs = notAfterMs - wholeSecond(nowMs)!;
+  return backdatingMs(lifetimeMs) < backdatingMs(ca.validityMs) ? lifetimeMs : undefined;
+}
+
 /** Parses the requested period. Throws malformed if this CA cannot honor it exactly. */
 export function readPeriod(ca: CaPolicy, payload: JsonObject, nowMs: number): Period {
   const { validFromMs, validUntilMs, validityMs } = ca;

@@ -229,16 +229,25 @@ export function caForProfile(ca: CaPolicy): CaPolicy {
   return { ...ca, isForServers: true, isForMail: true };
 }
 
-/** The default terms of an S/MIME certificate (RFC 8550 §4.4). */
-export function mailTerms({ id, validityMs }: CaPolicy): CertificateTerms {
+/** The terms that give the same certificate as an order without any. */
+export function defaultTerms({ id, validityMs, defaultPurposes }: CaPolicy): CertificateTerms {
   return {
     ca: id,
     validityMs,
-    keyUsages: ['digitalSignature', 'contentCommitment', 'keyEncipherment', 'keyAgreement'],
-    purposes: [MAIL_PURPOSE],
+    keyUsages: ['digitalSignature', 'keyEncipherment'],
+    purposes: defaultPurposes,
     subject: {},
     hasCommonName: true,
     isRevocable: true,
+  };
+}
+
+/** The default terms of an S/MIME certificate (RFC 8550 §4.4). */
+export function mailTerms(ca: CaPolicy): CertificateTerms {
+  return {
+    ...defaultTerms(ca),
+    keyUsages: ['digitalSignature', 'contentCommitment', 'keyEncipherment', 'keyAgreement'],
+    purposes: [MAIL_PURPOSE],
   };
 }
 

@@ -238,6 +238,8 @@ export const AUTHORIZATION = kind('authorization', {
         wildcard: flag,
         /** It also covers all subdomains (RFC 9444). */
         subdomains: optional(flag),
+        /** The authorization that its order created for its wildcard, or for its domain. */
+        partner: optional(id),
         /** The EAB key whose grant made it valid from the start. */
         grantedBy: optional(text),
         /** A pre-authorization (RFC 8555 §7.4.1), and the address that requested it. */

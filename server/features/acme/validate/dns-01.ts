@@ -1,6 +1,6 @@
 // The dns-01 challenge (RFC 8555 §8.4). Invariant: validation succeeds if any one TXT record equals
-// the digest of the key authorization. A name and its wildcard share an owner name, so it is normal
-// to find several values there.
+// the digest of a key authorization in the request. A name and its wildcard share an owner name, so it
+// is normal to find several values there.
 
 import { createHash } from 'node:crypto';
 import type { ValidationRequest } from '../../../../core/features/acme/contract/validation.ts';
@@ -18,13 +18,14 @@ const DIGEST = /^[\w-]{43}$/;
 export async function probeDns01(
   { resolver }: { readonly resolver: Resolver },
   attempt: Attempt,
-  { identifier, keyAuthorization }: ValidationRequest,
+  request: ValidationRequest,
 ): Promise<void> {
+  const { identifier } = request;
   if (identifier.type !== 'dns') {
     // RFC 8738 §7.
     throw refused('rejectedIdentifier', 'dns-01 cannot validate an IP address');
   }
-  await requireDigest(resolver, attempt, `_acme-challenge.${identifier.value}`, keyAuthorization);
+  await requireDigest(resolver, attempt, `_acme-challenge.${identifier.value}`, request);
 }
 
 /** Rejects with a ProbeFailure unless one of the TXT records there has the digest. */
@@ -32,12 +33,13 @@ export async function requireDigest(
   resolver: Resolver,
   attempt: Attempt,
   owner: string,
-  keyAuthorization: string,
+  { keyAuthorization, partnerKeyAuthorization }: ValidationRequest,
 ): Promise<void> {
   attempt.begin('dns', `looking up TXT for ${owner}`);
   const values = await resolver.texts(owner).catch(txtLookupFailed);
-  const expected = createHash('sha256').update(keyAuthorization).digest('base64url');
+  const expected = digestOf(keyAuthorization);
   if (values.includes(expected)) return;
+  if (partnerKeyAuthorization && values.includes(digestOf(partnerKeyAuthorization))) return;
   const digests = values.filter((value) => DIGEST.test(value));
   const txt = await resolver.textTtlSecs(owner).then(
     (secs) => ({ digests, ttlMs: secs * 1000 }),
@@ -47,6 +49,10 @@ export async function requireDigest(
   const ttl = txt ? ` (TTL ${formatDuration(txt.ttlMs)})` : '';
   const detail = `TXT ${owner}: ${describeMismatch(values, expected)}; ${CACHE_HINT}${ttl}`;
   throw failed('incorrectResponse', detail, txt);
+}
+
+function digestOf(keyAuthorization: string): string {
+  return createHash('sha256').update(keyAuthorization).digest('base64url');
 }
 
 function describeMismatch(values: readonly string[], expected: string): string {

@@ -17,8 +17,9 @@ const LABEL_BYTES = 10;
 export async function probeDnsAccount01(
   { resolver }: { readonly resolver: Resolver },
   attempt: Attempt,
-  { identifier, keyAuthorization, accountUrl, formerAccountUrls = [] }: ValidationRequest,
+  request: ValidationRequest,
 ): Promise<void> {
+  const { identifier, accountUrl, formerAccountUrls = [] } = request;
   if (identifier.type !== 'dns') {
     throw refused('rejectedIdentifier', 'dns-account-01 cannot validate an IP address');
   }
@@ -26,7 +27,7 @@ export async function probeDnsAccount01(
   for (const url of [accountUrl, ...formerAccountUrls]) {
     const owner = `${accountLabel(url)}._acme-challenge.${identifier.value}`;
     try {
-      await requireDigest(resolver, attempt, owner, keyAuthorization);
+      await requireDigest(resolver, attempt, owner, request);
       return;
     } catch (error) {
       if (!(error instanceof ProbeFailure)) throw error;
