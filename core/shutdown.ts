@@ -63,13 +63,12 @@ function leave(
   const vector = withDot(vectorOf(replica), last);
   const behind = membership.peers.filter((peer) => {
     const seen = links.to(peer).seen ?? EMPTY_VECTOR;
-    return (
-      peer === (to ?? peer) && (hasMore || hasUnseenWrites(membership.self.node, vector, seen))
-    );
+    return peer === (to ?? peer) && hasUnseenWrites(membership.self.node, vector, seen);
   });
-  if (behind.length === 0) return done({ left });
-  if (now.monoMs >= untilMonoMs || !behind.some((peer) => links.to(peer).mayBeUp())) {
-    return done({ left, lacking: behind.map((peer) => membership.urlOf(peer)) });
+  const isWaiting = hasMore || behind.some((peer) => links.to(peer).mayBeUp());
+  if (!isWaiting || now.monoMs >= untilMonoMs) {
+    const lacking = behind.map((peer) => membership.urlOf(peer));
+    return done(lacking.length === 0 ? { left } : { left, lacking });
   }
   // A barrier syncs at once, even from a passive node. Its end may wait for another peer, so poll.
   tx.gossip({ kind: 'want-barrier' });

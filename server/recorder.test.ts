@@ -37,6 +37,7 @@ const OPTIONS: NodeOptions = {
         caaIdentities: [],
         nameConstraints: [],
         isForServers: true,
+        defaultPurposes: [],
         isForMail: true,
       },
     ],

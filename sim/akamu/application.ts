@@ -13,6 +13,7 @@ import { policyOf } from '../features/acme/policy.ts';
 import { acmePorts, isInternal } from '../features/acme/ports.ts';
 import { reloaded } from '../features/acme/profiles.ts';
 import { withoutLimits } from '../features/acme/rules.ts';
+import { isTokenDown } from '../features/acme/signer.ts';
 import { hasCaChanges } from '../features/ca/files.ts';
 import { watchCa, withCaKeys } from '../features/ca/watch.ts';
 import { rotationPorts } from '../features/cluster/ports.ts';
@@ -57,6 +58,7 @@ export const APPLICATION: Application = {
         audited: () => {},
       }),
       isInternal: (effect) => isInternal(effect, running),
+      lacksSigner: () => isTokenDown(env, machine),
       rotation: new Rotation(rotationPorts(running, machine, env)),
     };
   },

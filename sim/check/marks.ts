@@ -89,6 +89,7 @@ export const MARKS = {
   'a node crashed in the middle of a step': 'half of the effects were never carried out',
   'storage missed its deadline': 'the node must leave service, and end its open requests',
   'stalled storage recovered': 'the node must resume without a restart',
+  'a node that was not ready refused a connection': 'its client must finish at another node',
   'a commit failed': 'the process must stop itself',
   'a backup was restored': 'the node must not reuse sequence numbers',
   'a node restarted with an empty disk': 'it must not be taken for one that has seen everything',
@@ -126,6 +127,7 @@ export const MARKS = {
   'a validation stalled': 'a challenge stays in processing for long',
   'issuance waited for a CAA lookup': 'its lease may expire first',
   'an order waited for a signer': 'it must stay processing, and be signed later or elsewhere',
+  'a node without its signer refused a connection': 'it may do so only if a peer can issue',
   'the last CRL was served without a signer': 'it may lack a revocation, but only for that long',
   'a validation waited for a cached record to expire':
     'a wildcard and its domain fail behind a cache',

@@ -42,6 +42,7 @@ const UNSUPPORTED = {
     'availableFromSecs',
     'permanentFault',
     'clockCheck',
+    'listenOnlyWhenReady',
   ],
 } as const satisfies { readonly [W in WorkloadName]: readonly OptionName[] };
 

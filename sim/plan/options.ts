@@ -431,6 +431,13 @@ export const RUN_OPTIONS = {
     swarm: [0, 1],
     about: 'Make a node reject clients while its clock is far from all the others.',
   },
+  listenOnlyWhenReady: {
+    default: 0,
+    min: 0,
+    max: 1,
+    swarm: [0, 0, 0, 1],
+    about: "Make a node refuse clients' connections while it is not ready.",
+  },
   clockJumpsPerHour: {
     default: 0,
     min: 0,

@@ -2,7 +2,7 @@
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { keyText, type StoredRecord } from '../../core/crdt/record.ts';
-import { leaseOf } from '../../core/lease/leases.ts';
+import { LEASE, leaseOf } from '../../core/lease/leases.ts';
 import type { Observed } from '../check/checker.ts';
 import { includes } from '../check/content.ts';
 import { isCompleteDelta } from '../check/deltas.ts';
@@ -23,6 +23,13 @@ export class Replication {
   renewals = 0;
   /** Claims of a lease that another node had not released. */
   takeovers = 0;
+  /**
+   * The longest time from a holder's last write of its lease until another node took over the work.
+   * Named leases do not count: they are taken over only when needed.
+   */
+  longestWaitUs: number | undefined;
+  /** When each lease on work was last written, by key. */
+  readonly #leasedUs = new Map<string, number>();
   readonly #merged = new WeakSet<StoredRecord>();
   readonly #conflicts = new Map<string, readonly Conflict[]>();
 
@@ -36,6 +43,7 @@ export class Replication {
       } else {
         this.#findConflict(seen.node, before, after, world);
         this.#countLease(before, after);
+        this.#timeLease(before, after, world);
       }
     }
   }
@@ -71,6 +79,17 @@ export class Replication {
     const open = conflicts.filter((pair) => pair.some((one) => !includes(schema, stored, one)));
     this.concurrentWrites += conflicts.length - open.length;
     this.#conflicts.set(keyText(stored), open);
+  }
+
+  #timeLease(before: StoredRecord | undefined, after: StoredRecord, { nowUs }: WorldView): void {
+    const old = before && leaseOf(before);
+    const lease = leaseOf(after);
+    if (!lease || after.kind === LEASE.name || sameJson(old ?? null, lease)) return;
+    const key = keyText(after);
+    const waitUs = nowUs - (this.#leasedUs.get(key) ?? nowUs);
+    if (old && old.node !== lease.node)
+      this.longestWaitUs = Math.max(this.longestWaitUs ?? 0, waitUs);
+    this.#leasedUs.set(key, nowUs);
   }
 
   #countLease(before: StoredRecord | undefined, after: StoredRecord): void {

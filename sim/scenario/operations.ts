@@ -83,6 +83,7 @@ export const OPERATIONS: {
       hastes: OFF,
       mistake: MISTAKE,
       days: PICK,
+      hours: PICK,
       profile: PROFILE,
       follows: OFF,
       attests: OFF,

@@ -36,6 +36,10 @@ export class Connections {
     };
   }
 
+  refuse(client: Endpoint, call: number): void {
+    this.#env.network.send(this.#index, client, { kind: 'reset', call, refused: true });
+  }
+
   /** Accepts a request from a client's `call`, or `via` a peer. */
   accept(
     web: WebRequest,

@@ -8,6 +8,7 @@ import {
   type OwnClock,
 } from '../../core/gossip/clocks/peer-clocks.ts';
 import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
+import { clientService } from '../../core/gossip/readiness.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { LocalNode } from '../../core/runtime/admission.ts';
@@ -57,6 +58,8 @@ export interface Services {
   readonly effects: HostPorts<SimApp>['effects'];
   /** True if performing this effect is no `visible` event. */
   isInternal?(effect: Effect): boolean;
+  /** Whether the node cannot sign at the moment. */
+  lacksSigner?(): boolean;
   /** Replaces the KEM key of the transport, on request or because a peer knows a later one. */
   readonly rotation?: {
     run(answered: Answered<Result>): void;
@@ -137,7 +140,7 @@ export class Process {
       secret: machine.secret,
       keys: () => machine.keys,
       isDuplicate: () => machine.isDuplicate,
-      isReady: () => machine.isReady,
+      isReady: () => machine.isReady && this.#checkSigner() === undefined,
       ownClock: () => machine.ownClock,
       now: () => machine.now(),
       // Waits for a turn, so that a crash during the rotation does not interrupt the handshake.
@@ -181,7 +184,9 @@ export class Process {
     const { call } = content;
     const respond = this.#connections.responder(from, call);
     const report: Answered<Result> = (result) => respond(result && toResponse(result));
-    if (this.host.isStalled && content.kind !== 'hangup') respond(undefined);
+    if (content.kind === 'request' && this.#refusesConnection())
+      this.#connections.refuse(from, call);
+    else if (this.host.isStalled && content.kind !== 'hangup') respond(undefined);
     else if (content.kind === 'request' && this.#rejectsClient()) respond(undefined);
     else if (content.kind === 'request') this.#connections.accept(content.web, respond, { call });
     else if (content.kind === 'command') this.host.command(content.command, report);
@@ -237,6 +242,38 @@ export class Process {
 
   get skewedPeers(): readonly string[] {
     return this.#peers.clocks.skewedPeers(this.#machine.now());
+  }
+
+  get #listensOnlyWhenReady(): boolean {
+    return this.#env.options.listenOnlyWhenReady === 1 && this.#machine.release === undefined;
+  }
+
+  /** Why the node cannot sign. The server checks periodically; here it is only when that matters. */
+  #checkSigner(): string | undefined {
+    const isLost = this.#listensOnlyWhenReady && this.#services.lacksSigner?.() === true;
+    this.#peers.clocks.noteSigner(!isLost, this.#machine.now().monoMs);
+    return isLost ? 'no signer' : undefined;
+  }
+
+  /** Every request comes in on a new connection to the ACME port. */
+  #refusesConnection(): boolean {
+    if (!this.#listensOnlyWhenReady) return false;
+    const machine = this.#machine;
+    const signerError = this.#checkSigner();
+    if (signerError !== undefined) this.later(TURN_US, () => this.#measureClocks());
+    const host = {
+      outage: this.host.isStalled ? 'stalled' : undefined,
+      isStopping: false,
+      clock: this.#clockVerdict,
+      signerError: () => signerError,
+    };
+    const canPeerIssue = this.#peers.clocks.canPeerIssue(machine.now().monoMs);
+    const service = clientService(host, machine.isReady ? undefined : 'not ready', canPeerIssue);
+    if (service === 'none')
+      this.#env.mark('a node that was not ready refused a connection', machine.index);
+    if (service === 'crls')
+      this.#env.mark('a node without its signer refused a connection', machine.index);
+    return service !== 'all';
   }
 
   #rejectsClient(): boolean {

@@ -1,7 +1,7 @@
 // The internet as validators see it: web servers, DNS and TLS endpoints on which clients publish
 // challenge responses (RFC 8555 §8, RFC 8737). Validations take time, servers fail or stall, and
 // name servers return stale answers.
-// Invariant: a validation succeeds only if the correct response is published when it arrives.
+// Invariant: a validation succeeds only if a response that it accepts is published or cached.
 // Clients decide what to publish, and the core decides what a result means.
 
 import {
@@ -214,6 +214,7 @@ export class SimulatedInternet implements Internet {
     const entries = this.#published.get(responseLocation(type, name, token)) ?? [];
     const shown = entries.filter(({ shownUs }) => shownUs <= this.#world.nowUs);
     const txt = this.#cachedAnswer(request, shown);
+    if (this.#hasPartnerProof(request, shown, txt)) return { ok: true };
     if (txt !== undefined && !txt.digests.includes(this.#digestOf(request))) {
       // The validators of earlier releases do not report the answer.
       return { ...WRONG_RECORD, ...(this.#world.nodes[node]!.release === undefined && { txt }) };
@@ -225,6 +226,16 @@ export class SimulatedInternet implements Internet {
     if (entries.length > shown.length) this.#world.mark('a name server gave a stale answer');
     const detail = `${identifier.value} does not show the answer`;
     return { ok: false, problem: 'unauthorized', detail, mayPass: true };
+  }
+
+  #hasPartnerProof(
+    { partnerKeyAuthorization: keyAuthorization }: ValidationRequest,
+    shown: readonly Published[],
+    txt: TxtAnswer | undefined,
+  ): boolean {
+    if (keyAuthorization === undefined) return false;
+    const digests = txt?.digests ?? shown.map((entry) => this.#digestOf(entry));
+    return digests.includes(this.#digestOf({ keyAuthorization }));
   }
 
   #cachedAnswer(

@@ -19,19 +19,29 @@ const STALL_PPM = 100_000;
 /** The product's timeout for a token. */
 const TIMEOUT_US = 10 * SECOND;
 
+type Node = Versioned & { readonly index: number };
+
+export function isTokenDown({ options, draws, queue, phase }: Environment, node: Node): boolean {
+  if (phase !== 'safety' || !hasFeature(node, 'hardware-tokens')) return false;
+  const period = Math.floor(queue.nowUs / PERIOD_US);
+  return draws.chance(options.signerFailPpm, OUTAGE, node.index, period);
+}
+
 /** How a signature that is requested now turns out; undefined if the key is in memory. */
 export function signingOutcome(
-  { options, draws, queue: { nowUs }, phase }: Environment,
-  node: Versioned & { readonly index: number },
+  env: Environment,
+  node: Node,
   ca: string,
 ): { readonly afterUs: number; readonly fails: boolean } | undefined {
+  const { options, draws, phase } = env;
+  const { nowUs } = env.queue;
   const { index } = node;
   // The issuance log has a key file only.
   if (options.signerFailPpm === 0 || !hasFeature(node, 'hardware-tokens') || ca === LOG_CA)
     return undefined;
   const afterUs = draws.exponential(MEAN_US, DELAY, index, nowUs);
   if (phase !== 'safety') return { afterUs, fails: false };
-  const fails = draws.chance(options.signerFailPpm, OUTAGE, index, Math.floor(nowUs / PERIOD_US));
+  const fails = isTokenDown(env, node);
   if (!draws.chance(STALL_PPM, STALL, index, nowUs)) return { afterUs, fails };
   return { afterUs: fails ? TIMEOUT_US : draws.below(TIMEOUT_US, DELAY, index, nowUs), fails };
 }

@@ -1,8 +1,9 @@
 // Checks the command `leave`, which a server sends before it stops. The node must release its leases,
-// and must not reclaim the log's write slot. It must try every peer again, give up early only on
-// unreachable ones, keep to its timeout, and name exactly the peers that are missing its writes.
-// Misses: the release of leases whose records have to be read first, and a `leave` that waits for a
-// single peer, which the simulator does not send.
+// except on email challenges, and must not reclaim a named lease. It must try every peer again, give
+// up early only on unreachable ones, keep to its timeout, and name exactly the peers that are missing
+// its writes.
+// Misses: the release of leases whose records have to be read first, or that need several steps, and a
+// `leave` that waits for a single peer, which the simulator does not send.
 
 import { vectorOf } from '../../../core/crdt/replica.ts';
 import { EMPTY_VECTOR, hasUnseenWrites } from '../../../core/crdt/version-vector.ts';
@@ -26,7 +27,7 @@ const INVARIANT = 'a node that stops hands over its leases and its writes';
 interface Leave {
   readonly sinceMonoMs: number;
   readonly deadlines: Deadlines<'finished leaving'>;
-  /** How many leases it has released; undefined if it had to wait for a read. */
+  /** How many leases it has released; undefined if that takes more than one step. */
   readonly left: number | undefined;
 }
 
@@ -34,6 +35,8 @@ class Process implements Judge {
   readonly #traffic: Traffic;
   /** By request. */
   readonly #open = new Map<number, Leave>();
+  /** The authorizations with an email challenge. */
+  readonly #emails = new Set<string>();
   #awayUntilMonoMs = 0;
 
   constructor(traffic: Traffic) {
@@ -42,6 +45,7 @@ class Process implements Judge {
 
   judge(step: Observed<'step'>, world: WorldView): Finding | undefined {
     const { input, effects } = step;
+    for (const { id, fields } of storedBy(step)) if ('mail' in fields) this.#emails.add(id);
     let wrong = step.now.monoMs < this.#awayUntilMonoMs ? this.#judgeClaims(step) : undefined;
     const isLeave = input.kind === 'command' && input.command.kind === 'leave';
     if (isLeave && !isUnknownCommand(world.nodes[step.node]!, input.command))
@@ -66,30 +70,31 @@ class Process implements Judge {
     const deadlines = new Deadlines<'finished leaving'>(this.#traffic);
     deadlines.set('finished leaving', true, SHUTDOWN_LIMITS.leaveMs + 2 * LIMITS.waitCheckMs);
     const released = storedBy(step).filter((record) => leaseOf(record)?.released);
-    const left = isExact ? released.length : undefined;
+    const { own } = context.leases!;
+    const isOneStep = released.length + own.length <= SHUTDOWN_LIMITS.leftAtOnce;
+    const left = isExact && isOneStep ? released.length : undefined;
     this.#open.set(request, { sinceMonoMs: step.now.monoMs, deadlines, left });
     if (!isExact || gossip.membership.isStopped) return undefined;
     this.#awayUntilMonoMs = step.now.monoMs + SHUTDOWN_LIMITS.awayMs;
     const skipped = gossip.membership.peers.find((peer) => !gossip.links.to(peer).mayBeUp());
     if (skipped !== undefined) return `leaves without trying ${skipped} again`;
-    const isChallenge = released.some(({ kind }) => kind === 'authorization');
-    if (isChallenge) return 'releases a challenge as it leaves, which may have sent its email';
-    const kept = context.leases!.own.find(({ kind }) => kind !== 'authorization');
-    if (kept === undefined || released.length === SHUTDOWN_LIMITS.leftAtOnce) return undefined;
+    if (released.some(({ id }) => this.#emails.has(id)))
+      return 'releases an email challenge as it leaves, although its email may be on its way';
+    const kept = own.find(({ id }) => !this.#emails.has(id));
+    if (kept === undefined || !isOneStep) return undefined;
     return `keeps its lease on ${kept.kind}/${kept.id} as it leaves`;
   }
 
-  /** Only the log's slot: a stopping server no longer requests the lease for cluster-wide jobs. */
   #judgeClaims({ effects }: Observed<'step'>): string | undefined {
     const { node } = this.#traffic.context.options;
     const written = effects.flatMap((effect, at) => {
       return effect.kind === 'persist' && !isMergeAt(effects, at) ? effect.records : [];
     });
-    const slot = written.find(({ kind, id }) => kind === LEASE.name && id.startsWith('log/'));
-    const lease = slot && leaseOf(slot);
-    return lease?.node === node && !lease.released
-      ? "claims the log's write slot although it is leaving"
-      : undefined;
+    const claimed = written.find((record) => {
+      const lease = leaseOf(record);
+      return record.kind === LEASE.name && lease?.node === node && !lease.released;
+    });
+    return claimed && `claims the lease ${claimed.id} although it is leaving`;
   }
 
   #judgeResult(leave: Leave, result: JsonObject, monoMs: number): string | undefined {

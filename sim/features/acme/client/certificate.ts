@@ -77,9 +77,9 @@ export const CERTIFICATE_STAGES: Stages = {
       flow.memory.profile = String(profile);
       const choice = profile === 'none' ? {} : { profile };
       const renewal = replaces === undefined ? {} : { replaces };
-      const days = Number(flow.with['days'] ?? 0);
-      const endMs = EPOCH_MS + Math.floor(world.nowUs / MS) + days * DAY_MS;
-      const isFree = days === 0 || profile !== 'none' || flow.with['follows'] === true;
+      const hours = 24 * Number(flow.with['days'] ?? 0) + Number(flow.with['hours'] ?? 0);
+      const endMs = EPOCH_MS + Math.floor(world.nowUs / MS) + (hours * DAY_MS) / 24;
+      const isFree = hours === 0 || profile !== 'none' || flow.with['follows'] === true;
       const begins = flow.with['begins'] === true && { notBefore: formatTime(endMs - DAY_MS) };
       const period = isFree ? {} : { notAfter: formatTime(endMs), ...begins };
       const payload = {

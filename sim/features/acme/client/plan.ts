@@ -190,7 +190,7 @@ function drawCertificate(sequence: Sequence, client: number): With {
   };
 }
 
-/** Subdomain orders, restricted key types, a requested notBefore, and unusual STAR terms. */
+/** Subdomain orders, key types, requested periods, unusual STAR terms, and wildcard pairs. */
 function drawRuled(sequence: Sequence, client: number): With {
   const count = 1 + sequence.below(3);
   const domain = sequence.pick([undefined, `c${client}.example`, `c${client}.example`]);
@@ -209,7 +209,14 @@ function drawRuled(sequence: Sequence, client: number): With {
     ...(sequence.below(4) === 0 && keyed),
     ...(sequence.below(10) === 0 && { days: 30, begins: true, profile: 'none' }),
     ...(sequence.below(6) === 0 && { follows: true, wish: sequence.pick(RENEWAL_REQUEST_NAMES) }),
+    ...(sequence.below(10) === 0 && { days: 0, hours: 6, begins: false, profile: 'none' }),
+    ...(sequence.below(6) === 0 && drawPair(sequence, client)),
   };
+}
+
+function drawPair(sequence: Sequence, client: number): With {
+  const domain = `pair${client}-${sequence.below(3)}.example`;
+  return { identifiers: [domain, `*.${domain}`].map((value) => ({ type: 'dns', value })) };
 }
 
 /** Every other order tests the borders of the grants. */

@@ -2,8 +2,8 @@
 // its lease unchanged for the TTL plus 5%, or released, and the candidates ranked before it have had
 // their steps. Time is the node's own and counts only at its ticks, so a pause or a clock fault
 // never makes it late.
-// Detects: expired leases that are never noticed, or noticed late.
-// Misses: a wrong rank, because every node may take as long as the last; the write slot and named
+// Detects: expired leases that are never noticed, or noticed late; waiting for a dead holder's turn.
+// Misses: a wrong rank among the nodes that do not hold the lease; the write slot and named
 // leases, which are taken over only on demand; leases first seen while the watch list is full, or
 // after the rescan that follows.
 // The deadline includes the time for pending loads and earlier batches of takeovers.
@@ -14,6 +14,7 @@ import { caOf, orderSpec } from '../../../../core/features/acme/records/records.
 import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import { LEASE, leaseOf } from '../../../../core/lease/leases.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
+import { isLeaving } from '../../../../core/runtime/leases.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { recordFinding, recordText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
@@ -42,6 +43,8 @@ interface Watched {
 }
 
 class Watcher {
+  /** The node's ID. */
+  id = '';
   /** Everything that takes up room in the node's watch list. */
   readonly leases = new Set<string>();
   readonly work = new Map<string, Watched>();
@@ -61,6 +64,7 @@ export function takeovers(): Checker {
 
 function start({ node, disk }: Observed<'start'>, world: WorldView): Watcher {
   const watcher = new Watcher();
+  watcher.id = world.nodes[node]!.id;
   watcher.runsLog = world.nodes[node]!.policy.log !== undefined;
   for (const record of disk.records()) store(watcher, record, undefined, world);
   return watcher;
@@ -72,6 +76,7 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
   const { node, now, input } = seen;
   follow(watcher, seen, world);
   if (input.kind !== 'tick' && input.kind !== 'loaded') return undefined;
+  const context = world.nodes[node]!.node?.context;
   for (const [key, watched] of watcher.work) {
     world.judged();
     const lacksSigner = watched.record.kind === 'order' && now.monoMs < watcher.backoffEndMonoMs;
@@ -83,10 +88,9 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
         mayBeHeld ? 'held-entry' : 'cannot-sign',
         waitedMs > limitMs(watcher, watched.record, world),
       );
-      // The node tries again after every step.
-      watched.nextMonoMs = now.monoMs + stepMs(world);
-      watched.batchesLeft = undefined;
-    } else if (input.kind === 'tick') countBatch(watcher, watched, now.monoMs, world);
+      postpone(watched, now.monoMs, world);
+    } else if (context && isLeaving(context)) postpone(watched, now.monoMs, world);
+    else if (input.kind === 'tick') countBatch(watcher, watched, now.monoMs, world);
     // Any pending load may be the one that a takeover, or the scan after a start, is waiting for.
     if (watcher.loads.size > 0) continue;
     watched.sinceMonoMs ??= now.monoMs;
@@ -99,6 +103,12 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
     return recordFinding(world, INVARIANT, node, record, what);
   }
   return undefined;
+}
+
+/** A node that declines a takeover tries again after every step. */
+function postpone(watched: Watched, monoMs: number, world: WorldView): void {
+  watched.nextMonoMs = monoMs + stepMs(world);
+  watched.batchesLeft = undefined;
 }
 
 function follow(
@@ -167,10 +177,12 @@ function countBatch(watcher: Watcher, watched: Watched, monoMs: number, world: W
   watched.nextMonoMs = monoMs + BATCH_PAUSE_MS;
 }
 
-/** How long the last-ranked candidate waits for a lease to change. */
-function limitMs({ peers }: Watcher, record: StoredRecord, world: WorldView): number {
+/** How long the last-ranked candidate waits for a lease to change. No node waits for its holder. */
+function limitMs({ id, peers }: Watcher, record: StoredRecord, world: WorldView): number {
   const { nodes, ownershipTtlSecs } = world.options;
-  const rank = Math.max(peers.size, nodes - 1);
+  const holder = leaseOf(record)?.node ?? '';
+  const isOtherNode = holder !== id && world.nodes.some((node) => node.id === holder);
+  const rank = Math.max(peers.size - Number(peers.has(holder)), nodes - 1 - Number(isOtherNode));
   if (leaseOf(record)?.released) return rank * RELEASED_STEP_MS;
   return ownershipTtlSecs * 1050 + rank * stepMs(world);
 }

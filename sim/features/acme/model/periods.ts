@@ -22,6 +22,13 @@ export function periodOf(ca: CaPolicy, validityMs: number, requested: Period, no
   return { notBeforeMs, notAfterMs };
 }
 
+/** A requested lifetime replaces the maximum if it needs less backdating. */
+export function validityOf(maxMs: number, requested: Period, nowMs: number): number {
+  if (requested.notBeforeMs !== undefined) return maxMs;
+  const lifetimeMs = (requested.notAfterMs ?? Infinity) - wholeSecond(nowMs);
+  return backdatingOf(lifetimeMs) < backdatingOf(maxMs) ? lifetimeMs : maxMs;
+}
+
 /** A certificate is backdated by a tenth of its validity, up to an hour. */
 export function backdatingOf(validityMs: number = Infinity): number {
   return Math.min(CLOCK_GRACE_MS, wholeSecond(validityMs / 10));

@@ -14,7 +14,7 @@ import { serialOfRenewal } from '../serial-number.ts';
 import { endOf } from './documents.ts';
 import { isSwitchedOff } from './model.ts';
 import { grantCovers } from './names.ts';
-import { periodOf } from './periods.ts';
+import { periodOf, validityOf } from './periods.ts';
 import { issued } from './revocation.ts';
 import { authorizes, type RequestedIdentifier } from './rules.ts';
 import { authorizationStatus } from './status.ts';
@@ -28,6 +28,7 @@ const MAIL_TERMS = {
   hasCommonName: true,
   isRevocable: true,
 };
+const SERVER_TERMS = { ...MAIL_TERMS, keyUsages: ['digitalSignature', 'keyEncipherment'] };
 
 export function newOrder(exchange: Exchange): Changes {
   const { id, account, payload = {}, web, policy, nowMs, before, after } = exchange;
@@ -109,6 +110,7 @@ function authorization(
     identifier: { type, value: value.replace('*.', '') },
     wildcard,
     subdomains: subdomains || undefined,
+    partner: partnerOf(record, exchange),
     grantedBy,
     alone,
     createdMs: nowMs,
@@ -119,6 +121,18 @@ function authorization(
   };
   const mail = type === 'email' ? 'processing' : undefined;
   return { made, status: grantedBy ? 'valid' : 'pending', mail };
+}
+
+/** The other new authorization of the same order and name, if both need a challenge for just that. */
+function partnerOf(record: StoredRecord, { records }: Exchange): string | undefined {
+  const key = identifierKey(authorizationSpec(record).identifier);
+  const pair = records.filter((each) => {
+    if (each.kind !== 'authorization') return false;
+    const { identifier, subdomains, grantedBy } = authorizationSpec(each);
+    return identifierKey(identifier) === key && !subdomains && grantedBy === undefined;
+  });
+  const ids = pair.map(({ id }) => id);
+  return ids.includes(record.id) ? ids.find((id) => id !== record.id) : undefined;
 }
 
 /** The EAB key that grants a name. While its feature gate may be closed, the record is trusted. */
@@ -166,10 +180,15 @@ function issuerOf({ payload = {}, scope, policy, nowMs }: Exchange, isForMail: b
     return terms ? id === terms.ca : id.startsWith(scope?.ca ?? '');
   })!;
   const requested = { notBeforeMs: timeOf(notBefore), notAfterMs: timeOf(notAfter) };
-  const period = periodOf(ca, (terms ?? ca).validityMs, requested, nowMs);
-  if (terms !== undefined) return { period, issuer: { ca: `${ca.id}:${profile}`, profile, terms } };
-  const forMail = { ...MAIL_TERMS, ca: ca.id, validityMs: ca.validityMs };
-  return { period, issuer: isForMail ? { ca: `${ca.id}:email`, terms: forMail } : { ca: ca.id } };
+  const validityMs = validityOf((terms ?? ca).validityMs, requested, nowMs);
+  const period = periodOf(ca, validityMs, requested, nowMs);
+  const on = (suffix: string, content: object) => {
+    return { ca: `${ca.id}:${suffix}`, terms: { ...content, ca: ca.id, validityMs } };
+  };
+  if (terms !== undefined) return { period, issuer: { ...on(String(profile), terms), profile } };
+  if (isForMail) return { period, issuer: on('email', MAIL_TERMS) };
+  const short = on('short', { ...SERVER_TERMS, purposes: ca.defaultPurposes });
+  return { period, issuer: validityMs < ca.validityMs ? short : { ca: ca.id } };
 }
 
 function starIssuer(label: string): object {

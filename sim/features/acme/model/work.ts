@@ -3,7 +3,10 @@
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
-import type { ValidationResult } from '../../../../core/features/acme/contract/validation.ts';
+import type {
+  ValidationRequest,
+  ValidationResult,
+} from '../../../../core/features/acme/contract/validation.ts';
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import { ACCOUNT, AUTHORIZATION, ORDER } from '../../../../core/features/acme/records/kinds.ts';
 import {
@@ -21,7 +24,7 @@ import { accountStatusOf } from './model.ts';
 import { renewalPeriod } from './periods.ts';
 import { expectedRetry } from './retries.ts';
 import { authorizes, hasLostGrant, isClosedNow } from './rules.ts';
-import { challengeStatus } from './status.ts';
+import { authorizationStatus, challengeStatus } from './status.ts';
 
 type InputOf<K extends Input['kind']> = Extract<Input, { kind: K }>;
 
@@ -31,6 +34,9 @@ export function wrongAttempt({ authorization: id, request }: EffectOf<'validate'
   const { after, policy, step } = scene;
   const record = after('authorization', id)!;
   const { type } = request;
+  // It may repeat an attempt whose partner's proof has stopped counting.
+  if (authorizationSpec(record).partner && request.sinceMonoMs < step.now.monoMs)
+    return difference('proof', request.partnerKeyAuthorization, undefined);
   const state = type === 'email-reply-00' ? record.fields['mail'] : challengeStatus(record, type);
   if (record.fields['status'] !== 'pending' || state !== 'processing')
     return `${type} is not in progress`;
@@ -54,6 +60,7 @@ export function wrongAttempt({ authorization: id, request }: EffectOf<'validate'
     token,
     mailToken,
     keyAuthorization: `${mailToken ?? ''}${token}.${thumbprint}`,
+    partnerKeyAuthorization: partnerProof(record, request, scene),
     accountUrl: url('account', account),
     formerAccountUrls: /^dns-[a-z]/.test(type)
       ? policy.formerBaseUrls.map((base) => `${base}/acme/account/${account}`)
@@ -63,6 +70,21 @@ export function wrongAttempt({ authorization: id, request }: EffectOf<'validate'
     sinceMonoMs: step.now.monoMs,
     afterMs: 0,
   });
+}
+
+/** The second proof that an attempt may accept: that of its order's domain or wildcard. */
+function partnerProof(
+  record: StoredRecord,
+  { type, keyAuthorization }: ValidationRequest,
+  { after, nowMs }: Scene,
+): string | undefined {
+  const partner = after('authorization', authorizationSpec(record).partner ?? '');
+  if (partner === undefined || !/^dns-(account-)?01$/.test(type)) return undefined;
+  const validated = (member: string) => registerMember(partner, 'validated', member);
+  const isRecent = Math.abs(nowMs - Number(validated('atMs'))) <= ACME_LIMITS.dnsCacheMs;
+  const counts =
+    isRecent && validated('type') === type && authorizationStatus(partner, nowMs) === 'valid';
+  return counts ? keyAuthorization.replace(/^[^.]+/, authorizationSpec(partner).token) : undefined;
 }
 
 /** Judges the commit that applies the result of a validation attempt (§8.2). */
@@ -84,6 +106,9 @@ export function wrongValidation(input: InputOf<'validated'>, scene: Scene): stri
   if (record.fields['status'] !== 'pending') return 'the authorization was decided before';
   if (result.ok && type === 'email-reply-00')
     return judge({ mail: 'sent' }, 'challenge email sent');
+  const partnerKeyAuthorization = partnerProof(record, attempt, scene);
+  if (result.ok && attempt.partnerKeyAuthorization && !partnerKeyAuthorization)
+    return "the proof of the authorization's partner no longer counts";
   if (result.ok) {
     const [{ id: ca, caaIdentities }] = policy.cas;
     const { untilMs = Infinity } = result;
@@ -98,7 +123,8 @@ export function wrongValidation(input: InputOf<'validated'>, scene: Scene): stri
   const failures = failuresOf(record) + 1;
   const retry = result.mayPass && expectedRetry(attempt, result.txt, failures, scene);
   const error = { type: new RegExp(`:${result.problem}$`), detail: ANYTHING, status: ANYTHING };
-  if (retry) return judge({ error }, 'validation failed; retrying', retry);
+  if (retry)
+    return judge({ error }, 'validation failed; retrying', { ...retry, partnerKeyAuthorization });
   // The status of a newer challenge type cannot say that it has failed.
   const failure = /^(?:http|dns|tls-alpn)-01$/.test(type)
     ? { [type]: 'invalid' }
