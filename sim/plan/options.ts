@@ -318,10 +318,10 @@ export const RUN_OPTIONS = {
   olderRelease: {
     default: 1,
     min: 1,
-    max: 6,
-    // Not 6 while 0.6 has the current schema and protocol.
+    max: 7,
+    // Not 6 or 7 while 0.6 and 0.7 have the current protocol.
     swarm: [1, 1, 4, 3, 5, 2],
-    about: 'Their release, from 1 for 0.1 to 6 for 0.6.',
+    about: 'Their release, from 1 for 0.1 to 7 for 0.7.',
   },
   upgradeSecs: {
     default: 0,

@@ -37,6 +37,13 @@ test('the swarm draws every release that speaks an older protocol', () => {
   );
 });
 
+test('a release that holds journal entries has the rules to apply them', () => {
+  for (const release of RELEASES.filter(({ settings }) => settings.includes('held'))) {
+    for (const { name, journal } of schemaOf(release).kinds)
+      assert.is(journal, SCHEMA.kind(name)!.journal, `${name} must have its journal rule`);
+  }
+});
+
 for (const [at, release] of RELEASES.entries()) {
   const old = schemaOf(release);
 

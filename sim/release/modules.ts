@@ -34,7 +34,12 @@ export function registryOf(release: AkamuRelease | undefined): Registry<Akamu> {
 }
 
 export function schemaOf(release: AkamuRelease): Schema {
-  return new Schema(release.kinds.map((kind) => ({ ...indexesOf(kind.name, release), ...kind })));
+  const kinds = release.kinds.map((kind) => {
+    // Handlers compare and apply held entries by the rules that wrote them, which are the current ones.
+    const { journal } = SCHEMA.kind(kind.name)!;
+    return { ...indexesOf(kind.name, release), ...kind, journal };
+  });
+  return new Schema(kinds);
 }
 
 /** Expiry and database columns, which have not changed and which the current handlers query. */

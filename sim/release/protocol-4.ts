@@ -21,7 +21,7 @@ const { first, opaque } = field;
 const crlNumber = matching(/^\d{1,49}$/);
 const serials = list(matching(/^[0-9a-f]{2,40}$/));
 
-const login = object({
+export const LOGIN_MEMBERS = {
   atMs: time,
   clientId: text,
   subject: text,
@@ -30,7 +30,7 @@ const login = object({
   address: optional(text),
   claim: text,
   values: list(text),
-});
+};
 
 const crl = object({
   thisUpdateMs: time,
@@ -54,7 +54,7 @@ const evidence = object({
   vouchedUpTo: optional(isTimestamp),
 });
 
-const subordinate = object({
+export const SUBORDINATE_MEMBERS = {
   parent: hash,
   serial: text,
   key: hash,
@@ -62,17 +62,17 @@ const subordinate = object({
   notAfterMs: time,
   pem: text,
   atMs: time,
-});
+};
 
 const ADDED_FIELDS: FieldChanges = {
   node: { missing: opaque() },
-  operator: { login: opaque(login) },
+  operator: { login: opaque(object(LOGIN_MEMBERS)) },
 };
 
 const ADDED_KINDS = [
   releasedKind('import-evidence', { fields: { made: first(evidence) }, required: ['made'] }),
   releasedKind('ca-subordinate', {
-    fields: { made: first(subordinate) },
+    fields: { made: first(object(SUBORDINATE_MEMBERS)) },
     required: ['made'],
     isUrgent: true,
   }),

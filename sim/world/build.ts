@@ -11,7 +11,7 @@ import type { Options } from '../plan/options.ts';
 import type { Environment } from './environment.ts';
 import type { Machine } from './machine.ts';
 import { peersOf } from './peer-urls.ts';
-import { hasFeature } from './release.ts';
+import { hasBehaviour, hasFeature } from './release.ts';
 import { replicaAtStart } from './replica.ts';
 import type { NodeView } from './world.ts';
 
@@ -43,8 +43,7 @@ export function runtimeOptions(
     node: machine.id,
     replica: replicaAtStart(machine, env),
     clockDoubt: machine.disk.metadata.get(CLOCK_DOUBT),
-    // Earlier releases keep no digest in single-node mode.
-    ...(machine.release === undefined && { digestKey }),
+    ...(hasBehaviour(machine, 'single-node-digest') && { digestKey }),
     ...(options.nodes > 1 && {
       gossip: {
         self,

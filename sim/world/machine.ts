@@ -31,7 +31,7 @@ import { type Message, refusalOf } from './message.ts';
 import { keysAtStart, type NodeKeys } from './node-keys.ts';
 import type { Changes, CrashPoint, DiskExchange } from './observation.ts';
 import { machineAt, peersOf, roleOf } from './peer-urls.ts';
-import { hasFeature, releaseAt } from './release.ts';
+import { hasBehaviour, hasFeature, releaseAt } from './release.ts';
 import { replicaAtStart } from './replica.ts';
 import type { Services } from './shell.ts';
 import { type Platform, Process } from './shell.ts';
@@ -349,7 +349,7 @@ export class Machine implements NodeView, Platform {
     if (env.options.journal === 0 || !hasFeature(this, 'journal')) return undefined;
     const atUs = env.queue.nowUs;
     const steps = env.build.replaySteps ?? REPLAY_STEPS;
-    const choose = release ? chooseByName : chooseJournals;
+    const choose = hasBehaviour(this, 'journal-ancestry') ? chooseJournals : chooseByName;
     const start = { role: roleOf(node, env), boot: `${node}-${this.boot}`, choose };
     if (move && !release && this.#host.move(move, disk, start))
       env.mark(`a node started on a ${move.change} host`, node);

@@ -5,7 +5,7 @@ import { FEATURES, PROTOCOL } from '../../core/gossip/versions/protocol.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Options } from '../plan/options.ts';
 import type { Environment } from './environment.ts';
-import type { Release } from './types.ts';
+import type { Behaviour, Release } from './types.ts';
 
 /** The time between the upgrades of two nodes. */
 const UPGRADE_GAP_SECS = 10;
@@ -34,6 +34,10 @@ export function protocolOf({ release }: Versioned): number {
 
 export function hasFeature(node: Versioned, feature: keyof typeof SINCE): boolean {
   return protocolOf(node) >= SINCE[feature];
+}
+
+export function hasBehaviour({ release }: Versioned, behaviour: Behaviour): boolean {
+  return release === undefined || (release.behaviours ?? []).includes(behaviour);
 }
 
 /** Whether a node runs a release that did not give the guarantee that a checker tests. */

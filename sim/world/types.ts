@@ -61,9 +61,13 @@ export interface WireRelease {
   /** The members that it knows. Protocol 0 rejects any others, and later versions ignore them. */
   readonly request: Members;
   readonly delta: Members;
+  /** What it does that its protocol version does not imply. */
+  readonly behaviours?: readonly Behaviour[];
   /** Checkers of guarantees that it did not give, each with the reason. */
   readonly exempt: { readonly [checker: string]: string };
 }
+
+export type Behaviour = 'journal-ancestry' | 'single-node-digest' | 'txt-answers';
 
 export type SimApp = Of<'app', PlainApp>;
 export type Command = Of<'command', { readonly kind: string }>;

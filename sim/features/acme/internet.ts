@@ -17,6 +17,7 @@ import { MANUAL } from '../../../core/features/acme/records/records.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { MS, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
+import { hasBehaviour } from '../../world/release.ts';
 import type { Actor, World } from '../../world/world.ts';
 import { DnsCache } from './dns-cache.ts';
 import { SimulatedMail } from './mail.ts';
@@ -216,8 +217,8 @@ export class SimulatedInternet implements Internet {
     const txt = this.#cachedAnswer(request, shown);
     if (this.#hasPartnerProof(request, shown, txt)) return { ok: true };
     if (txt !== undefined && !txt.digests.includes(this.#digestOf(request))) {
-      // The validators of earlier releases do not report the answer.
-      return { ...WRONG_RECORD, ...(this.#world.nodes[node]!.release === undefined && { txt }) };
+      const isReported = hasBehaviour(this.#world.nodes[node]!, 'txt-answers');
+      return { ...WRONG_RECORD, ...(isReported && { txt }) };
     }
     const right = shown.find((entry) => entry.keyAuthorization === keyAuthorization);
     if (right !== undefined) {

@@ -214,9 +214,9 @@ class Session {
       notAfterMs: this.#nowMs() + (1 + (pick % 60)) * 1000,
       pem: 'subordinate',
     };
-    const { index } = this.#node;
-    // No earlier release lets the operator name a predecessor.
-    const old = this.#node.release ? undefined : known?.all[pick % known.all.length];
+    const { index, release } = this.#node;
+    const canReplace = release?.commands.includes('replace-subordinate-ca') ?? true;
+    const old = canReplace ? known?.all[pick % known.all.length] : undefined;
     const id = old && subordinateId(old);
     // The operator names the predecessor at once, afterwards or never, or says that it is in use.
     const timing = (['at once', 'afterwards', 'never', 'undo'] as const)[(pick >> 1) % 4];
