@@ -29,7 +29,7 @@ import { plainConfig } from './plain-config.ts';
 import { type CaConfig, clusterSecretFile, defaultFirst } from './settings/cas.ts';
 import { startWarnings } from './start-warnings.ts';
 import { readStoredCas } from './stored.ts';
-import { decodeMetadata, keyCopyEntry, keyIdsEntry } from './stored-format.ts';
+import { type CaMetadata, decodeMetadata, keyCopyEntry, keyIdsEntry } from './stored-format.ts';
 
 /** The loader's inputs on a running node. */
 export interface CaSource extends CaInputs {
@@ -49,6 +49,7 @@ export async function openAuthorities(
 ): Promise<{ readonly authorities: Map<string, OpenedCa>; readonly source: CaSource }> {
   const metadata = await store.meta();
   for (const ca of config.ca) refuseSecondCa(config, ca, metadata);
+  const local = decodeMetadata(metadata);
   const nextKeys = new NextKeys(log);
   const stored = { ...(await readStoredCas(store)), metadata, nextKeys, planned: [] };
   nextKeys.scan(config.ca, false);
@@ -57,7 +58,7 @@ export async function openAuthorities(
   let secret = readSecretFile(clusterSecretFile(config), config.ca)?.secret;
   // Each CA is checked before the next one may be created.
   for (const ca of defaultFirst(config.ca)) {
-    const keyIds = knownKeyIds(ca.id, metadata) ?? (await forgottenKeyIds(ca, store, hasIssued));
+    const keyIds = knownKeyIds(ca.id, local) ?? (await forgottenKeyIds(ca, store, hasIssued));
     const lineage = keyIds && { database: databaseName(config.database), keyIds };
     const nowMs = Date.now();
     refuseByClock(ca, nowMs);
@@ -66,7 +67,7 @@ export async function openAuthorities(
     secret ??= firstSecret(files.issuer.key);
     const authority = loadForStart(config, ca, onDisk, { ...stored, secret }, nowMs);
     logOpened(config, ca, authority, log);
-    const hasCopy = sharedCopy(ca.id, stored.files) ?? decodeMetadata(metadata).keyCopy(ca.id);
+    const hasCopy = sharedCopy(ca.id, stored.files) ?? local.keyCopy(ca.id);
     if (!hasCopy) warnOfOtherKey(authority, lineage, log);
     authorities.set(ca.id, authority);
   }
@@ -136,11 +137,8 @@ export async function rememberAuthorities(store: Store, authorities: Authorities
   if (meta.size > 0) await store.commit({ records: [], forget: [], meta });
 }
 
-export function knownKeyIds(
-  id: string,
-  metadata: ReadonlyMap<string, string>,
-): ReadonlySet<string> | undefined {
-  const keyIds = decodeMetadata(metadata).keyIds.get(id);
+export function knownKeyIds(id: string, local: CaMetadata): ReadonlySet<string> | undefined {
+  const keyIds = local.keyIds.get(id);
   return keyIds && new Set(keyIds);
 }
 

@@ -17,17 +17,16 @@ import { readableCertificates } from './authority/history/chain-record.ts';
 import type { ShareFile } from './file-sharer.ts';
 import type { Authorities } from './issuers.ts';
 import { sharedCopy } from './key-copies.ts';
-import type { CaDatabase } from './stored.ts';
-import { decodeMetadata, decodeOwner, pseudoId } from './stored-format.ts';
+import { type CaMetadata, decodeOwner, pseudoId } from './stored-format.ts';
 
 /** The first key and the former IDs of the CA `id`, whose `cert_file` has `current`. */
 export function identify(
   config: Config,
   id: string,
   current: Certificate,
-  { files, metadata }: Pick<CaDatabase, 'files' | 'metadata'>,
+  files: readonly CaFile[],
+  local: CaMetadata,
 ): Pick<CaHistory, 'first' | 'formerIds'> {
-  const local = decodeMetadata(metadata);
   const copyOf = (name: string) => sharedCopy(name, files) ?? local.keyCopy(name);
   const unused = [...new Set([...local.idsWithKeyCopy, ...replicatedIds(files)])]
     .filter((name) => config.ca.every((ca) => ca.id !== name))

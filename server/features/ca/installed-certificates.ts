@@ -12,8 +12,8 @@ import { readableCertificates } from './authority/history/chain-record.ts';
 import { keyHash } from './authority/history/derive.ts';
 import type { ShareFile } from './file-sharer.ts';
 import type { Authorities } from './issuers.ts';
-import { type CaDatabase, filesUnder } from './stored.ts';
-import { certificateEntry, decodeMetadata, pseudoId } from './stored-format.ts';
+import { filesUnder } from './stored.ts';
+import { type CaMetadata, certificateEntry, decodeMetadata, pseudoId } from './stored-format.ts';
 
 /**
  * The replicated certificates, and those that the start will replicate because `current` has
@@ -23,13 +23,13 @@ import { certificateEntry, decodeMetadata, pseudoId } from './stored-format.ts';
 export function installedCertificates(
   ids: readonly string[],
   current: Certificate,
-  { files, metadata }: CaDatabase,
+  files: readonly CaFile[],
+  local: CaMetadata,
   nowMs: number,
 ): readonly LaterFile[] {
   const names = ids.map((id) => pseudoId(id, 'installed'));
   const certificates = files.filter(({ key }) => key === undefined);
   const shared = filesUnder(names, certificates).toSorted((a, b) => a.atMs - b.atMs);
-  const local = decodeMetadata(metadata);
   const overwritten = ids
     .flatMap((id) => local.certificates.get(id) ?? [])
     .filter((pem) => {

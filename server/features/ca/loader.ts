@@ -24,6 +24,7 @@ import { weakerProtection } from './key-protection.ts';
 import { plainConfig } from './plain-config.ts';
 import type { CaConfig } from './settings/cas.ts';
 import { type CaDatabase, filesUnder } from './stored.ts';
+import { decodeMetadata } from './stored-format.ts';
 
 /** All that the CAs are built from, besides their own files. */
 export interface CaInputs extends CaDatabase {
@@ -85,7 +86,8 @@ function historyOf(
 ): CaHistory {
   const { files, records, subordinates, secret, nextKeys, planned } = inputs;
   const { certificate } = onDisk.get(id)!.issuer;
-  const { first, formerIds } = identify(config, id, certificate, inputs);
+  const local = decodeMetadata(inputs.metadata);
+  const { first, formerIds } = identify(config, id, certificate, files, local);
   const ids = [id, ...formerIds];
   return {
     formerIds,
@@ -93,7 +95,7 @@ function historyOf(
     records,
     subordinates,
     planned,
-    installed: installedCertificates(ids, certificate, inputs, nowMs),
+    installed: installedCertificates(ids, certificate, files, local, nowMs),
     crls: [...files, ...[...onDisk.values()].flatMap((each) => crlsIn(each, nowMs))],
     nowMs,
     nextKeys: nextKeys.of(id),

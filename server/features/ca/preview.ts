@@ -29,6 +29,7 @@ import { readableCertificates } from './authority/history/chain-record.ts';
 import { refuseSecondCa } from './existing-cluster.ts';
 import { type CaInputs, type FilesByCa, loadForStart } from './loader.ts';
 import type { CaConfig } from './settings/cas.ts';
+import { decodeMetadata } from './stored-format.ts';
 
 /** Undefined if the start would create the CA. Throws CaError. */
 export function previewFiles(
@@ -56,7 +57,7 @@ export function previewCa(
   nowMs: number,
 ): OpenedCa | undefined {
   refuseSecondCa(config, ca, inputs.metadata);
-  const keyIds = knownKeyIds(ca.id, inputs.metadata);
+  const keyIds = knownKeyIds(ca.id, decodeMetadata(inputs.metadata));
   const lineage = keyIds && { database: databaseName(config.database), keyIds };
   const files = onDisk.get(ca.id);
   if (files === undefined) {

@@ -23,7 +23,7 @@ import { keyIdsOf } from '../ca/authority/files/database-match.ts';
 import { matchIssuer, parseCertificates } from '../ca/authority/files/read.ts';
 import { identify } from '../ca/former-ids.ts';
 import { type CaConfig, clusterSecretFile } from '../ca/settings/cas.ts';
-import { decodeMetadata } from '../ca/stored-format.ts';
+import { type CaMetadata, decodeMetadata } from '../ca/stored-format.ts';
 import { SECRET_FINGERPRINT } from '../cluster/node-secret.ts';
 
 /** A file's content, with one character for each byte; undefined if there is no such file. */
@@ -46,7 +46,8 @@ export async function checkKeys(
   read: ReadFile,
 ): Promise<KeyReport> {
   const meta = new Map(await backup.meta());
-  const known = decodeMetadata(meta).keyIds;
+  const local = decodeMetadata(meta);
+  const known = local.keyIds;
   // A CA that was added since has nothing to match, unless no CA at all is in the backup.
   const shared = config.ca.filter(({ id }) => known.has(id));
   const cas = shared.length > 0 || known.size === 0 ? shared : config.ca;
@@ -62,9 +63,9 @@ export async function checkKeys(
     const key = readKey(ca.keyFile, ca, read);
     if (key === 'missing') missing.push(ca.keyFile);
     if (key === 'locked') locked.push(ca.keyFile);
-    if (chain && typeof key === 'object') requireIssuingKey(ca, key, chain, meta);
+    if (chain && typeof key === 'object') requireIssuingKey(ca, key, chain, local);
     keys.push(key);
-    const identity = chain?.[0] && identify(config, ca.id, chain[0], { files, metadata: meta });
+    const identity = chain?.[0] && identify(config, ca.id, chain[0], files, local);
     const ids = [ca.id, ...(identity?.formerIds ?? [])];
     const later = issuers.filter((each) => ids.includes(each.ca));
     missing.push(...missingNextKeys(later, ca, read));
@@ -102,9 +103,9 @@ function requireIssuingKey(
   ca: CaConfig,
   key: CaKey,
   chain: readonly Certificate[],
-  meta: ReadonlyMap<string, string>,
+  local: CaMetadata,
 ): void {
-  const [first] = parseCertificates(decodeMetadata(meta).keyCopy(ca.id)?.pem ?? '');
+  const [first] = parseCertificates(local.keyCopy(ca.id)?.pem ?? '');
   const mayBeRoot = first === undefined || isSelfIssued(first);
   const candidates = chain.filter((each) => mayBeRoot || !isSelfIssued(each));
   matchIssuer(key, candidates, ca.keyFile, ca.certFile);

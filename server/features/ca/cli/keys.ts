@@ -44,6 +44,7 @@ import { refuseSecondCa } from '../existing-cluster.ts';
 import { identify } from '../former-ids.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 import { filesUnder, peekCaDatabase } from '../stored.ts';
+import { decodeMetadata } from '../stored-format.ts';
 import { fetchDatabase } from './inputs.ts';
 import { withKeyPassword } from './key-password.ts';
 import { approve } from './plan.ts';
@@ -190,7 +191,8 @@ async function refuseReplaced(command: CaCommand, own: Certificate, file: string
   const { config, ca } = command;
   const database =
     (await fetchDatabase(command))?.database ?? (await peekCaDatabase(config.database));
-  const { formerIds } = identify(config, ca.id, own, database);
+  const local = decodeMetadata(database.metadata);
+  const { formerIds } = identify(config, ca.id, own, database.files, local);
   const later = filesUnder([ca.id, ...formerIds], database.files);
   const plain = later.map((each) => ({ ...each, certificates: certificatesInPem(each.pem) }));
   const newest = [...plain, ...readChainRecords(later)]
