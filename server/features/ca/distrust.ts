@@ -11,6 +11,7 @@ import { keyHash } from './authority/history/derive.ts';
 import { type KnownIssuer, uniqueCertificates } from './authority/history/key-history.ts';
 
 type IssuerCertificates = Pick<KnownIssuer, 'id' | 'certificates'>;
+type PresentedCertificate = Certificate | X509Certificate;
 
 /** The certificates of revoked and withdrawn keys, also of subordinate CAs, and of retired roots. */
 export function revokedIssuers(cas: readonly OpenedCa[]): readonly Certificate[] {
@@ -58,13 +59,15 @@ export function presentedChain(leaf: X509Certificate): readonly X509Certificate[
 
 /** Whether a key of these CAs has signed the certificate, so that its serial number is ours. */
 export function isOwnLeaf(leaf: X509Certificate, cas: readonly OpenedCa[]): boolean {
-  return allIssuers(cas).some((issuer) => hasSigned(issuer, leaf));
+  const parsed = fromTls(leaf);
+  return allIssuers(cas).some((issuer) => hasSigned(issuer, parsed));
 }
 
 /** The IDs of the issuers that did not sign it. They may have used the same serial number. */
 export function otherIssuers(leaf: X509Certificate, cas: readonly OpenedCa[]): readonly string[] {
+  const parsed = fromTls(leaf);
   return allIssuers(cas)
-    .filter((issuer) => !hasSigned(issuer, leaf))
+    .filter((issuer) => !hasSigned(issuer, parsed))
     .map(({ id }) => id);
 }
 
@@ -90,15 +93,15 @@ function allIssuers(cas: readonly OpenedCa[]): readonly IssuerCertificates[] {
   return [...held, ...absent];
 }
 
-function hasSigned({ certificates }: IssuerCertificates, leaf: X509Certificate): boolean {
-  return certificates.some((issuer) => isSignedWithKeyOf(fromTls(leaf), issuer));
+function hasSigned({ certificates }: IssuerCertificates, leaf: PresentedCertificate): boolean {
+  return certificates.some((issuer) => isSignedWithKeyOf(leaf, issuer));
 }
 
 /**
  * Node.js 20 cannot verify ML-DSA, and the admin listener admits a pinned certificate from any issuer.
  * So only a certificate that our parser refuses is left to OpenSSL.
  */
-function fromTls(certificate: X509Certificate): Certificate | X509Certificate {
+function fromTls(certificate: X509Certificate): PresentedCertificate {
   return unlessMalformed(() => parseCertificate(certificate.raw)) ?? certificate;
 }
 
