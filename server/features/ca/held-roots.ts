@@ -2,18 +2,16 @@
 // operator reissues it in the CA's files, so a new chain must verify under the earlier ones too.
 // Invariant: an entry is never changed or removed.
 
-import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import type { Certificate } from '../../../io/pki/x509/certificate.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
 import { parseCertificates } from './authority/files/read.ts';
-import type { Authorities } from './issuers.ts';
+import { type Authorities, everyKey } from './issuers.ts';
 import { peek, readMetadata } from './stored.ts';
 import { decodeMetadata, rootEntry } from './stored-format.ts';
 
 /** The metadata for the current roots of these CAs. */
 export function rootMetadata(authorities: Authorities): Map<string, string> {
-  const issuers = [...authorities.values()].flatMap(withSuccessors);
-  const roots = issuers.flatMap(({ rootPem }) => rootPem ?? []);
+  const roots = everyKey(authorities).flatMap(({ rootPem }) => rootPem ?? []);
   return new Map(roots.map(rootEntry));
 }
 

@@ -46,6 +46,11 @@ export function issuerStandings(authorities: Authorities): readonly IssuerPolicy
   });
 }
 
+/** The configured CAs and their successors. */
+export function everyKey(authorities: Authorities): readonly CertificateAuthority[] {
+  return [...authorities.values()].flatMap(withSuccessors);
+}
+
 /** Looks up a configured CA, or one of its successors, by its ID or a former one. */
 export function findAuthority(
   authorities: Authorities,
@@ -99,8 +104,4 @@ export async function issueCertificate(
 export function unavailable(error: unknown): Unavailable {
   if (error instanceof SignerUnavailable) return 'unavailable';
   throw error;
-}
-
-function everyKey(authorities: Authorities): readonly CertificateAuthority[] {
-  return [...authorities.values()].flatMap(withSuccessors);
 }

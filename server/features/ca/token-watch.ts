@@ -4,11 +4,10 @@
 // outage (core/features/acme/issuance/signer-outage.ts).
 
 import { caUrl } from '../../../core/features/ca/paths.ts';
-import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import type { WebRequest } from '../../../core/lib/web.ts';
 import type { Log } from '../../../io/log.ts';
 import { isInToken, type TokenKey } from '../../../io/pki/signer/token-key.ts';
-import type { Authorities } from './issuers.ts';
+import { type Authorities, everyKey } from './issuers.ts';
 
 /** In checks, which are two seconds apart. A token that has failed is probed at every check. */
 const PING_EVERY = 3;
@@ -78,8 +77,7 @@ export class TokenWatch {
   }
 
   #keys(): readonly (readonly [id: string, key: TokenKey])[] {
-    const all = [...this.#authorities.values()].flatMap(withSuccessors);
-    return all.flatMap(({ id, issuer }) => {
+    return everyKey(this.#authorities).flatMap(({ id, issuer }) => {
       return isInToken(issuer.key) ? [[id, issuer.key] as const] : [];
     });
   }
