@@ -154,6 +154,11 @@ export function splitPrefix(text: string): {
   return type === undefined ? { rest: text } : { type, rest: text.slice(word.length + 1) };
 }
 
+/** Whether the text begins as a SPIFFE ID or a URN does. These URIs need no `URI:` prefix. */
+export function isBareUri(text: string): boolean {
+  return /^(?:spiffe|urn):/i.test(text);
+}
+
 export function hostOf({ type, value }: Identifier): Identifier | undefined {
   return NAME_TYPES[type].hostOf(value);
 }

@@ -17,6 +17,7 @@ import { bytesToIp, canonicalIp } from '../../../core/lib/names/ip-address.ts';
 import {
   GENERAL_NAME,
   IDENTITY_TYPES,
+  isBareUri,
   NAME_TYPES,
   splitPrefix,
 } from '../../../core/lib/names/name-types.ts';
@@ -136,7 +137,7 @@ export function readManualCsr(der: Uint8Array): Reading<ManualCsr> {
 export function readName(written: string): IdentifierReading {
   const { type, rest: text } = splitPrefix(written.trim());
   if (type === 'upn') return NAME_TYPES.upn.read(text);
-  if (type === 'uri' || /^(?:spiffe|urn):/i.test(text)) return NAME_TYPES.uri.read(text);
+  if (type === 'uri' || isBareUri(text)) return NAME_TYPES.uri.read(text);
   if (canonicalIp(text) !== undefined) return readIpAddress(text);
   if (text.includes('@')) return readIdentifier({ type: 'email', value: text });
   const host = text.replace(/(?<=.)\.$/, '');

@@ -5,7 +5,7 @@ import type { ManualCommand } from '../../../../core/features/acme/issuance/manu
 import { hasPatternFor, matchesPattern } from '../../../../core/features/ca/name-patterns.ts';
 import { toBase64Url, toUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Reading } from '../../../../core/lib/json.ts';
-import { splitPrefix } from '../../../../core/lib/names/name-types.ts';
+import { isBareUri, splitPrefix } from '../../../../core/lib/names/name-types.ts';
 import { readCommonName } from '../../../../core/lib/names/person.ts';
 import type { ValueOf } from '../../../../core/modules.ts';
 import { done } from '../../../../core/runtime/result.ts';
@@ -102,7 +102,7 @@ function givenNames(body: ManualBody, patterns: Resolved['patterns']): readonly 
 
 function nameFix(text: string): string {
   const { type } = splitPrefix(text);
-  if (type === 'uri' || type === 'upn' || /@|^(?:spiffe|urn):/i.test(text))
+  if (type === 'uri' || type === 'upn' || text.includes('@') || isBareUri(text))
     return 'correct the name';
   if (/\/|^[^:]+:\d+$/.test(text)) {
     return 'give only the host, without a scheme, port or path; for a URI, put URI: in front';

@@ -2,7 +2,7 @@
 // Commas separate names, but "Doe, Jane A." and some URIs contain them.
 // Invariant: splitting a name that this returns changes nothing, so the server can repeat what the CLI did.
 
-import { splitPrefix } from '../../../../core/lib/names/name-types.ts';
+import { isBareUri, splitPrefix } from '../../../../core/lib/names/name-types.ts';
 
 /** Such as `Inc.`, `J.R.`, `Ph.D` or `s.r.o.`, which would also be valid hostnames. */
 const ABBREVIATION = /^(?:(?:\p{Lu}\p{Ll}{0,3}\.)+\p{Lu}?|(?:\p{L}\.){2,})$/u;
@@ -66,7 +66,7 @@ function continuesUri(names: readonly string[], part: string): boolean {
   const last = names.at(-1) ?? '';
   if (!/(?:^|\s)(?:URI|urn):\S*$/i.test(last) || /^\s/.test(part)) return false;
   if (names.length === 1 && splitPrefix(last).type === 'uri') return true;
-  return !splitPrefix(part).type && !/^(?:(?:urn|spiffe):|[^.@:/=]*[.@][^:/=]*$)/i.test(part);
+  return !splitPrefix(part).type && !isBareUri(part) && !/^[^.@:/=]*[.@][^:/=]*$/.test(part);
 }
 
 /** Whether a word is clearly meant as a hostname, an address or a URI, even if it is invalid. */
