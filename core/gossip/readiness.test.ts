@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert';
 import { checkTransitions } from '../testing/transitions.ts';
 import {
   admitsClients,
+  clientService,
   type HostConditions,
   LOAD_MEMBERS,
   READINESS_TRANSITIONS,
@@ -73,6 +74,22 @@ test('a suspect clock stops a node, holds back its clients, or does neither', ()
     [undefined, false],
     [undefined, true],
   ]);
+});
+
+test('a node accepts ACME connections if it is ready, or if no node has a signer', () => {
+  const noSigner = { signerError: () => 'no signer' };
+  for (const [condition, core, withPeer, alone] of [
+    [{}, undefined, 'all', 'all'],
+    [{ clock: { error: 'wrong clock', action: 'serve' } }, undefined, 'all', 'all'],
+    [noSigner, undefined, 'crls', 'all'],
+    [noSigner, 'syncing', 'none', 'none'],
+    [{ isStopping: true }, undefined, 'crls', 'crls'],
+    [{ outage: 'no database' }, undefined, 'none', 'none'],
+    [{ clock: { error: 'wrong clock', action: 'stop' } }, undefined, 'none', 'none'],
+  ] as const) {
+    assert.is(clientService({ ...HEALTHY, ...condition }, core, true), withPeer);
+    assert.is(clientService({ ...HEALTHY, ...condition }, core, false), alone);
+  }
 });
 
 test.run();

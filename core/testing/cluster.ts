@@ -5,6 +5,7 @@
 import type { RelayCall } from '../features/acme/app.ts';
 import type { NodeDescriptor } from '../gossip/members/descriptor.ts';
 import { PROTOCOL } from '../gossip/versions/protocol.ts';
+import { OWNERSHIP_TTL_MS } from '../lease/leases.ts';
 import type { Input } from '../modules.ts';
 import { inputOf as hostInputOf } from '../runtime/host/peer-calls.ts';
 import type { CallOutcome } from '../runtime/peer-call.ts';
@@ -95,8 +96,8 @@ export class Cluster {
     const peers = this.peers.get(node) ?? this.#names.map(urlOf).filter((url) => url !== self.url);
     const gossip = { self, peers, intervalMs: 1000, fanOut: 0, page: this.#page, digestKey };
     const protocol = this.protocols.get(node) ?? PROTOCOL;
-    const { durability = 'local' } = options;
-    const own = { protocol, durability, isInvited: this.invited.has(node) };
+    const { durability = 'local', ownershipTtlMs = OWNERSHIP_TTL_MS } = options;
+    const own = { protocol, durability, ownershipTtlMs, isInvited: this.invited.has(node) };
     const rig = new Rig({ ...options, node, gossip: { ...gossip, ...own } });
     rig.settle = (isAnswered) => this.#settle(isAnswered);
     return rig;

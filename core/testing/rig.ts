@@ -128,6 +128,8 @@ export interface RigOptions {
   readonly gossip?: ClusterOptions;
   /** For `Cluster` nodes. The default is `local`, so a test decides when records replicate. */
   readonly durability?: ClusterOptions['durability'];
+  /** For the nodes of a `Cluster`. */
+  readonly ownershipTtlMs?: number;
   /** The database of an earlier rig, to start from. */
   readonly database?: Map<string, StoredRecord>;
   /** Its metadata. Without it, only the position is inferred from the records. */

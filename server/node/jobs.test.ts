@@ -1,10 +1,13 @@
 // Tests of what one node does for all.
 
+import { mock } from 'node:test';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { leasePollMs } from '../../core/lease/leases.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { Command } from '../../core/modules.ts';
 import { done } from '../../core/runtime/result.ts';
+import { Cluster } from '../../core/testing/cluster.ts';
 import { createLog } from '../../io/log.ts';
 import { until } from '../../tools/rig/until.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
@@ -208,6 +211,48 @@ test('a job that keeps failing is a failure until it succeeds or moves to anothe
     await becomes('');
   } finally {
     jobs.stop();
+  }
+});
+
+test('jobs run every time, on one node, although the lease is shorter than their interval', async () => {
+  const log = createLog({
+    level: 'error',
+    format: 'text',
+    timestamps: false,
+    now: Date.now,
+    write: String,
+  });
+  for (const ownershipTtlMs of [5_000, 30_000, 45_000]) {
+    const cluster = new Cluster(['a', 'b'], { ownershipTtlMs });
+    const runs: string[] = [];
+    mock.timers.enable({ apis: ['setInterval'] });
+    try {
+      for (const [name, rig] of cluster.rigs) {
+        const node = nodeOf((command) => JSON.parse(String(rig.administer(command)!.body)));
+        const task = {
+          what: 'notify',
+          isWanted: async () => true,
+          run: async () => void runs.push(name),
+        };
+        runSingletonJobs(
+          () => node,
+          holdsJobsLease,
+          [task],
+          log,
+          30_000,
+          leasePollMs(ownershipTtlMs),
+        );
+      }
+      for (let second = 0; second < 150; second++) {
+        cluster.run(1);
+        mock.timers.tick(1000);
+        await new Promise(setImmediate);
+      }
+    } finally {
+      mock.timers.reset();
+    }
+    // The first turn only claims the lease.
+    assert.equal(runs, Array(4).fill(runs[0]));
   }
 });
 

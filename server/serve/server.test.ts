@@ -29,7 +29,12 @@ test('a peer that calls back at once reaches the gossip endpoints', async () => 
   }).finally(() => peer.close());
 });
 
-test('a node that logs that it is ready has all its listeners open, and is ready', async () => {
+for (const closesPorts of [false, true]) {
+  const how = closesPorts ? 'has reopened its ports' : 'has all its listeners open';
+  test(`a node that logs that it is ready ${how}, and is ready`, () => checkStart(closesPorts));
+}
+
+async function checkStart(listenOnlyWhenReady: boolean): Promise<void> {
   const directory = tempDir();
   const shared = configOf(
     directory,
@@ -39,6 +44,7 @@ test('a node that logs that it is ready has all its listeners open, and is ready
     ...shared,
     listenAddr: '127.0.0.1:0',
     caListenAddr: '127.0.0.1:0',
+    server: { ...shared.server, listenOnlyWhenReady },
     admin: { ...shared.admin, listenAddr: '127.0.0.1:0' },
     database: { ...shared.database, url: `sqlite://${join(directory, 'a.db')}` },
   };
@@ -63,6 +69,23 @@ test('a node that logs that it is ready has all its listeners open, and is ready
   } finally {
     await server.close();
   }
+}
+
+test('with listen_only_when_ready, a node that waits for its data opens only its admin port', async () => {
+  const port = await freeStablePort();
+  const gossip = { peers: [`http://127.0.0.1:${port}`], existingCluster: true };
+  const settings = '[server]\nlisten_only_when_ready = true';
+  await withMembers(async (start) => {
+    await (await start('a', { port, gossip: {} })).close();
+    const b = await start('b', { gossip, settings, waitUntilReady: false });
+    const [address] = /127[\d.:]+/.exec(await b.logged(/refusing connections/))!;
+    const directory = `http://${address}/acme/directory`;
+    assert.is(await fetch(directory).catch(({ cause }) => cause.code), 'ECONNREFUSED');
+    assert.is((await fetch(`${b.url}/readyz`)).status, 503);
+    await start('a', { port, gossip: {} });
+    await b.logged(/first-contact merge complete/);
+    assert.is((await fetch(directory)).status, 200);
+  });
 });
 
 test.run();

@@ -21,7 +21,7 @@ export class Replication {
   concurrentWrites = 0;
   claims = 0;
   renewals = 0;
-  /** Claims of a lease that another node had not released. */
+  /** Claims of a lease that was another node's. */
   takeovers = 0;
   /**
    * The longest time from a holder's last write of its lease until another node took over the work.
@@ -98,7 +98,7 @@ export class Replication {
     if (!lease) return;
     if (lease.epoch > (old?.epoch ?? 0)) {
       this.claims++;
-      if (old && !old.released && old.node !== lease.node) this.takeovers++;
+      if (old && old.node !== lease.node) this.takeovers++;
     } else if (old && lease.renewals > old.renewals) this.renewals++;
   }
 }

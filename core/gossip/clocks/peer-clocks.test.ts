@@ -260,4 +260,39 @@ test('a peer is skewed for an hour after its clock was found over ten minutes of
   assert.equal(clocks.skewedPeers(at(3_600_000)), []);
 });
 
+test('a node without its signer relies on a peer only while that keeps saying it is ready', () => {
+  const cluster = new Cluster(0, 0).round();
+  const clocks = cluster.nodes[0]!;
+  const canPeerIssue = () => clocks.canPeerIssue(cluster.now(0).monoMs);
+  clocks.noteSigner(false, cluster.now(0).monoMs);
+  assert.not.ok(canPeerIssue());
+  cluster.round();
+  assert.ok(canPeerIssue());
+  assert.equal(clocks.takeMeasurement(cluster.now(0)), {
+    kind: 'measure-clocks',
+    hasStopped: false,
+  });
+  cluster.pass(5000);
+  assert.not.ok(canPeerIssue());
+  clocks.noteSigner(true, cluster.now(0).monoMs);
+  assert.is(clocks.takeMeasurement(cluster.now(0)), undefined);
+});
+
+test('nodes that lose their signers never all rely on each other', () => {
+  const node = fc.nat(2);
+  const step = fc.tuple(fc.constantFrom('lose', 'regain', 'sync'), node, node);
+  const holds = fc.property(fc.array(step, { size: 'medium' }), (steps) => {
+    const cluster = new Cluster(0, 0, 0).round();
+    for (const [action, at, to] of steps) {
+      const { monoMs } = cluster.pass(10).now(at);
+      if (action === 'lose') cluster.unready.add(at);
+      else if (action === 'regain') cluster.unready.delete(at);
+      else if (at !== to) cluster.sync(at, to);
+      cluster.nodes[at]!.noteSigner(!cluster.unready.has(at), monoMs);
+      assert.not.ok(cluster.nodes.every((clocks) => clocks.canPeerIssue(monoMs)));
+    }
+  });
+  fc.assert(holds, { seed: 1 });
+});
+
 test.run();

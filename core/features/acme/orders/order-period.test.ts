@@ -6,6 +6,7 @@ import { Cluster } from '../../../testing/cluster.ts';
 import { accepted, refused } from '../../../testing/expect.ts';
 import { POLICY, Rig } from '../../../testing/rig.ts';
 import type { IssueRequest } from '../../ca/issuance.ts';
+import { defaultTerms } from './profile.ts';
 
 const HOUR_MS = 3_600_000;
 const VALIDITY_MS = 90 * DAY_MS;
@@ -203,6 +204,28 @@ test("the chain's expiry counts only once every node supports that", () => {
     return accepted(Client.registered(cluster.rig('a')).order(NAMES), 201).body['notAfter'];
   });
   assert.equal(ends, [undefined, formatTime(chainValidUntilMs)]);
+});
+
+test('backdating follows the lifetime that the client asks for, and the order does not show it', () => {
+  const terms = { ...defaultTerms(POLICY.cas[0]), validityMs: DAY_MS };
+  const allowed = { allowedIdentifiers: [], allowedBindings: [], allowedAccounts: [] };
+  const profiles = new Map([['day', { description: '', terms, ...allowed }]]);
+  for (const choice of [{}, { profile: 'day' }]) {
+    for (const [lifetimeMs, backdatedMs] of [
+      [5000, 0],
+      [HOUR_MS, 360_000],
+      [9 * HOUR_MS, 3_240_000],
+      [20 * HOUR_MS, HOUR_MS],
+    ] as const) {
+      const { client, rig, issued, at } = setUp();
+      rig.submit({ kind: 'configure', policy: { ...POLICY, profiles } });
+      const order = client.order(NAMES, { ...choice, notAfter: at(lifetimeMs) }).body;
+      assert.equal([order['notBefore'], order['notAfter']], [undefined, at(lifetimeMs)]);
+      client.prove(order);
+      client.finalize(order);
+      assert.is(issued[0]!.notBeforeMs, rig.now.wallMs - backdatedMs);
+    }
+  }
 });
 
 test.run();

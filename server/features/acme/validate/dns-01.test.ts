@@ -162,4 +162,20 @@ test('a record that appears late is found by the next attempt: nothing is cached
   assert.equal(await next, { ok: true });
 });
 
+test("the partner's digest proves a wildcard, but issuewild still denies it", async () => {
+  const partnerKeyAuthorization = 'other-token.thumbprint';
+  const digest = createHash('sha256').update(partnerKeyAuthorization).digest('base64url');
+  for (const name of ['pair.test', 'tame.test'])
+    world.dns.set(`_acme-challenge.${name}`, 'TXT', [digest]);
+  world.dns.set('tame.test', 'CAA', [
+    { flags: 0, tag: 'issue', value: 'ca.test' },
+    { flags: 0, tag: 'issuewild', value: ';' },
+  ]);
+  const shared = { wildcard: true, caaIdentities: ['ca.test'], partnerKeyAuthorization };
+  expectFailure(await run('pair.test', { wildcard: true }), 'incorrectResponse', /expected/);
+  expectFailure(await run('tame.test', shared), 'caa', /tame\.test/);
+  assert.equal(await run('tame.test', { ...shared, wildcard: false }), { ok: true });
+  assert.equal(await run('pair.test', shared), { ok: true });
+});
+
 test.run();

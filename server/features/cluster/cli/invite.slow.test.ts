@@ -80,7 +80,7 @@ async function refused(run: () => Promise<CommandRun>, message: string | RegExp)
 }
 
 test('a single node becomes a cluster of one, and keeps the text of its config file', () => {
-  const added = '\n[gossip]\nlisten_addr = "10.0.0.1:8082"\ndiscovery = true\n';
+  const added = '\n[gossip]\nlisten_addr = "10.0.0.1:8082"\nownership_ttl_secs = 45\ndiscovery = true\n';
   assert.is(readFileSync(join(first, 'akamu.toml'), 'utf8'), single + added);
   assert.is(statSync(join(first, 'akamu.toml')).mode & 0o777, 0o666, 'whatever the umask');
   assert.match(invited.err, 'restart this node');
