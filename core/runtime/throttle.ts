@@ -1,7 +1,7 @@
 // Flow control for requests that start new work, so that overload delays them instead of making
 // acknowledgements time out. It is a token bucket with a queue in which the owners of the requests
-// take turns. As in TCP, confirmations set the pace: a prompt one adds a token, and a late one adds
-// none. An order usually has two, so the work in progress can double each time that it completes.
+// take turns. As in TCP, confirmations set the pace: a prompt one adds half a token, and a late one
+// none. An order usually has four, so the work in progress can double each time that it completes.
 // Time adds tokens too, because not all work ends in a confirmation. Light load never empties the
 // bucket.
 // Invariant: however late confirmations are, a token is added every `LIMITS.throttleSlowRefillMs`.
@@ -118,7 +118,7 @@ export class Throttle {
     this.#refill();
     const headroom = Math.max(0, 1 - heldMs / LIMITS.throttleLagMs);
     this.#latest = { headroom, monoMs: this.#node.now.monoMs };
-    this.#addTokens(headroom);
+    this.#addTokens(headroom / 2);
   }
 
   /** A full queue evicts from its busiest owner, so that one owner cannot shut the others out. */

@@ -131,4 +131,20 @@ test('an order that waits in the queue of an HSM for longer than a lease gets on
   assert.equal([countValid(a, 'order'), countValid(a, 'certificate')], [1, 1]);
 });
 
+test('an order survives a crash right after the response to new-order or to its challenge', () => {
+  for (const hasStarted of [false, true]) {
+    const ownershipTtlMs = 5000;
+    const cluster = new Cluster(['a', 'b'], { ownershipTtlMs, durability: 'replicated' });
+    const client = Client.registered(cluster.rig('a'));
+    client.rig.validator = () => undefined;
+    const order = client.order(['example.com']).body;
+    if (hasStarted) client.prove(order);
+    cluster.stop('a');
+    cluster.run(7);
+    client.rig = cluster.rig('b');
+    if (!hasStarted) client.prove(order);
+    assert.is(client.finalize(order).body['status'], 'valid');
+  }
+});
+
 test.run();

@@ -227,11 +227,6 @@ export function ownAuthorization(tx: Transaction, account: string, id: string): 
   return authorization;
 }
 
-/** Holds an answer that shows the outcome of an authorization until a peer has it. */
-export function acknowledgeOutcome(tx: Transaction, authorization: Draft): void {
-  if (AUTHORIZATION.read(authorization, 'status') !== 'pending') tx.acknowledge(authorization);
-}
-
 export function authorizationUrl(policy: Policy, id: string): string {
   return `${policy.baseUrl}/acme/authz/${id}`;
 }
@@ -265,7 +260,7 @@ function authorizationAnswer(
 ): { readonly body: JsonObject; readonly retryAfterSecs?: number } {
   const spec = authorizationSpec(authorization);
   const { type, value } = spec.identifier;
-  acknowledgeOutcome(tx, authorization);
+  tx.acknowledge(authorization);
   const body = {
     identifier: { type, value },
     status: authorizationStatus(authorization, tx.now.wallMs),

@@ -31,12 +31,7 @@ import { answer, type Outcome } from '../web/answer.ts';
 import { errorObject, problem, UNKNOWN_CHALLENGE } from '../web/problem.ts';
 import { challengeRetryAfterSecs, countFailures, nextAttempt } from './attempts.ts';
 import { takeAttestation } from './attestation.ts';
-import {
-  acknowledgeOutcome,
-  authorizationUrl,
-  challengeBody,
-  ownAuthorization,
-} from './authorization.ts';
+import { authorizationUrl, challengeBody, ownAuthorization } from './authorization.ts';
 import { mailRequest } from './mail-reply.ts';
 import {
   chosenDomain,
@@ -59,7 +54,8 @@ export function respondToChallenge(call: AccountCall): Outcome {
   }
   if (signed.payload !== undefined) start(call, authorization, account, type);
   const current = tx.get('authorization', authorization.id)!;
-  acknowledgeOutcome(tx, current);
+  // The client will only poll from now on, so a peer must know of the validation to take it over.
+  tx.acknowledge(current);
   return answer(200, {
     body: challengeBody(policy, current, type),
     location: `${policy.baseUrl}/acme/chall/${authorization.id}/${type}`,

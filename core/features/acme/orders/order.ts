@@ -182,8 +182,8 @@ function orderBody(tx: Transaction, policy: Policy, order: Draft): JsonObject {
   const serial = registerMember(order, 'certificate', 'serial') as string | undefined;
   const status = orderStatus(tx, order);
   if (serial !== undefined) tx.acknowledge(order, { kind: 'certificate', id: serial });
-  else if (status !== 'pending') {
-    // `ready` and `invalid` can derive from the authorizations.
+  else {
+    // Even while it is pending: clients do not order again if their order is lost with its node.
     const keys = authorizations.map((id) => ({ kind: 'authorization', id }));
     tx.need(keys);
     tx.acknowledge(order, ...keys);
