@@ -87,7 +87,7 @@ export function takeOverWork<A extends App>(
 ): void {
   const { membership, links } = tx.node.gossip!;
   // It might stop with the lease. The last node has no such choice, and finishes what it can.
-  if (isLeaving(tx.node) && membership.peers.some((peer) => links.to(peer).isUp())) return;
+  if (isLeaving(tx) && membership.peers.some((peer) => links.to(peer).isUp())) return;
   const record = tx.stored(key);
   if (record === undefined || work.canTakeOver?.(tx, record) === false) return;
   const before = leaseOf(record);

@@ -65,7 +65,7 @@ export function watch({ leases, now }: Context, record: Draft | undefined): void
  */
 export function acquire(tx: Transaction, id: string): 'held' | 'taken over' | 'not held' {
   if (tx.isSingleNode) return 'held';
-  if (isLeaving(tx.node)) return 'not held';
+  if (isLeaving(tx)) return 'not held';
   const key: RecordKey = { kind: LEASE.name, id };
   const stored = tx.stored(key);
   watch(tx.node, stored);
@@ -84,6 +84,6 @@ function fieldsFor({ node, now }: Transaction, request: LeaseRequest): Fields | 
 /** A node that is shutting down leaves work to its peers until this time. */
 export const departureOf = slot((_: Context) => ({ untilMonoMs: 0 }));
 
-export function isLeaving(node: Context): boolean {
-  return node.now.monoMs < departureOf(node).untilMonoMs;
+export function isLeaving({ node, now }: Transaction): boolean {
+  return now.monoMs < departureOf(node).untilMonoMs;
 }

@@ -37,9 +37,8 @@ function order(client: Client, count: number, overrides?: RequestOverrides): num
 
 /** Validates and finalizes the order that a request created. */
 function finalize(client: Client, request: number): number {
-  const { body } = read(client.rig.response(request)!);
-  const authorization = client.post(path(body['authorizations'][0]), undefined).body;
-  client.begin(path(authorization['challenges'][0].url), {});
+  const { body } = read(responseTo(client.rig, request)!);
+  client.begin(`${path(body['authorizations'][0]).replace('authz', 'chall')}/http-01`, {});
   const csr = encodeCsr({ names: body['identifiers'], spkiHash: 'leaf-key' });
   return client.begin(path(body['finalize']), { csr }).id;
 }
@@ -48,8 +47,14 @@ function revoke(client: Client, pem: string): number {
   return client.begin('/acme/revoke-cert', { certificate: derOf(pem) }).id;
 }
 
+/** The response, even if it is still held until a peer confirms it. */
+function responseTo({ effects }: Rig, request: number) {
+  const found = effects.findLast((one) => one.kind === 'respond' && one.request === request);
+  return found?.kind === 'respond' ? found.response : undefined;
+}
+
 function statuses(rig: Rig, requests: readonly number[]) {
-  return requests.map((request) => rig.response(request)?.status);
+  return requests.map((request) => responseTo(rig, request)?.status);
 }
 
 function testWithLimits(name: string, limits: object, run: () => void): void {
@@ -107,7 +112,7 @@ testWithLimits('a full queue refuses only new orders', { throttleQueue: 2 }, () 
 
 testWithLimits('a refused order keeps no place in the queue', { parkedInputs: 1 }, () => {
   const { a, client } = started();
-  order(client, LIMITS.throttleBurst);
+  emptyBucket(a);
   assert.equal(statuses(a, order(client, 2)), [undefined, 503]);
   a.advance(2 * LIMITS.throttleRefillMs);
   assert.equal(statuses(a, order(client, 1)), [201]);
@@ -199,7 +204,7 @@ testWithLimits('a full queue drops the orders of its busiest account', { throttl
   assert.equal(statuses(a, requests), [201, 201, 503, 503, 503, 201, 201, 503]);
 });
 
-test('at light load, hung peers delay no order', () => {
+test('at light load, hung peers make no order queue', () => {
   const { cluster, a, client } = started();
   cluster.drops = () => true;
   for (let i = 0; i < 2 * LIMITS.throttleBurst; i++) {
@@ -221,7 +226,7 @@ test('a node whose peers are down issues at full speed', () => {
 test('a forwarded order is handed back with its nonce spent, and served after a sync', () => {
   const { cluster, a, client } = started();
   const last = order(client, LIMITS.throttleBurst).at(-1)!;
-  const id = read(a.response(last)!).header('location')!.split('/').at(-1);
+  const id = read(responseTo(a, last)!).header('location')!.split('/').at(-1);
   const nonce = client.nonce();
   client.rig = cluster.rig('b');
   const requests = order(client, 2, { nonce });

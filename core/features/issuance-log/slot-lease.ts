@@ -33,7 +33,7 @@ export function slotKey({ policy }: IssuanceLog): RecordKey {
 export function holdsSlot(tx: Transaction, log: IssuanceLog): boolean {
   const { kind, id } = slotKey(log);
   const lease = tx.get(kind, id);
-  if (isLeaving(tx.node)) return false;
+  if (isLeaving(tx)) return false;
   if (lease === undefined || holdsLease(tx, lease)) return true;
   if (log.slot!.votes.voters.length === 1) return true;
   const own = nodeTag(log.slot!.node);
@@ -88,7 +88,7 @@ export function slotExpired(tx: Transaction, key: RecordKey): void {
   const lease = tx.stored(key);
   const { node, votes } = log.slot ?? {};
   const mayVote = votes?.voters.includes(node!) === true && hasAllVotes(votes);
-  if (lease === undefined || !mayVote || isLeaving(tx.node)) return;
+  if (lease === undefined || !mayVote || isLeaving(tx)) return;
   const isLeft = leaseOf(lease)?.released === true;
   const hasWork = log.pendingCount > 0 || haveVotersChanged(replica);
   if (!isLeft && (!hasWork || monoMs < log.writeMonoMs)) return;

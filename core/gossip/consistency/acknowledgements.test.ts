@@ -42,11 +42,11 @@ function startRevocation(rig: Rig, serial: string, request: number): number {
   return request;
 }
 
-test('a certificate costs one push to one peer, and its download costs none', () => {
+test('an order, its challenge and its certificate each cost one push to one peer', () => {
   const { cluster, a, client } = started();
   const { url } = client.certificate(['y.example.com']);
   assert.is(copies(cluster, serialIn(url), 'valid'), 2);
-  assert.equal([outcomes(a), syncs(a).length], [['replicated'], 1]);
+  assert.equal([outcomes(a), syncs(a).length], [Array(3).fill('replicated'), 3]);
 });
 
 test('a node does not wait for a write that came from a peer', () => {
@@ -115,9 +115,10 @@ test('a partitioned node answers without delay, and warns once a minute', () => 
 
 test('strict mode returns 503 for every answer that shows the write, until a peer has it', () => {
   const { cluster, a, client, url, pem, serial } = started('strict');
+  const order = client.order(['y.example.com']);
   cluster.split(['a'], ['b', 'c']);
   assert.is(client.post(path(url), undefined).status, 200, 'the peers have this one');
-  const order = client.order(['y.example.com']);
+  assert.is(client.order(['z.example.com']).status, 503);
   client.prove(order.body);
   const answers = () => [
     client.finalize(order.body).status,

@@ -115,7 +115,9 @@ export const GOSSIP = {
     doc:
       'How long a node holds the lease on a piece of work, such as an order, before ' +
       'another node may take over.',
-    breaks: 'Too short causes duplicate work; too long delays failover.',
+    breaks:
+      '45 is recommended. With less, slow work is repeated; with more, clients may give up ' +
+      'before a takeover.',
   },
   fan_out: {
     type: 'integer',
@@ -133,7 +135,7 @@ export const GOSSIP = {
     values: DURABILITIES,
     default: 'replicated',
     doc:
-      'When certificates, revocations, account changes and operator actions are acknowledged. ' +
+      'When orders, certificates, revocations, account changes and operator actions are acknowledged. ' +
       '"replicated" waits up to a second for a peer to store the change, and then answers ' +
       'anyway. "strict" returns 503 instead. "local" waits only for the local disk.',
     breaks:

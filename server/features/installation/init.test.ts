@@ -135,6 +135,7 @@ test("a cluster needs the load balancer's name, and its first node starts withou
   assert.match(err, 'other nodes will connect to 10.1.2.3');
   const { baseUrl, ca, gossip } = written();
   assert.ok(gossip?.serveMetrics);
+  assert.is(gossip.ownershipTtlSecs, 45);
   assert.ok(written().server.forbidKeyReplication);
   assert.equal(
     [baseUrl, ca[0]!.crlUrl, gossip?.listenAddr, gossip?.discovery],

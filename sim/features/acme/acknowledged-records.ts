@@ -36,7 +36,6 @@ function acknowledgedByResponse(
     case 'new-order':
     case 'order':
     case 'finalize': {
-      if (body['status'] === 'pending') return [];
       const proofs = body['status'] === 'ready' ? (body['authorizations'] as string[]) : [];
       return [
         ...keysOf('order', idOf(headerOf(response, 'Location'))),
@@ -48,7 +47,7 @@ function acknowledgedByResponse(
     case 'authz':
     case 'challenge':
       // `expired` is the clock's doing, not a write.
-      if (body['status'] === 'pending' || body['status'] === 'expired') return [];
+      if (body['status'] === 'expired') return [];
       return keysOf('authorization', ids[0] ?? idOf(headerOf(response, 'Location')));
     case 'cert':
     case 'cert-full':

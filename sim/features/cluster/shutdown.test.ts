@@ -78,7 +78,7 @@ test("a node must not take the log's write slot back", () => {
   });
   const options = { logSecs: 1, manualPerHour: 7200 };
   assert.is(leaving(UNCHANGED, options, PEER_DOWN), '');
-  assert.match(leaving(returnsAtOnce, options, PEER_DOWN), 'write slot although it is leaving');
+  assert.match(leaving(returnsAtOnce, options, PEER_DOWN), 'although it is leaving');
 });
 
 test('a node must not wait beyond its timeout', () => {

@@ -2,7 +2,7 @@
 // a record name (RFC 8555 §8.4), as do successive orders, and names with CNAMEs to one target. So
 // validating one challenge can cache an answer that hides the next one's record until its TTL ends.
 // Invariant: the evidence is a replicated authorization, so it does not matter which node validated it.
-// Never here: the retry schedule (attempts.ts).
+// Never here: the retry schedule (attempts.ts), or the pair that need not wait (wildcard-pair.ts).
 
 import type { Selection } from '../../../crdt/columns.ts';
 import type { Draft } from '../../../crdt/record.ts';

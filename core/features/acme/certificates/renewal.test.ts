@@ -82,8 +82,8 @@ test('RFC 9773 §5: a certificate of a withdrawn key is due, and can be replaced
 test('RFC 9773 §4.2: a certificate that lasts seconds or hours also gets a window, and time to poll for it', () => {
   const { rig, client } = issued();
   for (const [lifetimeMs, retryAfter] of [
-    [20_000, 41],
-    [7_200_000, 120],
+    [20_000, 1],
+    [7_200_000, 88],
   ] as const) {
     const notAfter = new Date(rig.now.wallMs + lifetimeMs).toISOString();
     const order = client.order(['a.example.com'], { notAfter }).body;

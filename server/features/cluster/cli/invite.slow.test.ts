@@ -80,7 +80,8 @@ async function refused(run: () => Promise<CommandRun>, message: string | RegExp)
 }
 
 test('a single node becomes a cluster of one, and keeps the text of its config file', () => {
-  const added = '\n[gossip]\nlisten_addr = "10.0.0.1:8082"\nownership_ttl_secs = 45\ndiscovery = true\n';
+  const added =
+    '\n[gossip]\nlisten_addr = "10.0.0.1:8082"\nownership_ttl_secs = 45\ndiscovery = true\n';
   assert.is(readFileSync(join(first, 'akamu.toml'), 'utf8'), single + added);
   assert.is(statSync(join(first, 'akamu.toml')).mode & 0o777, 0o666, 'whatever the umask');
   assert.match(invited.err, 'restart this node');
@@ -102,6 +103,7 @@ test('the new node has the settings and files of the first, but no root key', as
   const { code, err } = await joinWith(passphrase, '--address', '10.0.0.2');
   assert.is(code, 0, err);
   const { listenAddr, gossip, server, database, ca, attestation } = configAt();
+  assert.is(gossip?.ownershipTtlSecs, 45);
   assert.equal(
     [listenAddr, gossip?.listenAddr, gossip?.peers, gossip?.discovery, database.url],
     ['10.0.0.2:8443', '10.0.0.2:8082', ['http://10.0.0.1:8082'], true, 'sqlite://data/akamu.db'],

@@ -9,8 +9,8 @@ import { History, record, stamp } from '../../../testing/history.ts';
 import { takeovers } from './takeovers.ts';
 
 const LATE = ['work is taken over once its lease has expired'];
-/** The TTL of 10 s plus 5%, and one step of two gossip intervals. */
-const LIMIT_MS = 12_500;
+/** The TTL of 10 s plus 5%. */
+const LIMIT_MS = 10_500;
 const LOAD = { kind: 'load', load: 1, keys: [], selections: [], ranges: [] } as const;
 const LOADED = {
   kind: 'loaded',
@@ -38,11 +38,13 @@ function ticks(history: History, ...times: readonly number[]): readonly string[]
 }
 
 test('a takeover is late once the last candidate has had its turn', () => {
-  for (const [released, limitMs] of [
-    [false, LIMIT_MS],
-    [true, 1000],
+  for (const [lease, limitMs] of [
+    [{}, LIMIT_MS],
+    // The holder comes last, one step later.
+    [{ node: 'n1' }, LIMIT_MS + 2000],
+    [{ node: 'n1', released: true }, 1000],
   ] as const) {
-    const history = seeing([order({ released })]);
+    const history = seeing([order(lease)]);
     assert.equal(ticks(history, limitMs - 1), []);
     assert.equal(ticks(history, limitMs), LATE);
   }

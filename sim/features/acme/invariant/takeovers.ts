@@ -14,7 +14,7 @@ import { caOf, orderSpec } from '../../../../core/features/acme/records/records.
 import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
 import { LEASE, leaseOf } from '../../../../core/lease/leases.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
-import { isLeaving } from '../../../../core/runtime/leases.ts';
+import { SHUTDOWN_LIMITS } from '../../../../core/shutdown.ts';
 import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
 import { recordFinding, recordText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
@@ -53,6 +53,10 @@ class Watcher {
   readonly peers = new Set<string>();
   runsLog = false;
   backoffEndMonoMs = -Infinity;
+  /** The `leave` commands that have no result yet. */
+  readonly leaves = new Set<number>();
+  /** A node that is stopping leaves work to its peers. */
+  awayUntilMonoMs = -Infinity;
   hasOverflowed = false;
   /** It has scanned its disk after an overflow, so the contents of its watch list are unknown. */
   hasRescanned = false;
@@ -76,7 +80,6 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
   const { node, now, input } = seen;
   follow(watcher, seen, world);
   if (input.kind !== 'tick' && input.kind !== 'loaded') return undefined;
-  const context = world.nodes[node]!.node?.context;
   for (const [key, watched] of watcher.work) {
     world.judged();
     const lacksSigner = watched.record.kind === 'order' && now.monoMs < watcher.backoffEndMonoMs;
@@ -89,7 +92,7 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
         waitedMs > limitMs(watcher, watched.record, world),
       );
       postpone(watched, now.monoMs, world);
-    } else if (context && isLeaving(context)) postpone(watched, now.monoMs, world);
+    } else if (now.monoMs < watcher.awayUntilMonoMs) postpone(watched, now.monoMs, world);
     else if (input.kind === 'tick') countBatch(watcher, watched, now.monoMs, world);
     // Any pending load may be the one that a takeover, or the scan after a start, is waiting for.
     if (watcher.loads.size > 0) continue;
@@ -122,7 +125,10 @@ function follow(
   if (input.kind === 'unsigned' || input.kind === 'crl-unsigned') {
     watcher.backoffEndMonoMs = now.monoMs + SIGNER_BACKOFF_MS;
   }
+  if (input.kind === 'command' && input.command.kind === 'leave') watcher.leaves.add(input.request);
+  if (watcher.leaves.size > 0) watcher.awayUntilMonoMs = now.monoMs + SHUTDOWN_LIMITS.awayMs;
   for (const effect of effects) {
+    if (effect.kind === 'respond') watcher.leaves.delete(effect.request);
     if (effect.kind === 'load') {
       watcher.loads.add(effect.load);
       const isScan = effect.selections.some(({ state }) => state === 'processing');
