@@ -17,6 +17,8 @@ export interface ClusterOptions {
   readonly directory: string;
   /** One for each node. */
   readonly databases: readonly DatabaseKind[];
+  /** Names each node and its directory. Default: unnamed nodes in `node-0`, `node-1` and so on. */
+  readonly names?: readonly string[];
   readonly validation: Validation;
   /** Options for every node. Without `gossip`, the gossip interval is one second. */
   readonly each?: Partial<AkamuOptions>;
@@ -87,7 +89,8 @@ export class TestCluster {
     const nodes: AkamuProcess[] = [];
     const databases: NodeDatabase[] = [];
     for (const [index, kind] of options.databases.entries()) {
-      const directory = join(options.directory, `node-${index}`);
+      const name = options.names?.[index];
+      const directory = join(options.directory, name ?? `node-${index}`);
       const database = await createDatabase(kind, directory);
       const node = await AkamuProcess.create({
         gossip: { interval_secs: 1 },
@@ -101,6 +104,7 @@ export class TestCluster {
         baseUrl: `https://localhost:${port}`,
         trustFile: identity.certificateFile,
       });
+      if (name !== undefined) node.setGossip({ node_name: name });
       if (options.isTls) node.setGossip({ listen_addr: `127.0.0.1:${await freeStablePort()}` });
       databases.push(database);
       nodes.push(node);
