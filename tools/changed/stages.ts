@@ -97,7 +97,7 @@ export const RULES: readonly Rule[] = [
     stages: ['drill', 'drill-old'],
   },
   { paths: ['docs/guide/', 'deploy/', 'server/', '.ci/procedures'], stages: ['guide', 'pages'] },
-  { paths: ['README.md', '.ci/guide'], stages: ['guide'] },
+  { paths: ['README.md', 'tools/demo/', '.ci/guide'], stages: ['guide'] },
   {
     paths: ['docs/topics/', 'docs/reference/search.md', '.ci/pages', '.ci/migration'],
     stages: ['pages'],
@@ -136,7 +136,6 @@ export const RULES: readonly Rule[] = [
   {
     paths: [
       'docs/guide/monitor.md',
-      'docs/guide/start.md',
       'deploy/alerts',
       'deploy/dashboard',
       'io/metrics',

@@ -13,7 +13,6 @@ const STARTS = {
   'deploy/akamu.service': /^ExecStart=(.*)main\.js serve/m,
   'deploy/Containerfile': /^ENTRYPOINT (.*)main\.js/m,
   'docs/topics/other-installations.md': /NODE_OPTIONS=(\S+) akamu serve/,
-  'docs/guide/start.md': /exec node (.*)"\$main" serve/,
 };
 
 for (const [file, pattern] of Object.entries(STARTS)) {
