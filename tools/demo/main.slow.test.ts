@@ -69,9 +69,12 @@ class Run {
     await execute('sh', ['-c', command], { cwd: '/', timeout: LIMIT_MS });
   }
 
-  async nodePids(): Promise<readonly number[]> {
+  /** The nodes and their child processes, or those whose command line has `word`. */
+  async nodePids(word = ''): Promise<readonly number[]> {
     const { stdout } = await execute('ps', ['-Aww', '-o', 'pid,args']);
-    const lines = stdout.split('\n').filter((line) => line.includes(this.cwd));
+    const lines = stdout
+      .split('\n')
+      .filter((line) => line.includes(this.cwd) && line.includes(word));
     return lines.map((line) => Number.parseInt(line, 10));
   }
 
@@ -149,7 +152,7 @@ certbotTest('a demo works beside another, after another, and with its input clos
 psTest('nodes that exit can be restarted, and Ctrl+C meanwhile leaves no process', async () => {
   const run = new Run();
   await run.shows(0, 0, 0);
-  for (const pid of await run.nodePids()) process.kill(pid, 'SIGKILL');
+  for (const pid of await run.nodePids(' serve ')) process.kill(pid, 'SIGKILL');
   await run.shows('exited', 'exited', 'exited +see node3/akamu.log');
   run.press('1');
   await run.shows('(starting|ready)', 'exited', 'exited');
@@ -174,8 +177,16 @@ psTest('SIGKILL of a running demo leaves no process', async () => {
   await run.leavesNoProcess();
 });
 
-psTest("SIGKILL of the demo's parent, such as npm, leaves no process", async () => {
+psTest("SIGKILL of the demo's parent leaves no process", async () => {
   const run = new Run(newCheckout(), 'sh', ['-c', '"$@" & wait', 'sh', process.execPath, MAIN]);
+  await run.until('a node', async () => (await run.nodePids()).length > 0);
+  run.child.kill('SIGKILL');
+  await run.leavesNoProcess();
+});
+
+psTest('SIGKILL of npm leaves no process, although its shell survives', async () => {
+  const npm = `sh -c 'node "$0"; exit' "$0" & wait`;
+  const run = new Run(newCheckout(), 'sh', ['-c', npm, MAIN]);
   await run.until('a node', async () => (await run.nodePids()).length > 0);
   run.child.kill('SIGKILL');
   await run.leavesNoProcess();

@@ -8,6 +8,7 @@ import { parseArgs } from 'node:util';
 import { readCommandLine } from '../rig/command-line.ts';
 import { type Demo, startDemo } from './cluster.ts';
 import { listenForKeys } from './keys.ts';
+import { exitWithNpm } from './npm-guard.ts';
 import { instructions, StatusTable } from './screen.ts';
 import './orphan-guard.ts';
 
@@ -27,6 +28,7 @@ try {
 }
 
 async function run(): Promise<never> {
+  exitWithNpm();
   let demo: Demo | undefined;
   // Keys pressed during start-up are dropped.
   listenForKeys((index) => demo?.nodes[index]?.toggle());

@@ -1,5 +1,5 @@
 // Ends the process that imports it once its parent has died, since a parent that gets SIGKILL
-// cannot clean up. The demo imports it to follow npm, and preloads it into its children.
+// cannot clean up. The demo imports it to follow npm's shell, and preloads it into its children.
 
 import { isMainThread } from 'node:worker_threads';
 
