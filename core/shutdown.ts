@@ -26,14 +26,13 @@ export const SHUTDOWN_LIMITS = {
 export const shutdown = { commands: { leave: { run: leave, runsUnready: true } } } satisfies Module;
 
 interface Progress {
-  /** How many leases were released. */
-  left: number;
+  releasedCount: number;
   /** The leases that remain for later steps. Undefined until the first step has run. */
   remaining?: readonly RecordKey[];
   untilMonoMs?: number;
 }
 
-const progressOf = slot((_: Memory): Progress => ({ left: 0 }));
+const progressOf = slot((_: Memory): Progress => ({ releasedCount: 0 }));
 
 /**
  * Returns once every reachable member (or just `to`) has all of this node's writes, or on timeout.
@@ -56,7 +55,7 @@ function leave(
   if (isFirstStep) departureOf(tx.node).untilMonoMs = now.monoMs + SHUTDOWN_LIMITS.awayMs;
   // This is the last chance for peers that are backing off.
   if (isFirstStep && to === undefined) tx.gossip({ kind: 'retry-peers' });
-  const { left } = progress;
+  const left = progress.releasedCount;
   const untilMonoMs = (progress.untilMonoMs ??= now.monoMs + SHUTDOWN_LIMITS.leaveMs);
   // Including the writes of this step.
   const last = { origin: replica.origin, seq: replica.seq + tx.drafts.size };
@@ -81,7 +80,7 @@ function releaseSome(tx: Transaction, progress: Progress): boolean {
   const released = tx
     .records(remaining.slice(0, SHUTDOWN_LIMITS.leftAtOnce))
     .filter((record) => record && !isMailing(record) && release(tx, record));
-  progress.left += released.length;
+  progress.releasedCount += released.length;
   progress.remaining = remaining.slice(SHUTDOWN_LIMITS.leftAtOnce);
   return progress.remaining.length > 0;
 }

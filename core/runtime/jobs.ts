@@ -19,7 +19,7 @@ import { viewOf } from '../gossip/sync/view.ts';
 import { leaseOf } from '../lease/leases.ts';
 import { LIMITS } from '../lib/limits.ts';
 import type { App } from './contract.ts';
-import { isLeaving, renewed, takeOver, watch } from './leases.ts';
+import { renewed, takeOver, watch } from './leases.ts';
 import type { Job, Page, Work } from './module.ts';
 import { BEGIN_SCRUB, SCRUB } from './single-node-scrub.ts';
 import type { Transaction } from './transaction.ts';
@@ -85,9 +85,6 @@ export function takeOverWork<A extends App>(
   work: Work<A>,
   key: RecordKey,
 ): void {
-  const { membership, links } = tx.node.gossip!;
-  // It might stop with the lease. The last node has no such choice, and finishes what it can.
-  if (isLeaving(tx) && membership.peers.some((peer) => links.to(peer).isUp())) return;
   const record = tx.stored(key);
   if (record === undefined || work.canTakeOver?.(tx, record) === false) return;
   const before = leaseOf(record);

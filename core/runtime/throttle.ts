@@ -66,6 +66,8 @@ export class Throttle {
     const { gossip } = this.#node;
     // The node may have stopped while the request was queued, and no peer would get its writes.
     if (gossip?.membership.isStopped) return false;
+    // The client would never learn of its work, and each retry would count against its rate limits.
+    if (gossip?.acknowledgements.rejectsWrites) return false;
     if (!gossip?.acknowledgements.isEnabled) return true;
     const ticket = ticketOf(memory);
     if (ticket.state === 'new' && this.#byRequest.size === 0 && this.#takeToken())

@@ -74,6 +74,12 @@ export function stopListening(server: Server): void {
   NetServer.prototype.close.call(server);
 }
 
+/** Does nothing while a response is still being flushed, because Node.js counts that as idle too. */
+export function closeIdle(server: Server): void {
+  for (const reply of inFlight.get(server)?.members() ?? []) if (reply.writableEnded) return;
+  server.closeIdleConnections();
+}
+
 /**
  * Stops accepting connections, lets in-flight requests finish, and closes the rest after `graceMs`.
  * While a request is open, it waits up to `responseMs` longer. Keep-alive connections are

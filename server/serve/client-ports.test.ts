@@ -9,8 +9,12 @@ import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import { ClientPorts } from './client-ports.ts';
 
+const LARGE_CRL = Buffer.alloc(32_000_000);
+
 async function bound(name: 'acme' | 'ca') {
-  const server = createServer({ keepAliveTimeout: 600_000 }, (_, reply) => reply.end());
+  const server = createServer({ keepAliveTimeout: 600_000 }, ({ url }, reply) =>
+    reply.end(url === '/large' ? LARGE_CRL : ''),
+  );
   const address = await listen(server, `127.0.0.1:${await freeStablePort()}`, name);
   const agent = new Agent({ keepAlive: true });
   /** The response's `Connection` header, or the error. */
@@ -33,10 +37,7 @@ async function setUp() {
   const ports = new ClientPorts({
     listeners: [acme, ca],
     service: () => node.service,
-    probeCrl: (done) => {
-      done(node.hasCrl);
-      return () => {};
-    },
+    probeCrl: (done) => done(node.hasCrl),
     log: createLog({ level: 'error', format: 'text', timestamps: false, now: Date.now, write }),
   });
   const serve = (service: ClientService) => {
@@ -107,6 +108,12 @@ portsTest('the CRL port is open only while there is a CRL to serve', async (fixt
   node.hasCrl = true;
   await until(() => ca.server.listening, String);
   assert.not.ok(acme.server.listening);
+});
+
+portsTest('a download in progress outlasts the closing of its port', async ({ ca, serve }) => {
+  const reply = await fetch(`http://${ca.address}/large`);
+  await serve('none');
+  assert.is((await reply.arrayBuffer()).byteLength, LARGE_CRL.length);
 });
 
 test.run();

@@ -6,19 +6,18 @@
 import type { ClientService } from '../../core/gossip/readiness.ts';
 import { errorMessage } from '../../core/lib/errors.ts';
 import type { Failure, Fallible } from '../../io/failure.ts';
-import { listen, stopListening } from '../../io/http/listen.ts';
+import { closeIdle, listen, stopListening } from '../../io/http/listen.ts';
 import type { Log } from '../../io/log.ts';
 import type { BoundListener } from '../http/listeners.ts';
 
 const CHECK_MS = 100;
-/** In checks. */
-const CRL_PROBE_EVERY = 20;
+const CRL_PROBE_PAUSE_MS = 2_000;
 
 interface ClientPortsOptions {
   readonly listeners: readonly BoundListener[];
   readonly service: () => ClientService;
-  /** Finds out whether the node can serve a CRL. Returns a function that cancels the probe. */
-  readonly probeCrl: (done: (isServed: boolean) => void) => () => void;
+  /** Finds out whether the node can serve a CRL. */
+  readonly probeCrl: (done: (isServed: boolean) => void) => void;
   readonly log: Log;
 }
 
@@ -27,10 +26,10 @@ export class ClientPorts implements Fallible {
   readonly #timer: NodeJS.Timeout;
   readonly #failures = new Map<BoundListener, Failure>();
   #opening: Promise<void> | undefined;
-  #cancelProbe: (() => void) | undefined;
   #servesCrls = false;
   #isStopped = false;
-  #checks = 0;
+  /** Infinite while a probe is in flight. */
+  #nextProbeMs = 0;
 
   constructor(options: ClientPortsOptions) {
     this.#options = options;
@@ -59,15 +58,15 @@ export class ClientPorts implements Fallible {
   async stop(): Promise<void> {
     this.#isStopped = true;
     clearInterval(this.#timer);
-    this.#cancelProbe?.();
     await this.#opening;
   }
 
   #check(): void {
     const { service, probeCrl } = this.#options;
-    if (service() === 'crls' && this.#checks++ % CRL_PROBE_EVERY === 0) {
-      this.#cancelProbe?.();
-      this.#cancelProbe = probeCrl((isServed) => {
+    if (service() === 'crls' && performance.now() >= this.#nextProbeMs) {
+      this.#nextProbeMs = Number.POSITIVE_INFINITY;
+      probeCrl((isServed) => {
+        this.#nextProbeMs = performance.now() + CRL_PROBE_PAUSE_MS;
         this.#servesCrls = isServed;
       });
     }
@@ -93,7 +92,7 @@ export class ClientPorts implements Fallible {
     const { server, address } = listener;
     this.#failures.delete(listener);
     // The next request on an idle connection would get a 503. A node that is stopping serves it.
-    if (service === 'none' || listener.name === 'ca') server.closeIdleConnections();
+    if (service === 'none' || listener.name === 'ca') closeIdle(server);
     if (!server.listening) return;
     stopListening(server);
     this.#options.log.info('node', 'refusing connections while not ready', { address });

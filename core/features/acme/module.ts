@@ -3,6 +3,7 @@
 
 import { keyOf, type StoredRecord } from '../../crdt/record.ts';
 import { forPage } from '../../runtime/jobs.ts';
+import { isLeaving } from '../../runtime/leases.ts';
 import type { Commit, Page } from '../../runtime/module.ts';
 import { defineModule } from '../../runtime/module.ts';
 import { noteSigned } from '../issuance-log/module.ts';
@@ -118,6 +119,8 @@ export const acme = defineModule<AcmeApp>()({
         const partners = page.flatMap((row) => authorizationSpec(row).partner ?? []);
         loadAuthorizations(tx, partners);
       },
+      // A stopping node may still sign an order that no peer takes, but a validation would outlast it.
+      canTakeOver: (tx) => !isLeaving(tx),
       run: (tx, record) => validateAgain(tx, tx.policy, record),
     },
     {

@@ -22,7 +22,7 @@ export interface IssueRequest {
   /** Unix milliseconds. The profile's validity counts from here when `notAfterMs` is absent. */
   readonly notBeforeMs: number;
   readonly notAfterMs?: number;
-  /** The terms of the order's profile. If absent, the CA's defaults apply. */
+  /** The order's terms, usually its profile's. If absent, the CA's defaults apply. */
   readonly terms?: CertificateTerms;
   /** For a Merkle Tree Certificate, once its entry is in the log. */
   readonly proof?: LogProof;

@@ -76,7 +76,7 @@ test('a node that stops keeps an email challenge, whose email may be on its way'
   assert.equal([a.probes.length, b.probes.length], [1, 0]);
 });
 
-test('a node that is stopping takes over nothing while a peer is up', () => {
+test('a node that is stopping takes over no validation and no job', () => {
   const { cluster, a, b, client } = setUp();
   startValidations(client, 1);
   command(a, 'take-duty');
@@ -90,13 +90,15 @@ test('a node that is stopping takes over nothing while a peer is up', () => {
   assert.is(b.probes.length, 0);
 });
 
-test('the last node finishes its order while it stops', () => {
-  const { cluster, a, client } = setUp();
-  cluster.stop('b');
-  cluster.run(10);
+test('a node that is stopping signs its order if no peer can', () => {
+  const { cluster, a, b, client } = setUp();
+  b.issuer = () => undefined;
   startSigning(client);
   a.issuer = plainIssue;
   command(a, 'leave');
+  cluster.run(1);
+  const { request } = b.effects.findLast((effect) => effect.kind === 'issue')!;
+  b.submit({ kind: 'unsigned', order: request.order });
   cluster.run(1);
   assert.is(countValid(a, 'order'), 1);
 });

@@ -183,4 +183,23 @@ test('an answer does not wait for a peer that calls this node but cannot be call
   assert.is(a.node.context.gossip!.links.blocked('b', a.now.monoMs), 'outgoing');
 });
 
+test('in strict mode, a node that reaches no peer refuses an order without storing it', () => {
+  const { cluster, a, client } = started('strict');
+  cluster.split(['a'], ['b', 'c']);
+  cluster.run(2);
+  assert.is(client.order(['y.example.com']).status, 503);
+  assert.is(a.select({ kind: 'order', limit: 9 }).length, 1);
+  cluster.heal();
+  cluster.run(5);
+  assert.is(client.order(['y.example.com']).status, 201);
+});
+
+test('hung peers delay a new order only until its confirmation times out', () => {
+  const { cluster, a, client } = started();
+  cluster.drops = () => true;
+  const startMs = a.now.monoMs;
+  assert.is(client.order(['y.example.com']).status, 201);
+  assert.ok(a.now.monoMs - startMs <= LIMITS.acknowledgeMs + LIMITS.waitCheckMs);
+});
+
 test.run();

@@ -64,6 +64,15 @@ export class Acknowledgements {
     return this.#durability === 'strict' || !isPassive || members.size > 0;
   }
 
+  /** Whether any write would be rejected at once: it needs a peer, and none is reachable. */
+  get rejectsWrites(): boolean {
+    return this.#durability === 'strict' && this.#reachable.length === 0;
+  }
+
+  get #reachable(): readonly string[] {
+    return this.#membership.peers.filter((peer) => this.#rounds.links.to(peer).isUp());
+  }
+
   /** Whether an answer that depends on these writes has to be held. */
   mustWait(dots: readonly Dot[]): boolean {
     return this.isEnabled && !this.areReplicated(dots);
@@ -107,7 +116,7 @@ export class Acknowledgements {
   /** Ends the answers that cannot be confirmed in time, and pushes for the others. */
   flush(monoMs: number, out: Effects): void {
     if (this.#waiting.size === 0) return;
-    const reachable = this.#membership.peers.filter((peer) => this.#rounds.links.to(peer).isUp());
+    const reachable = this.#reachable;
     for (const [request, { sinceMonoMs }] of this.#waiting) {
       if (reachable.length === 0) this.#giveUp(request, 'no peer is reachable', monoMs, out);
       else if (monoMs >= sinceMonoMs + LIMITS.acknowledgeMs)

@@ -20,6 +20,8 @@ export const FEATURES = {
   'eab-policy': 1,
   /** Nodes take over a rotated cluster secret. */
   'cluster-rekey': 1,
+  /** An order without a profile has terms if its lifetime is short. Release 0.1 cannot sign it. */
+  'short-lifetimes': 1,
   /** Typed CA records, and keys that operators put on each node (core/features/ca/records.ts). */
   'ca-records': 2,
   /** New leaves expire no later than their whole chain. */

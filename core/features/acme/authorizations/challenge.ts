@@ -83,6 +83,7 @@ export function concludeValidation(
     return;
   }
   if (found.ok && hasStaleProof(tx, authorization, attempt)) {
+    tx.put(AUTHORIZATION, id, renewed(tx, authorization));
     validate(tx, authorization, { ...attempt, afterMs: 0 });
     return;
   }

@@ -65,7 +65,7 @@ export function newOrder(call: WithPayload<AccountCall>): Outcome | Throttled {
   if (choice !== undefined) requireAllowedNames(choice, identifiers);
   requireOneKind(identifiers);
   const capped = cappedByChain(tx, ca);
-  const shortMs = shortLifetimeMs(ca, payload, tx.now.wallMs);
+  const shortMs = shortLifetimeMs(tx, ca, payload);
   const validityMs = shortMs ?? ca.validityMs;
   const period = readPeriod({ ...capped, validityMs }, payload, tx.now.wallMs);
   const autoRenewal = readAutoRenewal(policy, capped, payload, tx.now.wallMs);
@@ -319,7 +319,7 @@ function issuerFields(
   }
   const isForMail = identifiers.some(({ type }) => type === 'email');
   if (isForMail) return { ca: `${id}:email`, terms: mailTerms(ca) };
-  // Every release goes by the validity in the terms to tell that `notBefore` is the default.
+  // Earlier releases also go by the validity in the terms to tell that `notBefore` is the default.
   return isShort ? { ca: `${id}:short`, terms: defaultTerms(ca) } : { ca: id };
 }
 

@@ -29,14 +29,15 @@ export function cappedByChain({ node }: Transaction, ca: CaPolicy): CaPolicy {
 
 /** The lifetime that the client asks for, if it is short enough to need less backdating. */
 export function shortLifetimeMs(
+  { node, now }: Transaction,
   ca: CaPolicy,
   payload: JsonObject,
-  nowMs: number,
 ): number | undefined {
   if (optionalTime(payload, 'notBefore') !== undefined) return undefined;
   const notAfterMs = wholeSecond(optionalTime(payload, 'notAfter'));
-  if (notAfterMs === undefined || notAfterMs <= nowMs) return undefined;
-  const lifetimeMs = notAfterMs - wholeSecond(nowMs)!;
+  if (notAfterMs === undefined || notAfterMs <= now.wallMs) return undefined;
+  if (!featureGate(node, 'short-lifetimes').enabled) return undefined;
+  const lifetimeMs = notAfterMs - wholeSecond(now.wallMs)!;
   return backdatingMs(lifetimeMs) < backdatingMs(ca.validityMs) ? lifetimeMs : undefined;
 }
 

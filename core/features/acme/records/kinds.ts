@@ -107,12 +107,12 @@ export const ORDER = kind('order', {
         authorizations: list(id),
         createdMs: time,
         expiresMs: time,
-        /** The issuer. With a profile this is only a label: use `caOf`. */
+        /** The issuer. With terms this is only a label: use `caOf`. */
         ca: text,
         notBeforeMs: optional(time),
         notAfterMs: optional(time),
-        /** The chosen profile, and its terms at that time, from which every node issues. */
         profile: optional(text),
+        /** Every node issues from these: a profile's, or those for email or a short lifetime. */
         terms: optional(
           object({
             ca: text,

@@ -167,11 +167,11 @@ function findReason(
   // readiness.ts and hung-disk.ts check that it has a reason to be unready.
   if (!isReady) return 'not-ready';
   if ('command' in open.input && 'userInfoError' in open.input.command) return 'provider-outage';
+  const isStrict = durabilityOf(world.nodes[node]!, world.options) === 'strict';
   // history.ts checks that the node was right to stop waiting.
-  if (open.isUnconfirmed)
-    return durabilityOf(world.nodes[node]!, world.options) === 'strict'
-      ? 'no-second-disk'
-      : undefined;
+  if (open.isUnconfirmed) return isStrict ? 'no-second-disk' : undefined;
+  const mayBeAlone = at.syncs.links.every(({ isSteady }) => !isSteady);
+  if (NEW_WORK.has(route) && isStrict && mayBeAlone) return 'no-second-disk';
   // On a fast clock, the core gives up before the transport does.
   const isLost = open.isLost || (open.isForwarded && waitedMs >= FORWARD_TIMEOUT_MS);
   if (isLost && NOT_IDEMPOTENT.has(route)) return 'forwarding-lost';

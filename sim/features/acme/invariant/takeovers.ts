@@ -55,7 +55,7 @@ class Watcher {
   backoffEndMonoMs = -Infinity;
   /** The `leave` commands that have no result yet. */
   readonly leaves = new Set<number>();
-  /** A node that is stopping leaves work to its peers. */
+  /** A node that is stopping leaves validations to its peers. */
   awayUntilMonoMs = -Infinity;
   hasOverflowed = false;
   /** It has scanned its disk after an overflow, so the contents of its watch list are unknown. */
@@ -92,7 +92,8 @@ function step(watcher: Watcher, seen: Observed<'step'>, world: WorldView): Findi
         waitedMs > limitMs(watcher, watched.record, world),
       );
       postpone(watched, now.monoMs, world);
-    } else if (now.monoMs < watcher.awayUntilMonoMs) postpone(watched, now.monoMs, world);
+    } else if (watched.record.kind === 'authorization' && now.monoMs < watcher.awayUntilMonoMs)
+      postpone(watched, now.monoMs, world);
     else if (input.kind === 'tick') countBatch(watcher, watched, now.monoMs, world);
     // Any pending load may be the one that a takeover, or the scan after a start, is waiting for.
     if (watcher.loads.size > 0) continue;

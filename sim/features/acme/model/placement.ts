@@ -173,14 +173,19 @@ function isReusable(record: StoredRecord, name: RequestedIdentifier, exchange: E
 }
 
 /** A suffix on the CA's ID keeps earlier releases from issuing on other terms. */
-function issuerOf({ payload = {}, scope, policy, nowMs }: Exchange, isForMail: boolean) {
+function issuerOf(exchange: Exchange, isForMail: boolean) {
+  const { payload = {}, scope, policy, nowMs, after } = exchange;
   const { profile, notBefore, notAfter } = payload;
   const terms = policy.profiles?.get(String(profile))?.terms;
   const ca = policy.cas.find(({ id }) => {
     return terms ? id === terms.ca : id.startsWith(scope?.ca ?? '');
   })!;
   const requested = { notBeforeMs: timeOf(notBefore), notAfterMs: timeOf(notAfter) };
-  const validityMs = validityOf((terms ?? ca).validityMs, requested, nowMs);
+  const maxMs = (terms ?? ca).validityMs;
+  // While the feature gate may be closed, the record is trusted.
+  const validityMs = exchange.isOpen('short-lifetimes')
+    ? validityOf(maxMs, requested, nowMs)
+    : (orderSpec(after('order', exchange.id)!).terms?.validityMs ?? maxMs);
   const period = periodOf(ca, validityMs, requested, nowMs);
   const on = (suffix: string, content: object) => {
     return { ca: `${ca.id}:${suffix}`, terms: { ...content, ca: ca.id, validityMs } };
