@@ -9,7 +9,6 @@ import { planLostFiles } from './features/revocation/lost-files.ts';
 import { acmeWrites } from './races/actions.ts';
 import { planRaces } from './races/plan.ts';
 import { CA_WINDOWS } from './races/windows.ts';
-import { aimed } from './timing/aim.ts';
 import { withSplit } from './timing/split.ts';
 import './akamu/types.ts';
 import { APPLICATION } from './akamu/application.ts';
@@ -86,7 +85,7 @@ export const TRACERS: readonly Tracer[] = FEATURES.flatMap(({ tracer }) => trace
 
 const planRandomFaults: Planner = (draws, options) =>
   planFaults(draws, options, drawSettingChanges);
-const planAllFaults = withSplit(aimed(planRandomFaults, CA_WINDOWS, acmeWrites), acmeWrites);
+const planAllFaults = withSplit(planRandomFaults, CA_WINDOWS, acmeWrites);
 
 /** Simultaneous decisions run in this order, which affects the trace, so only append. */
 export const PLANNERS: readonly Planner[] = [

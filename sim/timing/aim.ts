@@ -11,10 +11,10 @@ import type { Window, Windows } from './window.ts';
 /** How far a duration is from its timeout, in thousandths of it. */
 const MARGINS = [-100, -10, -1, 1, 10, 100, 300];
 
-/** Aims the share `aimedPpm` of a planner's faults. */
-export function aimed(planFaults: Planner, windows: Windows, writes: Writes): Planner {
+/** Aims the share `aimedPpm` of a planner's faults. No fault, or cause of one, precedes `fromUs`. */
+export function aimed(planFaults: Planner, windows: Windows, writes: Writes, fromUs = 0): Planner {
   return (draws, options) => {
-    const faults = planFaults(draws, options);
+    const faults = planFaults(draws, options).filter(({ atUs }) => atUs >= fromUs);
     if (options.clients * options.flowsPerHour === 0) return faults;
     const possible = Object.entries(windows).filter(
       ([, { canOpen }]) => canOpen?.(options) ?? options.nodes > 1,
@@ -29,7 +29,7 @@ export function aimed(planFaults: Planner, windows: Windows, writes: Writes): Pl
         const causes = window.causes?.(cast) ?? [];
         const firstSecs = Math.min(0, ...causes.map(({ atUs }) => atUs / SECOND));
         const script = scheduled([...causes, ...writes(firstSecs, cast)], cast);
-        if (script === undefined) continue;
+        if (script === undefined || script.some(({ atUs }) => atUs < fromUs)) continue;
         return [atAnyNode(name, lasting(fault, durationUs(window, cast), draw)), ...script];
       }
       return [fault];

@@ -4,26 +4,27 @@ import { SECOND } from '../lib/clock.ts';
 import { stream } from '../lib/prng.ts';
 import { isJoiner } from '../plan/members.ts';
 import type { Decision, Planner } from '../plan/plan.ts';
+import { aimed } from './aim.ts';
 import { type Cast, drawCast, partition, scheduled, type Writes } from './script.ts';
+import type { Windows } from './window.ts';
 
 export const SPLIT_FROM_NODES = 5;
 const SPLIT = stream('split');
 /** A longer run is split as early and as briefly as one of this length. */
 const MAX_RUN_SECS = 60;
 
-/** Other faults start after the first writes, or they could keep the cluster from forming at all. */
-export function withSplit(planFaults: Planner, writes: Writes): Planner {
+/** Aims the other faults. They start after the first writes, or the cluster might never form. */
+export function withSplit(planFaults: Planner, windows: Windows, writes: Writes): Planner {
   return (draws, options) => {
-    const faults = planFaults(draws, options);
-    if (options.nodes < SPLIT_FROM_NODES) return faults;
+    const faultsFrom = (us: number) => aimed(planFaults, windows, writes, us)(draws, options);
+    if (options.nodes < SPLIT_FROM_NODES) return faultsFrom(0);
     const draw = draws.sequence(SPLIT, 0);
     const percentUs = (Math.min(options.safetySecs, MAX_RUN_SECS) * SECOND) / 100;
     // Machines are destroyed or removed only after the first fifth of a run.
     const cast = drawCast(draw, options, draw.between(12, 17) * percentUs);
     const forSecs = (draw.between(40, 60) * percentUs) / SECOND;
     const script = scheduled(split(cast, forSecs, writes), cast);
-    if (script === undefined) return faults;
-    return [...script, ...faults.filter(({ atUs }) => atUs >= 25 * percentUs)];
+    return script === undefined ? faultsFrom(0) : [...script, ...faultsFrom(25 * percentUs)];
   };
 }
 

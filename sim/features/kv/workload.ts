@@ -33,7 +33,6 @@ import { planDestruction } from '../../plan/destruction.ts';
 import { planFaults } from '../../plan/faults.ts';
 import { isJoiner, planMembers } from '../../plan/members.ts';
 import type { Workload } from '../../run.ts';
-import { aimed } from '../../timing/aim.ts';
 import { withSplit } from '../../timing/split.ts';
 import { WINDOWS } from '../../timing/windows.ts';
 import { ESTABLISHED, hasAheadKey } from '../../world/disk.ts';
@@ -66,12 +65,7 @@ function deadEnd(world: WorldView): DeadEnd | undefined {
 
 export const KV: Workload = {
   application: APPLICATION,
-  planners: [
-    withSplit(aimed(planFaults, WINDOWS, kvWrites), kvWrites),
-    planMembers,
-    planKv,
-    planDestruction,
-  ],
+  planners: [withSplit(planFaults, WINDOWS, kvWrites), planMembers, planKv, planDestruction],
   actors: [(world) => new KvClients(world)],
   checkers: [
     durability,
