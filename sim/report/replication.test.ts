@@ -29,7 +29,8 @@ test('of two concurrent takeovers of a lease, one is merged', () => {
   merge(1, released(renewed(winner)));
   write(1, claim(winner, stamp(3), 'n1'));
   const expected = { merges: 4, concurrentWrites: 1, claims: 3, renewals: 1, takeovers: 3 };
-  assert.equal({ ...counts }, { syncs: 0, failedSyncs: 0, longestWaitUs: undefined, ...expected });
+  const { longestWaitUs: _, ...actual } = counts;
+  assert.equal(actual, { syncs: 0, failedSyncs: 0, ...expected });
 });
 
 test("the wait for a takeover counts from the holder's last renewal", () => {

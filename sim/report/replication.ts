@@ -2,7 +2,7 @@
 
 import { sameJson } from '../../core/crdt/canonical.ts';
 import { keyText, type StoredRecord } from '../../core/crdt/record.ts';
-import { LEASE, leaseOf } from '../../core/lease/leases.ts';
+import { leaseOf } from '../../core/lease/leases.ts';
 import type { Observed } from '../check/checker.ts';
 import { includes } from '../check/content.ts';
 import { isCompleteDelta } from '../check/deltas.ts';
@@ -23,12 +23,9 @@ export class Replication {
   renewals = 0;
   /** Claims of a lease that was another node's. */
   takeovers = 0;
-  /**
-   * The longest time from a holder's last write of its lease until another node took over the work.
-   * Named leases do not count: they are taken over only when needed.
-   */
-  longestWaitUs: number | undefined;
-  /** When each lease on work was last written, by key. */
+  /** The longest time from a holder's last write of a lease to its takeover. */
+  longestWaitUs = 0;
+  /** When each lease was last written, by key. */
   readonly #leasedUs = new Map<string, number>();
   readonly #merged = new WeakSet<StoredRecord>();
   readonly #conflicts = new Map<string, readonly Conflict[]>();
@@ -42,8 +39,7 @@ export class Replication {
         this.#countMerge(after, world);
       } else {
         this.#findConflict(seen.node, before, after, world);
-        this.#countLease(before, after);
-        this.#timeLease(before, after, world);
+        this.#countLease(before, after, world);
       }
     }
   }
@@ -81,24 +77,19 @@ export class Replication {
     this.#conflicts.set(keyText(stored), open);
   }
 
-  #timeLease(before: StoredRecord | undefined, after: StoredRecord, { nowUs }: WorldView): void {
+  #countLease(before: StoredRecord | undefined, after: StoredRecord, { nowUs }: WorldView): void {
     const old = before && leaseOf(before);
     const lease = leaseOf(after);
-    if (!lease || after.kind === LEASE.name || sameJson(old ?? null, lease)) return;
+    if (!lease || sameJson(old ?? null, lease)) return;
     const key = keyText(after);
-    const waitUs = nowUs - (this.#leasedUs.get(key) ?? nowUs);
-    if (old && old.node !== lease.node)
-      this.longestWaitUs = Math.max(this.longestWaitUs ?? 0, waitUs);
-    this.#leasedUs.set(key, nowUs);
-  }
-
-  #countLease(before: StoredRecord | undefined, after: StoredRecord): void {
-    const old = before && leaseOf(before);
-    const lease = leaseOf(after);
-    if (!lease) return;
     if (lease.epoch > (old?.epoch ?? 0)) {
       this.claims++;
-      if (old && old.node !== lease.node) this.takeovers++;
+      if (old && old.node !== lease.node) {
+        const waitUs = nowUs - (this.#leasedUs.get(key) ?? nowUs);
+        this.takeovers++;
+        this.longestWaitUs = Math.max(this.longestWaitUs, waitUs);
+      }
     } else if (old && lease.renewals > old.renewals) this.renewals++;
+    this.#leasedUs.set(key, nowUs);
   }
 }

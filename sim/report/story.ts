@@ -82,7 +82,7 @@ export class Story {
   #activity(): readonly (readonly [label: string, items: readonly string[]])[] {
     const { options, workload = 'acme' } = this.#plan;
     const counts = this.#replication;
-    const waitUs = counts.longestWaitUs;
+    const wait = `longest wait ${roughDuration(counts.longestWaitUs)}`;
     return Object.entries({
       Network: [`${roughDuration(options.delayUs)} latency`, ...this.#tally.messages()],
       Gossip: [
@@ -99,7 +99,7 @@ export class Story {
         countText(counts.claims, 'claim'),
         countText(counts.renewals, 'renewal'),
         countText(counts.takeovers, 'takeover'),
-        ...(waitUs === undefined ? [] : [`longest wait ${roughDuration(waitUs)}`]),
+        ...(counts.takeovers === 0 ? [] : [wait]),
       ],
       Clients: this.#tally.clients(workload),
     });
