@@ -81,7 +81,7 @@ test('a node accepts ACME connections if it is ready, or if no node has a signer
   for (const [condition, core, withPeer, alone] of [
     [{}, undefined, 'all', 'all'],
     [{ clock: { error: 'wrong clock', action: 'serve' } }, undefined, 'all', 'all'],
-    [noSigner, undefined, 'crls', 'all'],
+    [noSigner, undefined, 'crls', 'revocations'],
     [noSigner, 'syncing', 'none', 'none'],
     [{ isStopping: true }, undefined, 'crls', 'crls'],
     [{ outage: 'no database' }, undefined, 'none', 'none'],

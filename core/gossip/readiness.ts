@@ -193,8 +193,18 @@ export function admitsClients(host: HostConditions): boolean {
   return clockErrorOf(host.clock) === undefined;
 }
 
-/** What a node accepts new connections for. `crls` holds only while it has a CRL to serve. */
-export type ClientService = 'all' | 'crls' | 'none';
+/** What a node accepts new connections for. */
+export type ClientService =
+  | 'all'
+  /** ACME, and CRLs while it has one to serve. */
+  | 'revocations'
+  /** Only CRLs, while it has one to serve. */
+  | 'crls'
+  | 'none';
+
+export function acceptsAcme(service: ClientService): boolean {
+  return service === 'all' || service === 'revocations';
+}
 
 /**
  * For a node that refuses connections while it is not ready, so that clients try another address.
@@ -208,5 +218,7 @@ export function clientService(
 ): ClientService {
   if (host.outage !== undefined || host.clock?.action === 'stop' || core !== undefined)
     return 'none';
-  return host.isStopping || (canPeerIssue && host.signerError() !== undefined) ? 'crls' : 'all';
+  if (host.isStopping) return 'crls';
+  if (host.signerError() === undefined) return 'all';
+  return canPeerIssue ? 'crls' : 'revocations';
 }

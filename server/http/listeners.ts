@@ -22,6 +22,8 @@ const BINDINGS: { readonly [name in Name]: Binding } = {
   gossip: { setting: '[gossip] listen_addr', address: ({ gossip }) => gossip?.listenAddr },
 };
 const NAMES = Object.keys(BINDINGS) as Name[];
+const FOR_CLIENTS: readonly Name[] = ['ca', 'acme'];
+const CLIENTS_LAST = [...NAMES.filter((name) => !FOR_CLIENTS.includes(name)), ...FOR_CLIENTS];
 
 export type Listeners = { readonly [name in Name]: Server };
 type Addresses = { readonly [name in Name]?: string };
@@ -37,7 +39,8 @@ export interface BoundListener {
 /** Binds the servers to their configured addresses, and returns the addresses in use. */
 export async function openListeners(config: Config, servers: Listeners): Promise<Addresses> {
   const addresses: { [name in Name]?: string } = {};
-  for (const name of NAMES) {
+  // A port that closes again at once resets any client that gets in, so it is bound last.
+  for (const name of config.server.listenOnlyWhenReady ? CLIENTS_LAST : NAMES) {
     const { setting, address } = BINDINGS[name];
     const text = address(config);
     if (text === undefined) continue;
@@ -53,7 +56,7 @@ export function clientListeners(
   servers: Listeners,
   addresses: Addresses,
 ): readonly BoundListener[] {
-  return (['acme', 'ca'] as const).flatMap((name) => {
+  return FOR_CLIENTS.flatMap((name) => {
     const address = addresses[name];
     const { setting } = BINDINGS[name];
     return address === undefined ? [] : { name, server: servers[name], address, setting };

@@ -69,11 +69,10 @@ portsTest('a port that was taken meanwhile is reported once, and retried', async
   for (let attempt = 0; attempt < 3; attempt++) await serve('all');
   assert.is(errors.length, 1);
   assert.match(ports.closedReason!, 'another process is using this address');
-  assert.is(ports.failures[0]?.action, `listen on ${acme.address}`);
   assert.is(acme.server.listenerCount('listening'), listeners);
   await once(other.close(), 'close');
   await until(() => ports.closedReason === undefined, String);
-  assert.equal(ports.failures, []);
+  assert.is(await acme.request(), 'keep-alive');
 });
 
 portsTest(
@@ -103,8 +102,10 @@ portsTest('a stopping node serves one more request on an idle connection', async
 portsTest('the CRL port is open only while there is a CRL to serve', async (fixture) => {
   const { acme, ca, node, serve } = fixture;
   node.hasCrl = false;
-  await serve('crls');
+  await serve('revocations');
   await until(() => !ca.server.listening, String);
+  assert.ok(acme.server.listening);
+  await serve('crls');
   node.hasCrl = true;
   await until(() => ca.server.listening, String);
   assert.not.ok(acme.server.listening);

@@ -3,9 +3,8 @@
 // Invariant: a request in flight is never cut off.
 // Never here: which ports should be open (core/gossip/readiness.ts).
 
-import type { ClientService } from '../../core/gossip/readiness.ts';
+import { acceptsAcme, type ClientService } from '../../core/gossip/readiness.ts';
 import { errorMessage } from '../../core/lib/errors.ts';
-import type { Failure, Fallible } from '../../io/failure.ts';
 import { closeIdle, listen, stopListening } from '../../io/http/listen.ts';
 import type { Log } from '../../io/log.ts';
 import type { BoundListener } from '../http/listeners.ts';
@@ -21,10 +20,11 @@ interface ClientPortsOptions {
   readonly log: Log;
 }
 
-export class ClientPorts implements Fallible {
+export class ClientPorts {
   readonly #options: ClientPortsOptions;
   readonly #timer: NodeJS.Timeout;
-  readonly #failures = new Map<BoundListener, Failure>();
+  /** Why a port could not be reopened. */
+  readonly #failures = new Map<BoundListener, string>();
   #opening: Promise<void> | undefined;
   #servesCrls = false;
   #isStopped = false;
@@ -37,14 +37,10 @@ export class ClientPorts implements Fallible {
     this.update();
   }
 
-  get failures(): readonly Failure[] {
-    return [...this.#failures.values()];
-  }
-
   /** Undefined if both ports are open. */
   get closedReason(): string | undefined {
     const closed = this.#options.listeners.find(({ server }) => !server.listening);
-    return closed && (this.#failures.get(closed)?.reason ?? `opening ${closed.address}`);
+    return closed && (this.#failures.get(closed) ?? `opening ${closed.address}`);
   }
 
   /** Opens and closes the ports as needed, and then calls `done`. */
@@ -63,7 +59,7 @@ export class ClientPorts implements Fallible {
 
   #check(): void {
     const { service, probeCrl } = this.#options;
-    if (service() === 'crls' && performance.now() >= this.#nextProbeMs) {
+    if (mayLackCrl(service()) && performance.now() >= this.#nextProbeMs) {
       this.#nextProbeMs = Number.POSITIVE_INFINITY;
       probeCrl((isServed) => {
         this.#nextProbeMs = performance.now() + CRL_PROBE_PAUSE_MS;
@@ -76,9 +72,9 @@ export class ClientPorts implements Fallible {
   /** Returns a promise only if a port has to be opened. */
   #apply(service: ClientService): Promise<void> | undefined {
     const opening: Promise<void>[] = [];
-    if (service !== 'crls') this.#servesCrls = service === 'all';
+    if (!mayLackCrl(service)) this.#servesCrls = service === 'all';
     for (const listener of this.#options.listeners) {
-      const isWanted = listener.name === 'ca' ? this.#servesCrls : service === 'all';
+      const isWanted = listener.name === 'ca' ? this.#servesCrls : acceptsAcme(service);
       if (!isWanted) this.#close(listener, service);
       else if (!listener.server.listening) opening.push(this.#open(listener));
     }
@@ -106,12 +102,14 @@ export class ClientPorts implements Fallible {
       this.#failures.delete(listener);
       log.info('node', 'accepting connections', { address });
     } catch (error) {
-      const action = `listen on ${address}`;
       const reason = errorMessage(error);
       if (!this.#failures.has(listener))
-        log.error('node', `cannot ${action}; retrying`, { reason });
-      const fix = 'fix the error shown; the node retries by itself';
-      this.#failures.set(listener, { action, reason, fix });
+        log.error('node', 'cannot reopen a port; retrying', { reason });
+      this.#failures.set(listener, reason);
     }
   }
+}
+
+function mayLackCrl(service: ClientService): boolean {
+  return service === 'crls' || service === 'revocations';
 }

@@ -134,7 +134,7 @@ export class NodeListeners {
 
   /** Also binds the ports that close until the node is ready, so that a taken one fails the start. */
   async #bind(): ReturnType<typeof openListeners> {
-    const { config, engine, components, log } = this.#node;
+    const { config, engine, log } = this.#node;
     const addresses = await openListeners(config, this.servers);
     if (!config.server.listenOnlyWhenReady) return addresses;
     engine.clientPorts = new ClientPorts({
@@ -143,7 +143,6 @@ export class NodeListeners {
       probeCrl: (done) => probeCrl(config, engine, done),
       log,
     });
-    components.push(engine.clientPorts);
     return addresses;
   }
 

@@ -8,7 +8,7 @@ import {
   type OwnClock,
 } from '../../core/gossip/clocks/peer-clocks.ts';
 import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
-import { clientService } from '../../core/gossip/readiness.ts';
+import { acceptsAcme, clientService } from '../../core/gossip/readiness.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Now } from '../../core/lib/time.ts';
 import type { LocalNode } from '../../core/runtime/admission.ts';
@@ -273,7 +273,7 @@ export class Process {
       this.#env.mark('a node that was not ready refused a connection', machine.index);
     if (service === 'crls')
       this.#env.mark('a node without its signer refused a connection', machine.index);
-    return service !== 'all';
+    return !acceptsAcme(service);
   }
 
   #rejectsClient(): boolean {
