@@ -21,7 +21,7 @@ export const ABSENT_CLIENTS: readonly Client[] = OPTIONAL_CLIENTS.filter(({ prog
   return !programs.every(isInstalled);
 });
 
-const CLIENTS: readonly Client[] = [
+export const CLIENTS: readonly Client[] = [
   ...SERVER_CLIENTS,
   ...SCRIPT_CLIENTS,
   ...LIBRARY_CLIENTS,
@@ -58,7 +58,7 @@ async function throughThree(fixture: Fixture): Promise<void> {
   if (errors.length > 0) throw combine(errors, messages.join('\n'));
 }
 
-async function visit(
+export async function visit(
   fixture: Fixture,
   { title, obtain }: Client,
   akamu: AkamuProcess,
