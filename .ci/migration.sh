@@ -153,10 +153,6 @@ has_status() {
     grep "${verdict[$3]}" <(on pki openssl verify -crl_check -CRLfile current.crl -CAfile demoCA/chain.pem "$2" 2>&1)
 }
 
-run_lego() {
-  on www lego --server "$directory" --accept-tos --email ops@example.com --http --domains www.example.com "$@"
-}
-
 # Runs Caddy until it serves a trusted certificate.
 run_caddy() {
   on www tee Caddyfile >/dev/null <<<"{

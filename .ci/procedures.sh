@@ -1,4 +1,4 @@
-# Steps that .ci/guide and .ci/pages share. Sourced after blocks.sh.
+# Steps that .ci/guide, .ci/pages and .ci/failover share. Sourced after blocks.sh.
 
 directory=https://ca.example.com/acme/directory
 
@@ -18,6 +18,10 @@ join() {
 sees_peers() {
   local status
   status=$(on "$1" akamu cluster status) && grep -q " of $(($2 + 1)) nodes\? reachable" <<<"$status"
+}
+
+run_lego() {
+  on www lego --server "$directory" --accept-tos --email ops@example.com --http --domains www.example.com "$@"
 }
 
 # serial_of HOST CERTIFICATE_FILE
