@@ -70,7 +70,7 @@ function firstCertificate(
       `port ${plain.port}, which a client would need for http-01.`,
     ];
   }
-  // In a cluster, the name in base_url leads to the load balancer, not to this host.
+  // In a cluster, the name in base_url may lead to another host.
   if (config.gossip !== undefined && !isLocal(config)) {
     return ['To get a certificate, follow the setup guide on the host that needs it.'];
   }

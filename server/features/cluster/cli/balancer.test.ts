@@ -48,6 +48,7 @@ test('the ports in URLs map to the ports of the nodes, with health checks', asyn
     [
       'nginx',
       'stream {',
+      '[server] listen_only_when_ready = true',
       'listen 443;',
       'listen 80;',
       'server [fd00::1]:8443 max_fails=1',

@@ -130,8 +130,8 @@ function hostnameNote({ baseUrl, gossip }: Config): string {
   const own = [machineName(), hostname().toLowerCase(), ...thisMachine().addresses];
   if (!isLoopbackHost(host) && !own.includes(host)) return '';
   return (
-    `note: base_url names this host (${host}), so clients will not reach the other nodes; move ` +
-    'the name to a load balancer, or change base_url and create a new invitation\n'
+    `note: base_url names this host (${host}), so clients will not reach the other nodes; ` +
+    'change it to a name that all nodes can share, and create a new invitation\n'
   );
 }
 

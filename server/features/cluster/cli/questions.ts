@@ -28,7 +28,7 @@ const MAX_DOMAIN_LENGTH = 61;
 const NONE = 'none';
 
 export const CLUSTER_QUESTION: Question<boolean> = {
-  text: 'Is this the first node of a cluster behind a load balancer? You can also add\nnodes later.',
+  text: 'Is this the first node of a cluster behind a load balancer? If not, you can\nstill add nodes later, under one DNS name.',
   proposal: 'no',
   read: (answer) => {
     if (/^(?:y|yes|n|no)$/i.test(answer)) return { value: /^y/i.test(answer) };

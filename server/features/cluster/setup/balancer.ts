@@ -183,7 +183,8 @@ export function nginx(layout: Layout): string {
     ...(plain ? proxy('crl', plain, false) : []),
   ];
   const passthrough = [
-    '# TLS is passed through, so nginx cannot see that a running node is not ready.',
+    '# TLS is passed through, so nginx avoids a running node that is not ready only if that node',
+    '# has [server] listen_only_when_ready = true.',
     '# This needs the stream module (Debian: libnginx-mod-stream, RHEL: nginx-mod-stream).',
     'include /etc/nginx/modules-enabled/*.conf;',
     'include /usr/share/nginx/modules/*.conf;',
