@@ -90,6 +90,23 @@ test('a single node becomes a cluster of one, and keeps the text of its config f
   assert.is(statSync(join(first, 'akamu.invite')).mode & 0o777, 0o600);
 });
 
+test('a new cluster is told what its nodes need to share one hostname', async () => {
+  assert.match(invited.err, 'listen_only_when_ready');
+  assert.not.match(invited.err, 'names this host');
+  newHost({
+    'akamu.toml': `base_url = "https://localhost:8443"
+[admin]
+listen_addr = "127.0.0.1:${unusedPort}"
+[server]
+listen_only_when_ready = true
+`,
+  });
+  createCas();
+  const { err } = await runCommand(['cluster', 'invite', '--address', '10.0.0.1']);
+  assert.match(err.replace(/\s+/g, ' '), 'a name that all nodes can share');
+  assert.not.match(err, 'listen_only_when_ready');
+});
+
 test('an invitation does not carry the name of the node', () => {
   newHost({ 'akamu.toml': `base_url = "https://ca.corp.test"\n[gossip]\nnode_name = "first"\n` });
   createCas();

@@ -86,7 +86,9 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
   show(values, context, result, () => (passphraseFile ? '' : `${passphrase}\n`));
   note(
     context,
-    `${hostnameNote(loaded.config)}next: copy the file to each new host, and run there:\n` +
+    hostnameNote(loaded.config) +
+      (loaded === before ? '' : readinessNote(loaded.config)) +
+      'next: copy the file to each new host, and run there:\n' +
       `  akamu cluster join ${shellWord(basename(output.path))}`,
   );
 }
@@ -133,6 +135,11 @@ function hostnameNote({ baseUrl, gossip }: Config): string {
     `note: base_url names this host (${host}), so clients will not reach the other nodes; ` +
     'change it to a name that all nodes can share, and create a new invitation\n'
   );
+}
+
+function readinessNote({ server }: Config): string {
+  if (server.listenOnlyWhenReady) return '';
+  return 'note: without a load balancer, set [server] listen_only_when_ready = true on every node\n';
 }
 
 function validityMs(text: string): number {
