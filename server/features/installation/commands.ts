@@ -46,7 +46,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
       {
         name: 'host',
         value: 'NAME',
-        doc: "Hostname that clients use. All nodes of a cluster share it.",
+        doc: 'Hostname that clients use. All nodes of a cluster share it.',
       },
       {
         name: 'port',
