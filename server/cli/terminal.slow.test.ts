@@ -53,7 +53,7 @@ const ANSWERS = 'no\rca.corp.example\r443\rHouse Ä CB\x7fA\rnone\rnone\rnone\r3
 if (HAS_PYTHON) {
   test('each prompt consumes one pasted line, and leaves the rest for the shell', () => {
     for (const [file, first] of [
-      ['asked.toml', 'nodes later.'],
+      ['asked.toml', 'one DNS name.'],
       ['early.toml', ''],
     ] as const) {
       const seen = typed(`${init(file)}; ${REST}`, first, ANSWERS);
