@@ -2,6 +2,14 @@
 // operators. Every call has a timeout, and a response is used only if the channel verifies it. The
 // core decides which peer to call and when.
 
+import {
+  ANSWER_REFUSED,
+  ChannelRefusal,
+  REFUSALS,
+  type RefusalName,
+  refuse,
+  SENDER_REJECTED,
+} from '../../core/channel/refusal.ts';
 import { clockErrorOf, type LocalState } from '../../core/gossip/clocks/peer-clocks.ts';
 import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
 import { type InquiryRole, supersedes } from '../../core/gossip/members/duplicates.ts';
@@ -11,7 +19,6 @@ import type { Introduction, SyncCall } from '../../core/runtime/host/peer-calls.
 import type { Members } from '../../core/runtime/host/ports.ts';
 import { isReversePoll } from '../../core/runtime/host/reverse-sync.ts';
 import type { Call, CallOutcome, Unanswered } from '../../core/runtime/peer-call.ts';
-import { putLatest } from '../bounded-map.ts';
 import type { PeerPort } from '../driver/driver.ts';
 import { hostNow } from '../host.ts';
 import type { Metrics } from '../metrics.ts';
@@ -30,14 +37,6 @@ import {
 import type { Content } from './channel/content.ts';
 import { readOutcome } from './channel/fast-call.ts';
 import { concludeJoinRequest, makeJoinRequest } from './channel/join-config.ts';
-import {
-  ANSWER_REFUSED,
-  ChannelRefusal,
-  REFUSALS,
-  type RefusalName,
-  refuse,
-  SENDER_REJECTED,
-} from './channel/refusal.ts';
 import { ClockSkew } from './clock-skew.ts';
 import { ContactErrors, OTHER_CA, OtherNodeError, OWN_URL } from './contact-errors.ts';
 import { NoAnswer, PeerClient, type PeerResponse } from './https-client.ts';
@@ -53,7 +52,6 @@ const BOOT_STATUSES: readonly number[] = [REFUSALS.boot.status, REFUSALS['no-fas
 /** Fast-channel rejections after which a sealed request may still succeed. */
 const RETRY_SEALED: readonly RefusalName[] = ['no-fast-key', 'size', 'replay'];
 
-const MAX_NEW_BOOTS = 256;
 /** Each peer gets a sealed sync at least this often, which also measures clock skew. */
 const SEALED_EVERY_MS = 60_000;
 /** After a fast sync gets no response, syncs with that peer are sealed for this long. */
@@ -83,8 +81,6 @@ export class Calls implements PeerPort {
   /** Fast calls have their own connections, so that clients do not wait behind large sealed deltas. */
   readonly #client: PeerClient;
   readonly #fastClient: MuxClient;
-  /** Boot ids of nodes that have completed a handshake but are not members yet. */
-  readonly #newBoots = new Map<string, string | undefined>();
   /** Sealed syncs in flight to fetch a session key for waiting clients, by peer. */
   readonly #keyFetches = new Map<string, Promise<void>>();
   /** The latest sync request sent to each peer. */
@@ -227,7 +223,7 @@ export class Calls implements PeerPort {
     });
     if (descriptor.node === this.#channel.node && this.#channel.wasAnsweredElsewhere(introduction))
       throw new DuplicateNodeError(descriptor);
-    this.noteHandshake(descriptor.node, bootOf(answer));
+    this.#channel.noteBoot(descriptor.node, bootOf(answer));
     return descriptor;
   };
 
@@ -276,24 +272,16 @@ export class Calls implements PeerPort {
     await Promise.allSettled(notices);
   }
 
-  /** Records a node's boot id from its handshake, for use in our first message to it. */
-  noteHandshake(node: string, boot: string | undefined): void {
-    putLatest(this.#newBoots, node, boot, MAX_NEW_BOOTS);
-    this.#channel.noteBoot(node, boot);
-  }
-
   readonly members = ({ members, removed, leaving }: Members): void => {
     for (const { node, error } of this.#channel.members(members, removed, leaving)) {
       this.#peerLog.log('warn', 'ignoring a peer whose descriptor is not authentic', node, {
         fault: error,
       });
     }
-    for (const { node } of members) this.#channel.noteBoot(node, this.#newBoots.get(node));
     const ids = new Set(members.map(({ node }) => node));
     this.#skew.keep(members);
     this.#outages.keep(ids);
     this.restarts.keep(ids);
-    this.#newBoots.clear();
     for (const node of removed) this.#fastTimes.delete(node);
     for (const peer of this.#syncRequests.keys())
       if (!ids.has(peer)) this.#syncRequests.delete(peer);

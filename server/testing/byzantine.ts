@@ -3,6 +3,7 @@
 // Invariant: its messages are authentic, and only their contents are false.
 
 import { randomBytes } from 'node:crypto';
+import { REFUSALS } from '../../core/channel/refusal.ts';
 import type { Json } from '../../core/lib/json.ts';
 import {
   BOOT_HEADER,
@@ -11,7 +12,6 @@ import {
   type Sent,
 } from '../../io/peer/channel/channel.ts';
 import { openChannel } from '../../io/peer/channel/open-channel.ts';
-import { REFUSALS } from '../../io/peer/channel/refusal.ts';
 import { PeerClient, type PeerResponse } from '../../io/peer/https-client.ts';
 import { makeNodeKeys } from '../../io/peer/identity/node-keys.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../../io/peer/paths.ts';

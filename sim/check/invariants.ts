@@ -41,6 +41,8 @@ export const SYMPTOMS = {
     'An operator would see the database of {node} grow without end.',
   'a node polls a peer if it is invited, and only then':
     'Behind a one-way firewall, the peers of {node} would be cut off, or get needless calls.',
+  "a peer's request is served at most once":
+    'Anyone on the network could make {node} run a forwarded request again.',
   'memory matches the disk':
     'Clients and peers of {node} would get other results after a restart or a cache miss.',
 

@@ -31,6 +31,7 @@ import { readiness } from './readiness.ts';
 import { succession } from './rebuilt-nodes.ts';
 import { repairCost } from './repair-cost.ts';
 import { repairWaits } from './repair-waits.ts';
+import { replays } from './replays.ts';
 import { resurrection } from './resurrection.ts';
 import { reversePolls } from './reverse-polls.ts';
 import { reverseSyncs } from './reverse-syncs.ts';
@@ -54,6 +55,7 @@ export const RUNTIME_CHECKERS: readonly CheckerFactory[] = [
   deltaCost,
   sweeps,
   reversePolls,
+  replays,
 ];
 
 export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [

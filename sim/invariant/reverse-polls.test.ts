@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { History } from '../testing/history.ts';
 import { reversePolls } from './reverse-polls.ts';
 
-const HEADER = { exchange: 1, boot: 1, issuedMs: 0, sealedTo: '' };
+const HEADER = { exchange: 1, boot: 1, envelope: {} as never };
 const PAGE = { reverse: true };
 
 function invite(history: History): void {

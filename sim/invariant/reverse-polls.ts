@@ -13,6 +13,8 @@ interface AtNode {
   invitations: number;
   /** The peers that it has polled. */
   readonly polled: Set<string>;
+  /** The channel seals messages only to these. */
+  members?: readonly { readonly node: string }[];
   /** An invitation that must lead to a poll at once. */
   due?: { readonly peer: string; readonly atUs: number } | undefined;
 }
@@ -24,7 +26,9 @@ export function reversePolls(): Checker {
       nodes[node] = { invitations: 0, polled: new Set() };
     },
     delivered: ({ message: { to, content } }) => {
-      const at = content.kind === 'page' && invites(content.page) && nodes[to];
+      // A poll is sent again if its peer has restarted.
+      const isRetried = content.kind === 'unreachable' && content.rejection?.refusal === 'boot';
+      const at = (isRetried || (content.kind === 'page' && invites(content.page))) && nodes[to];
       if (at) at.invitations++;
     },
     sent: ({ message }, world) => {
@@ -39,7 +43,7 @@ export function reversePolls(): Checker {
       if (at.invitations-- > 0) return;
       return nodeFinding(world, INVARIANT, from, `polls n${to} without an invitation`);
     },
-    step: ({ node, input, atUs }, world) => {
+    step: ({ node, input, effects, atUs }, world) => {
       const at = nodes[node]!;
       const { due } = at;
       if (due !== undefined && atUs > due.atUs) {
@@ -52,7 +56,9 @@ export function reversePolls(): Checker {
         if (world.excused('displaced-member', isGone || hadClone)) return;
         return nodeFinding(world, INVARIANT, node, `ignores the invitation of ${due.peer}`);
       }
+      for (const effect of effects) if (effect.kind === 'members') at.members = effect.members;
       if (input.kind !== 'sync-response' || input.isReversed || !invites(input.page)) return;
+      if (at.members?.every((each) => each.node !== input.from)) return;
       if (!at.polled.has(input.from)) at.due = { peer: input.from, atUs };
       return undefined;
     },

@@ -10,7 +10,7 @@ import { storms } from './storms.ts';
 /** Node 0 sends 3,000 sync requests to node 1, `gapUs` apart. */
 function flood(gapUs: number, between: (history: History, sent: number) => void = () => {}) {
   const history = new History(storms());
-  const header = { exchange: 1, boot: 1, issuedMs: 0, sealedTo: '' };
+  const header = { exchange: 1, boot: 1, envelope: {} as never };
   const content = { kind: 'ask', ...header, ask: {}, push: null } as const;
   for (let id = 0; id < 3000 && history.findings.length === 0; id++) {
     history.pass(gapUs);

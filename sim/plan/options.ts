@@ -381,6 +381,14 @@ export const RUN_OPTIONS = {
     swarm: [0, 0, 10_000, 100_000],
     about: 'Chance that a message is duplicated.',
   },
+  replayPpm: {
+    min: 0,
+    max: 1_000_000,
+    default: 0,
+    swarm: [0, 5000, 50_000],
+    about:
+      'Chance that a request between nodes is replayed up to a minute later, even if it was lost.',
+  },
   reorderPpm: {
     min: 0,
     max: 1_000_000,

@@ -152,7 +152,14 @@ export interface LinkDecision extends Span, Movable {
   readonly corruptPpm: number;
 }
 
-export const MESSAGE_FATES = ['lost', 'duplicated', 'reordered', 'corrupted', 'altered'] as const;
+export const MESSAGE_FATES = [
+  'lost',
+  'duplicated',
+  'replayed',
+  'reordered',
+  'corrupted',
+  'altered',
+] as const;
 export type MessageFate = (typeof MESSAGE_FATES)[number];
 
 /** Decides the fate of one message: the first that `from` sends to `to` at or after `atUs`. */
@@ -165,7 +172,7 @@ export interface MessageDecision extends At, Movable {
   readonly type: string;
   /** How many of those messages to let pass first. */
   readonly skip: number;
-  /** How much longer a `reordered` message takes. */
+  /** How much longer a `reordered` message takes, or how late a `replayed` one is. */
   readonly delayUs: number;
   /** How a Byzantine sender changes an `altered` message; otherwise `none`. */
   readonly lie: string;

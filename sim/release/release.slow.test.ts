@@ -166,7 +166,7 @@ for (const release of RELEASES) {
       ] as const;
       for (const [json, read, wrap] of messages) {
         const sealed = (part: Json) =>
-          ({ ...HEADER, ...wrap(part), kind: 'ask', sealedTo: '' }) as const;
+          ({ ...HEADER, ...wrap(part), kind: 'ask', envelope: {} as never }) as const;
         assert.ok(read(json) !== undefined && isReadable(release, sealed(json)));
         for (const [path, changed] of variants(json)) {
           // The entries of a version vector are not members.
@@ -195,7 +195,7 @@ for (const release of RELEASES) {
     const ask = encodeRequest({ ...REQUEST, cursor: next, repair: { kind: 'compare', width: 16 } });
     const delta = encodeDelta({ ...DELTA, next, repair: { kind: 'fetched', count: 1 } });
     const push = { ...(withProtocol(delta, PROTOCOL, 1, 0) as object), another: 1 };
-    const message = { ...HEADER, kind: 'ask', ask, push, sealedTo: '' } as const;
+    const message = { ...HEADER, kind: 'ask', ask, push, envelope: {} as never } as const;
     assert.equal(asReadBy(release, message), {
       ...message,
       ask: real.encodeRequest(real.decodeRequest(ask)),

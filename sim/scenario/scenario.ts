@@ -210,7 +210,8 @@ function readOptions(value: unknown, fail: Fail): Options {
 
 function checkMessage(decision: MessageDecision, options: Options, fail: Fail): void {
   const { from, fate, delayUs, lie } = decision;
-  if (delayUs > 0 && fate !== 'reordered') fail('delay', 'needs fate = "reordered"');
+  if (delayUs > 0 && fate !== 'reordered' && fate !== 'replayed')
+    fail('delay', 'needs fate = "reordered" or "replayed"');
   if (fate !== 'altered') {
     if (lie !== 'none') fail('lie', 'needs fate = "altered"');
     return;

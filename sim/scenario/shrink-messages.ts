@@ -33,7 +33,13 @@ export function withoutRates(plan: Plan, faults: readonly Decision[]): Plan {
   });
   return {
     ...plan,
-    options: { ...options, ...NO_RATES, reorderPpm: 0, ...(options.liars > 0 && { liesPpm: 0 }) },
+    options: {
+      ...options,
+      ...NO_RATES,
+      reorderPpm: 0,
+      replayPpm: 0,
+      ...(options.liars > 0 && { liesPpm: 0 }),
+    },
     decisions: [...decisions, ...faults],
   };
 }

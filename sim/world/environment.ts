@@ -31,7 +31,7 @@ export interface Environment {
   nodeIndex(name: string): number;
   /** The node id that runs at an endpoint. */
   idOf(index: number): string;
-  /** How often the machine has started; each process has its own session keys. */
+  /** How often the machine has started. */
   bootOf(index: number): number;
   isRetired(index: number): boolean;
   /** The machines whose URLs the operator has deleted from every configuration. */

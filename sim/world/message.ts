@@ -1,9 +1,11 @@
 // The messages of the simulated network. Node 3 is endpoint 3, and client 3 is CLIENTS + 3.
 // Invariant: messages are plain data, and `id` numbers every message of a run.
 
+import type { Hello } from '../../core/channel/admission.ts';
+import type { RefusalName } from '../../core/channel/refusal.ts';
+import type { FastHeader, SealedHeader } from '../../core/channel/sessions.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { WebRequest, WebResponse } from '../../core/lib/web.ts';
-import type { Hello } from '../../core/runtime/admission.ts';
 import type { Endpoint } from '../plan/plan.ts';
 import type { Command } from './types.ts';
 
@@ -13,9 +15,16 @@ interface Call {
   readonly boot: number;
 }
 
-interface Sealed extends Call {
-  /** The sender's wall clock. */
-  readonly issuedMs: number;
+/** What stands for the cryptography of a sealed message. */
+export interface Envelope {
+  readonly header: SealedHeader;
+  /** The receiver's KEM key as the sender knows it. */
+  readonly sealedTo: string;
+}
+
+/** A request on the fast channel. Only a receiver that has the same session can open it. */
+interface FastCall extends Call {
+  readonly fast: FastHeader;
 }
 
 /** What a sync says outside the sealed message: of the receiver's clock, and of the sender. */
@@ -25,45 +34,43 @@ export interface ClockReport {
 }
 
 export type PeerContent =
-  /** A sync request. `sealedTo` is the receiver's KEM key as the sender knows it. */
-  | (Sealed &
+  /** A sync request. */
+  | (Call &
       ClockReport & {
         readonly kind: 'ask';
         readonly ask: Json;
         readonly push: Json | null;
-        readonly sealedTo: string;
+        readonly envelope: Envelope;
       })
-  /** The response to an `ask`, or to a `redeem` or `poll`, which use no KEM key. */
-  | (Sealed &
-      ClockReport & {
-        readonly kind: 'page';
-        readonly page: Json;
-        readonly sealedTo: string | null;
-        /** The sender's boot ID. */
-        readonly process?: string;
-      })
+  /** The response to an `ask`, or without an envelope, to a `redeem` or `poll`. */
+  | (Call &
+      ClockReport & { readonly kind: 'page'; readonly page: Json; readonly envelope?: Envelope })
   /** Asks the issuer of a nonce to spend it. */
-  | (Sealed & { readonly kind: 'redeem'; readonly nonce: string; readonly ask: Json })
-  /** A module's question to one peer. Only `peer` has the key to open it. */
-  | (Sealed & { readonly kind: 'poll'; readonly peer: string; readonly question: Json })
-  /** A forwarded client request. Only the process `toBoot` has the key to open it. */
-  | (Sealed & {
-      readonly kind: 'relay';
-      readonly toBoot: number;
-      readonly web: WebRequest;
-      readonly isSpent: boolean;
-    })
-  | (Sealed & { readonly kind: 'relayed'; readonly answer: WebResponse | 'not understood' })
+  | (FastCall & { readonly kind: 'redeem'; readonly nonce: string; readonly ask: Json })
+  /** A module's question to one peer. */
+  | (FastCall & { readonly kind: 'poll'; readonly question: Json })
+  /** A forwarded client request. */
+  | (FastCall & { readonly kind: 'relay'; readonly web: WebRequest; readonly isSpent: boolean })
+  | (Call & { readonly kind: 'relayed'; readonly answer: WebResponse | 'not understood' })
   /** A handshake and its response. */
   | (Call & { readonly kind: 'introduce'; readonly hello: Hello; readonly secret: string })
-  | (Call & { readonly kind: 'introduction'; readonly hello: Hello })
+  | (Call & {
+      readonly kind: 'introduction';
+      readonly hello: Hello;
+      readonly process: string;
+      readonly secret: string;
+    })
   /** The receiver is a legacy peer that does not support the message. */
   | (Call & { readonly kind: 'misunderstood' })
-  /**
-   * The connection was refused, or the message was rejected. `rejectedAtMs` is the receiver's wall
-   * clock, if it rejected the timestamp of a sync request.
-   */
-  | (Call & ClockReport & { readonly kind: 'unreachable'; readonly rejectedAtMs?: number });
+  /** The connection was refused, or the message was rejected. */
+  | (Call & ClockReport & { readonly kind: 'unreachable'; readonly rejection?: Rejection });
+
+/** The channel's reason for rejecting a request, with the receiver's boot ID and wall clock. */
+export interface Rejection {
+  readonly refusal: RefusalName;
+  readonly process: string;
+  readonly wallMs: number;
+}
 
 export type Content =
   | PeerContent

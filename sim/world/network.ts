@@ -1,6 +1,6 @@
 // The simulated network: one queue per directed link, FIFO unless a message is reordered, with
-// delay, loss, duplication, corruption and partitions. A corrupted message is dropped, because the
-// receiver would detect it (TLS, sealed envelopes).
+// delay, loss, duplication, replay, corruption and partitions. A corrupted message is dropped,
+// because the receiver would detect it (TLS, sealed envelopes).
 // Invariant: a message's fate is keyed by its link and send time, so removing another message from
 // a run does not affect it. A `message` decision sets the fate of one message explicitly.
 
@@ -61,6 +61,10 @@ const DAMAGE = stream('network.damage');
 const OVERTAKE = stream('network.overtake');
 const DELAY = stream('network.delay');
 const SECOND_DELAY = stream('network.delay.duplicate');
+const REPLAY = stream('network.replay');
+const REPLAY_DELAY = stream('network.delay.replay');
+/** Long enough to outlast a restart, a removal or a rekey. */
+const MAX_REPLAY_US = 60_000_000;
 const SPAN = 4096;
 
 export class Network {
@@ -97,6 +101,7 @@ export class Network {
     const rates = this.#isHealed ? NO_FAULTS : (link.faults.at(-1) ?? options);
     const isShutOut = liars.isShutOut(from, to);
     if (!isShutOut && this.#blocks(link, message)) return;
+    if (!this.#isHealed) this.#replayLater(sending, message);
     if (isShutOut || this.#suffers(sending, 'lost', rates.lossPpm, LOSS)) {
       this.#drop(message, isShutOut ? 'shut out' : 'lost');
       return;
@@ -159,6 +164,19 @@ export class Network {
     if (decision !== undefined) this.#apply(link, decision);
     else if (!this.#isHealed) this.#noteDrawn(link, 'altered', altered.lie);
     return altered.content;
+  }
+
+  /** Only requests are replayed, because a response needs the connection that waits for it. */
+  #replayLater(sending: Sending, message: Message): void {
+    const { queue, options, draws } = this.#host;
+    const { link, key, due } = sending;
+    if (isClient(link.from) || refusalOf(message.content) === undefined) return;
+    if (!this.#suffers(sending, 'replayed', options.replayPpm, REPLAY)) return;
+    const planned = due.find(({ fate }) => fate === 'replayed');
+    const delayUs = planned?.delayUs || draws.below(MAX_REPLAY_US, REPLAY_DELAY, link.entity, key);
+    queue.add(queue.nowUs + delayUs, () => {
+      if (!this.#isHealed && !this.#blocks(link, message)) this.#arrive(message);
+    });
   }
 
   #apply(link: Link, decision: MessageDecision): void {

@@ -2,6 +2,7 @@
 // Invariant: once the process has ended, none of its timers or callbacks runs.
 
 import { toResponse } from '../../core/admin/response.ts';
+import type { LocalNode } from '../../core/channel/admission.ts';
 import {
   type ClockVerdict,
   clockErrorOf,
@@ -11,7 +12,6 @@ import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
 import { acceptsAcme, clientService } from '../../core/gossip/readiness.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
 import type { Now } from '../../core/lib/time.ts';
-import type { LocalNode } from '../../core/runtime/admission.ts';
 import type { Changes } from '../../core/runtime/commit-log.ts';
 import type { StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Boundary, StateMachine } from '../../core/runtime/executor.ts';
@@ -25,8 +25,9 @@ import { Connections } from './connections.ts';
 import type { Environment } from './environment.ts';
 import { type Message, overTheWire } from './message.ts';
 import type { NodeKeys } from './node-keys.ts';
-import { Peers, processOf } from './peers.ts';
+import { Peers } from './peers.ts';
 import { type Hardware, Storage } from './storage.ts';
+import { processOf } from './transport.ts';
 import type { Command, Effect, Input, Release, SimApp } from './types.ts';
 
 /** The duration of one turn of the event loop. */
@@ -131,7 +132,6 @@ export class Process {
       index,
       boot,
       process: processOf(index, boot),
-      monoMs: () => machine.now().monoMs,
       release: machine.release,
       host: this.host,
       connections: this.#connections,
@@ -211,7 +211,7 @@ export class Process {
     this.host.stop();
     this.alarm.cancel();
     this.storage.close();
-    this.#peers.stop();
+    this.#peers.calls.stop();
     this.#services.rotation?.abort();
   }
 
@@ -302,7 +302,7 @@ export class Process {
       sidecarFailed: (error) => {
         throw error;
       },
-      call: (call, done) => this.#peers.call(call, done),
+      call: (call, done) => this.#peers.calls.call(call, done),
       members: (effect) => this.#peers.members(effect),
       report: (effect) => effect.kind === 'mark' && env.mark(effect.name, index),
       fail: (error) => machine.failed(error, this.#lastInput),

@@ -3,16 +3,16 @@
 // fresh and not replayed, and a response is bound to its request. Everything else results in a
 // ChannelRefusal.
 
+import type { FreshnessLimits } from '../../../core/channel/freshness.ts';
+import type { RefusalName } from '../../../core/channel/refusal.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import type { InquiryRole } from '../../../core/gossip/members/duplicates.ts';
 import type { Sightings } from '../../../core/gossip/members/sightings.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import type { Sender } from '../../../core/lib/sender.ts';
-import type { FreshnessLimits } from '../../../core/runtime/host/freshness.ts';
 import type { Introduction } from '../../../core/runtime/host/peer-calls.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import type { Content } from './content.ts';
-import type { RefusalName } from './refusal.ts';
 
 export const NODE_ID_HEADER = 'X-Akamu-Node-Id';
 /** Carries `Channel.boot` on every response on the gossip paths, including errors. */
@@ -143,8 +143,8 @@ export interface Channel {
   /** Returns the peer's delta. `header` is the response's NODE_ID_HEADER. */
   openAnswer(sent: Sent, header: string | undefined, body: Uint8Array, url?: string): Promise<Json>;
   /**
-   * Records the BOOT_HEADER of a 409 (`boot`) or 428 (`no-fast-key`) response. Returns true if the
-   * boot id is new, in which case the request is worth resealing and retrying once.
+   * Records the BOOT_HEADER of a handshake, or of a 409 (`boot`) or 428 (`no-fast-key`) response.
+   * Returns true if the boot id is new, in which case a rejected request is worth retrying once.
    */
   noteBoot(peer: string, boot: string | undefined): boolean;
 

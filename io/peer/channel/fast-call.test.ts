@@ -1,11 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { ChannelRefusal } from '../../../core/channel/refusal.ts';
 import type { Policy } from '../../../core/features/acme/policy.ts';
 import { renderAnswer } from '../../../core/features/acme/web/answer.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { packWithAttachment, unpackWithAttachment } from './content.ts';
 import { encodeFastCall, outcomeContent, readFastCall, readOutcome } from './fast-call.ts';
-import { ChannelRefusal } from './refusal.ts';
 
 const BYTES = new Uint8Array([0, 0xff, 0x7b]);
 

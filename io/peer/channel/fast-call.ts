@@ -2,6 +2,7 @@
 // Forwarded bodies travel as raw bytes next to the JSON. Decoding validates every member, and keeps
 // only those response headers that a node would set itself.
 
+import { refuse } from '../../../core/channel/refusal.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import { parseNetwork } from '../../../core/lib/names/ip-network.ts';
 import { senderMember } from '../../../core/lib/sender.ts';
@@ -9,7 +10,6 @@ import type { Relayed } from '../../../core/lib/web.ts';
 import type { Unanswered } from '../../../core/runtime/peer-call.ts';
 import type { FastCall } from './channel.ts';
 import { type Content, decodeText, requireMembers } from './content.ts';
-import { refuse } from './refusal.ts';
 
 /** Maximum length of a request's path and query; more than the public listener accepts. */
 const MAX_TARGET = 4_096;

@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { KEY_LIFETIME_MS } from '../../../core/channel/session-keys.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { rotateKemKey } from '../identity/node-keys.ts';
 import { FAST_BYTES, type FastCall, type Sent } from './channel.ts';
-import { KEY_LIFETIME_MS } from './session-keys.ts';
 import {
   ALICE,
   BOB,
@@ -39,7 +39,7 @@ test.after(endShared);
 test('fast calls are not possible until a sealed message has delivered the key', async () => {
   const [alice, bob] = unacquaintedPair();
   await refused('no-fast-key', () => alice.sealFast(bob.node, CALL));
-  await refused('no-fast-key', () => bob.openFast(alice.node, new Uint8Array(100)));
+  await refused('no-fast-key', () => bob.openFast(alice.node, new Uint8Array(99).fill(1, 0, 1)));
 });
 
 test('small and large fast calls and their responses arrive intact', async () => {

@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
+import { ChannelRefusal, type RefusalName } from '../../../core/channel/refusal.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { toUtf8 } from '../../../core/lib/bytes.ts';
 import { makeNodeKeys, type NodeKeys, rotateKemKey } from '../identity/node-keys.ts';
 import type { Channel } from './channel.ts';
 import { MAX_HANDSHAKE_BYTES } from './handshake.ts';
 import { openChannel } from './open-channel.ts';
-import { ChannelRefusal, type RefusalName } from './refusal.ts';
 
 const NOW = Date.UTC(2026, 0, 1);
 const SECRET = new Uint8Array(randomBytes(32));

@@ -8,6 +8,8 @@
 // a backup learns that it has had a newer key.
 
 import { createHmac, randomBytes } from 'node:crypto';
+import type { Hello } from '../../../core/channel/admission.ts';
+import { refuse } from '../../../core/channel/refusal.ts';
 import { canonical, isJson } from '../../../core/crdt/canonical.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import {
@@ -18,10 +20,8 @@ import {
   toUtf8,
 } from '../../../core/lib/bytes.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
-import type { Hello } from '../../../core/runtime/admission.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
 import { bodyHash } from './content.ts';
-import { refuse } from './refusal.ts';
 
 /** Maximum size of a handshake body. A descriptor takes about 2,400 bytes. */
 export const MAX_HANDSHAKE_BYTES = 8_192;

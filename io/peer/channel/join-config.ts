@@ -5,11 +5,11 @@
 // request or read a response, so replaying a request gains nothing.
 
 import { createHmac, randomBytes } from 'node:crypto';
+import { refuse } from '../../../core/channel/refusal.ts';
 import { equalBytes, fromUtf8, toHex, toUtf8 } from '../../../core/lib/bytes.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import { seal, unseal } from '../../pki/crypto/sealing.ts';
 import { clusterKey } from '../identity/cluster-key.ts';
-import { refuse } from './refusal.ts';
 
 const CHALLENGE_BYTES = 32;
 

@@ -1,15 +1,21 @@
-// Implements Channel: tracks members, their boot ids and session keys, and pending requests. Sealed
-// messages are processed in a worker thread, and the fast channel on the main thread. Each request
-// is answered at most once, each response is accepted at most once, and every rejection is counted.
+// Implements Channel: joins the rules (core/channel) to the cryptography. Sealed messages are
+// processed in a worker thread, and the fast channel on the main thread. Each request is answered at
+// most once, each response is accepted at most once, and every rejection is counted.
 
 import { randomBytes } from 'node:crypto';
+import { type Admission, type Hello, isIgnored } from '../../../core/channel/admission.ts';
+import {
+  ChannelRefusal,
+  REFUSAL_NAMES,
+  type RefusalName,
+  refuse,
+} from '../../../core/channel/refusal.ts';
+import { type Expected, type SealedHeader, Sessions } from '../../../core/channel/sessions.ts';
 import { type NodeDescriptor, sameDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import type { InquiryRole } from '../../../core/gossip/members/duplicates.ts';
 import type { Sightings } from '../../../core/gossip/members/sightings.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import type { Json } from '../../../core/lib/json.ts';
-import type { Now } from '../../../core/lib/time.ts';
-import { Admission, type Hello, isIgnored } from '../../../core/runtime/admission.ts';
 import type { Introduction } from '../../../core/runtime/host/peer-calls.ts';
 import { clusterKey } from '../identity/cluster-key.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
@@ -43,7 +49,13 @@ import {
   unpackWithAttachment,
 } from './content.ts';
 import { encodeFastCall, readFastCall } from './fast-call.ts';
-import { FastChannel, openFastAnswer, type Pending, sealFastAnswer } from './fast-channel.ts';
+import {
+  openFastAnswer,
+  openFastRequest,
+  type Pending,
+  sealFastAnswer,
+  sealFastRequest,
+} from './fast-channel.ts';
 import {
   answerHandshake,
   concludeHandshake,
@@ -51,17 +63,17 @@ import {
   requestHandshake,
 } from './handshake.ts';
 import { openPresence, sealPresence } from './presence.ts';
-import { ChannelRefusal, REFUSAL_NAMES, type RefusalName, refuse } from './refusal.ts';
-import type { Incoming, MessageKind } from './sealed-messages.ts';
+import type { Opened } from './sealed-messages.ts';
 import { SealingThread } from './sealing-thread.ts';
 
 /**
- * Fast-channel content up to this size is packed inline, and larger content in the worker
+ * Content up to this size is packed and unpacked inline, and larger content in the worker
  * thread. Even a busy node writes less than this between two syncs.
  */
 const INLINE_BYTES = 65_536;
 const BOOT = /^[A-Za-z0-9_-]{22}$/;
 const BOOT_BYTES = 16;
+const SESSION_KEY_BYTES = 32;
 const MAX_SENT_HANDSHAKES = 256;
 
 /** Starts the worker thread. Throws a RangeError if the cluster secret is invalid. */
@@ -73,20 +85,16 @@ class ThreadedChannel implements Channel {
   readonly node: string;
   readonly boot: string;
   #descriptor: NodeDescriptor;
-  readonly #nowMs: () => number;
-  readonly #monoMs: () => number;
   readonly #limits: ChannelLimits;
   /** One for each rotation of the cluster secret, newest first. */
   #identityKeys: readonly Uint8Array[];
   readonly #thread: SealingThread;
-  readonly #fast: FastChannel;
+  readonly #sessions: Sessions;
   readonly #admission: Admission;
-  /** Unauthenticated boot ids from error responses since each peer's last sealed message. */
-  readonly #reportedBoots = new Map<string, string>();
   readonly #sentRequests = new WeakSet<Sent>();
   readonly #requestBindings = new WeakMap<
     OpenedSync,
-    { readonly hash: string; readonly boot: string }
+    { readonly hash: string; readonly header: SealedHeader }
   >();
   readonly #dueFast = new WeakMap<Sent | FastRequest, Pending>();
   /** Handshakes in progress, with their URL and what this node sent. */
@@ -97,26 +105,29 @@ class ThreadedChannel implements Channel {
   readonly #refused: { [name in RefusalName]: number };
 
   constructor(options: ChannelOptions) {
-    const { keys, clusterSecret, boot, nowMs, monoMs, limits, died, outdated } = options;
+    const { keys, clusterSecret, boot, nowMs, limits, died, outdated } = options;
+    const { monoMs = () => performance.now() } = options;
     this.#descriptor = keys.descriptor;
     this.node = keys.descriptor.node;
     this.boot = boot ?? toBase64Url(randomBytes(BOOT_BYTES));
     if (!BOOT.test(this.boot)) throw new RangeError('a boot id must be 16 bytes in base64url');
-    this.#nowMs = nowMs;
-    this.#monoMs = monoMs ?? (() => performance.now());
-    this.#admission = new Admission({
-      process: this.boot,
-      descriptor: () => this.#descriptor,
-      monoMs: this.#monoMs,
-      outdated: (later) => outdated?.(later),
-    });
+    this.#sessions = new Sessions(
+      {
+        process: this.boot,
+        descriptor: () => this.#descriptor,
+        now: () => ({ wallMs: nowMs(), monoMs: monoMs() }),
+        newKey: () => toBase64Url(randomBytes(SESSION_KEY_BYTES)),
+        outdated: (later) => outdated?.(later),
+      },
+      limits,
+    );
+    this.#admission = this.#sessions.admission;
     this.#limits = limits;
     this.#identityKeys = [clusterKey(clusterSecret, 'identity')];
-    this.#fast = new FastChannel(this.node, this.boot, limits);
     this.#refused = Object.fromEntries(REFUSAL_NAMES.map((name) => [name, 0])) as {
       [name in RefusalName]: number;
     };
-    this.#thread = new SealingThread({ keys, boot: this.boot, limits }, died);
+    this.#thread = new SealingThread({ keys, limits }, died);
   }
 
   get descriptor(): NodeDescriptor {
@@ -141,20 +152,15 @@ class ThreadedChannel implements Channel {
       if ('error' in read) forged.push({ node, error: read.error });
       else authentic.push(read);
     }
-    this.#admission.setMembers(authentic, removed, leavingIds);
-    const genuine = this.#admission.members;
-    this.#fast.members(genuine.values(), removed, this.#now());
-    for (const node of this.#reportedBoots.keys()) {
-      if (!genuine.has(node)) this.#reportedBoots.delete(node);
-    }
+    this.#sessions.setMembers(authentic, removed, leavingIds);
     // A failure of the thread surfaces in the next seal or open.
-    this.#thread.run(['members', [...genuine.values()], removed]).catch(() => {});
+    this.#thread.run(['members', [...this.#admission.members.values()]]).catch(() => {});
     return forged;
   }
 
   sealSync(peer: string, ask: Json, push: Json | null): Promise<Sent> {
     return this.#counted(async () => {
-      const body = await this.#seal('ask', peer, this.#bootOf(peer), '', { ask, push });
+      const body = await this.#seal(this.#sessions.sealedRequest(peer), { ask, push });
       const sent = { peer, body };
       this.#sentRequests.add(sent);
       return sent;
@@ -164,12 +170,10 @@ class ThreadedChannel implements Channel {
   openSync(header: string | undefined, body: Uint8Array): Promise<OpenedSync> {
     return this.#counted(async () => {
       const from = this.#senderOf(header, 'request');
-      const hash = bodyHash(body);
-      const { content, boot, issueMs } = await this.#open('ask', from, '', body);
-      const { ask, push } = requireMembers(content, ['ask', 'push']);
-      this.sightings.noteRequest(from, boot);
-      const request = { from, issueMs, ask: ask!, push: push! };
-      this.#requestBindings.set(request, { hash, boot });
+      const opened = await this.#open({ kind: 'ask', from, inAnswerTo: '' }, body);
+      const { ask, push } = requireMembers(opened.json, ['ask', 'push']);
+      const request = { from, issueMs: opened.header.issueMs, ask: ask!, push: push! };
+      this.#requestBindings.set(request, { hash: bodyHash(body), header: opened.header });
       return request;
     });
   }
@@ -180,7 +184,7 @@ class ThreadedChannel implements Channel {
       if (about === undefined)
         throw new Error('a sync request must be opened by this channel, and get only one response');
       this.#requestBindings.delete(request);
-      return this.#seal('answer', request.from, about.boot, about.hash, { page });
+      return this.#seal(this.#sessions.sealedResponse(about.header, about.hash), { page });
     });
   }
 
@@ -193,30 +197,21 @@ class ThreadedChannel implements Channel {
     return this.#counted(async () => {
       const from = this.#senderOf(header, 'response');
       if (from !== sent.peer || !this.#sentRequests.has(sent)) refuse('unbound', `from ${from}`);
-      const { content, boot } = await this.#open('answer', from, bodyHash(sent.body), body);
+      const inAnswerTo = bodyHash(sent.body);
+      const { json } = await this.#open({ kind: 'answer', from, inAnswerTo }, body, url);
       if (!this.#sentRequests.delete(sent)) refuse('unbound', 'it was already answered');
-      if (url !== undefined) this.sightings.noteResponse(from, boot, url);
-      return requireMembers(content, ['page'])['page']!;
+      return requireMembers(json, ['page'])['page']!;
     });
   }
 
   noteBoot(peer: string, boot: string | undefined): boolean {
-    const isNew = boot !== undefined && BOOT.test(boot) && boot !== this.#bootOf(peer);
-    if (!isNew || !this.#admission.members.has(peer)) return false;
-    this.#reportedBoots.set(peer, boot);
-    this.#fast.suspectRestart(peer);
-    return true;
+    return boot !== undefined && BOOT.test(boot) && this.#sessions.noteBoot(peer, boot);
   }
 
   sealFast(peer: string, call: FastCall): Promise<Sent> {
     return this.#counted(async () => {
-      const isMember = this.#admission.rejection(peer, 'request') === undefined;
-      if (!isMember || !this.#fast.hasKeyOf(peer)) refuse('no-fast-key', peer);
-      const { body, due } = this.#fast.seal(
-        peer,
-        await this.#pack(encodeFastCall(call)),
-        this.#nowMs(),
-      );
+      const packed = await this.#pack(encodeFastCall(call));
+      const { body, due } = sealFastRequest(this.#sessions.fastRequest(peer), packed);
       this.#sealed(body, FAST_BYTES);
       const sent = { peer, body };
       this.#dueFast.set(sent, due);
@@ -228,7 +223,7 @@ class ThreadedChannel implements Channel {
     return this.#counted(async () => {
       const from = this.#senderOf(header, 'request');
       requireSize(body, FAST_BYTES);
-      const { content, due } = this.#fast.open(from, body, this.#now());
+      const { content, due } = openFastRequest(this.#sessions, from, body);
       const request = { from, call: readFastCall(await this.#unpack(content)) };
       this.#opened(body);
       this.#dueFast.set(request, due);
@@ -331,49 +326,27 @@ class ThreadedChannel implements Channel {
     return this.#thread.close();
   }
 
-  async #seal(
-    kind: MessageKind,
-    to: string,
-    toBoot: string,
-    inAnswerTo: string,
-    content: Json,
-  ): Promise<Uint8Array> {
-    const fastKey = this.#fast.keyFor(to, this.#now());
-    const outgoing = { kind, to, toBoot, inAnswerTo, fastKey };
-    const task = ['seal', outgoing, JSON.stringify(content), this.#nowMs()] as const;
-    return this.#sealed((await this.#thread.run(task)) as Uint8Array, this.#limits.sealedBytes);
+  async #seal(header: SealedHeader, content: Json): Promise<Uint8Array> {
+    const body = await this.#thread.run(['seal', header, JSON.stringify(content)]);
+    return this.#sealed(body as Uint8Array, this.#limits.sealedBytes);
   }
 
   async #open(
-    kind: MessageKind,
-    from: string,
-    inAnswerTo: string,
+    expected: Expected,
     body: Uint8Array,
-  ): Promise<{ readonly content: Json; readonly boot: string; readonly issueMs: number }> {
-    const task = ['open', { kind, from, inAnswerTo }, body, this.#nowMs()] as const;
-    const { content, ...handed } = (await this.#thread.run(task)) as Incoming;
-    // The peer may have been removed while the thread was working.
-    if (!this.#admission.members.has(from)) refuse('sender', from);
-    this.#fast.acceptSession(from, handed);
-    this.#reportedBoots.delete(from);
-    const json = parseContent(content);
+    url?: string,
+  ): Promise<{ readonly header: SealedHeader; readonly json: Json }> {
+    const { header, packed } = (await this.#thread.run(['open', expected.from, body])) as Opened;
+    this.#sessions.acceptSealed(expected, header, url);
+    const json = await this.#unpackJson(packed);
     this.#opened(body);
-    return { content: json, boot: handed.boot, issueMs: handed.issueMs };
+    return { header, json };
   }
 
   #senderOf(header: string | undefined, kind: 'request' | 'response'): string {
     if (header === undefined || !NODE_ID.test(header)) return refuse('header', header);
-    const rejection = this.#admission.rejection(header, kind);
-    if (rejection !== undefined) refuse(rejection === 'removed' ? 'removed' : 'sender', header);
+    this.#admission.requireSender(header, kind);
     return header;
-  }
-
-  #now(): Now {
-    return { wallMs: this.#nowMs(), monoMs: this.#monoMs() };
-  }
-
-  #bootOf(peer: string): string {
-    return this.#reportedBoots.get(peer) ?? this.#fast.bootOf(peer) ?? '';
   }
 
   async #pack({ json, bytes }: Content): Promise<Uint8Array> {
@@ -385,10 +358,12 @@ class ThreadedChannel implements Channel {
 
   async #unpack(packed: Uint8Array): Promise<Content> {
     if (hasAttachment(packed)) return unpackWithAttachment(packed);
-    if (unpackedBytes(packed) <= INLINE_BYTES) {
-      return { json: unpack(packed, this.#limits.inflatedBytes) };
-    }
-    return { json: parseContent((await this.#thread.run(['unpack', packed])) as string) };
+    return { json: await this.#unpackJson(packed) };
+  }
+
+  async #unpackJson(packed: Uint8Array): Promise<Json> {
+    if (unpackedBytes(packed) <= INLINE_BYTES) return unpack(packed, this.#limits.inflatedBytes);
+    return parseContent((await this.#thread.run(['unpack', packed])) as string);
   }
 
   #takeDue(request: FastRequest): Pending {

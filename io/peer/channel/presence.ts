@@ -4,6 +4,8 @@
 // like that of an earlier release.
 
 import { createHmac } from 'node:crypto';
+import type { Presence } from '../../../core/channel/admission.ts';
+import { refuse } from '../../../core/channel/refusal.ts';
 import { canonical } from '../../../core/crdt/canonical.ts';
 import { id, matching, object, optional } from '../../../core/crdt/shape.ts';
 import { isSightings } from '../../../core/gossip/members/sightings.ts';
@@ -15,9 +17,7 @@ import {
   toUtf8,
 } from '../../../core/lib/bytes.ts';
 import { parseJson } from '../../../core/lib/json.ts';
-import type { Presence } from '../../../core/runtime/admission.ts';
 import { bodyHash } from './content.ts';
-import { refuse } from './refusal.ts';
 
 const isPresence = object({
   process: id,

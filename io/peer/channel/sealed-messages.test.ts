@@ -2,6 +2,14 @@ import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import {
+  ChannelRefusal,
+  REFUSAL_NAMES,
+  REFUSALS,
+  type RefusalName,
+} from '../../../core/channel/refusal.ts';
+import { WINDOWS } from '../../../core/channel/replay-guard.ts';
+import { type Expected, type SealedHeader, Sessions } from '../../../core/channel/sessions.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { concatBytes, fromBase64Url, toBase64Url } from '../../../core/lib/bytes.ts';
 import { keyIdentifier, ML_KEM_768 } from '../identity/kem.ts';
@@ -10,11 +18,11 @@ import { makeNodeKeys, type NodeKeys, rotateKemKey, signingKeyOf } from '../iden
 import { AUTH_ENVELOPED_DATA, envelop } from './auth-enveloped-data.ts';
 import { encode } from './cbor.ts';
 import type { ChannelLimits } from './channel.ts';
-import { bodyHash, packText, QUICK, unpack } from './content.ts';
-import { ChannelRefusal, REFUSAL_NAMES, REFUSALS, type RefusalName } from './refusal.ts';
-import { WINDOWS } from './replay-guard.ts';
-import { type Expected, type Outgoing, SealedMessages } from './sealed-messages.ts';
+import { bodyHash, packText, QUICK, unpack, unpackText } from './content.ts';
+import { SealedMessages } from './sealed-messages.ts';
 import { readSigned, signContent } from './signed-data.ts';
+
+type Outgoing = Pick<SealedHeader, 'kind' | 'to' | 'toBoot' | 'inAnswerTo' | 'fastKey'>;
 
 const NOW = Date.UTC(2026, 0, 1);
 const LIMITS: ChannelLimits = {
@@ -94,8 +102,7 @@ test('messages too far in the future or past are rejected, and those at the limi
 
 test('without a maximum age, only the tolerance limits the age of a message', () => {
   const limits = { ...LIMITS, maxAgeMs: undefined };
-  const receiver = new SealedMessages(BOB, B_BOOT, limits);
-  receiver.members([ALICE.descriptor], []);
+  const receiver = nodeOf(BOB, B_BOOT, [ALICE.descriptor], limits);
   const sender = alice();
   assert.is(receiver.open(FROM_ALICE, sender.seal(TO_BOB, '1', NOW - 30_000), NOW).content, '1');
   const stale = sender.seal(TO_BOB, '2', NOW - 30_001);
@@ -184,9 +191,6 @@ test('a sender that has renewed its descriptor is known by its key', () => {
 
 test('a message cannot be sealed for a non-member', () => {
   refused('no-kem-key', () => nodeOf(ALICE, A_BOOT, []).seal(TO_BOB, '1', NOW));
-  const removing = alice();
-  removing.members([BOB.descriptor], [BOB.descriptor.node]);
-  refused('no-kem-key', () => removing.seal(TO_BOB, '1', NOW));
 });
 
 test("a message over the recipient's size limit is not sent", () => {
@@ -249,18 +253,36 @@ test('every rejection has a status and its own message', () => {
   assert.is(REFUSALS['no-kem-key'].line, 'gossip: no KEM key for peer, skipping');
 });
 
-function alice(): SealedMessages {
+function alice() {
   return nodeOf(ALICE, A_BOOT, [BOB.descriptor]);
 }
 
-function bob(): SealedMessages {
+function bob() {
   return nodeOf(BOB, B_BOOT, [ALICE.descriptor, EVE.descriptor]);
 }
 
-function nodeOf(keys: NodeKeys, boot: string, members: readonly NodeDescriptor[]): SealedMessages {
-  const messages = new SealedMessages(keys, boot, LIMITS);
-  messages.members(members, []);
-  return messages;
+/** A channel without its thread, whose headers a test can choose. */
+function nodeOf(keys: NodeKeys, boot: string, members: readonly NodeDescriptor[], limits = LIMITS) {
+  const now = { wallMs: NOW, monoMs: 0 };
+  const messages = new SealedMessages(keys, limits);
+  const local = { process: boot, descriptor: () => keys.descriptor, now: () => now, outdated() {} };
+  const sessions = new Sessions({ ...local, newKey: () => FAST_KEY }, limits);
+  messages.members(members);
+  sessions.setMembers(members, [], []);
+  return {
+    seal(outgoing: Outgoing, content: string, issueMs: number) {
+      return messages.seal(
+        { ...sessions.sealedRequest(outgoing.to), ...outgoing, issueMs },
+        content,
+      );
+    },
+    open(expected: Expected, body: Uint8Array, wallMs: number) {
+      now.wallMs = wallMs;
+      const { header, packed } = messages.open(expected.from, body);
+      sessions.acceptSealed(expected, header);
+      return { content: unpackText(packed, limits.inflatedBytes) };
+    },
+  };
 }
 
 function signerOf(keys: NodeKeys): Parameters<typeof signContent>[0] {

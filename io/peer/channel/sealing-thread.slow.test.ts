@@ -11,7 +11,7 @@ const KEYS = makeNodeKeys('http://node.test', Date.UTC(2026, 0, 1));
 test('when the thread dies, queued and later tasks fail', async () => {
   const keys = { ...KEYS, signing: new Uint8Array(3) };
   const deaths: Error[] = [];
-  const thread = new SealingThread({ keys, boot: 'A'.repeat(22), limits: LIMITS }, (error) => {
+  const thread = new SealingThread({ keys, limits: LIMITS }, (error) => {
     deaths.push(error);
   });
   const outcomes = await Promise.all([outcomeOf(thread.run(['pack', '1'])), dying(thread)]);
@@ -23,7 +23,7 @@ test('when the thread dies, queued and later tasks fail', async () => {
 
 test('closing the thread is not reported as a crash', async () => {
   const deaths: Error[] = [];
-  const parts = { keys: KEYS, boot: 'A'.repeat(22), limits: LIMITS };
+  const parts = { keys: KEYS, limits: LIMITS };
   const thread = new SealingThread(parts, (error) => deaths.push(error));
   await thread.close();
   assert.equal(deaths, []);
@@ -32,7 +32,7 @@ test('closing the thread is not reported as a crash', async () => {
 test('a thread that is closed while it works fails the tasks that are still queued', async () => {
   const text = JSON.stringify(Array.from({ length: 20_000 }, (_, at) => `${at} of many`));
   for (let i = 0; i < 4; i++) {
-    const thread = new SealingThread({ keys: KEYS, boot: 'A'.repeat(22), limits: LIMITS });
+    const thread = new SealingThread({ keys: KEYS, limits: LIMITS });
     assert.is(await outcomeOf(thread.run(['pack', text])), 'done');
     const outcomes = Array.from({ length: 200 }, () => outcomeOf(thread.run(['pack', text])));
     await thread.close();
@@ -42,7 +42,7 @@ test('a thread that is closed while it works fails the tasks that are still queu
 
 test('once the thread is marked as closed, the worker exits without running its queue', async () => {
   const closed = new Int32Array(new SharedArrayBuffer(4)).fill(1);
-  const workerData = { keys: KEYS, boot: 'A'.repeat(22), limits: LIMITS, closed };
+  const workerData = { keys: KEYS, limits: LIMITS, closed };
   const worker = new Worker(new URL('./sealing-worker.js', import.meta.url), { workerData });
   const results: unknown[] = [];
   worker.on('message', (result) => {
@@ -55,7 +55,7 @@ test('once the thread is marked as closed, the worker exits without running its 
 });
 
 test("the thread's queue is bounded, and excess tasks are rejected", async () => {
-  const thread = new SealingThread({ keys: KEYS, boot: 'A'.repeat(22), limits: LIMITS });
+  const thread = new SealingThread({ keys: KEYS, limits: LIMITS });
   const tasks = Array.from({ length: MAX_WAITING + 5 }, () => outcomeOf(thread.run(['pack', '1'])));
   const outcomes = await Promise.all(tasks);
   assert.is(outcomes.filter((outcome) => outcome === 'done').length, MAX_WAITING);
@@ -65,7 +65,7 @@ test("the thread's queue is bounded, and excess tasks are rejected", async () =>
 });
 
 test('a failed task is reported to its caller, and the next one runs', async () => {
-  const thread = new SealingThread({ keys: KEYS, boot: 'A'.repeat(22), limits: LIMITS });
+  const thread = new SealingThread({ keys: KEYS, limits: LIMITS });
   const [first, second] = [thread.run(['pack', undefined as never]), thread.run(['pack', '1'])].map(
     outcomeOf,
   );

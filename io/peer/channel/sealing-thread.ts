@@ -3,7 +3,7 @@
 // tasks.
 
 import { Worker } from 'node:worker_threads';
-import { ChannelRefusal } from './refusal.ts';
+import { ChannelRefusal } from '../../../core/channel/refusal.ts';
 import type { Task, TaskResult, WorkerStart } from './sealing-worker.ts';
 
 /** Maximum number of queued tasks: a few seconds of work. */
@@ -80,7 +80,7 @@ export class SealingThread {
     const { resolve, reject } = this.#waiting.shift() ?? {};
     if ('value' in outcome) resolve?.(outcome.value);
     else if ('refusal' in outcome) {
-      reject?.(new ChannelRefusal(outcome.refusal, outcome.detail, outcome.issueMs));
+      reject?.(new ChannelRefusal(outcome.refusal, outcome.detail));
     } else reject?.(new Error(`the gossip channel failed: ${outcome.failure}`));
   }
 

@@ -4,26 +4,26 @@
 // the main thread than a structured clone and is already the wire format.
 
 import { parentPort, workerData } from 'node:worker_threads';
+import { ChannelRefusal } from '../../../core/channel/refusal.ts';
+import type { SealedHeader } from '../../../core/channel/sessions.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import type { ChannelLimits } from './channel.ts';
 import { type JsonText, packText, unpackText } from './content.ts';
-import { ChannelRefusal } from './refusal.ts';
-import { type Expected, type Outgoing, SealedMessages } from './sealed-messages.ts';
+import { SealedMessages } from './sealed-messages.ts';
 
 export interface WorkerStart {
   readonly keys: NodeKeys;
-  readonly boot: string;
   readonly limits: ChannelLimits;
   /** A shared flag, set to 1 once the main thread no longer waits for results. */
   readonly closed: Int32Array;
 }
 
 export type Task =
-  | readonly ['members', readonly NodeDescriptor[], readonly string[]]
+  | readonly ['members', readonly NodeDescriptor[]]
   | readonly ['keys', NodeKeys]
-  | readonly ['seal', Outgoing, JsonText, number]
-  | readonly ['open', Expected, Uint8Array, number]
+  | readonly ['seal', SealedHeader, JsonText]
+  | readonly ['open', string, Uint8Array]
   | readonly ['pack', JsonText]
   | readonly ['unpack', Uint8Array]
   /** Only wakes the thread so that it sees the `closed` flag. */
@@ -32,12 +32,12 @@ export type Task =
 /** One per task, in order: its value, or why it was rejected or failed. */
 export type TaskResult =
   | { readonly value: unknown }
-  | Pick<ChannelRefusal, 'refusal' | 'detail' | 'issueMs'>
+  | Pick<ChannelRefusal, 'refusal' | 'detail'>
   | { readonly failure: string };
 
 function main(port: NonNullable<typeof parentPort>): void {
-  const { keys, boot, limits, closed } = workerData as WorkerStart;
-  const messages = new SealedMessages(keys, boot, limits);
+  const { keys, limits, closed } = workerData as WorkerStart;
+  const messages = new SealedMessages(keys, limits);
   port.on('message', (task: Task) => {
     if (Atomics.load(closed, 0) === 1) {
       port.close();
@@ -53,13 +53,13 @@ function main(port: NonNullable<typeof parentPort>): void {
 function perform(messages: SealedMessages, limits: ChannelLimits, task: Task): unknown {
   switch (task[0]) {
     case 'members':
-      return messages.members(task[1], task[2]);
+      return messages.members(task[1]);
     case 'keys':
       return messages.renew(task[1]);
     case 'seal':
-      return messages.seal(task[1], task[2], task[3]);
+      return messages.seal(task[1], task[2]);
     case 'open':
-      return messages.open(task[1], task[2], task[3]);
+      return messages.open(task[1], task[2]);
     case 'pack':
       return packText(task[1]);
     case 'unpack':
@@ -74,7 +74,7 @@ function attempt(work: () => unknown): TaskResult {
     return { value: work() };
   } catch (error) {
     if (error instanceof ChannelRefusal) {
-      return { refusal: error.refusal, detail: error.detail, issueMs: error.issueMs };
+      return { refusal: error.refusal, detail: error.detail };
     }
     return { failure: error instanceof Error ? (error.stack ?? error.message) : String(error) };
   }

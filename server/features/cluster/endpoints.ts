@@ -4,6 +4,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { ChannelRefusal, REFUSALS } from '../../../core/channel/refusal.ts';
 import { supersedes } from '../../../core/gossip/members/duplicates.ts';
 import { formatHttpDate } from '../../../core/lib/time.ts';
 import type { Relayed, WebResponse } from '../../../core/lib/web.ts';
@@ -26,7 +27,6 @@ import {
 import type { Content } from '../../../io/peer/channel/content.ts';
 import { outcomeContent } from '../../../io/peer/channel/fast-call.ts';
 import { answerJoinRequest, requireJoinRequest } from '../../../io/peer/channel/join-config.ts';
-import { ChannelRefusal, REFUSALS } from '../../../io/peer/channel/refusal.ts';
 import type { Handover } from '../../../io/peer/handover.ts';
 import type { Intake, Ticket } from '../../../io/peer/intake.ts';
 import { MUX_PATH } from '../../../io/peer/mux-frames.ts';
@@ -42,7 +42,7 @@ const TEXT = 'text/plain; charset=utf-8';
 export interface PeerSide {
   readonly channel: Channel;
   readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'command'>;
-  readonly calls: Pick<Calls, 'noteHandshake' | 'calledBy' | 'clockError' | 'clocks'>;
+  readonly calls: Pick<Calls, 'calledBy' | 'clockError' | 'clocks'>;
   readonly handover: Handover;
   readonly clusterSecret: Uint8Array;
   /** The cluster's shared settings, for a joining node. */
@@ -88,10 +88,10 @@ const ENDPOINTS = {
     const request = await channel.openFast(caller.node, body);
     return { body: await channel.sealFastAnswer(request, await answerFast(side, caller, request)) };
   },
-  identity: async ({ channel, driver, calls }, { boot, presence }, body) => {
+  identity: async ({ channel, driver }, { boot, presence }, body) => {
     const { descriptor, isIgnored, ...answer } = channel.answerHandshake(body, presence);
     const isPeer = descriptor.node !== channel.node && !isIgnored;
-    if (isPeer) calls.noteHandshake(descriptor.node, boot);
+    if (isPeer) channel.noteBoot(descriptor.node, boot);
     if (isPeer || supersedes(descriptor, channel.descriptor))
       driver.submit({ kind: 'handshake', url: null, descriptor });
     return { body: answer.body, headers: [[PRESENCE_HEADER, answer.presence]] };

@@ -1,7 +1,7 @@
 // Mutants of feature gates, and of the rotation of KEM keys and the cluster secret.
 
+import { Admission } from '../../../core/channel/admission.ts';
 import { Announcements } from '../../../core/gossip/versions/announcements.ts';
-import { Admission } from '../../../core/runtime/admission.ts';
 import { type Mutant, patch } from '../../check/mutant.ts';
 import { ClusterSecret } from '../../world/cluster-secret.ts';
 import { KEM_METADATA_KEY } from '../../world/node-keys.ts';

@@ -2,11 +2,11 @@
 
 import { randomBytes } from 'node:crypto';
 import * as assert from 'uvu/assert';
+import { ChannelRefusal, type RefusalName } from '../../../../core/channel/refusal.ts';
 import type { NodeDescriptor } from '../../../../core/gossip/members/descriptor.ts';
 import { makeNodeKeys, type NodeKeys } from '../../identity/node-keys.ts';
 import type { Channel, ChannelLimits, FastCall, FastRequest, OpenedSync } from '../channel.ts';
 import { openChannel } from '../open-channel.ts';
-import { ChannelRefusal, type RefusalName } from '../refusal.ts';
 
 export const NOW = Date.UTC(2026, 0, 1);
 const SECRET = new Uint8Array(randomBytes(32));

@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { refuse } from '../../../../io/peer/channel/refusal.ts';
+import { refuse } from '../../../../core/channel/refusal.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import type { OperatorView } from '../../../node/engine.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';

@@ -3,8 +3,8 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { REFUSALS } from '../../../../core/channel/refusal.ts';
 import { NODE_ID_HEADER } from '../../../../io/peer/channel/channel.ts';
-import { REFUSALS } from '../../../../io/peer/channel/refusal.ts';
 import { PeerClient } from '../../../../io/peer/https-client.ts';
 import { GOSSIP_PATHS, type GossipPathName } from '../../../../io/peer/paths.ts';
 import { until } from '../../../../tools/rig/until.ts';

@@ -1,12 +1,10 @@
-// Replay and freshness checks for peer messages.
+// Replay protection for peer messages.
 // A message carries its sender's boot id and a sequence number. We keep a sliding window of numbers
 // (RFC 4303 §3.4.3) for a sender's most recently heard boots, and only the highest number for its
 // other boots. No boot is forgotten, so no number is accepted twice, and no clock is involved.
 // Losing this state in a restart is safe, because messages also carry the recipient's boot id.
 
-import { formatOffset } from '../../../core/lib/time.ts';
-import { type FreshnessLimits, isFresh } from '../../../core/runtime/host/freshness.ts';
-import { ChannelRefusal, refuse } from './refusal.ts';
+import { refuse } from './refusal.ts';
 
 /** How far a message's number may lag behind the highest one seen. */
 export const WINDOW = 1_024;
@@ -80,15 +78,4 @@ function mark({ seen }: Boot, number: number, on: boolean): void {
   const at = (number % WINDOW) >> 3;
   const bit = 1 << (number & 7);
   seen[at] = on ? seen[at]! | bit : seen[at]! & ~bit;
-}
-
-/**
- * Both times are wall-clock Unix ms. Fails with `freshness`. Call it after `ReplayGuard.accept`, so
- * that a message rejected here cannot be replayed once the clocks agree.
- */
-export function requireFresh(issueMs: number, nowMs: number, limits: FreshnessLimits): void {
-  const ageMs = nowMs - issueMs;
-  if (isFresh(ageMs, limits)) return;
-  const detail = `issued ${formatOffset(ageMs)} ${ageMs < 0 ? 'ahead' : 'ago'}`;
-  throw new ChannelRefusal('freshness', detail, issueMs);
 }

@@ -2,11 +2,8 @@
 // A request proves that it was sealed after its key was created. So the lifetime of a key limits
 // how long the network can hold back a request, and no two clocks are compared.
 
-import { randomBytes } from 'node:crypto';
-import { toBase64Url } from '../../../core/lib/bytes.ts';
-import type { Now } from '../../../core/lib/time.ts';
+import type { Now } from '../lib/time.ts';
 
-const KEY_BYTES = 32;
 /** For this long, sealed messages to a peer carry the same key. */
 const ISSUE_MS = 60_000;
 export const KEY_LIFETIME_MS = 300_000;
@@ -16,7 +13,6 @@ const FORMER_KEY_MS = 60_000;
 const MAX_KEYS = 16;
 
 export interface SessionKey {
-  /** 32 bytes, base64url. */
   readonly secret: string;
   readonly created: Now;
   /** The peer's KEM key, under which this key is delivered. */
@@ -28,6 +24,11 @@ export class SessionKeys {
   /** By peer, newest first. */
   readonly #keys = new Map<string, readonly SessionKey[]>();
   #kemKeys: ReadonlyMap<string, string> = new Map();
+  readonly #newKey: () => string;
+
+  constructor(newKey: () => string) {
+    this.#newKey = newKey;
+  }
 
   /** The key to put into a sealed message to `peer`. */
   issue(peer: string, now: Now): string {
@@ -35,7 +36,7 @@ export class SessionKeys {
     const newest = keys[0];
     const kem = this.#kemKeys.get(peer);
     if (newest && newest.kem === kem && ageMs(newest, now) < ISSUE_MS) return newest.secret;
-    const secret = toBase64Url(randomBytes(KEY_BYTES));
+    const secret = this.#newKey();
     const key = { secret, created: now, kem, lifetimeMs: KEY_LIFETIME_MS };
     this.#keys.set(peer, [key, ...keys].slice(0, MAX_KEYS));
     return secret;
@@ -47,10 +48,10 @@ export class SessionKeys {
   }
 
   /** The peer has used this key, so it no longer needs those for its earlier KEM keys. */
-  used(peer: string, key: SessionKey): void {
+  used(peer: string, secret: string): void {
     const keys = this.#keys.get(peer)!;
-    const at = keys.indexOf(key);
-    const firstFormer = keys.findIndex(({ kem }, index) => index > at && kem !== key.kem);
+    const at = keys.findIndex((key) => key.secret === secret);
+    const firstFormer = keys.findIndex(({ kem }, index) => index > at && kem !== keys[at]!.kem);
     if (firstFormer >= 0) this.#keys.set(peer, keys.slice(0, firstFormer));
   }
 

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import type { NodeDescriptor } from '../gossip/members/descriptor.ts';
 import { Admission } from './admission.ts';
 
-const PROCESS = { process: 'boot', monoMs: () => 0 };
+const PROCESS = { process: 'boot', now: () => ({ wallMs: 0, monoMs: 0 }) };
 
 function node(id: string, madeMs = 0): NodeDescriptor {
   return { node: id, url: `http://${id}`, kem: '', certificate: '', madeMs };
@@ -11,7 +11,7 @@ function node(id: string, madeMs = 0): NodeDescriptor {
 
 test('members are admitted, and a leaving member may only respond', () => {
   const admission = new Admission({ ...PROCESS, descriptor: () => node('a'), outdated() {} });
-  assert.is(admission.rejection('b', 'request'), 'not a member');
+  assert.is(admission.rejection('b', 'request'), 'sender');
   const ids = ['a', 'b', 'gone', 'leaving'];
   admission.setMembers(
     ids.map((id) => node(id)),
@@ -19,7 +19,7 @@ test('members are admitted, and a leaving member may only respond', () => {
     ['leaving'],
   );
   const verdicts = ids.map((id) => admission.rejection(id, 'request'));
-  assert.equal(verdicts, ['not a member', undefined, 'removed', 'removed']);
+  assert.equal(verdicts, ['sender', undefined, 'removed', 'removed']);
   assert.is(admission.rejection('leaving', 'response'), undefined);
 });
 

@@ -8,6 +8,8 @@
 import type { NodeDescriptor } from '../gossip/members/descriptor.ts';
 import { type InquiryRole, supersedes } from '../gossip/members/duplicates.ts';
 import { type Sighting, Sightings } from '../gossip/members/sightings.ts';
+import type { Now } from '../lib/time.ts';
+import { refuse } from './refusal.ts';
 
 /** One side of a handshake. */
 export interface Hello {
@@ -30,7 +32,7 @@ export type Presence = {
 export interface LocalNode {
   readonly process: string;
   descriptor(): NodeDescriptor;
-  monoMs(): number;
+  now(): Now;
   /** A peer or a copy has a later descriptor of this node than the node itself has. */
   outdated(later: NodeDescriptor): void;
 }
@@ -52,7 +54,7 @@ export class Admission {
 
   constructor(local: LocalNode) {
     this.#local = local;
-    this.sightings = new Sightings(() => local.monoMs());
+    this.sightings = new Sightings(() => local.now().monoMs);
   }
 
   /** The other members, by node ID. */
@@ -75,10 +77,16 @@ export class Admission {
   }
 
   /** Why a message is rejected, if it is. A leaving member may respond, but not send requests. */
-  rejection(sender: string, what: 'request' | 'response'): 'removed' | 'not a member' | undefined {
+  rejection(sender: string, what: 'request' | 'response'): 'removed' | 'sender' | undefined {
     if (this.#removed.has(sender)) return 'removed';
-    if (!this.#members.has(sender)) return 'not a member';
+    if (!this.#members.has(sender)) return 'sender';
     return what === 'request' && this.#leaving.has(sender) ? 'removed' : undefined;
+  }
+
+  /** Fails with `removed` or `sender`. */
+  requireSender(sender: string, what: 'request' | 'response'): void {
+    const rejection = this.rejection(sender, what);
+    if (rejection !== undefined) refuse(rejection, sender);
   }
 
   /**
