@@ -10,7 +10,7 @@ import type { Transaction } from '../app.ts';
 import type { OfferedType, TxtAnswer, ValidationRequest } from '../contract/validation.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { AUTHORIZATION } from '../records/kinds.ts';
-import { isOfOtherChallenge, isSecondOfPair, trackAnswer, usesTxtDigest } from './cached-record.ts';
+import { isOfOtherChallenge, reusesTxtName, trackAnswer, usesTxtDigest } from './cached-record.ts';
 
 /** From the end of the first attempt to the second. */
 const FIRST_PAUSE_MS = 500;
@@ -24,7 +24,7 @@ const LONGEST_WAIT_MS = ACME_LIMITS.dnsCacheMs + AFTER_TTL_MS;
 /** How long lookups may fail after a restart or a takeover, which forgets the cached record. */
 const AFTER_RESTART_MS = 60_000;
 /** lego polls for 100 times the Retry-After of the challenge, so this gives it five minutes. */
-const PAIR_RETRY_AFTER_SECS = 3;
+const TTL_RETRY_AFTER_SECS = 3;
 
 /** The attempt that follows a failed one, or undefined if the time is up. */
 export function nextAttempt(
@@ -87,5 +87,5 @@ export function challengeRetryAfterSecs(
   type: OfferedType,
 ): number {
   const secs = retryAfterSecs(authorization);
-  return isSecondOfPair(tx, authorization, type) ? Math.max(secs, PAIR_RETRY_AFTER_SECS) : secs;
+  return reusesTxtName(tx, authorization, type) ? Math.max(secs, TTL_RETRY_AFTER_SECS) : secs;
 }

@@ -50,8 +50,8 @@ export function isOfOtherChallenge(
   });
 }
 
-/** Whether this is the second TXT challenge of a domain and its wildcard. Reads no database. */
-export function isSecondOfPair(tx: Transaction, authorization: Draft, type: OfferedType): boolean {
+/** Whether any order has validated the other of a domain and its wildcard. Reads no database. */
+export function reusesTxtName(tx: Transaction, authorization: Draft, type: OfferedType): boolean {
   if (!usesTxtDigest(type)) return false;
   const { account, identifier, wildcard } = authorizationSpec(authorization);
   const other = { ...identifier, value: wildcard ? identifier.value : `*.${identifier.value}` };
