@@ -6,6 +6,7 @@ import { close, open } from 'node:fs';
 import type { Server } from 'node:http';
 import type { Fallible } from '../failure.ts';
 import type { Log } from '../log.ts';
+import { closeIdle } from './listen.ts';
 
 const CHECK_MS = 2_000;
 /** Limits the sweeps: each takes milliseconds, and rejected clients keep retrying. */
@@ -36,7 +37,7 @@ export function watchConnectionLimits(
     const nowMs = performance.now();
     if (nowMs - (lastEvictionMs.get(what) ?? -PAUSE_MS) < PAUSE_MS) return;
     lastEvictionMs.set(what, nowMs);
-    for (const server of servers) server.closeIdleConnections();
+    for (const server of servers) closeIdle(server);
     if (nowMs - (lastLoggedMs.get(what) ?? -REMIND_MS) < REMIND_MS) return;
     lastLoggedMs.set(what, nowMs);
     const { message, fix } = SHORTAGES[what];

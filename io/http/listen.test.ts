@@ -1,12 +1,15 @@
 // The contract of listening and draining, on real sockets in a temporary directory.
 
+import { once } from 'node:events';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createProcessLog } from '../log.ts';
 import { tempDir } from '../testing/temp-dir.ts';
+import { watchConnectionLimits } from './connection-limit.ts';
 import { drain, listen } from './listen.ts';
 
 /** Long enough not to be confused with a busy machine. */
@@ -116,5 +119,36 @@ test('only an open request extends the grace period, not a silent connection', a
   assert.match(answer, /done/);
   assert.ok(performance.now() - startedMs < GRACE_MS / 2, 'it did not wait for the extension');
 });
+
+function reachConnectionLimit(server: Server): void {
+  const log = createProcessLog({ level: 'info', format: 'text' }, false, () => {});
+  const limits = watchConnectionLimits([server], log);
+  server.emit('drop');
+  limits.stop();
+}
+
+for (const [name, sweep] of [
+  ['draining', (server: Server) => drain(server, GRACE_MS)],
+  ['the connection limit', reachConnectionLimit],
+] as const) {
+  test(`${name} closes an idle connection, but not one that is flushing a response`, async () => {
+    // Larger than the kernel's socket buffers.
+    const crl = Buffer.alloc(32 * 2 ** 20);
+    const server = createServer(({ url }, reply) => reply.end(url === '/crl' ? crl : ''));
+    server.keepAliveTimeout = 0;
+    const port = Number((await listen(server, '127.0.0.1:0', 'listen_addr')).split(':')[1]);
+    const [idle, slow] = [connect(port, '127.0.0.1'), connect(port, '127.0.0.1')];
+    idle.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
+    slow.write('GET /crl HTTP/1.1\r\nHost: x\r\n\r\n');
+    await Promise.all([once(idle, 'data'), once(slow, 'readable')]);
+    const swept = sweep(server);
+    await once(idle, 'close');
+    const drained = swept ?? drain(server, GRACE_MS);
+    const response = Buffer.concat(await slow.toArray());
+    await drained;
+    const body = response.subarray(response.indexOf('\r\n\r\n') + 4);
+    assert.is(body.length, crl.length, 'the whole response must arrive');
+  });
+}
 
 test.run();

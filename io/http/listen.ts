@@ -74,10 +74,12 @@ export function stopListening(server: Server): void {
   NetServer.prototype.close.call(server);
 }
 
-/** Does nothing while a response is still being flushed, because Node.js counts that as idle too. */
+/** Spares a response that is still being flushed, which Node.js counts as idle if it is `finished`. */
 export function closeIdle(server: Server): void {
-  for (const reply of inFlight.get(server)?.members() ?? []) if (reply.writableEnded) return;
+  const flushing = (inFlight.get(server)?.members() ?? []).filter((reply) => reply.writableEnded);
+  for (const reply of flushing) reply.finished = false;
   server.closeIdleConnections();
+  for (const reply of flushing) reply.finished = true;
 }
 
 /**
@@ -91,14 +93,14 @@ export function drain(server: Server, graceMs: number, responseMs = 0): Promise<
     const sweeper = setInterval(() => {
       const extraMs = inFlight.get(server)?.size ? responseMs : 0;
       if (performance.now() >= endMs + extraMs) server.closeAllConnections();
-      else server.closeIdleConnections();
+      else closeIdle(server);
     }, IDLE_CHECK_MS);
-    endKeepAlive(server);
-    server.close(() => {
+    server.once('close', () => {
       clearInterval(sweeper);
       resolve();
     });
-    server.closeIdleConnections();
+    stopListening(server);
+    closeIdle(server);
   });
 }
 
