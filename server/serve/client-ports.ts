@@ -58,15 +58,15 @@ export class ClientPorts {
   }
 
   #check(): void {
-    const { service, probeCrl } = this.#options;
-    if (mayLackCrl(service()) && performance.now() >= this.#nextProbeMs) {
+    const service = this.#options.service();
+    if (mayLackCrl(service) && performance.now() >= this.#nextProbeMs) {
       this.#nextProbeMs = Number.POSITIVE_INFINITY;
-      probeCrl((isServed) => {
+      this.#options.probeCrl((isServed) => {
         this.#nextProbeMs = performance.now() + CRL_PROBE_PAUSE_MS;
         this.#servesCrls = isServed;
       });
     }
-    this.update();
+    this.#opening ??= this.#apply(service);
   }
 
   /** Returns a promise only if a port has to be opened. */

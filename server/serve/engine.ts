@@ -152,10 +152,12 @@ export class ServerEngine implements Engine {
 
   /** What to accept connections for. Without a signer, this makes the node poll its peers. */
   decideService(): ClientService {
-    const conditions = this.#conditions;
+    const host = this.#conditions;
+    const error = host.signerError();
+    const conditions = { ...host, signerError: () => error };
     const peers = this.running?.membership?.calls.clocks.peers;
     const { monoMs } = hostNow();
-    peers?.noteSigner(conditions.signerError() === undefined, monoMs);
+    peers?.noteSigner(error === undefined, monoMs);
     const canPeerIssue = peers?.canPeerIssue(monoMs) === true;
     return clientService(conditions, this.running?.node.unready, canPeerIssue);
   }
