@@ -26,9 +26,10 @@ export function pairUp(
   names: readonly Identifier[],
 ): ReadonlyMap<Identifier, PairedIds> {
   const domains = names.filter(({ type }) => type === 'dns');
+  const byName = new Map(domains.map((domain) => [domain.value, domain]));
   const pairs = new Map<Identifier, PairedIds>();
   for (const domain of domains) {
-    const wildcard = domains.find(({ value }) => value === `*.${domain.value}`);
+    const wildcard = byName.get(`*.${domain.value}`);
     if (wildcard === undefined) continue;
     const id = newObjectId(tx);
     const partner = newObjectId(tx);
