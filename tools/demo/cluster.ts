@@ -4,6 +4,7 @@
 
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { NEW_CLUSTER_TTL_SECS } from '../../core/lease/leases.ts';
 import { runAkamu } from '../rig/akamu-command.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
 import { TestCluster } from '../rig/cluster.ts';
@@ -58,7 +59,7 @@ async function startCluster(directory: string, port: number): Promise<TestCluste
     isDirect: true,
     each: {
       // A node that restarts alone waits two intervals for its peers, so the interval is short.
-      gossip: { interval_secs: 1, ownership_ttl_secs: 45 },
+      gossip: { interval_secs: 1, ownership_ttl_secs: NEW_CLUSTER_TTL_SECS },
       nodeArguments: [ORPHAN_GUARD_FLAG],
     },
   });
