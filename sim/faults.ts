@@ -23,11 +23,18 @@ import { Rebuilds } from './world/rebuilds.ts';
 /** If a crash's boundary is not reached within this time, the crash happens between events. */
 const BOUNDARY_TIMEOUT_US = 2_000_000;
 
+interface Backup {
+  readonly image: DiskImage;
+  readonly secret: readonly string[];
+}
+
 export class Faults {
   readonly #world: Simulation;
   readonly #ends = new Set<Timer>();
   /** By the machine's index and the time of the backup. */
-  readonly #backups = new Map<`${number} ${number}`, DiskImage>();
+  readonly #backups = new Map<`${number} ${number}`, Backup>();
+  /** The cluster secrets that restores have replaced, until the operator puts them back. */
+  readonly #replacedSecrets = new Map<Machine, readonly string[]>();
   readonly #rebuilds = new Rebuilds();
   /** The sidecar file of each machine from before it became a clone. */
   readonly #ownSidecars = new Map<Machine, string | undefined>();
@@ -39,8 +46,8 @@ export class Faults {
   scheduleBackup({ node, anyNode, backupUs }: RestoreDecision): void {
     const { nodes } = this.#world;
     this.#world.schedule(backupUs, () => {
-      for (const { index, disk } of anyNode ? nodes : [nodes[node]!])
-        this.#backups.set(`${index} ${backupUs}`, disk.image());
+      for (const { index, disk, secret } of anyNode ? nodes : [nodes[node]!])
+        this.#backups.set(`${index} ${backupUs}`, { image: disk.image(), secret: secret.saved });
     });
   }
 
@@ -68,6 +75,10 @@ export class Faults {
     this.#ends.clear();
     this.#world.network.heal();
     this.#world.liars.silence();
+    for (const [{ secret }, replaced] of this.#replacedSecrets) {
+      secret.merge(replaced);
+      secret.save();
+    }
     // A clone has advertised its own URL for its source, so a node that joined must list its peers.
     const hadClone = this.#world.ledger.replacements.has('cloned');
     for (const machine of this.#world.nodes) {
@@ -172,9 +183,16 @@ export class Faults {
         });
         return;
       case 'restore': {
-        const image = this.#backups.get(`${machine.index} ${decision.backupUs}`);
-        if (image === undefined) return;
-        this.#exchange(machine, Disk.of(image), 'restored', decision.backupUs, decision.downUs);
+        const backup = this.#backups.get(`${machine.index} ${decision.backupUs}`);
+        if (backup === undefined) return;
+        if (this.#world.options.restoresSecret === 1) this.#restoreSecret(machine, backup);
+        this.#exchange(
+          machine,
+          Disk.of(backup.image),
+          'restored',
+          decision.backupUs,
+          decision.downUs,
+        );
         return;
       }
       case 'empty':
@@ -232,7 +250,7 @@ export class Faults {
       machine.onDeath = undefined;
       machine.isDestroyed = true;
       machine.replaceDisk(new Disk(world.schema), 'emptied', world.nowUs);
-      world.retire(machine.index, 'a machine was destroyed');
+      world.retire(machine.index, { mark: 'a machine was destroyed' });
     };
     if (!machine.isUp) {
       destroy();
@@ -240,6 +258,13 @@ export class Faults {
     }
     machine.onDeath = destroy;
     this.#crash({ ...decision, kind: 'crash', downUs: 0 });
+  }
+
+  #restoreSecret(machine: Machine, backup: Backup): void {
+    const { secret } = machine;
+    const earlier = this.#replacedSecrets.get(machine) ?? [];
+    this.#replacedSecrets.set(machine, [...earlier, ...secret.inUse]);
+    secret.saved = secret.inUse = backup.secret;
   }
 
   /** Stops the machine, swaps its disk and schedules a restart. */

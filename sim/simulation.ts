@@ -186,11 +186,11 @@ export class Simulation implements World, Environment {
     return this.#sendAdmin(client, node, replied, (call) => ({ kind: 'rotate', call }));
   }
 
-  retire(node: number, mark = 'a node was removed for good'): void {
+  retire(node: number, { mark = 'a node was removed for good', keepsRunning = false } = {}): void {
     this.#retired.add(node);
     const machine = this.nodes[node]!;
     machine.mayRun = false;
-    machine.crash();
+    if (!keepsRunning) machine.crash();
     this.mark(mark, node);
   }
 

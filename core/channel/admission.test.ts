@@ -3,7 +3,11 @@ import * as assert from 'uvu/assert';
 import type { NodeDescriptor } from '../gossip/members/descriptor.ts';
 import { Admission } from './admission.ts';
 
-const PROCESS = { process: 'boot', now: () => ({ wallMs: 0, monoMs: 0 }) };
+const PROCESS = {
+  process: 'boot',
+  secrets: () => [{ fingerprint: 'first', isEnforced: false }],
+  now: () => ({ wallMs: 0, monoMs: 0 }),
+};
 
 function node(id: string, madeMs = 0): NodeDescriptor {
   return { node: id, url: `http://${id}`, kem: '', certificate: '', madeMs };
@@ -34,11 +38,11 @@ test('a restored node is rejected and learns of its later key, even at a new URL
   a.setMembers([node('b', 2)], [], []);
   for (const expected of [[], [node('b', 2)]]) {
     const hello = a.hello('http://moved');
-    assert.is(a.conclude('http://moved', hello, b.answer(hello)), false);
+    assert.is(a.conclude('http://moved', hello, b.answer(hello, 'first')), false);
     assert.equal(learned, expected);
   }
   const hello = b.hello('http://a');
-  assert.is(b.conclude('http://a', hello, a.answer(hello)), true);
+  assert.is(b.conclude('http://a', hello, a.answer(hello, 'first')), true);
   assert.is(learned.length, 2);
 });
 

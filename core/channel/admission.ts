@@ -10,6 +10,7 @@ import { type InquiryRole, supersedes } from '../gossip/members/duplicates.ts';
 import { type Sighting, Sightings } from '../gossip/members/sightings.ts';
 import type { Now } from '../lib/time.ts';
 import { refuse } from './refusal.ts';
+import { type Secret, Secrets } from './secrets.ts';
 
 /** One side of a handshake. */
 export interface Hello {
@@ -33,6 +34,8 @@ export interface LocalNode {
   readonly process: string;
   descriptor(): NodeDescriptor;
   now(): Now;
+  /** The rotations of the cluster secret, newest first. */
+  secrets(): readonly Secret[];
   /** A peer or a copy has a later descriptor of this node than the node itself has. */
   outdated(later: NodeDescriptor): void;
 }
@@ -45,6 +48,7 @@ export function isIgnored(request: Hello, response: Hello): boolean {
 export class Admission {
   /** The transport adds the senders of syncs, and the calls that fail. */
   readonly sightings: Sightings;
+  readonly secrets: Secrets;
   readonly #local: LocalNode;
   #members: ReadonlyMap<string, NodeDescriptor> = new Map();
   #removed: ReadonlySet<string> = new Set();
@@ -54,6 +58,7 @@ export class Admission {
 
   constructor(local: LocalNode) {
     this.#local = local;
+    this.secrets = new Secrets(() => local.secrets());
     this.sightings = new Sightings(() => local.now().monoMs);
   }
 
@@ -67,12 +72,14 @@ export class Admission {
     members: readonly NodeDescriptor[],
     removed: readonly string[],
     leaving: readonly string[],
+    pendingShares: readonly string[] = [],
   ): void {
     const self = this.#local.descriptor().node;
     this.#removed = new Set(removed);
     this.#leaving = new Set(leaving);
     const others = members.filter(({ node }) => node !== self && !this.#removed.has(node));
     this.#members = new Map(others.map((member) => [member.node, member]));
+    this.secrets.setMembers(this.#members, pendingShares);
     this.sightings.keep(this.#members);
   }
 
@@ -90,8 +97,8 @@ export class Admission {
   }
 
   /**
-   * Whether this node's handshake is answered under an earlier cluster secret. It admits no node,
-   * but it is how a node that was removed before a rotation gets its removal notice.
+   * A removed node may use any earlier cluster secret. That admits nothing, but it is how a node that
+   * was removed before a rekey gets its removal notice.
    */
   acceptsEarlierSecret(node: string): boolean {
     return this.rejection(node, 'request') === 'removed';
@@ -105,10 +112,15 @@ export class Admission {
     return { descriptor: this.#local.descriptor(), known: known ?? null, presence };
   }
 
-  /** Answers a handshake. If the answer has `known`, the caller's descriptor is outdated. */
-  answer(theirs: Hello): Hello {
-    this.#checkOwnKey(theirs);
+  /**
+   * Answers a handshake that has proved the secret with this fingerprint, or fails with `secret`. If
+   * the answer has `known`, the caller's descriptor is outdated.
+   */
+  answer(theirs: Hello, fingerprint: string): Hello {
     const { node } = theirs.descriptor;
+    if (!this.acceptsEarlierSecret(node) && !this.secrets.acceptsHandshake(node, fingerprint))
+      refuse('secret');
+    this.#checkOwnKey(theirs);
     const { process, inquiry } = theirs.presence ?? {};
     if (process !== undefined) this.sightings.noteRequest(node, process, inquiry === 'yielded');
     const sightings = inquiry && { sightings: this.sightings.of(node) };

@@ -9,6 +9,7 @@ export type RefusalName =
   | 'decryption'
   | 'recipient'
   | 'boot'
+  | 'secret'
   | 'replay'
   | 'freshness'
   | 'size'
@@ -31,6 +32,11 @@ export const REFUSALS: {
   recipient: { status: 421, line: 'gossip: message is addressed to another node' },
   /** The message lacks our current boot id. This prevents replays across a restart. */
   boot: { status: 409, line: 'gossip: message was sent before this node restarted' },
+  /** Also for a handshake or a join request. */
+  secret: {
+    status: 424,
+    line: 'gossip: the sender has an outdated cluster secret, or runs a release before 0.8',
+  },
   replay: { status: 425, line: 'gossip: duplicate message' },
   freshness: { status: 412, line: 'gossip: message timestamp is out of range; check the clocks' },
   size: { status: 413, line: 'gossip: message is too large' },

@@ -71,7 +71,7 @@ test('senders are tracked independently', () => {
   const guard = new ReplayGuard();
   assert.ok(accepts(guard, 'a', 'x', 1));
   assert.ok(accepts(guard, 'b', 'x', 1));
-  guard.forget(['a']);
+  guard.forget('a');
   assert.not(accepts(guard, 'b', 'x', 1));
 });
 

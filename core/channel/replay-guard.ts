@@ -48,9 +48,9 @@ export class ReplayGuard {
     retired.set(oldestId, oldest.highest);
   }
 
-  /** Safe only for senders whose messages will never be accepted again. */
-  forget(removed: Iterable<string>): void {
-    for (const sender of removed) this.#senders.delete(sender);
+  /** Safe only for a sender whose messages will never be accepted again. */
+  forget(sender: string): void {
+    this.#senders.delete(sender);
   }
 }
 

@@ -55,6 +55,10 @@ export class SessionKeys {
     if (firstFormer >= 0) this.#keys.set(peer, keys.slice(0, firstFormer));
   }
 
+  revoke(peer: string): void {
+    this.#keys.delete(peer);
+  }
+
   /** Replaces the members and their KEM keys. */
   members(kemKeys: ReadonlyMap<string, string>, now: Now): void {
     this.#kemKeys = kemKeys;

@@ -44,6 +44,13 @@ export interface SealedHeader extends Parties, Stamp {
 /** What the connection implies of a header. `from` is the node whose key has signed it. */
 export type Expected = Pick<SealedHeader, 'kind' | 'from' | 'inAnswerTo'>;
 
+/** A sealed message whose signature is valid. */
+export interface SealedMessage {
+  readonly header: SealedHeader;
+  /** Whether it carries a valid proof of this secret. */
+  readonly proves: (fingerprint: string) => boolean;
+}
+
 /** What the keys for fast calls are derived from. It is the same object while they are in use. */
 export interface FastSession extends Parties {
   readonly key: string;
@@ -64,7 +71,7 @@ interface Peer {
 
 /** Sealed and fast messages are numbered separately. */
 interface Numbering {
-  /** The last sequence number, by recipient. */
+  /** The last number, by recipient. A removed node keeps its own, or its notice would seem a replay. */
   readonly sent: Map<string, number>;
   readonly received: ReplayGuard;
 }
@@ -79,6 +86,8 @@ export class Sessions {
   readonly #peers = new Map<string, Peer>();
   /** Unauthenticated boot IDs, reported since each peer's last sealed message. */
   readonly #reportedBoots = new Map<string, string>();
+  /** By member, the secret that it had to prove for its session. */
+  readonly #required = new Map<string, string | undefined>();
   readonly #sealed: Numbering = { sent: new Map(), received: new ReplayGuard() };
   readonly #fast: Numbering = { sent: new Map(), received: new ReplayGuard() };
 
@@ -94,8 +103,9 @@ export class Sessions {
     descriptors: readonly NodeDescriptor[],
     removed: readonly string[],
     leaving: readonly string[],
+    pendingShares?: readonly string[],
   ): void {
-    this.admission.setMembers(descriptors, removed, leaving);
+    this.admission.setMembers(descriptors, removed, leaving, pendingShares);
     const { members } = this.admission;
     const kemKeys = new Map([...members].map(([node, { kem }]) => [node, kem]));
     this.#issued.members(kemKeys, this.#local.now());
@@ -103,10 +113,8 @@ export class Sessions {
       if (!members.has(node)) this.#reportedBoots.delete(node);
     for (const node of removed) {
       this.#peers.delete(node);
-      for (const { sent, received } of [this.#sealed, this.#fast]) {
-        sent.delete(node);
-        received.forget([node]);
-      }
+      this.#sealed.received.forget(node);
+      this.#fast.received.forget(node);
     }
   }
 
@@ -128,7 +136,7 @@ export class Sessions {
   }
 
   /** Accepts a request, or the response to our call at `url`, and takes over its session key. */
-  acceptSealed(expected: Expected, header: SealedHeader, url?: string): void {
+  acceptSealed(expected: Expected, { header, proves }: SealedMessage, url?: string): void {
     const { kind, from, boot } = header;
     if (from !== expected.from)
       refuse('signature', `it claims to be from ${from} but was signed by another node`);
@@ -136,6 +144,8 @@ export class Sessions {
     this.admission.requireSender(from, expected.kind === 'ask' ? 'request' : 'response');
     if (header.to !== this.#node) refuse('recipient', header.to);
     if (header.toBoot !== this.#local.process) refuse('boot');
+    // Before the sequence number, which an outdated copy must not spend.
+    if (!this.admission.acceptsEarlierSecret(from)) this.#checkSecret(header, proves);
     this.#acceptStamp(this.#sealed, header, header);
     if (kind !== expected.kind) refuse('unbound', `it is an ${kind}`);
     if (header.inAnswerTo !== expected.inAnswerTo) refuse('unbound');
@@ -146,6 +156,7 @@ export class Sessions {
 
   /** Fails with `no-fast-key` until a sealed message has delivered the peer's session key. */
   fastRequest(to: string): FastHeader {
+    this.#followRekey(to);
     const session = this.#peers.get(to)?.outgoing;
     if (session === undefined || this.admission.rejection(to, 'request')) refuse('no-fast-key', to);
     return { session, number: nextNumber(this.#fast, to), issueMs: this.#local.now().wallMs };
@@ -153,9 +164,9 @@ export class Sessions {
 
   /** Finds the session of a member's fast request, among those that are still valid. */
   findSession(from: string, matches: (session: FastSession) => boolean): FastSession {
+    this.#followRekey(from);
     const { boot, incoming } =
-      this.#peers.get(from) ??
-      refuse('no-fast-key', 'no message has been received from the sender yet');
+      this.#peers.get(from) ?? refuse('no-fast-key', 'a sealed message must start a session first');
     const [to, toBoot] = [this.#node, this.#local.process];
     for (const key of this.#issued.valid(from, this.#local.now())) {
       if (!incoming.has(key)) incoming.set(key, { from, boot, to, toBoot, key: key.secret });
@@ -178,6 +189,7 @@ export class Sessions {
     inAnswerTo: string,
   ): SealedHeader {
     if (!this.admission.members.has(to)) refuse('no-kem-key', to);
+    this.#followRekey(to);
     const now = this.#local.now();
     const [from, boot] = [this.#node, this.#local.process];
     const number = nextNumber(this.#sealed, to);
@@ -189,6 +201,28 @@ export class Sessions {
   #acceptStamp({ received }: Numbering, { from, boot }: Parties, stamp: Stamp): void {
     received.accept(from, boot, stamp.number);
     requireFresh(stamp.issueMs, this.#local.now().wallMs, this.#limits);
+  }
+
+  #checkSecret({ from, boot }: Parties, proves: SealedMessage['proves']): void {
+    this.#followRekey(from);
+    if (this.admission.secrets.acceptsSealed(from, proves)) return;
+    // A resumed snapshot has the boot ID of the process that has proved the secret.
+    if (this.#peers.get(from)?.boot === boot) this.#endSession(from);
+    refuse('secret');
+  }
+
+  /** Fast messages prove no secret, so a session ends when its peer must prove another one. */
+  #followRekey(node: string): void {
+    const required = this.admission.secrets.requiredOf(node);
+    if (required === this.#required.get(node)) return;
+    this.#required.set(node, required);
+    this.#endSession(node);
+  }
+
+  #endSession(node: string): void {
+    this.#reportedBoots.set(node, this.#bootOf(node));
+    this.#peers.delete(node);
+    this.#issued.revoke(node);
   }
 
   #startSession({ from, boot, to, toBoot, fastKey }: SealedHeader): void {

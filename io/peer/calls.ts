@@ -272,8 +272,8 @@ export class Calls implements PeerPort {
     await Promise.allSettled(notices);
   }
 
-  readonly members = ({ members, removed, leaving }: Members): void => {
-    for (const { node, error } of this.#channel.members(members, removed, leaving)) {
+  readonly members = ({ members, removed, leaving, pendingShares }: Members): void => {
+    for (const { node, error } of this.#channel.members(members, removed, leaving, pendingShares)) {
       this.#peerLog.log('warn', 'ignoring a peer whose descriptor is not authentic', node, {
         fault: error,
       });

@@ -154,6 +154,8 @@ export const SYMPTOMS = {
     '{node} would reject clients and blame its clock, which is right.',
   'a new cluster secret reaches the members, and no other node':
     'After a rekey, a member could be locked out, or a removed node keep its access.',
+  'a rekey shuts out old copies, and no healthy member':
+    'An old backup would control the cluster through {node}, or a member would be locked out.',
   'a gated feature is used only when every member supports it':
     'During an upgrade, older nodes would ignore restrictions that newer ones enforce.',
   'a rotated key is durable and supersedes the previous key':

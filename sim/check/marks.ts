@@ -80,6 +80,7 @@ export const MARKS = {
   'a message was refused: removed': 'a removed node goes on calling',
   'a message was refused: retired KEM key': 'the nodes need a new handshake',
   'a message was refused: sent before a restart': 'the sender must learn the new boot ID',
+  'a message was refused: outdated cluster secret': 'an old backup must stay out after a rekey',
   'a message was refused: replayed': 'no message may be accepted twice',
   'a message was refused: no session key': 'a sealed sync must deliver the key first',
   'a message was refused: clocks differ': 'nothing of such a message may be merged',

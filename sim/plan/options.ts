@@ -260,6 +260,13 @@ export const RUN_OPTIONS = {
     swarm: [0, 1],
     about: 'Nodes that are permanently removed during the run.',
   },
+  removedKeepRunning: {
+    default: 0,
+    min: 0,
+    max: 1,
+    swarm: [0, 1, 1],
+    about: 'The operator leaves a removed node running, so that only its removal notice stops it.',
+  },
   destroy: {
     default: 0,
     min: 0,
@@ -319,8 +326,7 @@ export const RUN_OPTIONS = {
     default: 1,
     min: 1,
     max: 7,
-    // Not 6 or 7 while 0.6 and 0.7 have the current protocol.
-    swarm: [1, 1, 4, 3, 5, 2],
+    swarm: [1, 7, 4, 3, 5, 2, 6],
     about: 'Their release, from 1 for 0.1 to 7 for 0.7.',
   },
   upgradeSecs: {
@@ -487,6 +493,13 @@ export const RUN_OPTIONS = {
     max: 3600,
     swarm: [0, 0, 0, 20],
     about: 'Restores from an old backup, per node.',
+  },
+  restoresSecret: {
+    default: 0,
+    min: 0,
+    max: 1,
+    swarm: [0, 1],
+    about: "A restore also brings back the backup's cluster secret, as on a new host.",
   },
   emptiesPerHour: {
     default: 0,

@@ -3,19 +3,21 @@
 
 import type { Hello, LocalNode } from '../../core/channel/admission.ts';
 import { ChannelRefusal, type RefusalName, refuse } from '../../core/channel/refusal.ts';
+import type { Secret } from '../../core/channel/secrets.ts';
 import {
   type Expected,
   type FastHeader,
   type SealedHeader,
   Sessions,
 } from '../../core/channel/sessions.ts';
-import type { ClusterSecret } from './cluster-secret.ts';
+import { type ClusterSecret, isEnforced } from './cluster-secret.ts';
 import type { Environment } from './environment.ts';
 import type { Envelope } from './message.ts';
 import { type NodeKeys, opens } from './node-keys.ts';
+import { hasFeature } from './release.ts';
 import type { Release } from './types.ts';
 
-export interface ChannelOwner extends LocalNode {
+export interface ChannelOwner extends Omit<LocalNode, 'secrets'> {
   readonly index: number;
   readonly release: Release | undefined;
   readonly secret: ClusterSecret;
@@ -27,6 +29,7 @@ const MARKS: { readonly [name in RefusalName]?: string } = {
   sender: 'a message was refused: not a member',
   decryption: 'a message was refused: retired KEM key',
   boot: 'a message was refused: sent before a restart',
+  secret: 'a message was refused: outdated cluster secret',
   replay: 'a message was refused: replayed',
   freshness: 'a message was refused: clocks differ',
   decoding: 'a message was refused: unknown members',
@@ -42,8 +45,13 @@ export class Channel {
   constructor(env: Environment, owner: ChannelOwner) {
     let keys = 0;
     const newKey = (): string => `${owner.process}/${++keys}`;
+    const secrets = (): readonly Secret[] =>
+      owner.secret.inUse.map((fingerprint) => ({
+        fingerprint,
+        isEnforced: this.#enforces(fingerprint),
+      }));
     const skewToleranceMs = env.options.clockToleranceSecs * 1000;
-    this.sessions = new Sessions({ ...owner, newKey }, { skewToleranceMs });
+    this.sessions = new Sessions({ ...owner, newKey, secrets }, { skewToleranceMs });
     this.#env = env;
     this.#owner = owner;
   }
@@ -61,14 +69,15 @@ export class Channel {
   }
 
   seal(header: SealedHeader): Envelope {
-    return { header, sealedTo: this.sessions.admission.members.get(header.to)!.kem };
+    const proofs = this.#owner.secret.inUse.filter((each) => this.#enforces(each));
+    return { header, proofs, sealedTo: this.sessions.admission.members.get(header.to)!.kem };
   }
 
-  open(expected: Expected, { header, sealedTo }: Envelope, url?: string): void {
+  open(expected: Expected, { header, proofs, sealedTo }: Envelope, url?: string): void {
     const what = expected.kind === 'ask' ? 'request' : 'response';
     this.sessions.admission.requireSender(expected.from, what);
     if (!opens(this.#owner.keys(), sealedTo)) refuse('decryption');
-    this.sessions.acceptSealed(expected, header, url);
+    this.sessions.acceptSealed(expected, { header, proves: (one) => proofs.includes(one) }, url);
   }
 
   openFast(from: string, header: FastHeader): void {
@@ -79,11 +88,12 @@ export class Channel {
   }
 
   answerHandshake(theirs: Hello, secret: string): Hello {
-    const { admission } = this.sessions;
-    const age = this.#owner.secret.inUse.indexOf(secret);
-    if (age < 0 || (age > 0 && !admission.acceptsEarlierSecret(theirs.descriptor.node)))
-      refuse('identity');
-    return admission.answer(theirs);
+    if (!this.#owner.secret.inUse.includes(secret)) refuse('identity');
+    return this.sessions.admission.answer(theirs, secret);
+  }
+
+  #enforces(fingerprint: string): boolean {
+    return isEnforced(fingerprint) && hasFeature(this.#owner, 'secret-proofs');
   }
 }
 

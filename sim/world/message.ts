@@ -18,6 +18,8 @@ interface Call {
 /** What stands for the cryptography of a sealed message. */
 export interface Envelope {
   readonly header: SealedHeader;
+  /** The names of the cluster secrets that it proves. */
+  readonly proofs: readonly string[];
   /** The receiver's KEM key as the sender knows it. */
   readonly sealedTo: string;
 }

@@ -125,7 +125,7 @@ export interface World extends WorldView {
   /** Asks a node to rotate its KEM key. It can be lost like a request. */
   rotate(client: number, node: number, replied: (reply: Reply) => void): OpenRequest;
   /** Permanently stops the machine of a node that was removed from the cluster. */
-  retire(node: number): void;
+  retire(node: number, how?: { readonly keepsRunning: boolean }): void;
   isRetired(node: number): boolean;
   /** Deletes the URLs of retired machines from the peers of every node, and reloads. */
   unlistRetired(): void;

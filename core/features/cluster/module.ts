@@ -10,7 +10,15 @@ import { confirmClock } from './clock.ts';
 import { clusterStatus, registerNode, removeNode, SINGLE_NODE, stopWaiting } from './commands.ts';
 import { audit } from './events.ts';
 import { acquireJobsLease, JOBS_LEASE } from './jobs-lease.ts';
-import { confirmSecret, rekey, rekeyMembers, rekeyProgress, SECRET_SHARE } from './rekey.ts';
+import {
+  confirmSecret,
+  LOAD_SHARES,
+  noteShares,
+  rekey,
+  rekeyMembers,
+  rekeyProgress,
+  SECRET_SHARE,
+} from './rekey.ts';
 import { announceRotation, mayRotate } from './rotation.ts';
 
 export const cluster = defineModule<ClusterApp>()({
@@ -33,6 +41,7 @@ export const cluster = defineModule<ClusterApp>()({
   // An expired lease needs no action: the next node to poll takes it over.
   leases: { [JOBS_LEASE]: null },
   jobs: {
+    'load-shares': LOAD_SHARES,
     'announce-settings': {
       on: ['background', 'configure'],
       run: (tx) => {
@@ -41,6 +50,7 @@ export const cluster = defineModule<ClusterApp>()({
       },
     },
   },
+  committed: (node, { records }) => noteShares(node, records),
   membershipChanged: audit,
 });
 

@@ -1,16 +1,21 @@
 // Rotation of the cluster secret. One node draws the new secret and writes a *share* for every
-// member: the secret, encrypted to that member's KEM key. The shares replicate like any record, over
-// sessions that depend only on node keys, so a member still gets its share after the others have
-// stopped accepting the old secret. Each member confirms once it has saved the secret.
+// member: the secret, encrypted to that member's KEM key. The shares replicate like any record. Each
+// member confirms once it has saved the secret, and until then its peers do not require that secret
+// of it (core/channel/secrets.ts).
 // Invariant: after a rotation, every node that was known and got no share is removed.
 // Never here: the secret itself, or encryption (server/features/cluster/secret-rotation.ts).
 
+import { shareId } from '../../channel/secrets.ts';
 import { field, kind } from '../../crdt/kind.ts';
 import { first } from '../../crdt/lattice.ts';
+import { keyOf, type StoredRecord } from '../../crdt/record.ts';
 import { text, time } from '../../crdt/shape.ts';
 import type { NodeDescriptor } from '../../gossip/members/descriptor.ts';
 import { NODE } from '../../gossip/members/descriptor.ts';
 import { supports } from '../../gossip/versions/gates.ts';
+import type { Context } from '../../runtime/context.ts';
+import { forPage } from '../../runtime/jobs.ts';
+import type { Job } from '../../runtime/module.ts';
 import { done, type Refusal, refusal } from '../../runtime/result.ts';
 import type { Transaction } from './app.ts';
 import { audit } from './events.ts';
@@ -41,18 +46,37 @@ export const MEMBERS_CHANGED: Refusal = refusal(
   'check them with akamu cluster status, then try again',
 );
 
-export function shareId(node: string, fingerprint: string): string {
-  return `${node}/${fingerprint}`;
+export const LOAD_SHARES: Job = {
+  on: ['start'],
+  run: (tx, page) => {
+    if (tx.isSingleNode) return undefined;
+    return forPage(tx, page, { kind: SECRET_SHARE.name }, (rows) => {
+      // The selection is as old as its load, so look up the current versions.
+      noteShares(tx.node, tx.records(rows.map(keyOf)));
+    });
+  },
+};
+
+/** Passes the state of any shares among these records on to the peer channel. */
+export function noteShares(node: Context, records: readonly (StoredRecord | undefined)[]): void {
+  for (const record of records) {
+    if (record?.kind !== SECRET_SHARE.name) continue;
+    const isPending = SECRET_SHARE.read(record, 'confirmed') === undefined;
+    node.gossip?.step(node, { kind: 'share', id: record.id, isPending });
+  }
 }
 
-/** The nodes that a rotation would include, this one first, if it can start now. */
+/**
+ * The nodes that a rotation would include, this one first, if it can start now, and whether they all
+ * support an enforced secret.
+ */
 export function rekeyMembers(tx: Transaction, _: unknown) {
-  const members = membersOf(tx);
-  const urlOf = ({ node, url }: NodeDescriptor) => tx.node.gossip?.membership.urlOf(node) || url;
-  return (
-    obstacle(tx) ??
-    done({ members: members.map((each) => ({ node: each.node, url: urlOf(each), kem: each.kem })) })
-  );
+  const membership = tx.node.gossip?.membership;
+  const members = membersOf(tx).map(({ node, url, kem }) => {
+    return { node, url: membership!.urlOf(node) || url, kem };
+  });
+  const isEnforced = members.every(({ node }) => supports(membership!, node, 'secret-proofs'));
+  return obstacle(tx) ?? done({ members, isEnforced });
 }
 
 export function rekey(

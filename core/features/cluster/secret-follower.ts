@@ -2,8 +2,9 @@
 // Invariant: a node stops admitting the old secret as soon as it has opened its share, but it
 // confirms only once the new secret is durable.
 
+import { shareId } from '../../channel/secrets.ts';
 import type { StoredRecord } from '../../crdt/record.ts';
-import { SECRET_SHARE, shareId } from './rekey.ts';
+import { SECRET_SHARE } from './rekey.ts';
 
 /** A node's copy of the cluster secret. */
 export interface SecretPorts {

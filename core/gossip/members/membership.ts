@@ -97,6 +97,7 @@ export class Membership {
   /** The members whose other URLs are being tried, in the order in which our calls to them failed. */
   readonly #probed = new Set<string>();
   readonly #rebuilds = new RebuildDetector(this.#table);
+  readonly #pendingShares = new Set<string>();
   #duplicateUrl: string | undefined;
   #rejections = new Map<string, string>();
   #changes: GossipEffect[] = [];
@@ -327,6 +328,13 @@ export class Membership {
     if (this.#probed.size > 0) this.#probe();
   }
 
+  /** Notes whether a member has yet to confirm its share of a cluster secret. */
+  noteShare(id: string, isPending: boolean): void {
+    if (isPending !== this.#pendingShares.has(id)) this.#isChanged = true;
+    if (isPending) this.#pendingShares.add(id);
+    else this.#pendingShares.delete(id);
+  }
+
   /** Notes that all `node` records have been observed. */
   markLoaded(): void {
     this.#isLoaded = true;
@@ -446,7 +454,8 @@ export class Membership {
       const leaving = notified.map(({ descriptor }) => descriptor.node);
       const refused = [...this.removed].filter((node) => this.#table.get(node).state === 'removed');
       const removed = refused.slice(0, LIMITS.removedMembers);
-      changes.push({ kind: 'members', members, removed, leaving });
+      const shares = this.#pendingShares.size > 0 && { pendingShares: [...this.#pendingShares] };
+      changes.push({ kind: 'members', members, removed, leaving, ...shares });
     }
     this.#isChanged = false;
     if (changes.length > 0) this.#changes = [];
@@ -464,6 +473,7 @@ export class Membership {
     this.#urls.setStopped(true);
     this.#log('error', 'this node was removed from the cluster and has stopped serving', {
       node: id,
+      fix: 'to bring it back with its data, stop it and run: akamu node rejoin',
     });
   }
 

@@ -8,7 +8,7 @@ import { count } from '../../crdt/shape.ts';
 import { isJsonObject, type Json, type JsonObject } from '../../lib/json.ts';
 
 /** Raise it when a release adds to FEATURES. From version 1 on, unknown members are ignored. */
-export const PROTOCOL = 4;
+export const PROTOCOL = 5;
 
 /** Each gated feature, with the first version that supports it. */
 export const FEATURES = {
@@ -44,6 +44,8 @@ export const FEATURES = {
   'identity-names': 4,
   /** The root key signs CAs that others run. */
   'subordinate-cas': 4,
+  /** After the next rekey, sealed messages prove the cluster secret (core/channel/secrets.ts). */
+  'secret-proofs': 5,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -18,6 +18,7 @@ import {
 } from '../../pki/der.ts';
 import { DerReader, readDer } from '../../pki/der-reader.ts';
 import type { KemSuite } from '../identity/kem.ts';
+import { syntheticNonce } from './nonce.ts';
 
 /** id-ct-authEnvelopedData (RFC 5083 §2.1). */
 export const AUTH_ENVELOPED_DATA = '1.2.840.113549.1.9.16.1.23';
@@ -25,7 +26,6 @@ const ORI_KEM = objectIdentifier('1.2.840.113549.1.9.16.13.3');
 const HKDF_SHA256 = sequence(objectIdentifier('1.2.840.113549.1.9.16.3.28'));
 const DATA = objectIdentifier('1.2.840.113549.1.7.1');
 const VERSION_0 = integer(0);
-const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 /** RFC 3394 §2.2.3.1. */
 const WRAP_IV = Buffer.from('a6a6a6a6a6a6a6a6', 'hex');
@@ -55,7 +55,7 @@ export function envelop(suite: KemSuite, to: KemRecipient, content: Uint8Array):
   const { cipherText, sharedSecret } = suite.kem.encapsulate(to.publicKey);
   const contentKey = randomBytes(suite.keyBytes);
   const wrap = createCipheriv(suite.wrapCipher, keyEncryptionKey(suite, sharedSecret), WRAP_IV);
-  const nonce = randomBytes(NONCE_BYTES);
+  const nonce = syntheticNonce(randomBytes(suite.keyBytes), content);
   const cipher = createCipheriv(suite.contentCipher, contentKey, nonce, {
     authTagLength: TAG_BYTES,
   });

@@ -11,6 +11,7 @@ import type { Sightings } from '../../../core/gossip/members/sightings.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import type { Sender } from '../../../core/lib/sender.ts';
 import type { Introduction } from '../../../core/runtime/host/peer-calls.ts';
+import type { MembershipSecret } from '../identity/cluster-secret.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import type { Content } from './content.ts';
 
@@ -133,6 +134,7 @@ export interface Channel {
     members: readonly NodeDescriptor[],
     removed: readonly string[],
     leavingIds?: readonly string[],
+    pendingShares?: readonly string[],
   ): readonly Forged[];
 
   /** Builds the body for POST …/admin/gossip/sync. Fails with `no-kem-key`. */
@@ -175,8 +177,10 @@ export interface Channel {
    */
   renew(keys: NodeKeys): Promise<void>;
 
-  /** From now on, only the first of these secrets admits a node. Sessions are unaffected. */
-  rekey(secrets: readonly Uint8Array[]): void;
+  /** Replaces the rotations of the cluster secret, newest first. */
+  rekey(secrets: readonly MembershipSecret[]): void;
+  /** Whether this member is being refused for its cluster secret. */
+  hasOutdatedSecret(peer: string): boolean;
 
   stats(): ChannelStats;
   /** Stops the worker thread. Pending and later calls reject with an Error. */

@@ -1,11 +1,8 @@
 // The fast channel for short, latency-sensitive calls: AES-256-GCM under a session key that the
 // callee gave the caller in a sealed message.
-// Request: version, key id (4), caller's boot id (16), callee's boot id (16), sequence number (8),
-// issue time (8, Unix ms), ciphertext, tag (16). Response: ciphertext, tag.
-// Keys are derived per pair of boot ids and per direction. The nonce is the request's sequence
-// number, also for its single response. Nonces never repeat under a key, because numbers only
-// increase within a boot. A key lives no longer than the in-memory replay window, and expires
-// within minutes (session-keys.ts).
+// Keys are derived per version, pair of boot ids and direction. Version 2 sends a synthetic nonce with
+// each message. In version 1, for earlier releases, the nonce is the request's sequence number.
+// docs/internals/reference/peer-channel.md has the format.
 
 import {
   createCipheriv,
@@ -17,9 +14,10 @@ import {
 import { refuse } from '../../../core/channel/refusal.ts';
 import type { FastHeader, FastSession, Sessions, Stamp } from '../../../core/channel/sessions.ts';
 import { fromBase64Url } from '../../../core/lib/bytes.ts';
+import { isMarked } from '../identity/marked-key.ts';
 import { wordAt } from './content.ts';
+import { NONCE_BYTES, syntheticNonce } from './nonce.ts';
 
-const VERSION = 1;
 const ID_BYTES = 4;
 const BOOT_BYTES = 16;
 const NUMBER_AT = 1 + ID_BYTES + 2 * BOOT_BYTES;
@@ -28,9 +26,17 @@ const HEAD_BYTES = ISSUED_AT + 8;
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;
 
+type Version = 1 | 2;
+
+/** The keys of one direction. Version 1 has none for nonces. */
+interface Cipher {
+  readonly key: KeyObject;
+  readonly nonceKey: KeyObject | undefined;
+}
+
 /** An incoming or outgoing request that awaits its single response. */
 export interface Pending {
-  readonly key: KeyObject;
+  readonly cipher: Cipher;
   readonly number: number;
   /** The request's tag, which binds the response to it. */
   readonly tag: Uint8Array;
@@ -39,20 +45,22 @@ export interface Pending {
 interface Keys {
   /** The prefix of every request under these keys: version, key id and boot ids. */
   readonly prefix: Buffer;
-  readonly request: KeyObject;
-  readonly answer: KeyObject;
+  readonly request: Cipher;
+  readonly answer: Cipher;
 }
 
-const DERIVED = new WeakMap<FastSession, Keys>();
+const DERIVED = { 1: new WeakMap<FastSession, Keys>(), 2: new WeakMap<FastSession, Keys>() };
 
 export function sealFastRequest(
   { session, number, issueMs }: FastHeader,
   content: Uint8Array,
 ): { readonly body: Uint8Array; readonly due: Pending } {
-  const keys = keysOf(session);
+  // A callee that supports version 2 marks its session keys.
+  const keys = keysOf(session, isMarked(Buffer.from(session.key, 'base64url')) ? 2 : 1);
   const head = headOf(keys, number, issueMs);
-  const [ciphertext, tag] = encrypt(keys.request, number, head, content);
-  return { body: Buffer.concat([head, ciphertext, tag]), due: { key: keys.answer, number, tag } };
+  const parts = encrypt(keys.request, number, head, content);
+  const due = { cipher: keys.answer, number, tag: parts[2] };
+  return { body: Buffer.concat([head, ...parts]), due };
 }
 
 /** Fails with `no-fast-key`, `decryption`, `replay` or `freshness`. */
@@ -63,43 +71,49 @@ export function openFastRequest(
 ): { readonly content: Uint8Array; readonly due: Pending } {
   const stamp =
     readHead(body) ?? refuse('decryption', 'it is too short or has an unsupported version');
-  const { number } = stamp;
+  const { version, number } = stamp;
   const session = sessions.findSession(from, (each) => {
-    return keysOf(each).prefix.compare(body, 0, NUMBER_AT) === 0;
+    return keysOf(each, version).prefix.compare(body, 0, NUMBER_AT) === 0;
   });
-  const keys = keysOf(session);
+  const keys = keysOf(session, version);
   const head = body.subarray(0, HEAD_BYTES);
   const content = decrypt(keys.request, number, head, body.subarray(HEAD_BYTES));
   sessions.acceptFast(session, stamp);
-  return { content, due: { key: keys.answer, number, tag: body.slice(-TAG_BYTES) } };
+  return { content, due: { cipher: keys.answer, number, tag: body.slice(-TAG_BYTES) } };
 }
 
-/** Call at most once per request, or the nonce would be reused. */
+/** Call at most once per request, or version 1 would reuse its nonce. */
 export function sealFastAnswer(due: Pending, content: Uint8Array): Uint8Array {
-  return Buffer.concat(encrypt(due.key, due.number, due.tag, content));
+  return Buffer.concat(encrypt(due.cipher, due.number, due.tag, content));
 }
 
 /** Fails with `decryption` on any error. */
 export function openFastAnswer(due: Pending, body: Uint8Array): Uint8Array {
-  return decrypt(due.key, due.number, due.tag, body);
+  return decrypt(due.cipher, due.number, due.tag, body);
 }
 
-function keysOf(session: FastSession): Keys {
-  if (!DERIVED.has(session)) DERIVED.set(session, deriveKeys(session));
-  return DERIVED.get(session)!;
+function keysOf(session: FastSession, version: Version): Keys {
+  const derived = DERIVED[version];
+  if (!derived.has(session)) derived.set(session, deriveKeys(session, version));
+  return derived.get(session)!;
 }
 
-function deriveKeys({ key, from, boot, to, toBoot }: FastSession): Keys {
+function deriveKeys({ key, from, boot, to, toBoot }: FastSession, version: Version): Keys {
   const secret = fromBase64Url(key)!;
   const parties = `${from} ${boot} ${to} ${toBoot}`;
   const derive = (label: string, bytes: number): Buffer => {
-    return Buffer.from(hkdfSync('sha256', secret, '', `akamu fast ${label} v1 ${parties}`, bytes));
+    const info = `akamu fast ${label} v${version} ${parties}`;
+    return Buffer.from(hkdfSync('sha256', secret, '', info, bytes));
   };
+  const cipherOf = (direction: string): Cipher => ({
+    key: createSecretKey(derive(direction, KEY_BYTES)),
+    nonceKey: version === 1 ? undefined : createSecretKey(derive(`${direction} nonce`, KEY_BYTES)),
+  });
   const boots = [boot, toBoot].map((each) => Buffer.from(each, 'base64url'));
   return {
-    prefix: Buffer.concat([Uint8Array.of(VERSION), derive('id', ID_BYTES), ...boots], NUMBER_AT),
-    request: createSecretKey(derive('request', KEY_BYTES)),
-    answer: createSecretKey(derive('answer', KEY_BYTES)),
+    prefix: Buffer.concat([Uint8Array.of(version), derive('id', ID_BYTES), ...boots], NUMBER_AT),
+    request: cipherOf('request'),
+    answer: cipherOf('answer'),
   };
 }
 
@@ -112,12 +126,13 @@ function headOf({ prefix }: Keys, number: number, issueMs: number): Uint8Array {
   return head;
 }
 
-function readHead(body: Uint8Array): Stamp | undefined {
-  if (body.length < HEAD_BYTES + TAG_BYTES || body[0] !== VERSION) return undefined;
+function readHead(body: Uint8Array): (Stamp & { readonly version: Version }) | undefined {
+  const version = body[0];
+  if (body.length < HEAD_BYTES + TAG_BYTES || (version !== 1 && version !== 2)) return undefined;
   const number = longAt(body, NUMBER_AT);
   const issueMs = longAt(body, ISSUED_AT);
   const areSafe = Number.isSafeInteger(number) && Number.isSafeInteger(issueMs);
-  return areSafe ? { number, issueMs } : undefined;
+  return areSafe ? { version, number, issueMs } : undefined;
 }
 
 function longAt(bytes: Uint8Array, at: number): number {
@@ -130,31 +145,37 @@ function writeLong(bytes: Buffer, at: number, value: number): void {
 }
 
 function nonceOf(number: number): Uint8Array {
-  const nonce = Buffer.allocUnsafe(12);
+  const nonce = Buffer.allocUnsafe(NONCE_BYTES);
   nonce.writeUInt32BE(0, 0);
   writeLong(nonce, 4, number);
   return nonce;
 }
 
 function encrypt(
-  key: KeyObject,
+  { key, nonceKey }: Cipher,
   number: number,
   aad: Uint8Array,
   content: Uint8Array,
-): readonly [ciphertext: Uint8Array, tag: Uint8Array] {
-  const cipher = createCipheriv('aes-256-gcm', key, nonceOf(number)).setAAD(aad);
+): readonly [sentNonce: Uint8Array, ciphertext: Uint8Array, tag: Uint8Array] {
+  const nonce = nonceKey ? syntheticNonce(nonceKey, aad, content) : nonceOf(number);
+  const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(aad);
   const ciphertext = cipher.update(content);
   cipher.final();
-  return [ciphertext, cipher.getAuthTag()];
+  return [nonceKey ? nonce : new Uint8Array(), ciphertext, cipher.getAuthTag()];
 }
 
-function decrypt(key: KeyObject, number: number, aad: Uint8Array, sealed: Uint8Array): Uint8Array {
-  if (sealed.length < TAG_BYTES) return refuse('decryption', 'it is too short');
-  const decipher = createDecipheriv('aes-256-gcm', key, nonceOf(number), {
-    authTagLength: TAG_BYTES,
-  });
+function decrypt(
+  { key, nonceKey }: Cipher,
+  number: number,
+  aad: Uint8Array,
+  sealed: Uint8Array,
+): Uint8Array {
+  const start = nonceKey ? NONCE_BYTES : 0;
+  if (sealed.length < start + TAG_BYTES) return refuse('decryption', 'it is too short');
+  const nonce = nonceKey ? sealed.subarray(0, start) : nonceOf(number);
+  const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
   decipher.setAAD(aad).setAuthTag(sealed.subarray(-TAG_BYTES));
-  const content = decipher.update(sealed.subarray(0, -TAG_BYTES));
+  const content = decipher.update(sealed.subarray(start, -TAG_BYTES));
   try {
     decipher.final();
   } catch {

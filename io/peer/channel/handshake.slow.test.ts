@@ -150,9 +150,10 @@ test('only a node with outdated keys is shown its later ones, whichever side cal
 test('after a rekey, the old secret gets an answer only for a removed node', () => {
   const alice = channelOf(ALICE);
   const bob = channelOf(BOB);
-  bob.rekey([new Uint8Array(32).fill(9), SECRET]);
+  const keys = [new Uint8Array(32).fill(9), SECRET];
+  bob.rekey(keys.map((key, age) => ({ key, fingerprint: String(age), isEnforced: false })));
   const handshake = alice.introduce('');
-  refused('identity', () => bob.answerHandshake(handshake.body));
+  refused('secret', () => bob.answerHandshake(handshake.body));
   bob.members([], [alice.node]);
   assert.equal(
     alice.concludeHandshake(handshake, bob.answerHandshake(handshake.body).body),

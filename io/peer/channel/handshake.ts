@@ -19,7 +19,7 @@ import {
   toBase64Url,
   toUtf8,
 } from '../../../core/lib/bytes.ts';
-import { isJsonObject, type Json } from '../../../core/lib/json.ts';
+import type { Json } from '../../../core/lib/json.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
 import { bodyHash } from './content.ts';
 
@@ -35,13 +35,11 @@ export function requestHandshake(key: Uint8Array, own: Hello): Uint8Array {
   return bodyOf(key, 'request', own, toBase64Url(randomBytes(CHALLENGE_BYTES)));
 }
 
-/** The keys that a message may be authenticated with, given the node that it claims to be from. */
-type KeysOf = (node: string) => readonly Uint8Array[];
 type Verified = Hello & { readonly challenge: string; readonly key: Uint8Array };
 
-/** Verifies and decodes a request. Fails with `identity`. */
-export function readHandshake(keysOf: KeysOf, request: Uint8Array): Verified {
-  return read(keysOf, 'request', request);
+/** Verifies and decodes a request under any of these keys. Fails with `identity`. */
+export function readHandshake(keys: readonly Uint8Array[], request: Uint8Array): Verified {
+  return read(keys, 'request', request);
 }
 
 /** Builds the response body for a verified request. */
@@ -52,7 +50,7 @@ export function answerHandshake(key: Uint8Array, own: Hello, request: Uint8Array
 
 /** Verifies a response. Fails with `identity`, or `unbound` if it belongs to another request. */
 export function concludeHandshake(key: Uint8Array, request: Uint8Array, answer: Uint8Array): Hello {
-  const { challenge, descriptor, known } = read(() => [key], 'answer', answer);
+  const { challenge, descriptor, known } = read([key], 'answer', answer);
   if (challenge !== bodyHash(request)) refuse('unbound');
   return { descriptor, known };
 }
@@ -70,7 +68,7 @@ function bodyOf(
   return toUtf8(JSON.stringify({ version: VERSION, challenge, descriptor, known, mac }));
 }
 
-function read(keysOf: KeysOf, direction: Direction, body: Uint8Array): Verified {
+function read(keys: readonly Uint8Array[], direction: Direction, body: Uint8Array): Verified {
   const json = parse(body);
   // Other members are ignored. The MAC does not cover them.
   const { version, challenge, descriptor, known, mac } = json;
@@ -83,8 +81,6 @@ function read(keysOf: KeysOf, direction: Direction, body: Uint8Array): Verified 
   }
   const claimed = typeof mac === 'string' ? fromBase64Url(mac) : undefined;
   const transcript = transcriptOf(direction, challenge, descriptor, known);
-  const node = isJsonObject(descriptor) && descriptor['node'];
-  const keys = keysOf(typeof node === 'string' ? node : '');
   const key = claimed && keys.find((each) => equalBytes(claimed, macOf(each, transcript)));
   if (key === undefined) return refuse('identity', "it was not created with this cluster's secret");
   return {

@@ -18,7 +18,9 @@ import { toBase64Url } from '../../../core/lib/bytes.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import type { Introduction } from '../../../core/runtime/host/peer-calls.ts';
 import { clusterKey } from '../identity/cluster-key.ts';
+import type { MembershipSecret } from '../identity/cluster-secret.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
+import { markedKey } from '../identity/marked-key.ts';
 import { NODE_ID } from '../identity/node-id.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import {
@@ -63,8 +65,8 @@ import {
   requestHandshake,
 } from './handshake.ts';
 import { openPresence, sealPresence } from './presence.ts';
-import type { Opened } from './sealed-messages.ts';
 import { SealingThread } from './sealing-thread.ts';
+import { hasProof, type Opened } from './secret-proof.ts';
 
 /**
  * Content up to this size is packed and unpacked inline, and larger content in the worker
@@ -73,7 +75,6 @@ import { SealingThread } from './sealing-thread.ts';
 const INLINE_BYTES = 65_536;
 const BOOT = /^[A-Za-z0-9_-]{22}$/;
 const BOOT_BYTES = 16;
-const SESSION_KEY_BYTES = 32;
 const MAX_SENT_HANDSHAKES = 256;
 
 /** Starts the worker thread. Throws a RangeError if the cluster secret is invalid. */
@@ -86,8 +87,11 @@ class ThreadedChannel implements Channel {
   readonly boot: string;
   #descriptor: NodeDescriptor;
   readonly #limits: ChannelLimits;
-  /** One for each rotation of the cluster secret, newest first. */
-  #identityKeys: readonly Uint8Array[];
+  #secrets: readonly MembershipSecret[] = [];
+  /** One for each of the secrets. */
+  #identityKeys: readonly Uint8Array[] = [];
+  /** Those of the enforced secrets, by fingerprint. */
+  #proofKeys: ReadonlyMap<string, Uint8Array> = new Map();
   readonly #thread: SealingThread;
   readonly #sessions: Sessions;
   readonly #admission: Admission;
@@ -116,14 +120,15 @@ class ThreadedChannel implements Channel {
         process: this.boot,
         descriptor: () => this.#descriptor,
         now: () => ({ wallMs: nowMs(), monoMs: monoMs() }),
-        newKey: () => toBase64Url(randomBytes(SESSION_KEY_BYTES)),
+        newKey: () => toBase64Url(markedKey()),
+        secrets: () => this.#secrets,
         outdated: (later) => outdated?.(later),
       },
       limits,
     );
     this.#admission = this.#sessions.admission;
     this.#limits = limits;
-    this.#identityKeys = [clusterKey(clusterSecret, 'identity')];
+    this.rekey([{ fingerprint: '', isEnforced: false, key: clusterSecret }]);
     this.#refused = Object.fromEntries(REFUSAL_NAMES.map((name) => [name, 0])) as {
       [name in RefusalName]: number;
     };
@@ -142,6 +147,7 @@ class ThreadedChannel implements Channel {
     members: readonly NodeDescriptor[],
     removed: readonly string[],
     leavingIds: readonly string[] = [],
+    pendingShares?: readonly string[],
   ): readonly Forged[] {
     const forged: Forged[] = [];
     const authentic: NodeDescriptor[] = [];
@@ -152,7 +158,7 @@ class ThreadedChannel implements Channel {
       if ('error' in read) forged.push({ node, error: read.error });
       else authentic.push(read);
     }
-    this.#sessions.setMembers(authentic, removed, leavingIds);
+    this.#sessions.setMembers(authentic, removed, leavingIds, pendingShares);
     // A failure of the thread surfaces in the next seal or open.
     this.#thread.run(['members', [...this.#admission.members.values()]]).catch(() => {});
     return forged;
@@ -265,18 +271,14 @@ class ThreadedChannel implements Channel {
 
   answerHandshake(body: Uint8Array, presence?: string): AnsweredHandshake {
     return this.#countedNow(() => {
-      const verified = readHandshake((node) => {
-        return this.#identityKeys.slice(
-          0,
-          this.#admission.acceptsEarlierSecret(node) ? undefined : 1,
-        );
-      }, body);
+      const verified = readHandshake(this.#identityKeys, body);
       const theirs = { ...verified, presence: openPresence(verified.key, body, presence) };
+      const { fingerprint } = this.#secrets[this.#identityKeys.indexOf(theirs.key)]!;
+      const own = this.#admission.answer(theirs, fingerprint);
       const isOurs = this.#sentHandshakes.delete(bodyHash(body));
       // An identical copy may yield to this response, so our handshakes in flight prove nothing.
       if (!isOurs && sameDescriptor(theirs.descriptor, this.descriptor))
         this.#sentHandshakes.clear();
-      const own = this.#admission.answer(theirs);
       const answer = answerHandshake(theirs.key, own, body);
       return {
         descriptor: theirs.descriptor,
@@ -314,8 +316,17 @@ class ThreadedChannel implements Channel {
     this.#descriptor = descriptor;
   }
 
-  rekey(secrets: readonly Uint8Array[]): void {
-    this.#identityKeys = secrets.map((secret) => clusterKey(secret, 'identity'));
+  rekey(secrets: readonly MembershipSecret[]): void {
+    const enforced = secrets.filter(({ isEnforced }) => isEnforced);
+    this.#secrets = secrets;
+    this.#identityKeys = secrets.map(({ key }) => clusterKey(key, 'identity'));
+    this.#proofKeys = new Map(
+      enforced.map((one) => [one.fingerprint, clusterKey(one.key, 'proof')]),
+    );
+  }
+
+  hasOutdatedSecret(peer: string): boolean {
+    return this.#admission.secrets.isOutdated(peer);
   }
 
   stats(): ChannelStats {
@@ -327,7 +338,8 @@ class ThreadedChannel implements Channel {
   }
 
   async #seal(header: SealedHeader, content: Json): Promise<Uint8Array> {
-    const body = await this.#thread.run(['seal', header, JSON.stringify(content)]);
+    const proofKeys = [...this.#proofKeys.values()];
+    const body = await this.#thread.run(['seal', header, JSON.stringify(content), proofKeys]);
     return this.#sealed(body as Uint8Array, this.#limits.sealedBytes);
   }
 
@@ -337,7 +349,8 @@ class ThreadedChannel implements Channel {
     url?: string,
   ): Promise<{ readonly header: SealedHeader; readonly json: Json }> {
     const { header, packed } = (await this.#thread.run(['open', expected.from, body])) as Opened;
-    this.#sessions.acceptSealed(expected, header, url);
+    const proves = (secret: string) => hasProof(this.#proofKeys.get(secret)!, { header, packed });
+    this.#sessions.acceptSealed(expected, { header, proves }, url);
     const json = await this.#unpackJson(packed);
     this.#opened(body);
     return { header, json };

@@ -266,7 +266,7 @@ function nodeOf(keys: NodeKeys, boot: string, members: readonly NodeDescriptor[]
   const now = { wallMs: NOW, monoMs: 0 };
   const messages = new SealedMessages(keys, limits);
   const local = { process: boot, descriptor: () => keys.descriptor, now: () => now, outdated() {} };
-  const sessions = new Sessions({ ...local, newKey: () => FAST_KEY }, limits);
+  const sessions = new Sessions({ ...local, secrets: () => [], newKey: () => FAST_KEY }, limits);
   messages.members(members);
   sessions.setMembers(members, [], []);
   return {
@@ -279,7 +279,7 @@ function nodeOf(keys: NodeKeys, boot: string, members: readonly NodeDescriptor[]
     open(expected: Expected, body: Uint8Array, wallMs: number) {
       now.wallMs = wallMs;
       const { header, packed } = messages.open(expected.from, body);
-      sessions.acceptSealed(expected, header);
+      sessions.acceptSealed(expected, { header, proves: () => false });
       return { content: unpackText(packed, limits.inflatedBytes) };
     },
   };

@@ -6,6 +6,7 @@
 import type { KeyObject } from 'node:crypto';
 import { refuse } from '../../../core/channel/refusal.ts';
 import type { SealedHeader } from '../../../core/channel/sessions.ts';
+import { list, optional, string } from '../../../core/crdt/shape.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import { equalBytes, fromBase64Url } from '../../../core/lib/bytes.ts';
 import { keyIdentifier, ML_KEM_768 } from '../identity/kem.ts';
@@ -21,6 +22,7 @@ import {
 import { decode, encode } from './cbor.ts';
 import type { ChannelLimits } from './channel.ts';
 import { type JsonText, packText } from './content.ts';
+import { type Opened, proofsOf } from './secret-proof.ts';
 import {
   readSigned,
   type SignedParts,
@@ -28,12 +30,6 @@ import {
   signContent,
   verifySigned,
 } from './signed-data.ts';
-
-/** An authentic message. Its content stays packed until its header has been accepted. */
-export interface Opened {
-  readonly header: SealedHeader;
-  readonly packed: Uint8Array;
-}
 
 interface Peer {
   readonly descriptor: NodeDescriptor;
@@ -44,7 +40,9 @@ interface Peer {
   readonly kem: KemRecipient;
 }
 
-const HEAD_BOUNDS = { bytes: 1_024, depth: 2, values: 32 };
+/** With room for a proof of every rotation of the cluster secret. */
+const HEAD_BOUNDS = { bytes: 32_768, depth: 2, values: 1_024 };
+const areProofs = optional(list(string));
 
 export class SealedMessages {
   readonly #limits: ChannelLimits;
@@ -77,10 +75,12 @@ export class SealedMessages {
   }
 
   /** Returns the body. Fails with `no-kem-key`, or `size` if the recipient would reject it. */
-  seal(header: SealedHeader, content: JsonText): Uint8Array {
+  seal(header: SealedHeader, content: JsonText, proofKeys: readonly Uint8Array[] = []): Uint8Array {
     const peer = this.#peers.get(header.to) ?? refuse('no-kem-key', header.to);
-    const headBytes = encode({ ...header, version: 1 });
     const packed = packText(content);
+    // The first two releases reject a header with an unknown member.
+    const proofs = proofKeys.length > 0 && { proofs: proofsOf(proofKeys, { header, packed }) };
+    const headBytes = encode({ ...header, version: 1, ...proofs });
     const inside = new Uint8Array(2 + headBytes.length + packed.length);
     new DataView(inside.buffer).setUint16(0, headBytes.length);
     inside.set(headBytes, 2);
@@ -166,7 +166,7 @@ function splitHead(inside: Uint8Array): Opened {
     : refuse('decoding', 'the header is malformed');
 }
 
-function isHead(json: unknown): json is SealedHeader {
+function isHead(json: unknown): json is Opened['header'] {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) return false;
   const head = json as { readonly [name: string]: unknown };
   const { version, kind, number, issueMs } = head;
@@ -176,6 +176,7 @@ function isHead(json: unknown): json is SealedHeader {
     (kind === 'ask' || kind === 'answer') &&
     Number.isSafeInteger(number) &&
     Number.isSafeInteger(issueMs) &&
+    areProofs(head['proofs']) &&
     texts.every((name) => typeof head[name] === 'string') &&
     /^[A-Za-z0-9_-]{22}$/.test(head['boot'] as string) &&
     fromBase64Url(head['fastKey'] as string)?.length === 32

@@ -22,7 +22,7 @@ export interface WorkerStart {
 export type Task =
   | readonly ['members', readonly NodeDescriptor[]]
   | readonly ['keys', NodeKeys]
-  | readonly ['seal', SealedHeader, JsonText]
+  | readonly ['seal', SealedHeader, JsonText, readonly Uint8Array[]]
   | readonly ['open', string, Uint8Array]
   | readonly ['pack', JsonText]
   | readonly ['unpack', Uint8Array]
@@ -57,7 +57,7 @@ function perform(messages: SealedMessages, limits: ChannelLimits, task: Task): u
     case 'keys':
       return messages.renew(task[1]);
     case 'seal':
-      return messages.seal(task[1], task[2]);
+      return messages.seal(task[1], task[2], task[3]);
     case 'open':
       return messages.open(task[1], task[2]);
     case 'pack':

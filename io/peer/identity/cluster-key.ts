@@ -7,6 +7,7 @@ import { hkdfSync } from 'node:crypto';
 const SECRET_BYTES = 32;
 const PURPOSES = {
   identity: 'akamu cluster identity exchange v1',
+  proof: 'akamu cluster sealed proof v1',
   'node keys': 'akamu cluster node key wrapping v1',
   enquiry: 'akamu cluster enquiry v1',
   settings: 'akamu cluster settings v1',

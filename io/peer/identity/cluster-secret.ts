@@ -5,10 +5,12 @@
 // Invariant: a secret only grows, and two nodes with the same seeds agree on the current one.
 // Never here: where it is stored (server/features/ca/authority/files/cluster-secret-file.ts).
 
+import type { Secret } from '../../../core/channel/secrets.ts';
 import { compareText } from '../../../core/crdt/canonical.ts';
 import { fromBase64Url, toBase64Url } from '../../../core/lib/bytes.ts';
 import { isJsonObject, type Json } from '../../../core/lib/json.ts';
 import { hkdfExpand } from '../../pki/crypto/hkdf.ts';
+import { isMarked } from './marked-key.ts';
 
 export const SEED_BYTES = 32;
 
@@ -34,6 +36,11 @@ const PURPOSES = {
 } as const;
 
 export type Purpose = keyof typeof PURPOSES;
+
+/** One rotation, with its `membership` key. */
+export interface MembershipSecret extends Secret {
+  readonly key: Uint8Array;
+}
 
 interface Seed {
   /** 0 for the first seed. Concurrent rotations can have the same number. */
@@ -97,7 +104,15 @@ export class ClusterSecret {
     return this.#seeds.map(({ bytes }) => hkdfExpand(bytes, PURPOSES[purpose].label));
   }
 
-  /** This secret with a new random seed. */
+  /** For the peer channel, newest first. */
+  get rotations(): readonly MembershipSecret[] {
+    return this.#seeds.map(({ bytes, fingerprint }) => {
+      const key = hkdfExpand(bytes, PURPOSES.membership.label);
+      return { fingerprint, isEnforced: isMarked(bytes), key };
+    });
+  }
+
+  /** This secret with a new random seed. A marked seed is enforced. */
   rotate(seed: Uint8Array): ClusterSecret {
     return new ClusterSecret([...this.#seeds, seedOf(this.generation + 1, seed)]);
   }

@@ -125,7 +125,7 @@ export async function joinCluster(
     died,
     outdated,
   });
-  channel.rekey(secret.current.keys('membership'));
+  channel.rekey(secret.current.rotations);
   const calls = new Calls(channel, notices, metrics, options.tls, local);
   const keys = withUrl(first, options.url, Date.now());
   try {

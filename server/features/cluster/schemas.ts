@@ -167,6 +167,9 @@ const SECRET_HOLDER = s.object('SecretHolder', 'A node, and its part in the last
 export const SECRET_STATUS = s.object('ClusterSecret', 'The state of the cluster secret.', {
   generation: s.integer('How many times it has been rotated.'),
   fingerprint: s.text('Identifies the secret without revealing it.'),
+  enforced: s.addedLater(
+    s.flag('Whether a copy of a node from before the last rotation is refused.'),
+  ),
   members: s.list(SECRET_HOLDER, 'All nodes, this one first. Empty in single-node mode.'),
 });
 

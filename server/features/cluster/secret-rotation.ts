@@ -3,14 +3,16 @@
 // Invariant: a node encrypts its own keys under a new secret only once the file is durable.
 
 import { randomBytes } from 'node:crypto';
+import { shareId } from '../../../core/channel/secrets.ts';
 import type { StoredRecord } from '../../../core/crdt/record.ts';
-import { MEMBERS_CHANGED, SECRET_SHARE, shareId } from '../../../core/features/cluster/rekey.ts';
+import { MEMBERS_CHANGED, SECRET_SHARE } from '../../../core/features/cluster/rekey.ts';
 import { SecretFollower } from '../../../core/features/cluster/secret-follower.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import { done, type Refusal, type Result, refusal } from '../../../core/runtime/result.ts';
 import type { Log } from '../../../io/log.ts';
 import { type ClusterSecret, SEED_BYTES } from '../../../io/peer/identity/cluster-secret.ts';
+import { markedKey } from '../../../io/peer/identity/marked-key.ts';
 import { openShare, sealShare } from '../../../io/peer/identity/secret-share.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { Driver } from '../../driver.ts';
@@ -65,11 +67,11 @@ export class SecretRotation {
     const { secret, driver, store, membership } = this.#options;
     const found = await driver.command({ kind: 'rekey-members' });
     if (!found?.ok) return found;
-    const { members } = found.value;
+    const { members, isEnforced } = found.value;
     if (members.some(({ node }) => expected?.includes(node) === false)) return MEMBERS_CHANGED;
     const refused = (await this.#absence(members.slice(1))) ?? this.#tryWrite(secret.current);
     if (refused !== undefined) return refused;
-    const next = secret.current.rotate(randomBytes(SEED_BYTES));
+    const next = secret.current.rotate(isEnforced ? markedKey() : randomBytes(SEED_BYTES));
     const { fingerprint, generation } = next;
     const shares = Object.fromEntries(members.map((each) => [each.node, sealShare(next, each)]));
     const result = await driver.command({ kind: 'rekey', fingerprint, generation, shares }, by);
@@ -87,8 +89,9 @@ export class SecretRotation {
   async status(): Promise<Result<SecretStatus> | undefined> {
     const { secret, driver } = this.#options;
     const { fingerprint, generation } = secret.current;
+    const enforced = secret.current.rotations[0]!.isEnforced;
     const progress = await driver.command({ kind: 'rekey-progress', fingerprint });
-    return progress?.ok ? done({ generation, fingerprint, ...progress.value }) : progress;
+    return progress?.ok ? done({ generation, fingerprint, enforced, ...progress.value }) : progress;
   }
 
   /** Takes over the secrets in this node's shares. It is idempotent; call it regularly. */
@@ -114,7 +117,7 @@ export class SecretRotation {
       return;
     }
     secret.adopt(opened);
-    channel.rekey(secret.current.keys('membership'));
+    channel.rekey(secret.current.rotations);
     const { generation, fingerprint } = secret.current;
     log.info('gossip', 'switched to a new cluster secret', { generation, fingerprint });
   }

@@ -2,8 +2,9 @@
 // known node a share or removes it, a node confirms only a secret that it has saved, and a removed
 // node that keeps running learns of its removal.
 
+import { shareId } from '../../../core/channel/secrets.ts';
 import type { StoredRecord } from '../../../core/crdt/record.ts';
-import { SECRET_SHARE, shareId } from '../../../core/features/cluster/rekey.ts';
+import { SECRET_SHARE } from '../../../core/features/cluster/rekey.ts';
 import { NODE } from '../../../core/gossip/members/descriptor.ts';
 import { type Checker, type Observed, perProcess } from '../../check/checker.ts';
 import { nodeFinding } from '../../check/explanation.ts';

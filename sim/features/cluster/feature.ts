@@ -8,13 +8,14 @@ import { featureGates } from './feature-gates.ts';
 import { keyRotation } from './key-rotation.ts';
 import { MUTANTS } from './mutants.ts';
 import { CLUSTER_OPERATIONS, removeLostNodes } from './operations.ts';
+import { outdatedCopies } from './outdated-copies.ts';
 import { rekey, showProgress } from './rekey.ts';
 import { CLUSTER_MODELS } from './results.ts';
 import { shutdown } from './shutdown.ts';
 
 export const CLUSTER: Feature = {
   name: 'cluster',
-  checkers: [keyRotation, exclusion, featureGates, shutdown],
+  checkers: [keyRotation, exclusion, outdatedCopies, featureGates, shutdown],
   mutants: MUTANTS,
   operations: { ...CLUSTER_OPERATIONS, rekey: job(rekey), 'rekey-progress': job(showProgress) },
   heal: removeLostNodes,

@@ -102,9 +102,11 @@ function remove(operator: Operator, at: number, removed: number): void {
     operator.later(() => remove(operator, at, removed));
     return;
   }
+  // A Byzantine node is cut off, and so gets no notice.
+  const keepsRunning = world.options.removedKeepRunning === 1 && !isOut(world, removed);
   operator.command(by.index, { kind: 'remove', node: id }, (reply) => {
     if (statusIn(reply) !== 200) operator.later(() => remove(operator, at + 1, removed));
-    else if (!world.isRetired(removed)) world.retire(removed);
+    else if (!world.isRetired(removed)) world.retire(removed, { keepsRunning });
   });
 }
 

@@ -222,7 +222,7 @@ export const TEXT_PARSERS: readonly Parser[] = [
   ),
   built(
     'handshake',
-    (json: string) => readHandshake(() => [KEY], toUtf8(json)),
+    (json: string) => readHandshake([KEY], toUtf8(json)),
     (n) => `{"a":[${'1,'.repeat(n)}1],${HANDSHAKE.slice(1)}`,
   ),
   text(

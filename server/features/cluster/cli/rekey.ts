@@ -25,6 +25,9 @@ const QUESTION =
 const NEXT =
   'new nodes now need the current cluster-secret.pem, or a new invitation\n' +
   'next: take a new backup with --ca-files\n';
+const NOT_ENFORCED =
+  'warning: old backups still give access to the cluster, because a node runs a release before ' +
+  '0.8. Upgrade every node, run akamu node rotate on each, and then run this command again\n';
 
 type Members = SecretStatus['members'];
 
@@ -43,6 +46,7 @@ export async function rekeyCluster(values: OptionValues, context: Context): Prom
   show(values, context, await confirmed(server, started, names), ({ generation, fingerprint }) => {
     return `rotated the cluster secret (generation ${generation}, ${fingerprint})\n`;
   });
+  if (!started.enforced && members.length > 0) context.stderr(NOT_ENFORCED);
   context.stderr(NEXT);
   for (const ca of await fetchCas(server)) context.stderr(exposedKeysText(ca, Date.now()));
   return EXIT.ok;
@@ -70,7 +74,8 @@ async function confirmed(
   if (having('pending').length === 0) return status;
   throw new AdminFailure(
     `the secret was rotated, but these nodes have not confirmed it:\n${listOf(having('pending'), names)}` +
-      'they may still admit the old secret; check their logs, then run this command again',
+      'they may still admit the old secret, and their old backups still give access to the ' +
+      'cluster; check their logs, then run this command again',
   );
 }
 

@@ -1,0 +1,18 @@
+// Random keys that begin with a fixed marker, much as TLS 1.3 marks the server's random value. The
+// marker calls for the rules of protocol 5 wherever the key goes. Earlier releases store and forward
+// it like any other key, whereas they would drop a flag beside it, or reject the message.
+
+import { randomBytes } from 'node:crypto';
+import { concatBytes, equalBytes, toUtf8 } from '../../../core/lib/bytes.ts';
+
+const KEY_BYTES = 32;
+/** Leaves 208 random bits. */
+const MARKER = toUtf8('akamu5');
+
+export function markedKey(): Uint8Array {
+  return concatBytes(MARKER, randomBytes(KEY_BYTES - MARKER.length));
+}
+
+export function isMarked(key: Uint8Array): boolean {
+  return equalBytes(key.subarray(0, MARKER.length), MARKER);
+}
