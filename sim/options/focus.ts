@@ -125,6 +125,7 @@ const RESTORES: Focus = {
     ...CLUSTER,
     ...LIGHT,
     restoresPerHour: [100, 180],
+    secretsPerHour: [0, 240, 240],
     dnsTtlSecs: [0, 80],
     importsPerHour: [720],
     pageRecords: [1000, 50, 3, 3],

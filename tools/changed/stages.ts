@@ -15,6 +15,7 @@ export const RULES: readonly Rule[] = [
   { paths: ['sim/', 'core/lib/', '.ci/replay'], stages: ['replay'] },
   {
     paths: [
+      'core/channel/',
       'core/gossip/',
       'core/lease/',
       'core/runtime/',

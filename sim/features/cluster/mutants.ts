@@ -1,6 +1,9 @@
-// Mutants of feature gates, and of the rotation of KEM keys and the cluster secret.
+// Mutants of feature gates, the peer channel, and the rotation of KEM keys and the cluster secret.
 
 import { Admission } from '../../../core/channel/admission.ts';
+import { ReplayGuard } from '../../../core/channel/replay-guard.ts';
+import { Secrets } from '../../../core/channel/secrets.ts';
+import { Membership } from '../../../core/gossip/members/membership.ts';
 import { Announcements } from '../../../core/gossip/versions/announcements.ts';
 import { type Mutant, patch } from '../../check/mutant.ts';
 import { ClusterSecret } from '../../world/cluster-secret.ts';
@@ -63,5 +66,29 @@ export const MUTANTS: readonly Mutant[] = [
     seeds: 16,
     options: { nodes: 4, clients: 0, removals: 2, crashesPerHour: 600, secretsPerHour: 600 },
     patches: [patch(Admission, 'acceptsEarlierSecret', () => () => false)],
+  },
+  {
+    name: 'does not check sequence numbers',
+    what: 'the channel accepts a message that the network has replayed',
+    violates: "a peer's request is served at most once",
+    seeds: 2,
+    options: { nodes: 3, clients: 0, replayPpm: 200_000 },
+    patches: [patch(ReplayGuard, 'accept', () => () => {})],
+  },
+  {
+    name: 'requires no cluster secret of sealed messages',
+    what: 'a backup from before a rekey syncs with its signing key alone',
+    violates: 'a rekey shuts out old copies, and no healthy member',
+    seeds: 8,
+    options: { nodes: 3, clients: 0, secretsPerHour: 300, restoresPerHour: 60, restoresSecret: 1 },
+    patches: [patch(Secrets, 'requiredOf', () => () => undefined)],
+  },
+  {
+    name: 'requires a new cluster secret before it is confirmed',
+    what: 'a member is refused while it tries to fetch its share',
+    violates: 'a rekey shuts out old copies, and no healthy member',
+    seeds: 8,
+    options: { nodes: 3, clients: 0, secretsPerHour: 600 },
+    patches: [patch(Membership, 'noteShare', () => () => {})],
   },
 ];
