@@ -170,34 +170,34 @@ export class Calls {
     clocks.checked(peer, 'outgoing', isFresh);
   }
 
-  #callFast(target: Target, call: CallOf<'call'>, done: Done, isRetry = false): void {
+  /** Without a valid session key, it fetches one with a sealed sync and tries once more. */
+  #callFast(target: Target, call: CallOf<'call'>, done: Done): void {
     const { owner, channel } = this.#transport;
     const { peer, url } = call;
     if (call.method === 'redeem') this.#syncRequests.set(peer, call.body.ask);
-    const fetchKey = (): void => {
-      const ask = this.#syncRequests.get(peer);
-      if (isRetry || ask === undefined) owner.startTimer(0, () => done(NOT_TAKEN));
-      else
-        this.#sync(target, { peer, url, ask, push: null }, (outcome) => {
-          if ('answer' in outcome) this.#callFast(target, call, done, true);
-          else done(NOT_TAKEN);
-        });
-    };
-    const fast = channel.attempt(() => channel.sessions.fastRequest(peer));
-    if (typeof fast === 'string') {
-      fetchKey();
-      return;
-    }
+    const body = this.#bodyOf(call);
     const open = (): void => channel.sessions.admission.requireSender(peer, 'response');
-    this.#exchange(
-      target,
-      (exchange) => ({ ...this.#bodyOf(call), exchange, boot: owner.boot, fast }),
-      (reply) => {
-        if (reply === undefined) done(LOST);
-        else if (this.#isStale(reply)) fetchKey();
-        else done(this.#transport.check(reply.content, open) ? LOST : outcomeOf(reply.content));
-      },
-    );
+    const send = (withoutKey: () => void): void => {
+      const fast = channel.attempt(() => channel.sessions.fastRequest(peer));
+      if (typeof fast === 'string') withoutKey();
+      else
+        this.#exchange(
+          target,
+          (exchange) => ({ ...body, exchange, boot: owner.boot, fast }),
+          (reply) => {
+            if (reply === undefined) done(LOST);
+            else if (this.#isStale(reply)) withoutKey();
+            else done(this.#transport.check(reply.content, open) ? LOST : outcomeOf(reply.content));
+          },
+        );
+    };
+    const giveUp = (): void => done(NOT_TAKEN);
+    send(() => {
+      const ask = this.#syncRequests.get(peer);
+      const fetched: Done = (outcome) => ('answer' in outcome ? send(giveUp) : giveUp());
+      if (ask === undefined) owner.startTimer(0, giveUp);
+      else this.#sync(target, { peer, url, ask, push: null }, fetched);
+    });
   }
 
   #bodyOf(call: CallOf<'call'>) {
