@@ -33,11 +33,10 @@ export const SINGLE_NODE = refusal(
   'to form a cluster, add a [gossip] section to the config file and restart',
 );
 
-const REMOVED = refusal(
-  'conflict',
-  'this node was removed from the cluster',
-  'run the command on a current member',
-);
+const REMOVED = refusal('conflict', 'this node was removed from the cluster', {
+  fix: 'run the command on a current member. To bring this node back, stop it and run',
+  command: 'akamu node rejoin',
+});
 
 export const DUPLICATE = refusal('conflict', DUPLICATE_REASON, 'run the command on that copy', {
   isDuplicate: true,
