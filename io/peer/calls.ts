@@ -38,7 +38,14 @@ import type { Content } from './channel/content.ts';
 import { readOutcome } from './channel/fast-call.ts';
 import { concludeJoinRequest, makeJoinRequest } from './channel/join-config.ts';
 import { ClockSkew } from './clock-skew.ts';
-import { ContactErrors, OTHER_CA, OtherNodeError, OWN_URL } from './contact-errors.ts';
+import {
+  ContactErrors,
+  OTHER_CA,
+  OtherNodeError,
+  OUTDATED_PEER,
+  OutdatedSecretError,
+  OWN_URL,
+} from './contact-errors.ts';
 import { NoAnswer, PeerClient, type PeerResponse } from './https-client.ts';
 import { MuxClient } from './mux-client.ts';
 import { Outages } from './outages.ts';
@@ -136,6 +143,12 @@ export class Calls implements PeerPort {
   /** Whether a member runs twice, or has yielded to a copy of itself. */
   readonly hasCopy = (node: string): boolean => this.#channel.sightings.hasCopy(node);
 
+  /** Whether the node at this URL has refused this node's cluster secret in the last call. */
+  readonly refusesSecret = (url: string): boolean => this.#contactErrors.refusesSecret(url);
+
+  /** Also true of a healthy member while an old copy of it is calling. */
+  readonly hasOutdatedSecret = (node: string): boolean => this.#channel.hasOutdatedSecret(node);
+
   readonly sync = async ({ peer, url, ask, push, isBrief }: SyncCall): Promise<Json> => {
     // A repeated poll would be held, while a client waits.
     if (!isReversePoll(ask)) this.#syncRequests.set(peer, ask);
@@ -156,10 +169,12 @@ export class Calls implements PeerPort {
     const page = await this.#sealedSync(peer, url, ask, push).catch((error: Error) => {
       this.#channel.sightings.noteFailure(url);
       if (isClockRejection(error)) this.#skew.peers.checked(peer, 'outgoing', false);
+      if (error instanceof ErrorResponse && error.status === REFUSALS.secret.status)
+        this.#contactErrors.noteFailure(url, new OutdatedSecretError());
       if (error instanceof ErrorResponse || error instanceof ChannelRefusal) throw error;
       this.#skew.peers.unreachable(peer, hostNow().monoMs);
       this.#outages.failed(peer, url, error);
-      this.#contactErrors.noteFailure(url, error.message);
+      this.#contactErrors.noteFailure(url, error);
       throw error;
     });
     this.#skew.peers.checked(peer, 'outgoing', true);
@@ -195,7 +210,7 @@ export class Calls implements PeerPort {
       this.#contactErrors.clear(url);
       return descriptor;
     } catch (error) {
-      this.#contactErrors.noteFailure(url, (error as Error).message);
+      this.#contactErrors.noteFailure(url, error as Error);
       // The core would take any other copy for this process.
       const isCopy =
         error instanceof DuplicateNodeError &&
@@ -215,7 +230,10 @@ export class Calls implements PeerPort {
       throw error;
     });
     const isForeign = answer.status === REFUSALS.identity.status && senderOf(answer) !== undefined;
+    if (isForeign && this.hasOutdatedSecret(senderOf(answer)!))
+      throw new Error(`the peer ${OUTDATED_PEER.problem}`);
     if (isForeign) throw new Error(OTHER_CA);
+    if (answer.status === REFUSALS.secret.status) throw new OutdatedSecretError();
     if (answer.status !== 200) throw new Error(describeResponse(answer));
     const descriptor = await this.#opened(url, async () => {
       const theirs = answer.headers[PRESENCE_HEADER.toLowerCase()]?.toString();

@@ -1,6 +1,7 @@
 // Keeps the latest reason why each peer URL cannot be contacted, worded so that an operator knows
 // what to do. An entry is cleared once the expected node responds.
 
+import { ExplainedError } from '../../core/lib/explanation.ts';
 import { putLatest } from '../bounded-map.ts';
 
 /** More than a configuration can list. */
@@ -18,6 +19,22 @@ export const OWN_URL: string =
   "another node responds at this node's URL; " +
   "set [gossip] advertise_url to this node's own address";
 
+export const OUTDATED_SECRET = {
+  problem: 'this node has an outdated cluster secret, so its peers refuse it',
+  fix: 'copy cluster-secret.pem from a current node, and restart this one',
+} as const;
+export const OUTDATED_PEER = {
+  problem: 'has an outdated cluster secret, or runs a release before 0.8',
+  fix: "give it this node's cluster-secret.pem, upgrade it if needed, and restart it",
+} as const;
+
+/** A peer has refused our secret. That response is unauthenticated, so it only leads to advice. */
+export class OutdatedSecretError extends ExplainedError {
+  constructor() {
+    super(OUTDATED_SECRET);
+  }
+}
+
 export class OtherNodeError extends Error {
   constructor() {
     super(OTHER_NODE);
@@ -25,15 +42,18 @@ export class OtherNodeError extends Error {
 }
 
 export class ContactErrors {
-  readonly #reasons = new Map<string, string>();
+  readonly #errors = new Map<string, Error>();
 
   /** Our own URL while another node responds there. Kept apart, as that node may be a peer. */
   #own: string | undefined;
 
   get reasons(): ReadonlyMap<string, string> {
-    return this.#own === undefined
-      ? this.#reasons
-      : new Map([...this.#reasons, [this.#own, OWN_URL]]);
+    const reasons = new Map([...this.#errors].map(([url, { message }]) => [url, message]));
+    return this.#own === undefined ? reasons : reasons.set(this.#own, OWN_URL);
+  }
+
+  refusesSecret(url: string): boolean {
+    return this.#errors.get(url) instanceof OutdatedSecretError;
   }
 
   get isOwnUrlTaken(): boolean {
@@ -47,11 +67,11 @@ export class ContactErrors {
     return isNew;
   }
 
-  noteFailure(url: string, reason: string): void {
-    putLatest(this.#reasons, url, reason, MAX_URLS);
+  noteFailure(url: string, error: Error): void {
+    putLatest(this.#errors, url, error, MAX_URLS);
   }
 
   clear(url: string): void {
-    this.#reasons.delete(url);
+    this.#errors.delete(url);
   }
 }

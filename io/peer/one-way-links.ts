@@ -17,6 +17,8 @@ export interface LinkReport {
   readonly canCall: boolean;
 }
 
+type MemberLink = LinkReport & { readonly node: string };
+
 interface Episode {
   readonly firstMs: number;
   lastMs: number;
@@ -30,8 +32,9 @@ export function oneWayText(url: string, blocked: Blocked, reason: string | undef
   return `this node cannot call ${url}${why}, but it can call this node`;
 }
 
-export function listLinks({ membership, links }: Gossip, monoMs: number): readonly LinkReport[] {
+export function listLinks({ membership, links }: Gossip, monoMs: number): readonly MemberLink[] {
   return [...membership.present].map(({ node }) => ({
+    node,
     url: membership.urlOf(node),
     blocked: links.blocked(node, monoMs),
     canCall: links.to(node).canCall(),

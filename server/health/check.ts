@@ -63,7 +63,13 @@ export interface CheckContext {
   readonly node: OperatorView;
   readonly engine: Pick<
     Engine,
-    'unreadyReason' | 'reason' | 'isDatabaseDown' | 'repeatedFailure' | 'clockDoubt'
+    | 'unreadyReason'
+    | 'unreadyExplanation'
+    | 'warning'
+    | 'reason'
+    | 'isDatabaseDown'
+    | 'repeatedFailure'
+    | 'clockDoubt'
   >;
   readonly secret: ClusterSecret;
   /** This node, as it is known without a database. `host` survives a change of name. */

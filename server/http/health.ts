@@ -46,7 +46,9 @@ export function healthPages(
     [
       '/readyz',
       () => {
-        const { unreadyReason } = engine;
+        const { unreadyReason, warning } = engine;
+        if (unreadyReason === undefined && warning !== undefined)
+          return { ...READY_PAGE, headers: [[EXPLANATION_HEADER, encodeExplanation(warning)]] };
         if (unreadyReason === undefined) return READY_PAGE;
         const more = reason();
         const text = more === undefined ? unreadyReason : `${unreadyReason}\n${more}`;

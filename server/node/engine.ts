@@ -27,8 +27,10 @@ export interface Engine {
   readonly operator: (caller?: string, sender?: Sender) => OperatorView;
   /** Undefined when the node is ready, else why it is not. */
   readonly unreadyReason: string | undefined;
-  /** The parts of `unreadyReason`, if it includes a fix. */
+  /** `unreadyReason` and its fix, if it has one. */
   readonly unreadyExplanation?: Explanation | undefined;
+  /** Why peers refuse this node, if they do. It does not affect readiness. */
+  readonly warning?: Explanation | undefined;
   /** Whether `unreadyReason` reports a download or a catch-up. */
   readonly isDownloading: boolean;
   /** Whether `unreadyReason` reports a database that has failed or hangs. */

@@ -24,6 +24,7 @@ import { clockDoubt, ownClock } from '../../core/runtime/clock-guard.ts';
 import type { Failure } from '../../io/failure.ts';
 import { entropy, hostNow } from '../../io/host.ts';
 import type { LogFields } from '../../io/log.ts';
+import { OUTDATED_SECRET } from '../../io/peer/contact-errors.ts';
 import { Handover } from '../../io/peer/handover.ts';
 import { PeerLog, writeLogEffect } from '../../io/peer/peer-log.ts';
 import type { Batch } from '../../io/store/store.ts';
@@ -40,6 +41,7 @@ import {
   missingKeyError,
 } from '../features/ca/issuers.ts';
 import { TokenWatch } from '../features/ca/token-watch.ts';
+import { REMOVED_FIX } from '../features/cluster/console/health.ts';
 import type { PeerView } from '../features/cluster/endpoints.ts';
 import {
   type ClusterConnection,
@@ -164,7 +166,14 @@ export class ServerEngine implements Engine {
 
   get unreadyExplanation(): Explanation | undefined {
     const { clock } = this.#conditions;
-    return this.unreadyReason === clock?.error ? clock?.explanation : undefined;
+    const problem = this.unreadyReason;
+    if (problem === clock?.error) return clock?.explanation;
+    const isRemoved = this.running?.node.context.gossip?.membership.isRemoved;
+    return problem !== undefined && isRemoved ? { problem, ...REMOVED_FIX } : undefined;
+  }
+
+  get warning(): Explanation | undefined {
+    return this.#peerWatch.isSecretOutdated ? OUTDATED_SECRET : undefined;
   }
 
   get isDownloading(): boolean {

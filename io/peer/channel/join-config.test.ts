@@ -14,7 +14,7 @@ const SETTINGS = { settings: { eab: 'a secret of clients' } };
 
 test('the join config arrives intact and is encrypted in transit', () => {
   const joinRequest = makeJoinRequest(KEY);
-  requireJoinRequest(KEY, joinRequest);
+  requireJoinRequest([KEY, OTHER], joinRequest);
   const answer = answerJoinRequest(KEY, joinRequest, SETTINGS);
   assert.not(Buffer.from(answer).includes('secret'));
   assert.equal(concludeJoinRequest(KEY, joinRequest, answer), SETTINGS);
@@ -25,10 +25,14 @@ test('a request without the CA key is rejected, whatever its length', () => {
   const longer = new Uint8Array([...makeJoinRequest(KEY), 0]);
   for (const joinRequest of [...invalid, makeJoinRequest(OTHER), longer]) {
     assert.throws(
-      () => requireJoinRequest(KEY, joinRequest),
+      () => requireJoinRequest([KEY], joinRequest),
       /not created with this cluster's secret/,
     );
   }
+});
+
+test('a request under an earlier secret is refused as outdated', () => {
+  assert.throws(() => requireJoinRequest([KEY, OTHER], makeJoinRequest(OTHER)), /outdated/);
 });
 
 test('a response to another request, from another CA or with a flipped bit is rejected', () => {

@@ -19,11 +19,13 @@ export function makeJoinRequest(clusterSecret: Uint8Array): Uint8Array {
   return new Uint8Array(Buffer.concat([challenge, proofOf(clusterSecret, challenge)]));
 }
 
-/** Fails with `identity` unless the request was created with the CA key. */
-export function requireJoinRequest(clusterSecret: Uint8Array, joinRequest: Uint8Array): void {
-  const proof = proofOf(clusterSecret, joinRequest.subarray(0, CHALLENGE_BYTES));
-  const isProven = equalBytes(joinRequest.subarray(CHALLENGE_BYTES), proof);
-  if (!isProven) refuse('identity', "it was not created with this cluster's secret");
+/** `secrets`: newest first. Fails with `secret` for an earlier one, or `identity` for any other. */
+export function requireJoinRequest(secrets: readonly Uint8Array[], joinRequest: Uint8Array): void {
+  const challenge = joinRequest.subarray(0, CHALLENGE_BYTES);
+  const proof = joinRequest.subarray(CHALLENGE_BYTES);
+  const age = secrets.findIndex((secret) => equalBytes(proof, proofOf(secret, challenge)));
+  if (age > 0) refuse('secret');
+  if (age < 0) refuse('identity', "it was not created with this cluster's secret");
 }
 
 export function answerJoinRequest(

@@ -32,6 +32,34 @@ test('each problem of the cluster is one finding with a next step', () => {
   assert.equal(findingsOf({}), []);
 });
 
+test('a node with an outdated secret is told that, and does not blame its peers', () => {
+  const waiting = { ready: false, awaitsData: true, strangers: ['http://c'] };
+  const oneWay = withPeer({ reachable: false, blocked: 'outgoing' });
+  for (const change of [waiting, oneWay, withPeer({ reachable: null })]) {
+    const { problems } = healthOf({ ...NODE_A, ...change, hasOutdatedSecret: true });
+    assert.equal(
+      problems.map(({ code, subject, command }) => [code, subject, command]),
+      [['secret-outdated', 'A', undefined]],
+    );
+  }
+});
+
+test('a member with an outdated secret is reported only while it does not sync', () => {
+  const change = withPeer({ hasOutdatedSecret: true, reachable: false, blocked: 'outgoing' });
+  assert.equal(
+    findingsOf(change).map(({ code, subject, command }) => [code, subject, command]),
+    [['secret-outdated', 'B', undefined]],
+  );
+  assert.equal(findingsOf(withPeer({ hasOutdatedSecret: true })), []);
+  const uncalled = withPeer({ hasOutdatedSecret: true, syncOverdue: true });
+  assert.is(findingsOf(uncalled)[0]!.code, 'secret-outdated');
+});
+
+test('a removed node is told to rejoin, whatever its secret', () => {
+  const status = { ...NODE_A, ready: false, removed: ['A'], hasOutdatedSecret: true };
+  assert.is(healthOf(status).problems[0]!.command, 'akamu node rejoin');
+});
+
 test('an unreachable node is called and removed by its name', () => {
   const { alertId, message, command } = findingsOf(withPeer({ reachable: false }))[0]!;
   assert.equal(

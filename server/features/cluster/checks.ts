@@ -30,6 +30,10 @@ const cluster = check<Code>({
       'node',
       'Two nodes can connect in [only one direction](failures.md#one-way-links).',
     ),
+    'secret-outdated': error(
+      'node',
+      'A node is refused, because its cluster secret is [from before a rekey](security.md#an-outdated-secret).',
+    ),
     'own-url-broken': error('node', 'Another node responds at the URL that this node advertises.'),
     'strict-without-peer': error(
       'node',

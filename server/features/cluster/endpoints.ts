@@ -44,7 +44,8 @@ export interface PeerSide {
   readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'command'>;
   readonly calls: Pick<Calls, 'calledBy' | 'clockError' | 'clocks'>;
   readonly handover: Handover;
-  readonly clusterSecret: Uint8Array;
+  /** Newest first. */
+  readonly clusterSecrets: readonly Uint8Array[];
   /** The cluster's shared settings, for a joining node. */
   readonly settings: () => SharedSettings;
 }
@@ -96,13 +97,13 @@ const ENDPOINTS = {
       driver.submit({ kind: 'handshake', url: null, descriptor });
     return { body: answer.body, headers: [[PRESENCE_HEADER, answer.presence]] };
   },
-  settings: async ({ driver, clusterSecret, settings }, _, body) => {
-    requireJoinRequest(clusterSecret, body);
+  settings: async ({ driver, clusterSecrets, settings }, _, body) => {
+    requireJoinRequest(clusterSecrets, body);
     const status = await driver.command({ kind: 'status' });
     if (!status?.ok) throw new ExchangeError('stopped');
     const { url, members } = status.value;
     const urls = [url, ...members.map((member) => member.url)];
-    return { body: answerJoinRequest(clusterSecret, body, { ...settings(), urls }) };
+    return { body: answerJoinRequest(clusterSecrets[0]!, body, { ...settings(), urls }) };
   },
 } as const satisfies { readonly [name in GossipPathName]: Endpoint };
 
@@ -281,8 +282,8 @@ export class Endpoints {
   ): EndpointResponse {
     const { line } = REFUSALS[refusal];
     this.#metrics.increment('akamu_gossip_refusals_total', { reason: refusal });
-    // A peer learns our boot id from this response, and retries at once.
-    const usual = refusal === 'boot' ? 'info' : 'warn';
+    // These follow every restart or rekey, and the peer retries at once.
+    const usual = refusal === 'boot' || refusal === 'no-fast-key' ? 'info' : 'warn';
     const level = refusal === 'sender' ? this.#notices.firstContactLevel(node ?? '') : usual;
     this.#notices.log(level, line, undefined, {
       from: socket.remoteAddress,

@@ -2,6 +2,7 @@
 // failure if something else responds. The request changes nothing on that node, and the response is
 // used only if it comes from a holder of the cluster secret.
 
+import { REFUSALS } from '../../../core/channel/refusal.ts';
 import { type Explained, withContext } from '../../../core/lib/explanation.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
@@ -25,6 +26,9 @@ const SAME_MACHINE = {
   problem: 'that node is on this machine, and two nodes cannot share ports',
   fix: 'run this command on the new machine',
 };
+
+/** The cluster was rekeyed after this machine's copy of the secret was made. */
+export class OutdatedJoinError extends OperatorError {}
 
 /** Every version serves this path, and returns 405 for a POST without logging it. */
 const KNOWN_PATH = '/admin/gossip/status';
@@ -51,6 +55,12 @@ export async function fetchJoinConfig(
   try {
     const joinRequest = makeJoinRequest(clusterSecret);
     const answer = await post(GOSSIP_PATHS.settings.path, joinRequest);
+    if (answer.status === REFUSALS.secret.status) {
+      throw new OutdatedJoinError({
+        problem: 'this machine has an outdated cluster secret',
+        fix: 'copy cluster-secret.pem from a current node, or join with a new invitation',
+      });
+    }
     const { own = '', peer } = client.addresses;
     const ownAddress = stableAddress(own);
     const reason = refusalIn(answer) ?? (own === peer ? SAME_MACHINE : undefined);

@@ -51,6 +51,8 @@ export interface ClusterSide {
     | 'isOwnUrlTaken'
     | 'identify'
     | 'hasCopy'
+    | 'refusesSecret'
+    | 'hasOutdatedSecret'
     | 'restarts'
   >;
   /** The URL of the running copy that this node has yielded to, if any. */
@@ -89,7 +91,7 @@ export interface ClusterConnection {
   readonly calls: Calls;
   readonly rotation: RotationOptions;
   readonly driftValues: DriftValues;
-  readonly clusterSecret: Uint8Array;
+  readonly clusterSecrets: readonly Uint8Array[];
   /** The node's newest keys. */
   readonly keys: () => NodeKeys;
   /** Stores them under the secret that was last saved, and binds the database to that. */
@@ -145,8 +147,8 @@ export async function joinCluster(
     gossip: { ...gossipOptions(config, secret.current, keys.descriptor), mayRejoin },
     channel,
     calls,
-    get clusterSecret() {
-      return secret.current.key('membership');
+    get clusterSecrets() {
+      return secret.current.keys('membership');
     },
     keys: () => kept,
     rewrapKeys: () => keep(kept, secret.metadata),

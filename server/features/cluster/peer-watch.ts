@@ -1,13 +1,15 @@
-// Periodic checks of a node's contact with its peers: its clock, its own URL and one-way links.
+// Periodic checks of a node's contact with its peers: its clock, URL, secret and one-way links.
 // Invariant: each change is logged once, even across restarts of the core.
 
 import type { ClockVerdict } from '../../../core/gossip/clocks/peer-clocks.ts';
 import { hostNow } from '../../../io/host.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Calls } from '../../../io/peer/calls.ts';
+import { OUTDATED_SECRET } from '../../../io/peer/contact-errors.ts';
 import { listLinks, OneWayLinks } from '../../../io/peer/one-way-links.ts';
 
 export class PeerWatch {
+  isSecretOutdated = false;
   readonly #log: Log;
   readonly #oneWayLinks: OneWayLinks;
   readonly #foundCopy: (url: string) => void;
@@ -25,7 +27,15 @@ export class PeerWatch {
     if (gossip?.membership.isStopped) return;
     void calls?.checkOwnUrl(this.#foundCopy);
     const { monoMs } = hostNow();
-    if (gossip !== undefined) this.#oneWayLinks.check(listLinks(gossip, monoMs), monoMs);
+    if (gossip === undefined || calls === undefined) return;
+    const links = listLinks(gossip, monoMs);
+    const failing = links.filter(({ canCall }) => !canCall).map(({ url }) => url);
+    const peer = [...failing, ...gossip.membership.unidentified].find(calls.refusesSecret);
+    if (peer !== undefined && !this.isSecretOutdated)
+      this.#log.error('gossip', OUTDATED_SECRET.problem, { peer, fix: OUTDATED_SECRET.fix });
+    this.isSecretOutdated = peer !== undefined;
+    const accepted = links.filter(({ node }) => !calls.hasOutdatedSecret(node));
+    this.#oneWayLinks.check(this.isSecretOutdated ? [] : accepted, monoMs);
   }
 
   #logClock(verdict: ClockVerdict | undefined): void {

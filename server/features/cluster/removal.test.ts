@@ -29,7 +29,9 @@ async function remove(logs: readonly unknown[], isForced = false, responder?: st
   };
   const side = {
     command,
-    cluster: { calls: { identify, hasCopy: () => responder === 'a copy' } },
+    cluster: {
+      calls: { identify, hasCopy: () => responder === 'a copy', refusesSecret: () => false },
+    },
   } as unknown as OperatorSide;
   const result = await removeMember(side, 'b', isForced);
   assert.is(isRemoved, result?.ok === true);

@@ -58,6 +58,6 @@ async function refuseMember({ command, cluster }: OperatorSide, node: string) {
   if (url === undefined) return undefined;
   // It is called now, because the last sync may be old.
   const found = await cluster?.calls.identify(url).catch(() => undefined);
-  if (found?.node === node) return STILL_RUNNING;
+  if (found?.node === node || cluster?.calls.refusesSecret(url)) return STILL_RUNNING;
   return awaitsData && (source ?? node) === node ? HOLDS_DATA : undefined;
 }

@@ -41,6 +41,7 @@ const PEER = s.object('Peer', 'Another node, as seen from this one.', {
     s.nullable(s.number('The same, but only for requests over a connection from this node.')),
   ),
   hasCopy: s.addedLater(s.flag('True if a copy of the peer is or was running.')),
+  hasOutdatedSecret: s.addedLater(s.flag('True if it is refused for its cluster secret.')),
   syncOverdue: s.addedLater(
     s.flag(
       'True if the peer has not answered a sync request for four rotations through the peers. It may then be down even if reachable is true.',
@@ -99,6 +100,7 @@ export const CLUSTER_STATUS = s.object('ClusterStatus', 'The cluster as seen fro
   isDuplicate: s.addedLater(
     s.flag('True if this node has stopped because a copy of it is running.'),
   ),
+  hasOutdatedSecret: s.addedLater(s.flag("True if a peer refuses this node's cluster secret.")),
   awaitsData: s.addedLater(s.flag("True if this node is new, and waits for its cluster's data.")),
   source: s.addedLater(s.nullable(s.text('ID of the node that it is downloading from, if any.'))),
   missingPeers: s.addedLater(MISSING_PEERS),

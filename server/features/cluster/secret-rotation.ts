@@ -11,6 +11,7 @@ import { errorMessage } from '../../../core/lib/errors.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import { done, type Refusal, type Result, refusal } from '../../../core/runtime/result.ts';
 import type { Log } from '../../../io/log.ts';
+import { OUTDATED_PEER, OUTDATED_SECRET } from '../../../io/peer/contact-errors.ts';
 import { type ClusterSecret, SEED_BYTES } from '../../../io/peer/identity/cluster-secret.ts';
 import { markedKey } from '../../../io/peer/identity/marked-key.ts';
 import { openShare, sealShare } from '../../../io/peer/identity/secret-share.ts';
@@ -144,6 +145,10 @@ export class SecretRotation {
       const status = await this.#options.driver.command({ kind: 'status' });
       const names = status?.ok ? status.value.names : {};
       const name = nodeName(names, node);
+      if (calls?.refusesSecret(url))
+        return refusal('conflict', OUTDATED_SECRET.problem, OUTDATED_SECRET.fix);
+      if (calls?.hasOutdatedSecret(node))
+        return refusal('conflict', `node ${name} ${OUTDATED_PEER.problem}`, OUTDATED_PEER.fix);
       const fix = `start it, or remove it with: ${removalCommand(names, node)}`;
       return refusal('conflict', `cannot reach node ${name} at ${url} (${reason})`, fix);
     });

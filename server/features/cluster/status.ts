@@ -14,17 +14,20 @@ import { isSyncOverdue } from './sync-overdue.ts';
  */
 export function withReasons(
   status: ValueOf<'status'>,
-  { skewSecs, reasons, hasCopy, isOwnUrlTaken }: NonNullable<OperatorSide['cluster']>['calls'],
+  calls: NonNullable<OperatorSide['cluster']>['calls'],
   { gossip }: Config,
   unreadyReason: string | undefined,
 ): ClusterStatus {
+  const { skewSecs, reasons, hasCopy, isOwnUrlTaken } = calls;
   const members = status.members.map((member) => {
     const syncOverdue =
       gossip !== undefined && isSyncOverdue(member.lastExchangeMs, status.members.length, gossip);
+    const isSyncing = member.reachable === true && !syncOverdue;
     return {
       ...member,
       clockSkewSecs: skewSecs.get(member.node) ?? null,
       syncOverdue,
+      hasOutdatedSecret: !isSyncing && calls.hasOutdatedSecret(member.node),
       hasCopy: hasCopy(member.node) || reportsDuplicate(reasons.get(member.url)),
     };
   });
@@ -41,6 +44,7 @@ export function withReasons(
     ...readiness,
     members,
     needsPeer,
+    hasOutdatedSecret: urls.some(calls.refusesSecret),
     reasons: Object.fromEntries([...known, ...copied]),
   };
 }

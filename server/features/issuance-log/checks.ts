@@ -16,7 +16,7 @@ const stalled = check({
     },
   },
   needs: 'ready',
-  run: async ({ node }) => {
+  run: async ({ engine, node }) => {
     if (node.log === undefined) return [];
     const response = await node.command({ kind: 'log-status' });
     if (!response?.ok) return 'unknown';
@@ -37,7 +37,7 @@ const stalled = check({
           ...(cluster?.ok ? reasons : []),
           'Other certificates are still issued; orders with the mtc profile are on hold.',
         ],
-        fix: stallFix(voters, node.cluster?.descriptor.node, names),
+        fix: engine.warning?.fix ?? stallFix(voters, node.cluster?.descriptor.node, names),
         page: '/log',
       },
     ];

@@ -33,7 +33,8 @@ const readiness = check({
       doc: 'The node failed and recovered three times in ten minutes.',
     },
   },
-  run: ({ engine: { unreadyReason, reason, isDatabaseDown, repeatedFailure }, self }) => {
+  run: ({ engine, self }) => {
+    const { unreadyReason, reason, isDatabaseDown, repeatedFailure } = engine;
     const unstable = (repeatedFailure === undefined ? [] : [repeatedFailure]).map((error) => ({
       code: 'node-unstable' as const,
       message: `Node ${self.name} has failed repeatedly in the last ten minutes`,
@@ -47,8 +48,9 @@ const readiness = check({
       return [{ code: 'database-unavailable', message, details, fix: DATABASE_FIX }, ...unstable];
     }
     const message = `Node ${self.name} is not ready`;
-    const fix = 'if this lasts, look up the reason in docs/topics/troubleshooting.md';
-    return [{ code: 'not-ready', message, details, fix }, ...unstable];
+    const lookUp = 'if this lasts, look up the reason in docs/topics/troubleshooting.md';
+    const { fix = lookUp, command } = engine.unreadyExplanation ?? {};
+    return [{ code: 'not-ready', message, details, fix, ...(command && { command }) }, ...unstable];
   },
 });
 

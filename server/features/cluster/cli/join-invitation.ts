@@ -8,16 +8,19 @@ import { parseDatabaseUrl } from '../../../../io/address.ts';
 import { readTextFile } from '../../../../io/files/operator-file.ts';
 import { readPassphrase } from '../../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
+import { trustingContext } from '../../../../io/pki/client-tls.ts';
 import { printable } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
 import { warn } from '../../../cli/server-command.ts';
 import { describeSource } from '../../../config/secret-source.ts';
 import { thisMachine } from '../../../host/machine.ts';
+import { parseSecret, secretBlock } from '../../ca/authority/files/cluster-secret-file.ts';
+import { LOCAL_SECRET } from '../joined-config.ts';
 import { type Invitation, openBundle, readBundle } from '../setup/invitation-file.ts';
 import { missingFiles, newConfig, writeFiles } from '../setup/new-node.ts';
 import { routeTo } from '../setup/route.ts';
-import { downloadHint, joinCluster } from './join.ts';
+import { DEFAULT_CA, downloadHint, joinCluster } from './join.ts';
 import { addressQuestion, requireAnswer } from './questions.ts';
 
 /** A URL, or an attempt at one such as `node1:8081`. */
@@ -85,10 +88,13 @@ async function passphraseOf(values: OptionValues, { prompt }: Context): Promise<
   return answer;
 }
 
-async function addressOf({ urls }: Invitation, values: OptionValues): Promise<string> {
+async function addressOf({ urls, files }: Invitation, values: OptionValues): Promise<string> {
   if (values.has('address')) return requireAnswer(addressQuestion([]), 'address', values);
   const route = await routeTo(urls);
-  if ('address' in route) return route.address;
+  if ('address' in route) {
+    await requireCurrentSecret(route.url, files);
+    return route.address;
+  }
   throw new OperatorError({
     problem: `cannot connect to ${printable(route.failures.join(', '))}`,
     fix:
@@ -96,4 +102,22 @@ async function addressOf({ urls }: Invitation, values: OptionValues): Promise<st
       "it, and is not behind a firewall. To join without this check, give this host's " +
       'address with --address',
   });
+}
+
+/** Any other failure, and a secret that is encrypted, are left to the node's first start. */
+async function requireCurrentSecret(url: string, files: Invitation['files']): Promise<void> {
+  const textOf = (name: string) => atob(files.find(({ path }) => path === name)?.content ?? '');
+  const { fetchJoinConfig, OutdatedJoinError } = await import('../fetch-settings.ts');
+  const tls = () => ({ secureContext: trustingContext(textOf(DEFAULT_CA.root)) });
+  try {
+    const { secret } = parseSecret(LOCAL_SECRET, secretBlock(textOf(LOCAL_SECRET)), []);
+    await fetchJoinConfig(url, secret.key('membership'), tls);
+  } catch (error) {
+    if (!(error instanceof OutdatedJoinError)) return;
+    throw new OperatorError({
+      problem: 'the invitation has an outdated cluster secret',
+      fix: 'create a new invitation on a current node with',
+      command: 'akamu cluster invite',
+    });
+  }
 }

@@ -268,7 +268,7 @@ test('after the runbook, the files of a stolen node admit no node and open nothi
   // The host returns with an empty database.
   for (const suffix of ['', '-wal', '-shm']) rmSync(stolen.databaseFile + suffix, { force: true });
   await stolen.startListening();
-  await eventually(stolen, () => stolen.logTail().includes('different CA or cluster secret'));
+  await eventually(stolen, () => stolen.logTail().includes('has an outdated cluster secret'));
   assert.not(await stolen.isReady());
   await stolen.stop();
 

@@ -6,6 +6,7 @@
 import { DUPLICATE_FIX } from '../../../../core/gossip/members/duplicates.ts';
 import type { NextStep } from '../../../../core/lib/explanation.ts';
 import { formatDuration, formatOffset, pluralize } from '../../../../core/lib/time.ts';
+import { OUTDATED_PEER, OUTDATED_SECRET } from '../../../../io/peer/contact-errors.ts';
 import { ONE_WAY_FIX, oneWayText } from '../../../../io/peer/one-way-links.ts';
 import { hostOf, type Tone } from '../../../console/format.ts';
 import { nodeName, removalCommand } from '../../../health/check.ts';
@@ -18,6 +19,7 @@ export type ProblemCode =
   | 'node-unreachable'
   | 'peer-never-reached'
   | 'one-way-link'
+  | 'secret-outdated'
   | 'data-differs'
   | 'peer-unconfirmed'
   | 'own-url-broken'
@@ -64,7 +66,7 @@ export interface Health {
 export const DRIFT_FIX =
   'use the same value on every node, then reload or restart the changed nodes';
 
-const REMOVED_FIX = {
+export const REMOVED_FIX: NextStep = {
   fix: 'stop this node. To bring it back with its data, run',
   command: 'akamu node rejoin',
 };
@@ -100,8 +102,8 @@ export function healthOf(status: ClusterStatus): Health {
     ...peers.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })),
     ...strangers.map((url) => unknownPeerState(status, url)),
   ];
-  // To a node that has cut its own links, healthy peers look unreachable.
-  const reported = isolationFix(status) === undefined ? nodes : [self];
+  // To a node that has cut its own links or is refused, healthy peers look unreachable.
+  const reported = isolationFix(status) || status.hasOutdatedSecret ? [self] : nodes;
   const others = setupProblems(status);
   const isDegraded = others.length > 0 || nodes.some(({ tone }) => tone === 'bad');
   return {
@@ -129,6 +131,8 @@ export function skewText(secs: number): string {
 function ownState(status: ClusterStatus): NodeState {
   const { node, url, version, ready, reason } = status;
   const self = { name: nodeName(status.names, node), url, version };
+  if (status.hasOutdatedSecret && !isolationFix(status))
+    return { ...self, ...outdatedSecret(node, OUTDATED_SECRET.problem, OUTDATED_SECRET.fix) };
   if (ready && hasOddSetting(status, node)) return { ...self, ...SETTINGS_DIFFER };
   if (ready) return { ...self, text: 'ready', tone: 'good' };
   const text = `this node is not ready${reason === null ? '' : `: ${reason}`}`;
@@ -139,6 +143,11 @@ function ownState(status: ClusterStatus): NodeState {
     tone: 'bad',
     problem: { code: 'not-ready', subject: node, text, ...next },
   };
+}
+
+function outdatedSecret(subject: string, text: string, fix: string): Condition {
+  const problem: Problem = { code: 'secret-outdated', subject, text, fix };
+  return { text: 'outdated secret', tone: 'bad', problem };
 }
 
 /** The next step for a removed or duplicate node. Undefined for any other node. */
@@ -168,6 +177,8 @@ function unknownPeerState(status: ClusterStatus, url: string): NodeState {
 function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
   const { node, url, blocked, reachable, lagEvents } = member;
   const name = nodeName(status.names, node);
+  if (member.hasOutdatedSecret && (reachable !== true || member.syncOverdue))
+    return outdatedSecret(node, `${name} ${OUTDATED_PEER.problem}`, OUTDATED_PEER.fix);
   if (blocked) {
     const text = oneWayText(withUrl(name, url), blocked, status.reasons?.[url]);
     const problem: Problem = { code: 'one-way-link', subject: node, text, fix: ONE_WAY_FIX };

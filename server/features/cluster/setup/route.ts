@@ -10,11 +10,11 @@ const TIMEOUT_MS = 5_000;
 /** The local address of a connection to the first URL that accepts one, or why none did. */
 export async function routeTo(
   urls: readonly string[],
-): Promise<{ readonly address: string } | { readonly failures: readonly string[] }> {
+): Promise<Record<'url' | 'address', string> | { readonly failures: readonly string[] }> {
   const failures: string[] = [];
   for (const url of urls) {
     try {
-      return { address: stableAddress(await localAddress(new URL(url))) };
+      return { url, address: stableAddress(await localAddress(new URL(url))) };
     } catch (error) {
       failures.push(`${url} (${errorCode(error) ?? 'timed out'})`);
     }
