@@ -1,14 +1,17 @@
-// A proxy in front of a node's admin listener that records traffic and can corrupt it.
+// A proxy in front of a node's admin listener that records traffic and can corrupt or drop it.
 // Invariant: other traffic passes unchanged, but protocol upgrades do not: like most proxies, it
 // drops their headers (RFC 9110 §7.6.1).
 
 import { createServer, type IncomingMessage, request, type Server } from 'node:http';
+import { buffer } from 'node:stream/consumers';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 
 export interface Passed {
   readonly path: string;
   readonly headers: IncomingMessage['headers'];
   readonly body: Buffer;
+  /** Set once the response has passed. */
+  status?: number;
 }
 
 export interface Tap {
@@ -22,23 +25,28 @@ export interface Tap {
   close(): Promise<void>;
 }
 
-export async function startTap(firstUrl: string): Promise<Tap> {
+/** `drops` is checked for each request, and again for its response. */
+export async function startTap(firstUrl: string, drops?: (call: Passed) => boolean): Promise<Tap> {
   let targetUrl = firstUrl;
   const passed: Passed[] = [];
   let change: ((path: string, body: Buffer) => Buffer) | undefined;
   const server: Server = createServer(async (incoming, outgoing) => {
     const path = incoming.url ?? '';
     const body = await collect(incoming);
-    passed.push({ path, headers: incoming.headers, body });
+    const call: Passed | undefined = body && { path, headers: incoming.headers, body };
+    if (call === undefined || drops?.(call)) return void outgoing.destroy();
+    passed.push(call);
     const { method } = incoming;
     const { connection: _, upgrade: __, ...headers } = incoming.headers;
     const forwarded = request(`${targetUrl}${path}`, { method: method!, headers });
     forwarded.on('error', () => outgoing.destroy());
     forwarded.on('response', async (answer) => {
       const responseBody = await collect(answer);
+      if (responseBody === undefined || drops?.(call)) return void outgoing.destroy();
+      call.status = answer.statusCode ?? 500;
       const changed = change?.(path, responseBody) ?? responseBody;
       const { 'content-length': _, ...rest } = answer.headers;
-      outgoing.writeHead(answer.statusCode ?? 500, { ...rest, 'content-length': changed.length });
+      outgoing.writeHead(call.status, { ...rest, 'content-length': changed.length });
       outgoing.end(changed);
     });
     forwarded.end(body);
@@ -61,8 +69,7 @@ export async function startTap(firstUrl: string): Promise<Tap> {
   };
 }
 
-async function collect(message: IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of message) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks);
+/** Undefined if the sender has disconnected. */
+function collect(message: IncomingMessage): Promise<Buffer | undefined> {
+  return buffer(message).catch(() => undefined);
 }

@@ -160,6 +160,11 @@ export class AkamuProcess extends ServerProcess {
     this.#configure({ program: undefined });
   }
 
+  /** From the next start on, the server runs the build with this entry point. */
+  rollBack(program: string): void {
+    this.#configure({ program });
+  }
+
   override launch(nodeArguments: readonly string[] = this.#options.nodeArguments ?? []): void {
     const { program = ENTRY_POINT } = this.#options;
     super.launch([

@@ -1,4 +1,4 @@
-// A node that was removed while it was down never serves again, however long it waits.
+// A node that was removed while it was down or cut off never serves again, however long it waits.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
@@ -7,6 +7,7 @@ import { until } from '../../../../tools/rig/until.ts';
 import type { Member } from '../../../testing/member.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { INTERVAL_SECS, remove, served } from '../../../testing/removal.ts';
+import { withNodes } from '../testing/tapped-nodes.ts';
 
 /**
  * The node is notified, and does not serve even after its startup wait. On a busy machine that wait
@@ -87,5 +88,21 @@ test('a removed node is notified by members that it has never met', async () => 
     assert.match(d.metrics(), '\nakamu_gossip_members 1\n', 'a, which may come back');
   });
 });
+
+for (const hasRekey of [false, true]) {
+  test(`a node that was removed while cut off stops without a restart${hasRekey ? ', after a rekey' : ''}`, () =>
+    withNodes(2, async (_, a, b) => {
+      b.cut = 'all';
+      await a.until('miss its peer', async () => (await a.metric('peer_reachable')) === 0);
+      await a.run('node', 'remove', b.id, '--force');
+      if (hasRekey) await a.rekey();
+      assert.ok(await b.server.isReady());
+      b.cut = undefined;
+      await b.until('name the fix', () => b.server.log().includes('akamu node rejoin'));
+      await b.until('stop serving', async () => !(await b.server.isReady()));
+      assert.is((await fetch(`${b.server.origin}/acme/new-nonce`)).status, 503);
+      assert.ok(await a.server.isReady());
+    }));
+}
 
 test.run();
