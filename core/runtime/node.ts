@@ -16,6 +16,7 @@ import { watchClock } from './clock-guard.ts';
 import type { Context } from './context.ts';
 import type { Answer, App, RuntimeEffect, RuntimeInput } from './contract.ts';
 import { HeldAnswers } from './held-answers.ts';
+import type { HeldPolicy } from './held-entries.ts';
 import { Loads } from './loads.ts';
 import type { Job, Outcome, Page } from './module.ts';
 import type { Registry } from './registry.ts';
@@ -179,8 +180,10 @@ export class Node<A extends App, Command extends Named> {
 
   #boot(): void {
     assert(this.#expiryClock === undefined, 'a node must boot only once');
-    const { gossip, now } = this.#state;
-    if (gossip !== undefined) this.#effects.push(this.#state.reincarnate());
+    const { gossip, now, policy } = this.#state;
+    // A restored single node that reused its lost dots would seem to have a held journal's writes.
+    const isHolding = (policy as HeldPolicy).held !== undefined;
+    if (gossip !== undefined || isHolding) this.#effects.push(this.#state.reincarnate());
     this.#trigger('start');
     if (gossip !== undefined) this.#startGossip({ kind: 'load-members' });
     this.#trigger('background');
