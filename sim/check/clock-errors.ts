@@ -6,6 +6,7 @@ import { EPOCH_MS, MS } from '../lib/clock.ts';
 import type { ClockErrorsView } from '../world/ledger-view.ts';
 import type { WorldView } from '../world/world.ts';
 import type { Observed } from './checker.ts';
+import { trueMs } from './content.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -43,6 +44,13 @@ export class ClockErrors implements ClockErrorsView {
       errorMs > 2 * FAR_MS &&
       this.#aheadSince.size === 1 &&
       now.monoMs - this.#aheadSince.get(node)! < HOUR_MS;
+  }
+
+  /** A host can reveal its time in a refusal, without a step of its core. */
+  observeDelivery({ message }: Observed<'delivered'>, { nowUs, nodes }: WorldView): void {
+    const receiver = nodes[message.to];
+    if (!receiver?.isUp || nodes[message.from] === undefined) return;
+    if (Math.abs(receiver.now().wallMs - trueMs(nowUs)) > MINUTE_MS) this.areAllCorrect = false;
   }
 
   /** The least age of the sync request that this step handles, if any. */

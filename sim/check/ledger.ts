@@ -50,6 +50,7 @@ export class Ledger implements LedgerView {
     else if (seen.kind === 'durable' || seen.kind === 'replayed') this.#commit(seen);
     else if (seen.kind === 'disk') this.#replace(seen);
     else if (seen.kind === 'delivered') {
+      this.clockErrors.observeDelivery(seen, this.#world);
       const { original, to } = seen.message;
       this.hasForgery ||= original !== undefined && this.#world.nodes[to]!.isUp;
     } else if (seen.kind === 'start') {
