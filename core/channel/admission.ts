@@ -57,9 +57,10 @@ export class Admission {
   readonly #outdatedAt = new Map<string, string>();
 
   constructor(local: LocalNode) {
+    const monoMs = (): number => local.now().monoMs;
     this.#local = local;
-    this.secrets = new Secrets(() => local.secrets());
-    this.sightings = new Sightings(() => local.now().monoMs);
+    this.secrets = new Secrets(() => local.secrets(), monoMs);
+    this.sightings = new Sightings(monoMs);
   }
 
   /** The other members, by node ID. */

@@ -20,7 +20,7 @@ export type RefusalName =
   | 'no-fast-key'
   | 'busy';
 
-/** In the order that a message is checked. Those from `unbound` on arise elsewhere. */
+/** docs/internals/reference/peer-channel.md has the order of the checks. */
 export const REFUSALS: {
   readonly [name in RefusalName]: { readonly status: number; readonly line: string };
 } = {

@@ -2,13 +2,17 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Secrets, shareId } from './secrets.ts';
 
+let monoMs = 0;
+
 /** A node with the members b and c. `own` is newest first, and `pending` are the shares of b. */
 function secretsOf(own: readonly string[], pending: readonly string[] = []): Secrets {
-  const secrets = new Secrets(() =>
-    [...own, 'unmarked first'].map((fingerprint) => ({
-      fingerprint,
-      isEnforced: !fingerprint.startsWith('unmarked'),
-    })),
+  const secrets = new Secrets(
+    () =>
+      [...own, 'unmarked first'].map((fingerprint) => ({
+        fingerprint,
+        isEnforced: !fingerprint.startsWith('unmarked'),
+      })),
+    () => monoMs,
   );
   const shares = pending.flatMap((each) => [shareId('b', each), shareId('stranger', each)]);
   secrets.setMembers(new Map(Object.entries({ b: {}, c: {} })), shares);
@@ -81,6 +85,15 @@ test('a refused member counts as outdated until a sealed message proves the secr
     secrets.acceptsSealed(node, () => true);
     assert.not(secrets.isOutdated(node));
   }
+});
+
+test('a member that has stopped calling no longer counts as outdated', () => {
+  const secrets = secretsOf(['s1']);
+  secrets.acceptsSealed('b', () => false);
+  monoMs += 599_999;
+  assert.ok(secrets.isOutdated('b'));
+  monoMs += 1;
+  assert.not(secrets.isOutdated('b'));
 });
 
 test.run();

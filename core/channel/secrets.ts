@@ -1,7 +1,7 @@
 // Which cluster secret a peer must prove. A node's signing key is in its old backups too, so after a
 // rekey that key alone is not enough.
 // Invariant: a member is excused from a secret only while its share is known to be unconfirmed. So a
-// node that has restarted, has joined later or has an old database refuses an outdated copy at once.
+// node that has joined later, or has a database from before the rekey, refuses an old copy at once.
 
 /** One rotation of the cluster secret. */
 export interface Secret {
@@ -15,15 +15,21 @@ export function shareId(node: string, fingerprint: string): string {
   return `${node}/${fingerprint}`;
 }
 
+/** Twice the longest back-off of a refused node, at the default gossip interval. */
+const OUTDATED_MS = 600_000;
+
 export class Secrets {
   readonly #own: () => readonly Secret[];
   #members: ReadonlyMap<string, unknown> = new Map();
   #pendingShares: ReadonlySet<string> = new Set();
-  readonly #outdated = new Set<string>();
+  readonly #monoMs: () => number;
+  /** When each member was last refused. */
+  readonly #outdated = new Map<string, number>();
 
   /** `own`: this node's secrets, newest first. */
-  constructor(own: () => readonly Secret[]) {
+  constructor(own: () => readonly Secret[], monoMs: () => number) {
     this.#own = own;
+    this.#monoMs = monoMs;
   }
 
   setMembers(members: ReadonlyMap<string, unknown>, pendingShares: readonly string[]): void {
@@ -31,9 +37,9 @@ export class Secrets {
     this.#pendingShares = new Set(pendingShares);
   }
 
-  /** Whether a member was refused for its secret, and has sent no acceptable sealed message since. */
+  /** Whether a member was refused for its secret lately, and no sealed message was accepted since. */
   isOutdated(node: string): boolean {
-    return this.#outdated.has(node);
+    return this.#monoMs() < (this.#outdated.get(node) ?? Number.NEGATIVE_INFINITY) + OUTDATED_MS;
   }
 
   /** The fingerprint of the secret that a member's sealed messages must prove, if any. */
@@ -45,7 +51,7 @@ export class Secrets {
     const required = this.requiredOf(node);
     const isAccepted = required === undefined || proves(required);
     if (isAccepted) this.#outdated.delete(node);
-    else this.#outdated.add(node);
+    else this.#outdated.set(node, this.#monoMs());
     return isAccepted;
   }
 
@@ -55,7 +61,7 @@ export class Secrets {
       if (secret.fingerprint === fingerprint) return true;
       if (!this.#awaits(node, secret)) break;
     }
-    if (this.#members.has(node)) this.#outdated.add(node);
+    if (this.#members.has(node)) this.#outdated.set(node, this.#monoMs());
     return false;
   }
 

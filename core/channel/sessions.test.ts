@@ -239,15 +239,16 @@ test('a fast session ends in both directions when the required secret changes', 
   assert.equal([a.receive(b.fast()), b.receive(a.fast())], ['accepted', 'accepted']);
 });
 
-test('an outdated copy ends a fast session only if it has the same boot ID', () => {
+test('an outdated response ends a fast session, but a request does not', () => {
   const [a, b] = pair();
   completeRekey('s1', a, b);
   assert.is(sync(b, a), 'accepted');
-  for (const [boot, verdict] of [
-    ['restored', 'accepted'],
-    [b.boot, 'no-fast-key'],
+  for (const [kind, inAnswerTo, verdict] of [
+    ['ask', '', 'accepted'],
+    ['answer', 'hash', 'no-fast-key'],
   ] as const) {
-    assert.is(a.receive({ ...b.sealed({ boot }), proves: () => false }), 'secret');
+    const outdated = { ...b.sealed({ kind, inAnswerTo }), proves: () => false };
+    assert.is(a.receive(outdated, inAnswerTo), 'secret');
     assert.is(a.receive(b.fast()), verdict);
   }
 });

@@ -1,7 +1,7 @@
 // The rules of the peer channel: what goes into the header of a message, and which messages are
 // accepted. docs/internals/reference/peer-channel.md specifies them.
-// Invariant: no message is accepted twice. A replay either reaches the same boot of this node, which
-// has seen it, or a later boot, which it does not name. So no state need survive a restart.
+// Invariant: no message is accepted twice, unless memory is rolled back. A replay either reaches the
+// same boot of this node, which has seen it, or a later boot, which it does not name.
 // Never here: bytes or cryptography (io/peer/channel). The transport authenticates each header first.
 
 import type { NodeDescriptor } from '../gossip/members/descriptor.ts';
@@ -145,7 +145,7 @@ export class Sessions {
     if (header.to !== this.#node) refuse('recipient', header.to);
     if (header.toBoot !== this.#local.process) refuse('boot');
     // Before the sequence number, which an outdated copy must not spend.
-    if (!this.admission.acceptsEarlierSecret(from)) this.#checkSecret(header, proves);
+    if (!this.admission.acceptsEarlierSecret(from)) this.#checkSecret(expected, { header, proves });
     this.#acceptStamp(this.#sealed, header, header);
     if (kind !== expected.kind) refuse('unbound', `it is an ${kind}`);
     if (header.inAnswerTo !== expected.inAnswerTo) refuse('unbound');
@@ -203,11 +203,11 @@ export class Sessions {
     requireFresh(stamp.issueMs, this.#local.now().wallMs, this.#limits);
   }
 
-  #checkSecret({ from, boot }: Parties, proves: SealedMessage['proves']): void {
+  #checkSecret({ kind, from, inAnswerTo }: Expected, { header, proves }: SealedMessage): void {
     this.#followRekey(from);
     if (this.admission.secrets.acceptsSealed(from, proves)) return;
-    // A resumed snapshot has the boot ID of the process that has proved the secret.
-    if (this.#peers.get(from)?.boot === boot) this.#endSession(from);
+    // Our request has given a session key to this process. A refused request may be a replay.
+    if (kind === 'answer' && header.inAnswerTo === inAnswerTo) this.#endSession(from);
     refuse('secret');
   }
 

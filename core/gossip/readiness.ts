@@ -13,7 +13,7 @@
 
 import { assert } from '../lib/assert.ts';
 import type { Transitions } from '../lib/transitions.ts';
-import { type ClockVerdict, clockErrorOf } from './clocks/peer-clocks.ts';
+import { type ClockVerdict, clockErrorOf } from './clocks/peer-health.ts';
 import { DUPLICATE_REASON } from './members/duplicates.ts';
 import type { MembershipView } from './members/membership.ts';
 

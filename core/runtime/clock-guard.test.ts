@@ -105,7 +105,7 @@ test('a correction ends a doubt, however long before the restart the jump was', 
 
 test('a node that its peers have stopped doubts its clock after a restart without them', () => {
   const rig = new Rig();
-  rig.submit({ kind: 'measure-clocks', hasStopped: true });
+  rig.submit({ kind: 'probe-peers', hasStopped: true });
   assert.is(doubtOf(restarted(rig, 0)), 'other nodes have disagreed with the clock');
 });
 

@@ -5,7 +5,7 @@
 // it was confirmed, the clock is never trusted while as many nodes disagree as agree.
 
 import { ClockJumps, isLargeGap } from '../gossip/clocks/clock-jumps.ts';
-import type { OwnClock } from '../gossip/clocks/peer-clocks.ts';
+import type { OwnClock } from '../gossip/clocks/peer-health.ts';
 import { formatOffset, formatTime, pluralize } from '../lib/time.ts';
 import { type Context, slot } from './context.ts';
 import type { App, Persist, RuntimeEffect } from './contract.ts';

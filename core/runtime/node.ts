@@ -51,7 +51,7 @@ const NETWORK_INPUTS: ReadonlySet<string> = new Set<NetworkInput['kind']>([
   'handshake',
   'handshake-failed',
   'duplicate',
-  'measure-clocks',
+  'probe-peers',
 ]);
 /** Nothing writes this key, so a wait for it is a plain delay. */
 const pause = () => ({ wait: { key: { kind: 'pause', id: '' }, ms: LIMITS.jobPauseMs } });
@@ -119,8 +119,7 @@ export class Node<A extends App, Command extends Named> {
 
   step(now: Now, input: RuntimeInput<A, Command> | A['input']): readonly RuntimeEffect<A>[] {
     this.#state.now = now;
-    const isOverruled =
-      input.kind === 'measure-clocks' && 'hasStopped' in input && input.hasStopped;
+    const isOverruled = input.kind === 'probe-peers' && 'hasStopped' in input && input.hasStopped;
     this.#effects = watchClock<A>(this.#state, isOverruled === true);
     if (typeof (input as { from?: unknown }).from === 'string') {
       this.#gossip({ kind: 'contact', peer: (input as { from: string }).from });

@@ -10,7 +10,7 @@ import {
   refuse,
   SENDER_REJECTED,
 } from '../../core/channel/refusal.ts';
-import { clockErrorOf, type LocalState } from '../../core/gossip/clocks/peer-clocks.ts';
+import { clockErrorOf, type LocalState } from '../../core/gossip/clocks/peer-health.ts';
 import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
 import { type InquiryRole, supersedes } from '../../core/gossip/members/duplicates.ts';
 import type { Json } from '../../core/lib/json.ts';

@@ -1,4 +1,4 @@
-// Passes what syncs show about peers' clocks to core/gossip/clocks/peer-clocks.ts, and reports
+// Passes what syncs show about peers' clocks to core/gossip/clocks/peer-health.ts, and reports
 // clock skew in the log and as a metric. For a response this is the Date header, which is
 // unauthenticated and has whole seconds only, but which every release sends even when it rejects
 // our request.
@@ -6,8 +6,8 @@
 import {
   type ClockVerdict,
   type LocalState,
-  PeerClocks,
-} from '../../core/gossip/clocks/peer-clocks.ts';
+  PeerHealth,
+} from '../../core/gossip/clocks/peer-health.ts';
 import type { Now } from '../../core/lib/time.ts';
 import { formatOffset } from '../../core/lib/time.ts';
 import { hostNow } from '../host.ts';
@@ -20,12 +20,12 @@ export class ClockSkew {
   readonly #metrics: Metrics;
   readonly #peerLog: PeerLog;
   readonly #now: () => Now;
-  readonly peers: PeerClocks;
+  readonly peers: PeerHealth;
   /** The advertised URLs, by node ID. */
   #urls: ReadonlyMap<string, string> = new Map();
 
   constructor(metrics: Metrics, peerLog: PeerLog, local?: LocalState, now: () => Now = hostNow) {
-    this.peers = new PeerClocks(local);
+    this.peers = new PeerHealth(local);
     this.#metrics = metrics;
     this.#peerLog = peerLog;
     this.#now = now;

@@ -228,7 +228,7 @@ export class ServerEngine implements Engine {
       answered(response ?? respondWithoutNode(this.#policy, web));
     if (driver !== undefined && admitsClients(this.#conditions))
       return driver.request(web, orFallback);
-    this.#measureClocks();
+    this.#probePeers();
     orFallback(undefined);
     return () => {};
   };
@@ -323,12 +323,12 @@ export class ServerEngine implements Engine {
     this.#supervisor.check();
     const { running, usable } = this.#supervisor;
     this.#peerWatch.check(running?.membership?.calls, usable?.node.context.gossip);
-    this.#measureClocks();
+    this.#probePeers();
     if (usable !== undefined) this.#ownCertificates.flush(usable.driver);
     this.#tokens.check();
   }
 
-  #measureClocks(): void {
+  #probePeers(): void {
     const { usable } = this.#supervisor;
     const input = usable?.membership?.calls.clocks.peers.takeMeasurement(hostNow());
     if (input !== undefined) usable!.driver.submit(input);

@@ -41,7 +41,7 @@ function judge(at: Process, step: Observed<'step'>, context: Context): string | 
   const jumpMs = Math.abs(now.wallMs - now.monoMs - (at.offsetMs ?? now.wallMs - now.monoMs));
   const hasJumped = jumpMs >= LIMITS.clockJumpMs;
   const mustDoubt = jumpMs - at.jumpedMs > LIMITS.clockGapMs;
-  const isOverruled = input.kind === 'measure-clocks' && input.hasStopped;
+  const isOverruled = input.kind === 'probe-peers' && input.hasStopped;
   at.offsetMs = now.wallMs - now.monoMs;
   if (hasJumped) at.jumpedMs += jumpMs;
   if (hasJumped || isOverruled || (isFirst && at.isStored)) at.causeMonoMs = now.monoMs;

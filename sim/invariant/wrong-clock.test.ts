@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
+import { PeerHealth } from '../../core/gossip/clocks/peer-health.ts';
 import { patch } from '../check/mutant.ts';
 import { SECOND } from '../lib/clock.ts';
 import { quiet } from '../options/table.ts';
@@ -53,7 +53,7 @@ test('a node that missed its jump is excused if its peer cannot report it', () =
 });
 
 test('a node that saw its jump, or whose peer reports it, must stop serving', () => {
-  const undo = patch(PeerClocks, 'checked', () => () => {})();
+  const undo = patch(PeerHealth, 'checked', () => () => {})();
   try {
     const runs = [runWith(WITHOUT_REPORTS, [JUMP]), runWith(WITH_REPORTS, [JUMP, RESTART])];
     for (const { violations } of runs)

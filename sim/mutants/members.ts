@@ -3,7 +3,7 @@
 import { HLC_ZERO, nextTimestamp } from '../../core/crdt/hlc.ts';
 import { Bootstrap } from '../../core/gossip/bootstrap/bootstrap.ts';
 import { Download } from '../../core/gossip/bootstrap/download.ts';
-import { PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
+import { PeerHealth } from '../../core/gossip/clocks/peer-health.ts';
 import { RebuildDetector } from '../../core/gossip/members/rebuild-detector.ts';
 import { State } from '../../core/runtime/state.ts';
 import { type Mutant, onEffect, onStep, type Patch, patch } from '../check/mutant.ts';
@@ -54,7 +54,7 @@ export const MEMBERS: readonly Mutant[] = [
     violates: 'a node with a wrong clock serves no clients',
     seeds: 24,
     options: { nodes: 3, skewMs: 1_000_000, clockCheck: 1, safetySecs: 15 },
-    patches: [patch(PeerClocks, 'observe', () => () => {})],
+    patches: [patch(PeerHealth, 'observe', () => () => {})],
   },
   {
     name: "counts each peer's clock twice",
@@ -63,8 +63,8 @@ export const MEMBERS: readonly Mutant[] = [
     seeds: 8,
     options: { skewMs: 3_000_000, clockCheck: 1, safetySecs: 15 },
     patches: [
-      patch(PeerClocks, 'observe', (real) => {
-        return function (this: PeerClocks, peer, theirMs, now) {
+      patch(PeerHealth, 'observe', (real) => {
+        return function (this: PeerHealth, peer, theirMs, now) {
           for (const name of [peer, `${peer} again`]) real.call(this, name, theirMs, now);
         };
       }),
@@ -83,7 +83,7 @@ export const MEMBERS: readonly Mutant[] = [
       safetySecs: 40,
     },
     script: [SMALL_JUMP],
-    patches: [patch(PeerClocks, 'checked', () => () => {})],
+    patches: [patch(PeerHealth, 'checked', () => () => {})],
   },
   {
     name: 'takes timestamps from the wall clock alone',

@@ -129,6 +129,7 @@ const RENAMED_PROBE = new RegExp(Object.keys(PROBES).join('|'), 'g');
 
 /** Applied in this order. A message follows its receiver, as in `n0 → n1 sync-request 7`. */
 const EVENTS: readonly (readonly [current: RegExp, former: string])[] = [
+  [/probe-peers/g, 'measure-clocks'],
   [/sync-request from/g, 'asked by'],
   [/sync-response from/g, 'told by'],
   [/sync-request(?: to)?/g, 'ask'],

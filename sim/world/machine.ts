@@ -4,7 +4,7 @@
 
 import type { Draft } from '../../core/crdt/record.ts';
 import type { Schema } from '../../core/crdt/schema.ts';
-import type { OwnClock } from '../../core/gossip/clocks/peer-clocks.ts';
+import type { OwnClock } from '../../core/gossip/clocks/peer-health.ts';
 import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
 import { assert } from '../../core/lib/assert.ts';
 import type { Now } from '../../core/lib/time.ts';

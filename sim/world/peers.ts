@@ -3,7 +3,7 @@
 
 import { isIgnored } from '../../core/channel/admission.ts';
 import type { RefusalName } from '../../core/channel/refusal.ts';
-import type { PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
+import type { PeerHealth } from '../../core/gossip/clocks/peer-health.ts';
 import type { Json } from '../../core/lib/json.ts';
 import type { PeerRequest } from '../../core/runtime/host/peer-calls.ts';
 import type { Members } from '../../core/runtime/host/ports.ts';
@@ -17,7 +17,7 @@ import { hasFeature } from './release.ts';
 import { type Owner, processOf, Transport } from './transport.ts';
 
 export class Peers {
-  readonly clocks: PeerClocks;
+  readonly clocks: PeerHealth;
   readonly calls: Calls;
   readonly #transport: Transport;
 

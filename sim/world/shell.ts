@@ -7,7 +7,7 @@ import {
   type ClockVerdict,
   clockErrorOf,
   type OwnClock,
-} from '../../core/gossip/clocks/peer-clocks.ts';
+} from '../../core/gossip/clocks/peer-health.ts';
 import type { NodeDescriptor } from '../../core/gossip/members/descriptor.ts';
 import { acceptsAcme, clientService } from '../../core/gossip/readiness.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
@@ -230,12 +230,12 @@ export class Process {
     this.#isWatchingClock = true;
     this.#startTimer(Math.max(LIMITS.storageCheckMs, this.#env.options.gossipIntervalMs), () => {
       this.#isWatchingClock = false;
-      this.#measureClocks();
+      this.#probePeers();
       this.#watchClock();
     });
   }
 
-  #measureClocks(): void {
+  #probePeers(): void {
     const input = this.#peers.clocks.takeMeasurement(this.#machine.now());
     if (input !== undefined) this.host.submit(input);
   }
@@ -260,7 +260,7 @@ export class Process {
     if (!this.#listensOnlyWhenReady) return false;
     const machine = this.#machine;
     const signerError = this.#checkSigner();
-    if (signerError !== undefined) this.later(TURN_US, () => this.#measureClocks());
+    if (signerError !== undefined) this.later(TURN_US, () => this.#probePeers());
     const host = {
       outage: this.host.isStalled ? 'stalled' : undefined,
       isStopping: false,
@@ -281,7 +281,7 @@ export class Process {
     const { queue } = this.#env;
     const node = this.#machine.index;
     this.#env.observe({ kind: 'note', atUs: queue.nowUs, node, client: -1, text: WRONG_CLOCK });
-    this.#measureClocks();
+    this.#probePeers();
     return true;
   }
 

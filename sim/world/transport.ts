@@ -2,7 +2,7 @@
 // channel, its view of its peers' clocks, and the network.
 
 import { type RefusalName, refuse } from '../../core/channel/refusal.ts';
-import { type LocalState, PeerClocks } from '../../core/gossip/clocks/peer-clocks.ts';
+import { type LocalState, PeerHealth } from '../../core/gossip/clocks/peer-health.ts';
 import type { StartTimer } from '../../core/runtime/exchanges.ts';
 import type { Host } from '../../core/runtime/host/host.ts';
 import type { Endpoint } from '../plan/plan.ts';
@@ -31,13 +31,13 @@ export class Transport {
   readonly env: Environment;
   readonly owner: Owner;
   readonly channel: Channel;
-  readonly clocks: PeerClocks;
+  readonly clocks: PeerHealth;
 
   constructor(env: Environment, owner: Owner) {
     this.env = env;
     this.owner = owner;
     this.channel = new Channel(env, owner);
-    this.clocks = new PeerClocks(owner);
+    this.clocks = new PeerHealth(owner);
   }
 
   send(to: Endpoint, content: Content): void {

@@ -1,6 +1,6 @@
 // The table of the clocks that peers report in their syncs. Expiry, tombstone GC, pruning and
 // recalls all go by it, so that one wrong clock removes nothing.
-// Invariant: only authenticated messages change it. The host's measurements (peer-clocks.ts) also
+// Invariant: only authenticated messages change it. The host's measurements (peer-health.ts) also
 // use rejected and unauthenticated ones, so they can take a node out of service, but never delete.
 
 import { LIMITS } from '../../lib/limits.ts';

@@ -54,7 +54,7 @@ export class Peers {
    * Runs a round with every peer now, whatever its back-off. The host reads their clocks in it, every
    * few seconds. So a peer that is down stays down, or every barrier would wait for it and time out.
    */
-  measureClocks(monoMs: number, out: Effects): void {
+  probePeers(monoMs: number, out: Effects): void {
     for (const link of this.#links.active) link.skipBackOff();
     for (const peer of this.#membership.peers)
       if (this.#rounds.beginRequest(peer, monoMs)) this.sync(peer, out, 'round');

@@ -2,7 +2,7 @@
 // client for calling peers, and the core's gossip options. Invariant: keys are durable before any
 // peer sees them, and belong to the node permanently.
 
-import type { LocalState } from '../../../core/gossip/clocks/peer-clocks.ts';
+import type { LocalState } from '../../../core/gossip/clocks/peer-health.ts';
 import type { GossipOptions } from '../../../core/gossip/gossip.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
 import type { Result } from '../../../core/runtime/result.ts';

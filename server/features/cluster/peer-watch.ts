@@ -1,7 +1,7 @@
 // Periodic checks of a node's contact with its peers: its clock, URL, secret and one-way links.
 // Invariant: each change is logged once, even across restarts of the core.
 
-import type { ClockVerdict } from '../../../core/gossip/clocks/peer-clocks.ts';
+import type { ClockVerdict } from '../../../core/gossip/clocks/peer-health.ts';
 import { hostNow } from '../../../io/host.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Calls } from '../../../io/peer/calls.ts';

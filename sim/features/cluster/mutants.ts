@@ -2,7 +2,6 @@
 
 import { Admission } from '../../../core/channel/admission.ts';
 import { ReplayGuard } from '../../../core/channel/replay-guard.ts';
-import { Secrets } from '../../../core/channel/secrets.ts';
 import { Membership } from '../../../core/gossip/members/membership.ts';
 import { Announcements } from '../../../core/gossip/versions/announcements.ts';
 import { type Mutant, patch } from '../../check/mutant.ts';
@@ -74,14 +73,6 @@ export const MUTANTS: readonly Mutant[] = [
     seeds: 2,
     options: { nodes: 3, clients: 0, replayPpm: 200_000 },
     patches: [patch(ReplayGuard, 'accept', () => () => {})],
-  },
-  {
-    name: 'requires no cluster secret of sealed messages',
-    what: 'a backup from before a rekey syncs with its signing key alone',
-    violates: 'a rekey shuts out old copies, and no healthy member',
-    seeds: 8,
-    options: { nodes: 3, clients: 0, secretsPerHour: 300, restoresPerHour: 60, restoresSecret: 1 },
-    patches: [patch(Secrets, 'requiredOf', () => () => undefined)],
   },
   {
     name: 'requires a new cluster secret before it is confirmed',

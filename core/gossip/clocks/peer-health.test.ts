@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Direction, type OwnClock, PeerClocks } from './peer-clocks.ts';
+import { type Direction, type OwnClock, PeerHealth } from './peer-health.ts';
 
 /** `secs` holds how far each clock is off. */
 class Cluster {
   readonly secs: number[];
-  readonly nodes: PeerClocks[];
+  readonly nodes: PeerHealth[];
   readonly unready = new Set<number>();
   readonly ownClocks = new Map<number, OwnClock>();
   toleranceSecs = 30;
@@ -40,8 +40,8 @@ class Cluster {
     return this;
   }
 
-  #start(node: number): PeerClocks {
-    return new PeerClocks({
+  #start(node: number): PeerHealth {
+    return new PeerHealth({
       ownClock: () => this.ownClocks.get(node) ?? 'steady',
       isReady: () => !this.unready.has(node),
     });
@@ -252,7 +252,7 @@ test('after any jumps and restarts, some node is ready, and so is a majority tha
 });
 
 test('a peer is skewed for an hour after its clock was found over ten minutes off', () => {
-  const clocks = new PeerClocks();
+  const clocks = new PeerHealth();
   const at = (ms: number) => ({ wallMs: ms, monoMs: ms });
   clocks.observe('near', 600_000, at(0));
   clocks.observe('far', -600_001, at(0));
@@ -269,7 +269,7 @@ test('a node without its signer relies on a peer only while that keeps saying it
   cluster.round();
   assert.ok(canPeerIssue());
   assert.equal(clocks.takeMeasurement(cluster.now(0)), {
-    kind: 'measure-clocks',
+    kind: 'probe-peers',
     hasStopped: false,
   });
   cluster.pass(5000);

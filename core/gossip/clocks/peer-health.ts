@@ -71,7 +71,7 @@ interface Peer {
   readonly rejected: Set<Direction>;
 }
 
-export class PeerClocks {
+export class PeerHealth {
   readonly #peers = new Map<string, Peer>();
   /** Our offset at the last contact. A node that was cut off is judged by it until the next one. */
   #ownOffsetMs = 0;
@@ -209,7 +209,7 @@ export class PeerClocks {
     if (verdict === undefined && this.#signerLostMonoMs === undefined) return undefined;
     this.#measureMonoMs = now.monoMs + MEASURE_PAUSE_MS;
     for (const peer of this.#peers.values()) peer.silentSinceMonoMs ??= now.monoMs;
-    return { kind: 'measure-clocks', hasStopped: verdict?.action === 'stop' };
+    return { kind: 'probe-peers', hasStopped: verdict?.action === 'stop' };
   }
 
   #errorAgainst(peer: Peer, { wallMs, monoMs }: Now): Explanation | undefined {
