@@ -119,7 +119,7 @@ export class Admission {
    */
   answer(theirs: Hello, fingerprint: string): Hello {
     const { node } = theirs.descriptor;
-    if (!this.acceptsEarlierSecret(node) && !this.secrets.acceptsHandshake(node, fingerprint))
+    if (!this.acceptsEarlierSecret(node) && !this.secrets.admitHandshake(node, fingerprint))
       refuse('secret');
     this.#checkOwnKey(theirs);
     const { process, inquiry } = theirs.presence ?? {};

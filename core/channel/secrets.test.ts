@@ -21,9 +21,9 @@ function secretsOf(own: readonly string[], pending: readonly string[] = []): Sec
 
 test('an unmarked secret is required in handshakes, but not in sealed messages', () => {
   const secrets = secretsOf(['unmarked second']);
-  assert.ok(secrets.acceptsSealed('b', () => false));
-  assert.ok(secrets.acceptsHandshake('b', 'unmarked second'));
-  assert.not(secrets.acceptsHandshake('b', 'unmarked first'));
+  assert.ok(secrets.admitSealed('b', () => false));
+  assert.ok(secrets.admitHandshake('b', 'unmarked second'));
+  assert.not(secrets.admitHandshake('b', 'unmarked first'));
 });
 
 test('an unmarked secret does not end the enforcement of an earlier one', () => {
@@ -32,39 +32,39 @@ test('an unmarked secret does not end the enforcement of an earlier one', () => 
 
 test('a member without a pending share must prove the newest secret', () => {
   const secrets = secretsOf(['s2', 's1']);
-  assert.ok(secrets.acceptsSealed('b', (secret) => secret === 's2'));
-  assert.not(secrets.acceptsSealed('b', (secret) => secret !== 's2'));
-  assert.not(secrets.acceptsHandshake('b', 's1'));
+  assert.ok(secrets.admitSealed('b', (secret) => secret === 's2'));
+  assert.not(secrets.admitSealed('b', (secret) => secret !== 's2'));
+  assert.not(secrets.admitHandshake('b', 's1'));
 });
 
 test('a pending share excuses only its member, and only from its secret', () => {
   const secrets = secretsOf(['s2', 's1'], ['s2']);
   assert.is(secrets.requiredOf('b'), 's1');
   assert.is(secrets.requiredOf('c'), 's2');
-  assert.ok(secrets.acceptsHandshake('b', 's2'));
-  assert.ok(secrets.acceptsHandshake('b', 's1'));
-  assert.not(secrets.acceptsHandshake('b', 'unmarked first'));
-  assert.not(secrets.acceptsHandshake('c', 's1'));
+  assert.ok(secrets.admitHandshake('b', 's2'));
+  assert.ok(secrets.admitHandshake('b', 's1'));
+  assert.not(secrets.admitHandshake('b', 'unmarked first'));
+  assert.not(secrets.admitHandshake('c', 's1'));
 });
 
 test('a pending share does not excuse a node that is not a member', () => {
   const secrets = secretsOf(['s1'], ['s1']);
-  assert.not(secrets.acceptsHandshake('stranger', 'unmarked first'));
+  assert.not(secrets.admitHandshake('stranger', 'unmarked first'));
   assert.not(secrets.isOutdated('stranger'));
-  assert.ok(secrets.acceptsHandshake('stranger', 's1'));
+  assert.ok(secrets.admitHandshake('stranger', 's1'));
 });
 
 test('a member that has missed several rekeys proves the secret from before them', () => {
   const secrets = secretsOf(['s3', 's2', 's1'], ['s3', 's2']);
   assert.is(secrets.requiredOf('b'), 's1');
-  assert.ok(secrets.acceptsHandshake('b', 's1'));
+  assert.ok(secrets.admitHandshake('b', 's1'));
 });
 
 test('a skipped share excuses nothing once a later one is confirmed', () => {
   const secrets = secretsOf(['s3', 's2', 's1'], ['s2']);
   assert.is(secrets.requiredOf('b'), 's3');
-  assert.not(secrets.acceptsHandshake('b', 's2'));
-  assert.not(secrets.acceptsHandshake('b', 's1'));
+  assert.not(secrets.admitHandshake('b', 's2'));
+  assert.not(secrets.admitHandshake('b', 's1'));
 });
 
 test('of two concurrent secrets, a member proves the highest that it has confirmed', () => {
@@ -78,18 +78,18 @@ test('of two concurrent secrets, a member proves the highest that it has confirm
 
 test('a refused member counts as outdated until a sealed message proves the secret', () => {
   const secrets = secretsOf(['s1']);
-  secrets.acceptsSealed('b', () => false);
-  secrets.acceptsHandshake('c', 'unmarked first');
+  secrets.admitSealed('b', () => false);
+  secrets.admitHandshake('c', 'unmarked first');
   for (const node of ['b', 'c']) {
     assert.ok(secrets.isOutdated(node));
-    secrets.acceptsSealed(node, () => true);
+    secrets.admitSealed(node, () => true);
     assert.not(secrets.isOutdated(node));
   }
 });
 
 test('a member that has stopped calling no longer counts as outdated', () => {
   const secrets = secretsOf(['s1']);
-  secrets.acceptsSealed('b', () => false);
+  secrets.admitSealed('b', () => false);
   monoMs += 599_999;
   assert.ok(secrets.isOutdated('b'));
   monoMs += 1;

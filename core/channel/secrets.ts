@@ -47,7 +47,7 @@ export class Secrets {
     return this.#own().find((each) => each.isEnforced && !this.#awaits(node, each))?.fingerprint;
   }
 
-  acceptsSealed(node: string, proves: (fingerprint: string) => boolean): boolean {
+  admitSealed(node: string, proves: (fingerprint: string) => boolean): boolean {
     const required = this.requiredOf(node);
     const isAccepted = required === undefined || proves(required);
     if (isAccepted) this.#outdated.delete(node);
@@ -56,7 +56,7 @@ export class Secrets {
   }
 
   /** For a request under the secret with this fingerprint. */
-  acceptsHandshake(node: string, fingerprint: string): boolean {
+  admitHandshake(node: string, fingerprint: string): boolean {
     for (const secret of this.#own()) {
       if (secret.fingerprint === fingerprint) return true;
       if (!this.#awaits(node, secret)) break;

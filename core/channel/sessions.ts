@@ -205,7 +205,7 @@ export class Sessions {
 
   #checkSecret({ kind, from, inAnswerTo }: Expected, { header, proves }: SealedMessage): void {
     this.#followRekey(from);
-    if (this.admission.secrets.acceptsSealed(from, proves)) return;
+    if (this.admission.secrets.admitSealed(from, proves)) return;
     // Our request has given a session key to this process. A refused request may be a replay.
     if (kind === 'answer' && header.inAnswerTo === inAnswerTo) this.#endSession(from);
     refuse('secret');

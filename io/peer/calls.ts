@@ -143,7 +143,7 @@ export class Calls implements PeerPort {
   /** Whether a member runs twice, or has yielded to a copy of itself. */
   readonly hasCopy = (node: string): boolean => this.#channel.sightings.hasCopy(node);
 
-  /** Whether the node at this URL has refused this node's cluster secret in the last call. */
+  /** Whether the contact error at this URL is a refusal of this node's cluster secret. */
   readonly refusesSecret = (url: string): boolean => this.#contactErrors.refusesSecret(url);
 
   /** Also true of a healthy member while an old copy of it is calling. */

@@ -21,11 +21,11 @@ export const OWN_URL: string =
 
 export const OUTDATED_SECRET = {
   problem: 'this node has an outdated cluster secret, so its peers refuse it',
-  fix: 'copy cluster-secret.pem from a current node, and restart this one',
+  fix: 'keep clients away, copy cluster-secret.pem from a current node, and restart this one',
 } as const;
 export const OUTDATED_PEER = {
   problem: 'has an outdated cluster secret, or runs a release before 0.8',
-  fix: "give it this node's cluster-secret.pem, upgrade it if needed, and restart it",
+  fix: 'if it is yours, give it the current cluster-secret.pem or upgrade it, and restart it',
 } as const;
 
 /** A peer has refused our secret. That response is unauthenticated, so it only leads to advice. */

@@ -330,7 +330,7 @@ export class ServerEngine implements Engine {
 
   #probePeers(): void {
     const { usable } = this.#supervisor;
-    const input = usable?.membership?.calls.clocks.peers.takeMeasurement(hostNow());
+    const input = usable?.membership?.calls.clocks.peers.takeProbe(hostNow());
     if (input !== undefined) usable!.driver.submit(input);
   }
 

@@ -236,7 +236,7 @@ export class Process {
   }
 
   #probePeers(): void {
-    const input = this.#peers.clocks.takeMeasurement(this.#machine.now());
+    const input = this.#peers.clocks.takeProbe(this.#machine.now());
     if (input !== undefined) this.host.submit(input);
   }
 

@@ -171,8 +171,8 @@ test('while syncs work, only a clock that is over ten minutes off is out', () =>
 test('a node holds back its clients from the jump on, and stops once a peer has answered', () => {
   const cluster = tolerant(0, 0).set(1, 3600);
   assert.equal(cluster.actions, [undefined, 'hold']);
-  assert.ok(cluster.nodes[1]!.takeMeasurement(cluster.now(1)));
-  assert.not(cluster.nodes[1]!.takeMeasurement(cluster.now(1)), 'one at a time');
+  assert.ok(cluster.nodes[1]!.takeProbe(cluster.now(1)));
+  assert.not(cluster.nodes[1]!.takeProbe(cluster.now(1)), 'one at a time');
   cluster.sync(1, 0);
   assert.equal(cluster.actions, [undefined, 'stop']);
 });
@@ -214,7 +214,7 @@ test('a node that cannot call its peer stays out while that peer keeps calling',
 
 test('a peer that dies right after its own call is given up after five seconds', () => {
   const cluster = tolerant(0, 0).round([0]).set(1, 3600);
-  cluster.nodes[1]!.takeMeasurement(cluster.now(1));
+  cluster.nodes[1]!.takeProbe(cluster.now(1));
   assert.equal(cluster.pass(5000).actions, [undefined, 'serve']);
   assert.equal(cluster.pass(3_600_000).actions, [undefined, undefined]);
 });
@@ -268,14 +268,14 @@ test('a node without its signer relies on a peer only while that keeps saying it
   assert.not.ok(canPeerIssue());
   cluster.round();
   assert.ok(canPeerIssue());
-  assert.equal(clocks.takeMeasurement(cluster.now(0)), {
+  assert.equal(clocks.takeProbe(cluster.now(0)), {
     kind: 'probe-peers',
     hasStopped: false,
   });
   cluster.pass(5000);
   assert.not.ok(canPeerIssue());
   clocks.noteSigner(true, cluster.now(0).monoMs);
-  assert.is(clocks.takeMeasurement(cluster.now(0)), undefined);
+  assert.is(clocks.takeProbe(cluster.now(0)), undefined);
 });
 
 test('nodes that lose their signers never all rely on each other', () => {

@@ -203,7 +203,7 @@ export class PeerHealth {
   }
 
   /** The input that starts a sync with all peers, if a decision needs their latest state now. */
-  takeMeasurement(now: Now): NetworkInput | undefined {
+  takeProbe(now: Now): NetworkInput | undefined {
     if (now.monoMs < this.#measureMonoMs) return undefined;
     const verdict = this.verdict(now);
     if (verdict === undefined && this.#signerLostMonoMs === undefined) return undefined;

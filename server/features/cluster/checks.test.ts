@@ -34,9 +34,10 @@ test('each problem of the cluster is one finding with a next step', () => {
 
 test('a node with an outdated secret is told that, and does not blame its peers', () => {
   const waiting = { ready: false, awaitsData: true, strangers: ['http://c'] };
+  const secretRefusedBy = ['http://c', NODE_A.members[0]!.url];
   const oneWay = withPeer({ reachable: false, blocked: 'outgoing' });
   for (const change of [waiting, oneWay, withPeer({ reachable: null })]) {
-    const { problems } = healthOf({ ...NODE_A, ...change, hasOutdatedSecret: true });
+    const { problems } = healthOf({ ...NODE_A, ...change, secretRefusedBy });
     assert.equal(
       problems.map(({ code, subject, command }) => [code, subject, command]),
       [['secret-outdated', 'A', undefined]],
@@ -55,8 +56,16 @@ test('a member with an outdated secret is reported only while it does not sync',
   assert.is(findingsOf(uncalled)[0]!.code, 'secret-outdated');
 });
 
+test("one peer's refusal does not hide the outage of another", () => {
+  const change = { ...withPeer({ reachable: false }), secretRefusedBy: ['http://c'] };
+  assert.equal(
+    findingsOf(change).map(({ code }) => code),
+    ['secret-outdated', 'node-unreachable'],
+  );
+});
+
 test('a removed node is told to rejoin, whatever its secret', () => {
-  const status = { ...NODE_A, ready: false, removed: ['A'], hasOutdatedSecret: true };
+  const status = { ...NODE_A, ready: false, removed: ['A'], secretRefusedBy: ['http://b'] };
   assert.is(healthOf(status).problems[0]!.command, 'akamu node rejoin');
 });
 

@@ -29,9 +29,7 @@ async function remove(logs: readonly unknown[], isForced = false, responder?: st
   };
   const side = {
     command,
-    cluster: {
-      calls: { identify, hasCopy: () => responder === 'a copy', refusesSecret: () => false },
-    },
+    cluster: { calls: { identify, hasCopy: () => responder === 'a copy' } },
   } as unknown as OperatorSide;
   const result = await removeMember(side, 'b', isForced);
   assert.is(isRemoved, result?.ok === true);

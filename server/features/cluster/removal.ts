@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { done, refusal } from '../../../core/runtime/result.ts';
+import { OUTDATED_SECRET, OutdatedSecretError } from '../../../io/peer/contact-errors.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 
 const USE_FORCE = 'use --force ("force": true in the API)';
@@ -57,7 +58,11 @@ async function refuseMember({ command, cluster }: OperatorSide, node: string) {
   const url = members.find((member) => member.node === node)?.url;
   if (url === undefined) return undefined;
   // It is called now, because the last sync may be old.
-  const found = await cluster?.calls.identify(url).catch(() => undefined);
-  if (found?.node === node || cluster?.calls.refusesSecret(url)) return STILL_RUNNING;
+  try {
+    if ((await cluster?.calls.identify(url))?.node === node) return STILL_RUNNING;
+  } catch (error) {
+    if (error instanceof OutdatedSecretError)
+      return refusal('conflict', OUTDATED_SECRET.problem, OUTDATED_SECRET.fix);
+  }
   return awaitsData && (source ?? node) === node ? HOLDS_DATA : undefined;
 }

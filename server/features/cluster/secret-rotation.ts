@@ -11,7 +11,11 @@ import { errorMessage } from '../../../core/lib/errors.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import { done, type Refusal, type Result, refusal } from '../../../core/runtime/result.ts';
 import type { Log } from '../../../io/log.ts';
-import { OUTDATED_PEER, OUTDATED_SECRET } from '../../../io/peer/contact-errors.ts';
+import {
+  OUTDATED_PEER,
+  OUTDATED_SECRET,
+  OutdatedSecretError,
+} from '../../../io/peer/contact-errors.ts';
 import { type ClusterSecret, SEED_BYTES } from '../../../io/peer/identity/cluster-secret.ts';
 import { markedKey } from '../../../io/peer/identity/marked-key.ts';
 import { openShare, sealShare } from '../../../io/peer/identity/secret-share.ts';
@@ -139,18 +143,19 @@ export class SecretRotation {
     const errors = others.map(async ({ node, url }) => {
       const reason = await calls?.identify(url).then(
         (found) => (found.node === node ? undefined : 'another node responds there'),
-        (error: unknown) => errorMessage(error),
+        (error: Error) => error,
       );
       if (reason === undefined) return undefined;
       const status = await this.#options.driver.command({ kind: 'status' });
       const names = status?.ok ? status.value.names : {};
       const name = nodeName(names, node);
-      if (calls?.refusesSecret(url))
+      if (reason instanceof OutdatedSecretError)
         return refusal('conflict', OUTDATED_SECRET.problem, OUTDATED_SECRET.fix);
       if (calls?.hasOutdatedSecret(node))
         return refusal('conflict', `node ${name} ${OUTDATED_PEER.problem}`, OUTDATED_PEER.fix);
       const fix = `start it, or remove it with: ${removalCommand(names, node)}`;
-      return refusal('conflict', `cannot reach node ${name} at ${url} (${reason})`, fix);
+      const problem = `cannot reach node ${name} at ${url} (${errorMessage(reason)})`;
+      return refusal('conflict', problem, fix);
     });
     return (await Promise.all(errors)).find((error) => error !== undefined);
   }

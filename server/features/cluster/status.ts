@@ -44,7 +44,7 @@ export function withReasons(
     ...readiness,
     members,
     needsPeer,
-    hasOutdatedSecret: urls.some(calls.refusesSecret),
+    secretRefusedBy: urls.filter(calls.refusesSecret),
     reasons: Object.fromEntries([...known, ...copied]),
   };
 }

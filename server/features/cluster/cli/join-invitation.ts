@@ -88,6 +88,7 @@ async function passphraseOf(values: OptionValues, { prompt }: Context): Promise<
   return answer;
 }
 
+/** Unless the operator gives the address, this calls the cluster, and so also checks the secret. */
 async function addressOf({ urls, files }: Invitation, values: OptionValues): Promise<string> {
   if (values.has('address')) return requireAnswer(addressQuestion([]), 'address', values);
   const route = await routeTo(urls);

@@ -76,7 +76,7 @@ test('an old invitation and an old snapshot are told of their secret, and how to
   for (const command of ['status', 'ready']) await says(b, command, OWN);
   assert.match(b.logTail(), OWN);
   assert.ok(await b.isReady(), 'an unauthenticated refusal must not stop a node');
-  await says(b, `node remove ${new URL(a.adminUrl).host}`, /still running/);
+  await says(b, `node remove ${new URL(a.adminUrl).host}`, OWN);
 
   await b.stop();
   cpSync(join(a.caDirectory, 'cluster-secret.pem'), join(b.caDirectory, 'cluster-secret.pem'));

@@ -79,6 +79,8 @@ const NO_SOURCE = {
 const COPY_FIX = 'run only one copy of it, and restart that one unless it serves within a minute';
 
 const SETTINGS_DIFFER: Condition = { text: 'settings differ', tone: 'bad' };
+/** The problem is this node's. */
+const REFUSING: Condition = { text: 'refuses this node', tone: 'warn' };
 
 const MAX_SKEW_SECS = 5;
 
@@ -102,8 +104,8 @@ export function healthOf(status: ClusterStatus): Health {
     ...peers.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })),
     ...strangers.map((url) => unknownPeerState(status, url)),
   ];
-  // To a node that has cut its own links or is refused, healthy peers look unreachable.
-  const reported = isolationFix(status) || status.hasOutdatedSecret ? [self] : nodes;
+  // To a node that has cut its own links, healthy peers look unreachable.
+  const reported = isolationFix(status) === undefined ? nodes : [self];
   const others = setupProblems(status);
   const isDegraded = others.length > 0 || nodes.some(({ tone }) => tone === 'bad');
   return {
@@ -131,7 +133,7 @@ export function skewText(secs: number): string {
 function ownState(status: ClusterStatus): NodeState {
   const { node, url, version, ready, reason } = status;
   const self = { name: nodeName(status.names, node), url, version };
-  if (status.hasOutdatedSecret && !isolationFix(status))
+  if (status.secretRefusedBy?.length && !isolationFix(status))
     return { ...self, ...outdatedSecret(node, OUTDATED_SECRET.problem, OUTDATED_SECRET.fix) };
   if (ready && hasOddSetting(status, node)) return { ...self, ...SETTINGS_DIFFER };
   if (ready) return { ...self, text: 'ready', tone: 'good' };
@@ -164,6 +166,7 @@ function isolationFix({
 }
 
 function unknownPeerState(status: ClusterStatus, url: string): NodeState {
+  if (status.secretRefusedBy?.includes(url)) return { name: hostOf(url), url, ...REFUSING };
   const problem: Problem = {
     code: 'peer-never-reached',
     subject: url,
@@ -177,8 +180,13 @@ function unknownPeerState(status: ClusterStatus, url: string): NodeState {
 function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
   const { node, url, blocked, reachable, lagEvents } = member;
   const name = nodeName(status.names, node);
+  if (status.secretRefusedBy?.includes(url)) return REFUSING;
   if (member.hasOutdatedSecret && (reachable !== true || member.syncOverdue))
-    return outdatedSecret(node, `${name} ${OUTDATED_PEER.problem}`, OUTDATED_PEER.fix);
+    return outdatedSecret(
+      node,
+      `${name}, or a copy of it, ${OUTDATED_PEER.problem}`,
+      OUTDATED_PEER.fix,
+    );
   if (blocked) {
     const text = oneWayText(withUrl(name, url), blocked, status.reasons?.[url]);
     const problem: Problem = { code: 'one-way-link', subject: node, text, fix: ONE_WAY_FIX };
