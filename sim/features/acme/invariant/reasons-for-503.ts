@@ -10,6 +10,7 @@ import { type Checker, type Observed, perProcess } from '../../../check/checker.
 import { nodeFinding } from '../../../check/explanation.ts';
 import { isQueueMark } from '../../../check/hold-ups.ts';
 import { Syncs } from '../../../check/syncs.ts';
+import { isDisplaced } from '../../../invariant/history.ts';
 import type { Allowance } from '../../../world/allowances.ts';
 import { durabilityOf } from '../../../world/build.ts';
 import { isExempt } from '../../../world/release.ts';
@@ -170,8 +171,7 @@ function findReason(
   const isStrict = durabilityOf(world.nodes[node]!, world.options) === 'strict';
   // history.ts checks that the node was right to stop waiting.
   if (open.isUnconfirmed) return isStrict ? 'no-second-disk' : undefined;
-  const mayBeAlone = at.syncs.links.every(({ isSteady }) => !isSteady);
-  if (NEW_WORK.has(route) && isStrict && mayBeAlone) return 'no-second-disk';
+  if (NEW_WORK.has(route) && isStrict && mayBeAlone(at, world)) return 'no-second-disk';
   // On a fast clock, the core gives up before the transport does.
   const isLost = open.isLost || (open.isForwarded && waitedMs >= FORWARD_TIMEOUT_MS);
   if (isLost && NOT_IDEMPOTENT.has(route)) return 'forwarding-lost';
@@ -188,6 +188,11 @@ function findReason(
   if (peerMayKnow(at, open, now.wallMs, world.nodes[node]!)) return 'peer-may-know';
   if (NEW_WORK.has(route) && isQueueFull(at, open, waitedMs, world)) return 'overloaded';
   return Math.max(at.parked, parked) >= parkedInputs ? 'overloaded' : undefined;
+}
+
+/** A node stops calling a displaced member, so that link can look steady although the peer is lost. */
+function mayBeAlone({ syncs }: AtNode, world: WorldView): boolean {
+  return syncs.links.every(({ isSteady, peer }) => !isSteady || isDisplaced(peer, world));
 }
 
 function isQueueFull(at: AtNode, open: Open, waitedMs: number, { options }: WorldView): boolean {
