@@ -65,6 +65,8 @@ export function undoneField(version: StoredRecord, database: Database): string |
     if (field === 'revocation') return !isRevoked(version, database);
     if (field === 'entries') return !hasEntries(version, database);
     if (field === 'key') return held === undefined || isBehind(held, version, 'key');
+    // Any report blocks the key, even a later one.
+    if (kind === 'compromised-key') return held === undefined;
     // A recall has done its work once the certificate is revoked.
     if (field === 'recall' && ('revocation' in fields || held?.fields['revocation'])) return false;
     if (field === 'recall' && database.disk.get('revoked-serial', id)) return false;
