@@ -184,7 +184,7 @@ function findReason(
   if (lacksCaKey(at, open)) return 'cannot-sign';
   if (meetsHeldEntry(at, open)) return 'held-entry';
   // An email reply also waits for a listed peer that is not a member.
-  open.isPeerOut ||= route === 'mail-reply' && at.syncs.links.length < world.nodes.length - 1;
+  open.isPeerOut ||= route === 'mail-reply' && lacksMember(at, node, world);
   if (peerMayKnow(at, open, now.wallMs, world.nodes[node]!)) return 'peer-may-know';
   if (NEW_WORK.has(route) && isQueueFull(at, open, waitedMs, world)) return 'overloaded';
   return Math.max(at.parked, parked) >= parkedInputs ? 'overloaded' : undefined;
@@ -193,6 +193,12 @@ function findReason(
 /** A node stops calling a displaced member, so that link can look steady although the peer is lost. */
 function mayBeAlone({ syncs }: AtNode, world: WorldView): boolean {
   return syncs.links.every(({ isSteady, peer }) => !isSteady || isDisplaced(peer, world));
+}
+
+/** Whether some other machine runs none of this node's peers. A machine's former ID does not count. */
+function lacksMember({ syncs }: AtNode, node: number, { nodes }: WorldView): boolean {
+  const others = nodes.filter((_, index) => index !== node).map(({ id }) => id);
+  return syncs.links.filter(({ peer }) => others.includes(peer)).length < others.length;
 }
 
 function isQueueFull(at: AtNode, open: Open, waitedMs: number, { options }: WorldView): boolean {
