@@ -12,6 +12,8 @@ export interface Reapplied extends Draft {
   readonly name?: string;
   /** The same withdrawal in another form. If the database has that, the write is not reported. */
   readonly equivalent?: Draft;
+  /** Whether the stored version of this record withdraws as much. If so, the write is not reported. */
+  readonly isCoveredBy?: (stored: Draft | undefined) => boolean;
 }
 
 export interface JournalRule {

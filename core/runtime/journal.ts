@@ -130,7 +130,8 @@ export function missingPart(
 ): { readonly writes: readonly ReplayWrite[]; readonly withdrawals: readonly Withdrawal[] } {
   const isNew = (record: Draft): boolean => isMissing(schema, record, stored(record));
   const writes = planned.filter(isNew);
-  const withdrawals = writes.flatMap(({ entry, noun, id, name = id, equivalent }) =>
+  const uncovered = writes.filter((each) => !each.isCoveredBy?.(stored(each)));
+  const withdrawals = uncovered.flatMap(({ entry, noun, id, name = id, equivalent }) =>
     noun === undefined || (equivalent && !isNew(equivalent))
       ? []
       : { entry: keyText(entry), id, noun, name },

@@ -111,6 +111,25 @@ for (const reason of [1, 4]) {
   });
 }
 
+for (const [reason, stored, isInForce] of [
+  [1, 'default 5 1', true],
+  [4, 'default 5 0', true],
+  [1, 'default 5 4', false],
+  [4, 'other 5 4', false],
+] as const) {
+  test(`the serial entry "${stored}" ${isInForce ? 'covers' : 'does not cover'} reason ${reason}`, () => {
+    const { serial, entries } = withRevocation(new Rig(), reason);
+    const revocations = entries.filter(({ kind }) => kind === 'certificate');
+    const rig = new Rig();
+    apply(rig, [{ kind: 'revoked-serial', id: serial, fields: { entries: [stored], added: 5 } }]);
+    if (isInForce) assert.equal(compare(rig, revocations), IN_FORCE);
+    else {
+      assertApplies(rig, revocations, 'revocation');
+      assert.equal(crlOf(rig), [[serial, reason]]);
+    }
+  });
+}
+
 test('a key compromise is a withdrawal even if the certificate is already revoked', () => {
   const rig = new Rig();
   const { serial, entries } = withRevocation(rig, 1);

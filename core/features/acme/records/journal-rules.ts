@@ -149,10 +149,8 @@ function revocationWrites(entry: Draft, stored: Draft | undefined): readonly Rea
   const about = { id, noun: 'revocation', name: `${id} (${details.join(', ')})` };
   if (stored === undefined || registerMember(stored, 'made', 'ca') !== ca) {
     const entries = [serialEntryText({ ...serial, reason: final })];
-    const key = { kind: 'revoked-serial', id };
-    return [
-      { ...about, ...key, fields: { entries, added: atMs }, equivalent: { ...key, fields: {} } },
-    ];
+    const isCoveredBy = (record: Draft | undefined) => hasSerialEntry(record, ca, final);
+    return [{ ...about, kind: 'revoked-serial', fields: { entries, added: atMs }, isCoveredBy }];
   }
   const revocation = first(revoked.at, { atMs, reason });
   const isNewCompromise = 'compromise' in fields && !('compromise' in stored.fields);
@@ -164,6 +162,13 @@ function revocationWrites(entry: Draft, stored: Draft | undefined): readonly Rea
       ...(!isNewCompromise && { equivalent: revokedCertificate(id) }),
     },
   ];
+}
+
+/** Any entry of the same issuer will do, except that no other reason stands in for key compromise. */
+function hasSerialEntry(record: Draft | undefined, ca: string, reason: number): boolean {
+  const entries = ((record?.fields['entries'] ?? []) as readonly string[]).map(readSerialEntry);
+  const isCompromise = reason === REVOCATION_REASONS.keyCompromise;
+  return entries.some((each) => each?.ca === ca && (!isCompromise || each.reason === reason));
 }
 
 function revokedCertificate(serial: string): Draft {
