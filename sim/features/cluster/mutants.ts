@@ -79,7 +79,7 @@ export const MUTANTS: readonly Mutant[] = [
     what: 'a member is refused while it tries to fetch its share',
     violates: 'a rekey shuts out old copies, and no healthy member',
     seeds: 8,
-    options: { nodes: 3, clients: 0, secretsPerHour: 600 },
+    options: { clients: 0, gossipIntervalMs: 1000, secretsPerHour: 600, crashesPerHour: 200 },
     patches: [patch(Membership, 'noteShare', () => () => {})],
   },
 ];
