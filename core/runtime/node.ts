@@ -181,7 +181,7 @@ export class Node<A extends App, Command extends Named> {
     assert(this.#expiryClock === undefined, 'a node must boot only once');
     const { gossip, now, policy } = this.#state;
     // A restored single node that reused its lost dots would seem to have a held journal's writes.
-    const isHolding = (policy as HeldPolicy).held !== undefined;
+    const isHolding = (policy as HeldPolicy | undefined)?.held !== undefined;
     if (gossip !== undefined || isHolding) this.#effects.push(this.#state.reincarnate());
     this.#trigger('start');
     if (gossip !== undefined) this.#startGossip({ kind: 'load-members' });

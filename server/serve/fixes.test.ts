@@ -16,8 +16,8 @@ const WITHOUT_CHANGE = `
   duplicate-node index-lines-unapplied log-paused no-crl-url no-notifications no-retention
   node-unstable not-ready ocsp-url-unserved oidc-unavailable one-way-link own-url-broken
   profile-unavailable recall-deadline requests-denied requests-failing revocations-unlisted
-  revocations-unpublished root-key-online settings-differ strict-without-peer task-failing
-  unknown-accounts validations-failing
+  revocations-unpublished root-key-online secret-outdated settings-differ strict-without-peer
+  task-failing unknown-accounts validations-failing
 `.match(/\S+/g)!;
 
 const READ_ONLY = ['list', 'show', 'status', 'check'];

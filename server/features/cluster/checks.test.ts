@@ -34,7 +34,7 @@ test('each problem of the cluster is one finding with a next step', () => {
 
 test('a node with an outdated secret is told that, and does not blame its peers', () => {
   const waiting = { ready: false, awaitsData: true, strangers: ['http://c'] };
-  const secretRefusedBy = ['http://c', NODE_A.members[0]!.url];
+  const secretRefusedBy = ['http://c', withPeer({}).members![0]!.url];
   const oneWay = withPeer({ reachable: false, blocked: 'outgoing' });
   for (const change of [waiting, oneWay, withPeer({ reachable: null })]) {
     const { problems } = healthOf({ ...NODE_A, ...change, secretRefusedBy });

@@ -42,11 +42,12 @@ export function outdatedCopies(): Checker {
       if (receiver.isReady && missing.every(isPending)) verdicts.set(request, 'admit');
     },
     sent: ({ message: { from, to, content } }, world) => {
-      if (world.options.secretsPerHour === 0 || 'call' in content) return;
+      if ('call' in content) return;
       if (content.kind === 'ask' || 'fast' in content) {
         secrets.set(content, world.nodes[from]!.secret!.inUse);
         return;
       }
+      if (verdicts.size === 0) return;
       const request = `${to} ${content.boot} ${content.exchange}`;
       const verdict = verdicts.get(request);
       if (content.kind === 'introduce' || !verdicts.delete(request)) return;
