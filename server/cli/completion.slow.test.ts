@@ -34,7 +34,10 @@ const LINES: readonly (readonly [words: readonly string[], offered: readonly str
   [['config', 'check', '--js'], ['--json']],
   [['revoke', '--reason', 'key'], ['keyCompromise']],
   [['completion', ''], Object.keys(SHELLS)],
-  [['sim', '--seed', '1', '--rep'], ['--replay']],
+  [
+    ['sim', '--seed', '1', '--rep'],
+    ['--replay', '--replay-ppm'],
+  ],
   [['sim', '--help-'], ['--help-all']],
 ];
 
