@@ -1,21 +1,20 @@
 # Three Akamu nodes behind a load balancer, on one host. Use it for a trial, or as a model for three hosts.
-# Set your host name in akamu.toml, then run in this directory:
+# Each node has its own database, and all share the CA files.
 #
-#   docker compose up --detach
-#   docker compose exec node1 akamu cluster status
+# Set your hostname and the CA's name in akamu.toml, then run in this directory:
 #
-# Each node has its own database, and all share the CA files. After the first start, move root-key.pem
-# off the volume and keep it offline (see docs/guide/keys.md).
+#   docker compose up --detach --wait
+#
+# docs/topics/containers.md covers the console, the root key, backups and upgrades.
 name: akamu
 
 x-node: &node
-  build:
-    context: ..
-    dockerfile: deploy/Containerfile
   image: akamu
+  pull_policy: never
   restart: unless-stopped
   stop_grace_period: 45s
-  command: ["serve"]
+  # With --config, a missing file is an error, and cannot lead to a second CA.
+  command: ["serve", "--config", "/etc/akamu/akamu.toml"]
   healthcheck:
     test: ["CMD", "akamu", "ready"]
     interval: 10s
@@ -26,8 +25,17 @@ services:
   node1:
     <<: *node
     hostname: node1
+    # Builds the image for all nodes.
+    build:
+      context: ..
+      dockerfile: deploy/Containerfile
+      args: [AKAMU_COMMIT]
+    # The web console, for this host only.
+    ports:
+      - "127.0.0.1:8081:8081"
     volumes:
-      - ./akamu.toml:/var/lib/akamu/akamu.toml:ro
+      # A mount of the file alone would keep its old contents after an editor has replaced it.
+      - .:/etc/akamu:ro
       - ca:/ca
       - node1:/var/lib/akamu
 
@@ -35,7 +43,7 @@ services:
     <<: *node
     hostname: node2
     volumes:
-      - ./akamu.toml:/var/lib/akamu/akamu.toml:ro
+      - .:/etc/akamu:ro
       - ca:/ca
       - node2:/var/lib/akamu
 
@@ -43,7 +51,7 @@ services:
     <<: *node
     hostname: node3
     volumes:
-      - ./akamu.toml:/var/lib/akamu/akamu.toml:ro
+      - .:/etc/akamu:ro
       - ca:/ca
       - node3:/var/lib/akamu
 
@@ -58,6 +66,7 @@ services:
       - "443:443"
       - "80:80"
     volumes:
+      # Only this file, because akamu.toml may contain secrets. Restart the balancer after an edit.
       - ./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro
 
 volumes:

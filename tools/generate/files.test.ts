@@ -33,6 +33,13 @@ test('the container configurations are valid', () => {
   }
 });
 
+test('Compose builds one image, and each node must find its config file in a mounted directory', () => {
+  const compose = read('compose.yaml');
+  assert.equal(compose.match(/^ +build:/gm), ['    build:']);
+  assert.is(compose.match(/- \.:\/etc\/akamu:ro$/gm)?.length, 3);
+  assert.match(compose, 'command: ["serve", "--config", "/etc/akamu/akamu.toml"]');
+});
+
 test('HAProxy fails over for the containers as it does with `akamu cluster balancer`', () => {
   const result = readConfig(read('akamu.toml'), 'akamu.toml');
   assert.ok(result.ok);

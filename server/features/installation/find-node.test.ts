@@ -57,6 +57,13 @@ test("the service's database is no trial outside its directory either", async ()
   assert.is(await foundConfig(), config);
 });
 
+test("a former mount point in a container's volume does not hide the config file", async () => {
+  enter(state, { 'akamu.toml': '' });
+  assert.is(await foundConfig(), config);
+  put({ 'akamu.toml': '[server]' });
+  assert.is(await foundConfig(), undefined, 'a file with settings must take precedence');
+});
+
 for (const file of ['akamu.toml', 'data/akamu.db']) {
   test(`another node's ${file} takes precedence over the service`, async () => {
     put({ [file]: '' });

@@ -26,7 +26,7 @@ export async function findNode(
   const paths = servicePaths(system);
   const option = textOption(values, 'config');
   const file = option ?? paths.config;
-  if (!existsSync(file) || (option === undefined && existsSync(DEFAULT_CONFIG_FILE))) {
+  if (!existsSync(file) || (option === undefined && hasOwnConfig(paths.state))) {
     return invocation;
   }
   const service = InstalledService.find(file, system);
@@ -50,6 +50,15 @@ export async function findNode(
     warn(context, `cannot enter the service's directory, ${directory} (${errorCode(error)})`);
   }
   return moved;
+}
+
+/**
+ * Whether the working directory has a config file. An empty one in the state directory does not count:
+ * a container engine leaves it in the volume, where a config file was once mounted.
+ */
+function hasOwnConfig(state: string): boolean {
+  if (!existsSync(DEFAULT_CONFIG_FILE)) return false;
+  return statSync(DEFAULT_CONFIG_FILE).size > 0 || !isSameFile('.', state);
 }
 
 /**
