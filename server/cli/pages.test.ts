@@ -77,12 +77,16 @@ function merge(base: unknown, added: unknown): unknown {
   return { ...base, ...Object.fromEntries(entries) };
 }
 
-/** The errors and warnings once a reader has added `snippet` to the file that `init` writes. */
+/**
+ * The errors and warnings once a reader has added `snippet` to the file that `init` writes. A snippet
+ * that starts with a path is a whole file.
+ */
 function checkSnippet(snippet: string): readonly string[] {
   const parts = snippet
     .replaceAll(/^# In \[+([\w.]+)\]+:$/gm, '[$1]')
     .split('# At the end of the file:');
-  const text = stringify([STARTER, ...parts].map((part) => parse(part)).reduce<unknown>(merge, {}));
+  const base = snippet.startsWith('# /') ? '' : STARTER;
+  const text = stringify([base, ...parts].map((part) => parse(part)).reduce<unknown>(merge, {}));
   const read = readConfig(text, 'akamu.toml', 'none');
   const found = read.ok ? collectWarnings({ ...read, text, file: 'akamu.toml' }) : read.errors;
   return found.map(({ message }) => message);
