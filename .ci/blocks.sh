@@ -1,4 +1,4 @@
-# Runs the code blocks of the manual, as written, on the hosts of hosts.sh. Sourced after it.
+# Runs the code blocks of the manual, as written, on the hosts of hosts.sh or guest.sh. Sourced after either.
 
 # extract_blocks PAGE…
 # Writes the Nth block of a language under a heading to blocks/PAGE/HEADING.N.LANGUAGE.
@@ -69,7 +69,7 @@ add_settings() {
   local file=${3-/etc/akamu/akamu.toml} section line='$'
   section=$(take_files "$2.toml" | sed -n 's/^ *# In \(\[.*]\):$/\1/p')
   [[ -z $section ]] || line=$(on "$1" grep -nxFm 1 "$section" "$file" | cut -d : -f 1)
-  on "$1" sed -i "${line}r $scratch/blocks/$2.toml" "$file"
+  on "$1" sed -i "${line}r /dev/stdin" "$file" <"$scratch/blocks/$2.toml"
 }
 
 # has_used_blocks PATTERN [EXCEPTION.LANGUAGE…]: prints the matching blocks that were not used.

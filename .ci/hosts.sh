@@ -4,6 +4,8 @@
 # so nothing changes on this machine. The hosts have no systemd: `systemctl` is a stand-in that starts
 # the unit's command as the unit's user.
 
+source "$(dirname "${BASH_SOURCE[0]}")/wait.sh"
+
 checkout=$PWD
 node=$(realpath "$(command -v node)")
 # A tmpfs of this namespace: it disappears, like every process, when the script ends.
@@ -34,6 +36,7 @@ create_host() {
   for path in "${overlaid[@]}"; do overlay "$host" "$path" "$path"; done
   for path in /home /media /run /var/log; do "${enter[@]}" mount -t tmpfs -o mode=755 tmpfs "$path"; done
   "${enter[@]}" mkdir -p /home/admin/bin /media/safe /var/log/nginx
+  "${enter[@]}" mount -t tmpfs medium /media/safe
   on "$host" hostname "$host"
   ip link add "$host" type veth peer name eth0 netns "${holder[$host]}"
   ip link set "$host" master switch up
@@ -131,14 +134,6 @@ destroy() {
   ip link delete "$1"
   kill -KILL "$(<"$scratch/$1.log.pid")" "${holder[$1]}"
   rm -rf "${scratch:?}/$1"
-}
-
-eventually() {
-  local deadline=$((SECONDS + wait_limit_secs))
-  until "$@" >/dev/null 2>&1; do
-    ((SECONDS < deadline)) || { "$@" && return; echo "FAILED: timed out: $*"; return 1; }
-    sleep 0.2
-  done
 }
 
 show_logs() {

@@ -117,6 +117,7 @@ export const RULES: readonly Rule[] = [
       '.ci/host',
       '.ci/blocks',
       '.ci/checks',
+      '.ci/wait',
     ],
     stages: ['failover'],
   },
@@ -181,7 +182,7 @@ export const RULES: readonly Rule[] = [
     stages: ['mail'],
   },
   {
-    paths: ['.ci/host', '.ci/blocks', '.ci/checks'],
+    paths: ['.ci/host', '.ci/blocks', '.ci/checks', '.ci/wait'],
     stages: ['guide', 'pages', 'vpn', 'renewal', 'verifiers', 'monitoring', 'syslog', 'mail'],
   },
   {
