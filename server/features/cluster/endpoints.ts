@@ -44,8 +44,8 @@ export interface PeerSide {
   readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'command'>;
   readonly calls: Pick<Calls, 'calledBy' | 'clockError' | 'clocks'>;
   readonly handover: Handover;
-  /** Newest first. */
-  readonly clusterSecrets: readonly Uint8Array[];
+  /** Derives one key for each rotation, newest first. */
+  readonly clusterSecrets: () => readonly Uint8Array[];
   /** The cluster's shared settings, for a joining node. */
   readonly settings: () => SharedSettings;
 }
@@ -98,12 +98,13 @@ const ENDPOINTS = {
     return { body: answer.body, headers: [[PRESENCE_HEADER, answer.presence]] };
   },
   settings: async ({ driver, clusterSecrets, settings }, _, body) => {
-    requireJoinRequest(clusterSecrets, body);
+    const secrets = clusterSecrets();
+    requireJoinRequest(secrets, body);
     const status = await driver.command({ kind: 'status' });
     if (!status?.ok) throw new ExchangeError('stopped');
     const { url, members } = status.value;
     const urls = [url, ...members.map((member) => member.url)];
-    return { body: answerJoinRequest(clusterSecrets[0]!, body, { ...settings(), urls }) };
+    return { body: answerJoinRequest(secrets[0]!, body, { ...settings(), urls }) };
   },
 } as const satisfies { readonly [name in GossipPathName]: Endpoint };
 

@@ -91,7 +91,7 @@ export interface ClusterConnection {
   readonly calls: Calls;
   readonly rotation: RotationOptions;
   readonly driftValues: DriftValues;
-  readonly clusterSecrets: readonly Uint8Array[];
+  readonly clusterSecrets: () => readonly Uint8Array[];
   /** The node's newest keys. */
   readonly keys: () => NodeKeys;
   /** Stores them under the secret that was last saved, and binds the database to that. */
@@ -147,9 +147,7 @@ export async function joinCluster(
     gossip: { ...gossipOptions(config, secret.current, keys.descriptor), mayRejoin },
     channel,
     calls,
-    get clusterSecrets() {
-      return secret.current.keys('membership');
-    },
+    clusterSecrets: () => secret.current.keys('membership'),
     keys: () => kept,
     rewrapKeys: () => keep(kept, secret.metadata),
     rotation: { keys, keep, channel, wallMs: Date.now, notices },
