@@ -82,7 +82,7 @@ function read(keys: readonly Uint8Array[], direction: Direction, body: Uint8Arra
   const claimed = typeof mac === 'string' ? fromBase64Url(mac) : undefined;
   const transcript = transcriptOf(direction, challenge, descriptor, known);
   const key = claimed && keys.find((each) => equalBytes(claimed, macOf(each, transcript)));
-  if (key === undefined) return refuse('identity', "it was not created with this cluster's secret");
+  if (key === undefined) return refuse('identity', 'it uses a newer or unrelated cluster secret');
   return {
     key,
     challenge,

@@ -26,7 +26,7 @@ test('a request without the CA key is rejected, whatever its length', () => {
   for (const joinRequest of [...invalid, makeJoinRequest(OTHER), longer]) {
     assert.throws(
       () => requireJoinRequest([KEY], joinRequest),
-      /not created with this cluster's secret/,
+      /newer or unrelated cluster secret/,
     );
   }
 });

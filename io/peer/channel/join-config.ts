@@ -25,7 +25,7 @@ export function requireJoinRequest(secrets: readonly Uint8Array[], joinRequest: 
   const proof = joinRequest.subarray(CHALLENGE_BYTES);
   const age = secrets.findIndex((secret) => equalBytes(proof, proofOf(secret, challenge)));
   if (age > 0) refuse('secret');
-  if (age < 0) refuse('identity', "it was not created with this cluster's secret");
+  if (age < 0) refuse('identity', 'it uses a newer or unrelated cluster secret');
 }
 
 export function answerJoinRequest(
