@@ -56,7 +56,7 @@ test('an old invitation and an old snapshot are told of their secret, and how to
   process.chdir(a.directory);
   const invited = await runCommand(['cluster', 'invite']);
   assert.is(invited.code, 0, invited.err);
-  await says(a, 'cluster rekey --yes', /rotated the cluster secret/);
+  await says(a, 'cluster rekey --yes', /rotated the cluster secret.*--new-key.*new backup/);
   for (const node of nodes) assert.not.match(node.logTail(), /outdated cluster|WARN.*session key/);
 
   enter(join(testbed.directory, 'new'), {});
