@@ -65,7 +65,7 @@ export interface CheckContext {
     Engine,
     | 'unreadyReason'
     | 'unreadyExplanation'
-    | 'warning'
+    | 'outdatedSecret'
     | 'reason'
     | 'isDatabaseDown'
     | 'repeatedFailure'

@@ -46,7 +46,7 @@ export function healthPages(
     [
       '/readyz',
       () => {
-        const { unreadyReason, warning } = engine;
+        const { unreadyReason, outdatedSecret: warning } = engine;
         if (unreadyReason === undefined && warning !== undefined)
           return { ...READY_PAGE, headers: [[EXPLANATION_HEADER, encodeExplanation(warning)]] };
         if (unreadyReason === undefined) return READY_PAGE;

@@ -29,8 +29,8 @@ export interface Engine {
   readonly unreadyReason: string | undefined;
   /** `unreadyReason` and its fix, if it has one. */
   readonly unreadyExplanation?: Explanation | undefined;
-  /** Why peers refuse this node, if they do. It does not affect readiness. */
-  readonly warning?: Explanation | undefined;
+  /** Set while peers refuse this node's cluster secret. It does not affect readiness. */
+  readonly outdatedSecret?: Explanation | undefined;
   /** Whether `unreadyReason` reports a download or a catch-up. */
   readonly isDownloading: boolean;
   /** Whether `unreadyReason` reports a database that has failed or hangs. */

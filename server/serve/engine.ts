@@ -172,7 +172,7 @@ export class ServerEngine implements Engine {
     return problem !== undefined && isRemoved ? { problem, ...REMOVED_FIX } : undefined;
   }
 
-  get warning(): Explanation | undefined {
+  get outdatedSecret(): Explanation | undefined {
     return this.#peerWatch.isSecretOutdated ? OUTDATED_SECRET : undefined;
   }
 

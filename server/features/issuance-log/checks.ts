@@ -37,7 +37,7 @@ const stalled = check({
           ...(cluster?.ok ? reasons : []),
           'Other certificates are still issued; orders with the mtc profile are on hold.',
         ],
-        fix: engine.warning?.fix ?? stallFix(voters, node.cluster?.descriptor.node, names),
+        fix: engine.outdatedSecret?.fix ?? stallFix(voters, node.cluster?.descriptor.node, names),
         page: '/log',
       },
     ];

@@ -22,7 +22,8 @@ export async function logHealthPage(engine: Engine): Promise<Page | undefined> {
   if (tolerance.state === 'full') return undefined;
   const cluster = await node.command({ kind: 'status' });
   const names = cluster?.ok ? cluster.value.names : {};
-  if (tolerance.state === 'degraded' && engine.warning) return degradedPage(engine.warning);
+  if (tolerance.state === 'degraded' && engine.outdatedSecret)
+    return degradedPage(engine.outdatedSecret);
   if (tolerance.state === 'degraded')
     return warn(describeDegraded(response.value, node.cluster?.descriptor.node, names));
   const advice = 'This node serves clients, but do not take down another one yet.';
