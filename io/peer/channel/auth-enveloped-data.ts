@@ -5,6 +5,7 @@
 
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { equalBytes } from '../../../core/lib/bytes.ts';
+import { syntheticNonce } from '../../pki/crypto/nonce.ts';
 import {
   contextTag,
   encode,
@@ -18,7 +19,6 @@ import {
 } from '../../pki/der.ts';
 import { DerReader, readDer } from '../../pki/der-reader.ts';
 import type { KemSuite } from '../identity/kem.ts';
-import { syntheticNonce } from './nonce.ts';
 
 /** id-ct-authEnvelopedData (RFC 5083 §2.1). */
 export const AUTH_ENVELOPED_DATA = '1.2.840.113549.1.9.16.1.23';

@@ -4,8 +4,8 @@
 // Invariant: deterministic; a wrong key or context yields no plaintext.
 
 import { createCipheriv, createDecipheriv, createHmac, timingSafeEqual } from 'node:crypto';
+import { NONCE_BYTES, syntheticNonce } from './nonce.ts';
 
-const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const CIPHER = 'aes-256-gcm';
 
@@ -48,12 +48,11 @@ export function unsealAny(
   return keys.map((key) => unseal(key, context, sealed)).find((content) => content !== undefined);
 }
 
-function nonceOf(key: Uint8Array, context: string, content: Uint8Array): Buffer {
-  const hmac = createHmac('sha256', subkey(key, 'nonce'));
+function nonceOf(key: Uint8Array, context: string, content: Uint8Array): Uint8Array {
   const text = Buffer.from(context, 'utf8');
   const length = Buffer.alloc(4);
   length.writeUInt32BE(text.length);
-  return hmac.update(length).update(text).update(content).digest().subarray(0, NONCE_BYTES);
+  return syntheticNonce(subkey(key, 'nonce'), length, text, content);
 }
 
 function subkey(key: Uint8Array, use: string): Buffer {
