@@ -352,7 +352,7 @@ test('the cluster page has the name and lag of each node, and says what to do if
   assert.match(text(down, up), 'gamma at http://c has been unreachable for 4 minutes: timeout');
   assert.match(
     text(down, up),
-    /alpha this node a ready .* beta b syncing .* gamma c unreachable Start it.* akamu node remove gamma Copy 1.2.3 4 minutes ago 7 3 /,
+    /timeout Start it.* akamu node remove gamma Copy .* alpha this node a ready .* beta b syncing .* gamma c unreachable 1.2.3 4 minutes ago 7 3 /,
   );
   assert.match(text(up), 'healthy 2 of 2');
   assert.match(text({ ...up, digest: 'different' }), 'degraded 2 of 2');

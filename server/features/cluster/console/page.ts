@@ -38,12 +38,10 @@ export const CLUSTER_PAGES: readonly ConsolePage[] = [
   }),
 ];
 
-type ShownProblem = Pick<Problem, 'text' | 'details' | 'fix' | 'command'>;
-
 const REFRESH_SECS = 5;
 const COLUMNS: readonly Column[] = [
-  'Node',
-  ['Status', 'wrap'],
+  ['Node', 'wrap'],
+  'Status',
   'Version',
   'Last sync',
   ['Lag out', 'end'],
@@ -64,22 +62,18 @@ export function clusterPage(status: ClusterStatus | null): Html {
 ${empty(html`This node runs in single-node mode. For high availability, add a <code>[gossip]</code> section to its config file. Then, on another machine, run: ${renderCommand('akamu cluster join')}`)}`;
   }
   const health = healthOf(status);
-  const rows = health.nodes.map(({ name, url, version, text, tone, problem, member }, at) => [
+  const rows = health.nodes.map(({ name, url, version, text, tone, member }, at) => [
     html`<b title="${at === 0 ? status.node : member?.node}">${name}</b> <span class="note">${at === 0 ? 'this node' : ''}</span><span class="detail">${name === hostOf(url) ? '' : hostOf(url)}</span>`,
-    html`${badge(text, tone)}${problem && fixLine(problem)}`,
+    badge(text, tone),
     version ?? '–',
     ...(member === undefined ? ['', '', '', '', ''] : cellsOf(member)),
   ]);
-  const problems = health.problems.map((each) => {
-    const hasRow = health.nodes.some(({ problem }) => problem === each);
-    return hasRow ? { text: each.text } : each;
-  });
   const removed = status.removed.map(
     (id) => html`<li title="${id}">${nodeName(status.names, id)}</li>`,
   );
   return html`<div id="live" data-live="${REFRESH_SECS}">
 ${heading(html`Cluster ${verdictOf(health)}`, { lead: `${reachableText(health)}, as seen from this node.` })}
-${problemList(problems)}
+${problemList(health.problems)}
 ${renderTable(COLUMNS, rows)}
 ${clusterMap(health.nodes)}
 ${removed.length === 0 ? undefined : html`<h2>Removed nodes</h2><ul class="card plain">${removed}</ul>`}
@@ -118,12 +112,12 @@ function verdictOf({ verdict }: Health): Html {
   return badge(verdict, VERDICT_TONES[verdict]);
 }
 
-function problemList(problems: readonly ShownProblem[]): Html | undefined {
+function problemList(problems: readonly Problem[]): Html | undefined {
   if (problems.length === 0) return undefined;
   return html`<ul class="notice plain">${problems.map((each) => html`<li>${each.text}${each.details?.map((line) => html`<span class="detail">${line}</span>`)}${fixLine(each)}</li>`)}</ul>`;
 }
 
-function fixLine({ fix, command }: ShownProblem): Html | undefined {
+function fixLine({ fix, command }: Problem): Html | undefined {
   if (fix === undefined) return undefined;
   return html`<span class="detail">${renderFix(fix, command)}</span>`;
 }
