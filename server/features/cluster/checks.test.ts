@@ -3,9 +3,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DUPLICATE_REASON } from '../../../core/gossip/members/duplicates.ts';
+import { readConfig } from '../../testing/config.ts';
 import { clusterFindings, replicaFindings } from './checks.ts';
 import { healthOf } from './console/health.ts';
 import type { ClusterStatus, MemberStatus } from './schemas.ts';
+import { withReasons } from './status.ts';
 import { NODE_A, PEER_B } from './testing/status.ts';
 
 const withPeer = (change: Partial<MemberStatus>) => ({ members: [{ ...PEER_B, ...change }] });
@@ -51,9 +53,23 @@ test('a member with an outdated secret is reported only while it does not sync',
     findingsOf(change).map(({ code, subject, command }) => [code, subject, command]),
     [['secret-outdated', 'B', undefined]],
   );
-  assert.equal(findingsOf(withPeer({ hasOutdatedSecret: true })), []);
-  const uncalled = withPeer({ hasOutdatedSecret: true, syncOverdue: true });
-  assert.is(findingsOf(uncalled)[0]!.code, 'secret-outdated');
+  const read = readConfig('[gossip]', 'test');
+  assert.ok(read.ok);
+  const calls = {
+    skewSecs: new Map(),
+    reasons: new Map(),
+    hasCopy: () => false,
+    refusesSecret: () => false,
+    hasOutdatedSecret: () => true,
+  };
+  const codesOf = (peer: Partial<MemberStatus>) => {
+    const status = { ...NODE_A, ...withPeer(peer) };
+    const full = withReasons(status as never, calls as never, read.config, undefined);
+    return clusterFindings(full).map(({ code }) => code);
+  };
+  assert.equal(codesOf({}), []);
+  assert.equal(codesOf({ reachable: false }), ['secret-outdated']);
+  assert.equal(codesOf({ lastExchangeMs: 86_400_000 }), ['secret-outdated']);
 });
 
 test("one peer's refusal does not hide the outage of another", () => {

@@ -181,7 +181,7 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
   const { node, url, blocked, reachable, lagEvents } = member;
   const name = nodeName(status.names, node);
   if (status.secretRefusedBy?.includes(url)) return REFUSING;
-  if (member.hasOutdatedSecret && (reachable !== true || member.syncOverdue))
+  if (member.hasOutdatedSecret)
     return outdatedSecret(
       node,
       `${name}, or a copy of it, ${OUTDATED_PEER.problem}`,
