@@ -183,7 +183,7 @@ test('a duplicate or removed node does not advise removing its peers', () => {
   for (const [cause, advice] of [
     [{ isDuplicate: true }, 'stop the other copy'],
     [{ reason: DUPLICATE_REASON }, 'stop the other copy'],
-    [{ removed: [NODE_A.node] }, 'To bring it back'],
+    [{ removed: [NODE_A.node] }, 'to bring it back'],
   ] as const) {
     const status = { ...NODE_A, ...withPeer({ reachable: false }), ready: false, ...cause };
     const { problems } = healthOf(status);

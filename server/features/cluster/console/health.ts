@@ -67,7 +67,7 @@ export const DRIFT_FIX =
   'use the same value on every node, then reload or restart the changed nodes';
 
 export const REMOVED_FIX: NextStep = {
-  fix: 'stop this node. To bring it back with its data, run',
+  fix: 'to bring it back with its data, stop it and run',
   command: 'akamu node rejoin',
 };
 
