@@ -19,6 +19,7 @@ import { Calls } from './calls.ts';
 import { BOOT_HEADER, type Channel, FAST_BYTES, NODE_ID_HEADER } from './channel/channel.ts';
 import { outcomeContent } from './channel/fast-call.ts';
 import { openChannel } from './channel/open-channel.ts';
+import { ClusterSecret } from './identity/cluster-secret.ts';
 import { makeNodeKeys } from './identity/node-keys.ts';
 import { GOSSIP_PATHS } from './paths.ts';
 import { PeerLog } from './peer-log.ts';
@@ -81,12 +82,12 @@ let own: Channel;
 let theirs: Channel;
 
 test.before(() => {
-  const clusterSecret = new Uint8Array(randomBytes(32));
+  const secrets = ClusterSecret.of(randomBytes(32)).rotations;
   const tolerance = { skewToleranceMs: 30_000, maxAgeMs: 30_000 };
   const limits = { ...tolerance, sealedBytes: 16_000_000, inflatedBytes: 64_000_000 };
   const keys = ['a', 'b'].map((name) => makeNodeKeys(`http://${name}.test`, Date.now()));
   [own, theirs] = keys.map((each) => {
-    return openChannel({ keys: each, clusterSecret, nowMs: Date.now, limits });
+    return openChannel({ keys: each, secrets, nowMs: Date.now, limits });
   }) as [Channel, Channel];
   theirs.members([own.descriptor], []);
 });

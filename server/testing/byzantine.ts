@@ -40,7 +40,7 @@ export class Liar {
     this.#channel = openChannel({
       // Nothing listens there, because this member only makes calls.
       keys: makeNodeKeys('http://127.0.0.1:9', Date.now()),
-      clusterSecret: firstSecret(authority.issuer.key).key('membership'),
+      secrets: firstSecret(authority.issuer.key).rotations,
       nowMs: Date.now,
       limits: LIMITS,
     });

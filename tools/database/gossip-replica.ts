@@ -23,6 +23,7 @@ import type { Json } from '../../core/lib/json.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Channel } from '../../io/peer/channel/channel.ts';
 import { openChannel } from '../../io/peer/channel/open-channel.ts';
+import { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
 import { makeNodeKeys } from '../../io/peer/identity/node-keys.ts';
 import { changesOf } from '../../io/store/changes.ts';
 import { rowToRecord } from '../../io/store/row.ts';
@@ -59,7 +60,7 @@ export class GossipReplica {
     this.#state = reincarnate(state, `${keys.descriptor.node}.${name}`);
     this.channel = openChannel({
       keys,
-      clusterSecret: secret,
+      secrets: ClusterSecret.of(secret).rotations,
       nowMs: Date.now,
       limits: LIMITS,
     });

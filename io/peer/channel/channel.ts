@@ -45,8 +45,8 @@ export interface ChannelLimits extends FreshnessLimits {
 
 export interface ChannelOptions {
   readonly keys: NodeKeys;
-  /** 32 bytes, the same on every node of the cluster: the cluster secret's `membership` key. */
-  readonly clusterSecret: Uint8Array;
+  /** The rotations of the cluster secret, newest first. `rekey` replaces them. */
+  readonly secrets: readonly MembershipSecret[];
   /** Unpredictable id of this process start: 16 bytes, base64url. Random by default. */
   readonly boot?: string;
   /** Wall clock, Unix ms. */

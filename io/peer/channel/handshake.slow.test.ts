@@ -169,7 +169,8 @@ function channelOf(
   outdated: (later: NodeDescriptor) => void = () => {},
 ): Channel {
   const limits = { skewToleranceMs: 1, maxAgeMs: 1, sealedBytes: 9_999, inflatedBytes: 9_999 };
-  const channel = openChannel({ keys, clusterSecret, nowMs: () => NOW, limits, outdated });
+  const secrets = [{ fingerprint: 'first', isEnforced: false, key: clusterSecret }];
+  const channel = openChannel({ keys, secrets, nowMs: () => NOW, limits, outdated });
   opened.push(channel);
   return channel;
 }

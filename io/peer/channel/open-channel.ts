@@ -109,7 +109,7 @@ class ThreadedChannel implements Channel {
   readonly #refused: { [name in RefusalName]: number };
 
   constructor(options: ChannelOptions) {
-    const { keys, clusterSecret, boot, nowMs, limits, died, outdated } = options;
+    const { keys, secrets, boot, nowMs, limits, died, outdated } = options;
     const { monoMs = () => performance.now() } = options;
     this.#descriptor = keys.descriptor;
     this.node = keys.descriptor.node;
@@ -128,7 +128,7 @@ class ThreadedChannel implements Channel {
     );
     this.#admission = this.#sessions.admission;
     this.#limits = limits;
-    this.rekey([{ fingerprint: '', isEnforced: false, key: clusterSecret }]);
+    this.rekey(secrets);
     this.#refused = Object.fromEntries(REFUSAL_NAMES.map((name) => [name, 0])) as {
       [name in RefusalName]: number;
     };

@@ -14,6 +14,7 @@ import { readOutcome } from '../../../io/peer/channel/fast-call.ts';
 import { openChannel } from '../../../io/peer/channel/open-channel.ts';
 import { Handover } from '../../../io/peer/handover.ts';
 import { PeerClient } from '../../../io/peer/https-client.ts';
+import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { makeNodeKeys } from '../../../io/peer/identity/node-keys.ts';
 import { Intake } from '../../../io/peer/intake.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
@@ -40,12 +41,12 @@ async function withNode(
     caller: string,
   ) => Promise<void>,
 ): Promise<void> {
-  const clusterSecret = new Uint8Array(randomBytes(32));
+  const secrets = ClusterSecret.of(randomBytes(32)).rotations;
   const tolerance = { skewToleranceMs: 30_000, maxAgeMs: 30_000 };
   const limits = { ...tolerance, sealedBytes: 16_000_000, inflatedBytes: 64_000_000 };
   const [caller, called] = ['a', 'b'].map((name) => {
     const keys = makeNodeKeys(`http://${name}.test`, Date.now());
-    return openChannel({ keys, clusterSecret, nowMs: Date.now, limits });
+    return openChannel({ keys, secrets, nowMs: Date.now, limits });
   }) as [Channel, Channel];
   caller.members([called.descriptor], []);
   called.members([caller.descriptor], []);

@@ -121,13 +121,12 @@ export async function joinCluster(
   if (known === undefined || secret.durable.generation > 0) await keep(first);
   const channel = openChannel({
     keys: first,
-    clusterSecret: secret.current.key('membership'),
+    secrets: secret.current.rotations,
     nowMs: Date.now,
     limits: channelLimits(config),
     died,
     outdated,
   });
-  channel.rekey(secret.current.rotations);
   const calls = new Calls(channel, notices, metrics, options.tls, local);
   const keys = withUrl(first, options.url, Date.now());
   try {

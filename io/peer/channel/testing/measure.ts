@@ -4,6 +4,7 @@
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import { toBase64, toBase64Url } from '../../../../core/lib/bytes.ts';
 import type { Json } from '../../../../core/lib/json.ts';
+import { ClusterSecret } from '../../identity/cluster-secret.ts';
 import { makeNodeCertificate } from '../../identity/node-certificate.ts';
 import { makeNodeKeys } from '../../identity/node-keys.ts';
 import { encode } from '../cbor.ts';
@@ -18,10 +19,10 @@ const LIMITS = {
 };
 
 async function main(): Promise<void> {
-  const clusterSecret = new Uint8Array(randomBytes(32));
+  const secrets = ClusterSecret.of(randomBytes(32)).rotations;
   const [alice, bob] = ['alice', 'bob'].map((name) => {
     const keys = makeNodeKeys(`http://${name}.test`, Date.now());
-    return openChannel({ keys, clusterSecret, nowMs: Date.now, limits: LIMITS });
+    return openChannel({ keys, secrets, nowMs: Date.now, limits: LIMITS });
   }) as [Channel, Channel];
   alice.members([bob.descriptor], []);
   bob.members([alice.descriptor], []);

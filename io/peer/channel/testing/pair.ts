@@ -4,12 +4,13 @@ import { randomBytes } from 'node:crypto';
 import * as assert from 'uvu/assert';
 import { ChannelRefusal, type RefusalName } from '../../../../core/channel/refusal.ts';
 import type { NodeDescriptor } from '../../../../core/gossip/members/descriptor.ts';
+import { ClusterSecret } from '../../identity/cluster-secret.ts';
 import { makeNodeKeys, type NodeKeys } from '../../identity/node-keys.ts';
 import type { Channel, ChannelLimits, FastCall, FastRequest, OpenedSync } from '../channel.ts';
 import { openChannel } from '../open-channel.ts';
 
 export const NOW = Date.UTC(2026, 0, 1);
-const SECRET = new Uint8Array(randomBytes(32));
+const SECRET = ClusterSecret.of(randomBytes(32));
 export const LIMITS = {
   skewToleranceMs: 30_000,
   maxAgeMs: 30_000,
@@ -67,7 +68,7 @@ export function channelOf(
   members: readonly NodeDescriptor[],
   limits: ChannelLimits = LIMITS,
 ): Channel {
-  const options = { keys, clusterSecret: SECRET, nowMs: () => clock.ms, limits };
+  const options = { keys, secrets: SECRET.rotations, nowMs: () => clock.ms, limits };
   const channel = openChannel({ ...options, monoMs: () => clock.monoMs });
   opened.push(channel);
   assert.equal(channel.members(members, []), []);
