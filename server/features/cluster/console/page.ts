@@ -63,7 +63,7 @@ ${empty(html`This node runs in single-node mode. For high availability, add a <c
   }
   const health = healthOf(status);
   const rows = health.nodes.map(({ name, url, version, text, tone, member }, at) => [
-    html`<b title="${at === 0 ? status.node : member?.node}">${name}</b> <span class="note">${at === 0 ? 'this node' : ''}</span><span class="detail">${name === hostOf(url) ? '' : hostOf(url)}</span>`,
+    html`<b title="${at === 0 ? status.node : member?.node}">${name}</b> <span class="note">${at === 0 ? 'this node' : ''}</span><span class="detail" title="${url}">${name === hostOf(url) ? '' : hostOf(url)}</span>`,
     badge(text, tone),
     version ?? '–',
     ...(member === undefined ? ['', '', '', '', ''] : cellsOf(member)),
