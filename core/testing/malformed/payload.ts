@@ -61,7 +61,7 @@ const ACCOUNT: readonly Row[] = [
   ),
   row('a contact that is a number', 'malformed', /array of strings/, contact(7)),
   row('a contact that is null', 'malformed', /array of strings/, contact(null)),
-  row('a contact without scheme', 'invalidContact', /not a URL/, contact('a@example.com')),
+  row('a contact without scheme', 'invalidContact', /put "mailto:"/, contact('a@example.com')),
   row('a telephone', 'unsupportedContact', /"tel"/, contact('tel:+1')),
   row('a mailto without host', 'invalidContact', /single email address/, contact('mailto:me')),
   row(

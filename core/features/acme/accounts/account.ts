@@ -196,8 +196,10 @@ function readContacts(payload: JsonObject): string[] {
 /** §7.3: mailto with one address and no header fields; other schemes are not supported. */
 function checkContact(url: string): void {
   const scheme = /^([a-z][a-z0-9+.-]*):/i.exec(url)?.[1]?.toLowerCase();
-  if (scheme === undefined)
-    throw problem('invalidContact', `contact "${url.slice(0, 100)}" is not a URL`);
+  if (scheme === undefined) {
+    const fix = 'put "mailto:" before an email address';
+    throw problem('invalidContact', `contact "${url.slice(0, 100)}" is not a URL; ${fix}`);
+  }
   if (scheme !== 'mailto') {
     throw problem('unsupportedContact', `contact scheme "${scheme}" is not supported; use mailto`);
   }
