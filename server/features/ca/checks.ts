@@ -96,7 +96,7 @@ const rootKey = check({
   run: async ({ config }) => {
     const details = [...new Set((await Promise.all(config.ca.map(rootKeyFiles))).flat())];
     if (details.length === 0) return [];
-    const fix = 'move it to offline storage; the server runs without it';
+    const fix = 'the server runs without it, so take it offline as docs/guide/keys.md describes';
     return [{ code: 'root-key-online', message: 'The root key is on this host', details, fix }];
   },
 });
