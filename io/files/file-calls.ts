@@ -4,6 +4,7 @@
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';
 import { errorCode } from '../../core/lib/errors.ts';
+import { makeDurable } from './durable-files.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 
@@ -44,7 +45,9 @@ export const LOCAL_CALLS: FileCalls = {
   },
   realpath: (path) => promisify(fs.realpath)(path),
   readdir: (directory) => promisify(fs.readdir)(directory),
-  mkdir: (directory) => promisify(fs.mkdir)(directory, { recursive: true, mode: 0o700 }),
+  mkdir: async (path) => {
+    if (await promisify(fs.mkdir)(path, { recursive: true, mode: 0o700 })) makeDurable(path);
+  },
   rename: promisify(fs.rename),
   remove: (file) => promisify(fs.rm)(file, { force: true }),
   open: (path, flags) => promisify(fs.open)(path, flags, 0o600),

@@ -9,6 +9,7 @@ import {
   fchmodSync,
   fchownSync,
   fstatSync,
+  fsyncSync,
   mkdirSync,
   openSync,
   statSync,
@@ -69,6 +70,7 @@ function setPermissions(path: string, former: Permissions | undefined): void {
     const mask = fstatSync(handle).isDirectory() ? 0o3777 : 0o777;
     if (owner !== undefined && process.getuid?.() === 0) fchownSync(handle, owner.uid, owner.gid);
     if (former !== undefined) fchmodSync(handle, former.mode & mask);
+    fsyncSync(handle);
   } finally {
     closeSync(handle);
   }

@@ -2,6 +2,7 @@
 // Invariant: a passphrase comes from a file or a prompt, never from the command line.
 
 import { OperatorError } from '../operator-error.ts';
+import { syncSecret } from './durable-files.ts';
 import { readTextFile } from './operator-file.ts';
 
 /** A stolen file can be attacked offline. Reading accepts any length, for older backups. */
@@ -13,6 +14,7 @@ export const PADDED_FIX = 'remove the white space, unless the secret is already 
 /** The first line of the file, without the newline that editors and `echo` add. */
 export function readPassphrase(file: string): string {
   const passphrase = readTextFile(file).split(/\r?\n/, 1)[0]!;
+  syncSecret(file, passphrase);
   if (passphrase !== '') return passphrase;
   throw new OperatorError({
     problem: `the first line of ${file} is empty`,

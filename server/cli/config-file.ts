@@ -5,6 +5,7 @@
 import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorCode } from '../../core/lib/errors.ts';
+import { makeDurable } from '../../io/files/durable-files.ts';
 import { isPublic } from '../../io/files/ownership.ts';
 import { replaceFiles, requireReplaceable } from '../../io/files/replace.ts';
 import { OperatorError } from '../../io/operator-error.ts';
@@ -35,6 +36,7 @@ export class ConfigFile {
   write(text: string): void {
     if (this.#isForced && existsSync(this.path)) overwrite(this.path, text);
     else this.#attempt(() => writeFileSync(this.path, text, { flag: 'wx', mode: FILE_MODE }));
+    makeDurable(this.path);
   }
 
   #attempt(action: () => void): void {

@@ -5,6 +5,7 @@ import { createWriteStream, existsSync, openSync, renameSync, rmSync } from 'nod
 import { PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { makeDurable } from '../../io/files/durable-files.ts';
 import { FileError } from '../../io/files/operator-file.ts';
 
 export async function writeNewFile(file: string, chunks: AsyncIterable<string>): Promise<void> {
@@ -17,6 +18,7 @@ export async function writeNewFile(file: string, chunks: AsyncIterable<string>):
     await pipeline(chunks, encoder, createWriteStream(partial, { fd, flush: true }));
     requireUnused(file);
     renameSync(partial, file);
+    makeDurable(file);
   } catch (error) {
     if (fd !== undefined) rmSync(partial, { force: true });
     const { code, syscall } = error as NodeJS.ErrnoException;

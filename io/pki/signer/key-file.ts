@@ -5,6 +5,7 @@ import { createPrivateKey } from 'node:crypto';
 import { errorCode } from '../../../core/lib/errors.ts';
 import { type Advice, withContext, withSuffix } from '../../../core/lib/explanation.ts';
 import { scanPem } from '../../../core/lib/pem.ts';
+import { syncSecret } from '../../files/durable-files.ts';
 import { FileError } from '../../files/operator-file.ts';
 import { requireLength } from '../../files/passphrase.ts';
 import { OperatorError } from '../../operator-error.ts';
@@ -29,6 +30,7 @@ export class PasswordError extends FileError {}
 /** Throws an OperatorError; a FileError if the problem is the key file itself. */
 export function loadKeyFile(file: string, access: KeyAccess, bytes?: Uint8Array): CaKey {
   const { pem, isEncrypted } = readAnyPrivateKey(file, bytes);
+  if (bytes === undefined) syncSecret(file, pem);
   if (!isEncrypted && access.requireEncryptedKey) {
     const problem = 'is not encrypted, but require_encrypted_key is set';
     throw new FileError(file, problem, { fix: 'run', command: 'akamu ca encrypt' });

@@ -4,19 +4,11 @@
 // it. Never here: which files are bundled (server/features/installation/node-files.ts).
 
 import { once } from 'node:events';
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readSync,
-  renameSync,
-  rmSync,
-  statSync,
-} from 'node:fs';
+import { closeSync, existsSync, openSync, readSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { errorMessage } from '../../../core/lib/errors.ts';
+import { syncDirectory, syncInode } from '../../files/durable-files.ts';
 import { inheritPermissions } from '../../files/replace.ts';
 import { OperatorError } from '../../operator-error.ts';
 import type { Progress } from '../../progress.ts';
@@ -67,10 +59,10 @@ export async function writeBackup(
       withConnection(unfinished, (database) => finish(database, sealed, createdMs));
       await appendChecksum(unfinished);
       await peekBackup(unfinished, check);
-      sync(unfinished);
       inheritPermissions(unfinished, file);
+      syncInode(unfinished);
       renameSync(unfinished, file);
-      sync(dirname(file));
+      syncDirectory(dirname(file));
     } finally {
       for (const leftover of leftovers) rmSync(leftover, { force: true });
       release();
@@ -261,13 +253,4 @@ function backupIn(database: SqliteConnection, file: string): Backup {
       return database.prepare(sql).all(...parameters) as FoundRow[];
     },
   };
-}
-
-function sync(path: string): void {
-  const handle = openSync(path, 'r');
-  try {
-    fsyncSync(handle);
-  } finally {
-    closeSync(handle);
-  }
 }

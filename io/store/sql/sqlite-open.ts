@@ -5,6 +5,7 @@
 import { closeSync, existsSync, mkdirSync, openSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute } from 'node:path';
 import { errorCode } from '../../../core/lib/errors.ts';
+import { makeDurable } from '../../files/durable-files.ts';
 import { type SqliteInfo, StoreError } from '../store.ts';
 import { RESTORE_REVOKED_TERMS } from './revoked-terms.ts';
 import { MIGRATIONS, type Migration } from './schema.ts';
@@ -168,6 +169,7 @@ function inodeOf(file: string): number | undefined {
 function createPrivate(file: string): void {
   try {
     closeSync(openSync(file, 'wx', 0o600));
+    makeDurable(dirname(file));
   } catch (error) {
     if (errorCode(error) !== 'EEXIST') throw error;
   }

@@ -7,7 +7,7 @@ import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type Explained, explainError, withContext } from '../../../core/lib/explanation.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
-import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
+import { makeDurable, type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { certificatesOnly } from '../../../io/pki/credentials.ts';
 import { seal, unseal } from '../../../io/pki/crypto/sealing.ts';
@@ -165,6 +165,7 @@ function findMissing(
     if (saved === undefined) return [];
     const content = contentToCopy(config, path, saved);
     if (!existsSync(path)) return [{ path, content: encrypt?.(content) ?? content, mode }];
+    makeDurable(path);
     if (mayDiffer || contentToCopy(config, path, readIfPresent(path)!) === content) return [];
     throw new OperatorError({
       problem: `${path} already exists with different contents`,

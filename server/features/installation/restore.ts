@@ -15,7 +15,7 @@ import {
   withPrefix,
 } from '../../../core/lib/explanation.ts';
 import { pluralize } from '../../../core/lib/time.ts';
-import type { NewFile } from '../../../io/files/durable-files.ts';
+import { makeDurable, type NewFile } from '../../../io/files/durable-files.ts';
 import {
   createNodeDirectory,
   createNodeFile,
@@ -321,7 +321,9 @@ function writeConfig(
   former: FormerPermissions,
 ): string {
   for (const setting of fileSettings(config)) {
-    if (setting.use === 'output') createNodeDirectory(dirname(setting.file), former);
+    if (setting.use !== 'output') continue;
+    createNodeDirectory(dirname(setting.file), former);
+    makeDurable(dirname(setting.file));
   }
   const content = Buffer.from(text).toString('latin1');
   createNodeFile({ path: file, content, mode: 0o600 }, (path) =>

@@ -3,6 +3,7 @@
 
 import { chmodSync, existsSync, lstatSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { makeDurable } from '../../../io/files/durable-files.ts';
 import { hasAcl } from '../../../io/files/replace.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
@@ -75,6 +76,7 @@ function readGrant(system: System, file: string): AccessGrant | undefined {
     apply: () => {
       mustRun(system, 'chgrp', group, file);
       chmodSync(file, stats.mode | 0o040);
+      makeDurable(file);
     },
   };
 }

@@ -18,6 +18,7 @@ import * as assert from 'uvu/assert';
 import { describeError } from '../../../io/operator-error.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { unsyncedAfter } from '../../../io/testing/unsynced.ts';
 import { freeStablePorts } from '../../../tools/rig/ports.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
 import { SCHEMA } from '../../testing/config.ts';
@@ -117,6 +118,21 @@ test('the node moves to the service, with its write-ahead log and its votes', as
   );
 });
 
+test('the originals and the old program are deleted only after the copies are synced', async () => {
+  const old = `${root}/usr/local/lib/akamu/old`;
+  put({ ...packageAt('checkout'), [old]: '' });
+  const run: System['run'] = (program, ...args) => {
+    const kept = [old, 'data/ca/key.pem'].filter(existsSync).length;
+    if (program === 'sync') calls.push(`${args.join(' ').replace(root, '')} keeps ${kept}`);
+    return undefined;
+  };
+  const unsynced = await unsyncedAfter(`${root}/etc`, () =>
+    install({ package: `${root}/home/me/checkout`, run }),
+  );
+  assert.equal(calls, ['-f /usr/local/lib/akamu.new keeps 2', '-f /var/lib/akamu keeps 1']);
+  assert.equal(unsynced, []);
+});
+
 test('a key in a certificate file stays behind, also if the installation is repeated', async () => {
   const [cert, key] = ['CERTIFICATE', 'PRIVATE KEY'].map((label) => toPem(label, Uint8Array.of(1)));
   const state = `${root}/var/lib/akamu`;
@@ -144,7 +160,7 @@ test("a key's password goes next to the config file, and one among the data is r
   assert.ok(calls.includes('chown root:akamu /etc/akamu/key-password'));
 
   put({ [`${root}/etc/akamu/akamu.toml`]: setting, [`${state}/key-password`]: 'secret' });
-  assert.match(await install(), /warning: .*move\s\/var\/lib\/akamu\/key-password/s);
+  assert.match(await install(), /warning: .*copy\s\/var\/lib\/akamu\/key-password/s);
 });
 
 test('installing again keeps a linked config file, and a draft next to it', async () => {
@@ -335,7 +351,7 @@ test('data that is already in place, behind a link, is not deleted as the origin
   renameSync('data', `${state}/data`);
   symlinkSync(`${state}/data`, 'data');
   put({ 'akamu.toml': `${listeners}[ca]\nkey_password_file = "data/pw"\n`, 'data/pw': 'secret' });
-  assert.match(await install(), /move\s\/var\/lib\/akamu\/data\/pw.*next: systemctl/s);
+  assert.match(await install(), /copy\s\/var\/lib\/akamu\/data\/pw.*next: systemctl/s);
   assert.equal(filesIn(state), { ...DATA, 'data/pw': 'secret' });
 });
 

@@ -3,15 +3,7 @@
 // error cannot apply the votes of one log to another.
 // Invariant: a write is atomic and durable.
 
-import {
-  closeSync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeSync,
-} from 'node:fs';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { open, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { errorCode } from '../../../core/lib/errors.ts';
@@ -50,13 +42,7 @@ export class VoteFile {
   requireWritable(): void {
     const text = this.read();
     const fresh = `${this.#file}.new`;
-    const file = openSync(fresh, 'w', 0o600);
-    try {
-      writeSync(file, text ?? ' '.repeat(MAX_LENGTH));
-      fsyncSync(file);
-    } finally {
-      closeSync(file);
-    }
+    writeFileSync(fresh, text ?? ' '.repeat(MAX_LENGTH), { mode: 0o600, flush: true });
     if (text === undefined) rmSync(fresh);
     else renameSync(fresh, this.#file);
   }

@@ -116,6 +116,7 @@ export class JournalFile {
     await withFile(volume, copy, 'w', async (fd) => {
       for await (const chunk of chunksOf(volume, file)) await writeDurably(volume, fd, chunk);
     });
+    await this.#syncDirectory(volume);
   }
 
   /** Makes way for another journal than the one with this ID, which the file holds. */

@@ -13,6 +13,7 @@ import {
 } from '../../../../io/address.ts';
 import {
   dropPending,
+  makeDurable,
   type NewFile,
   readIfPresent,
   settle,
@@ -86,6 +87,7 @@ export function missingFiles({ files }: Invitation): readonly NewFile[] {
     const mode = path.endsWith('/root.pem') ? 0o644 : 0o600;
     if (!existsSync(path)) return [{ path, content, mode }];
     // An interrupted join can be repeated.
+    makeDurable(path);
     if (readIfPresent(path) === content) return [];
     throw new OperatorError({
       problem: `${path} already exists with different contents`,

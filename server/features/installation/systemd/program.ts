@@ -14,9 +14,10 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { makeDurable } from '../../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { runAsService } from './installed-service.ts';
-import { isHidden, isWithin, makeDirectory, type System, servicePaths } from './system.ts';
+import { isHidden, isWithin, makeDirectory, mustRun, type System, servicePaths } from './system.ts';
 
 export type Program = Pick<System, 'node' | 'package'>;
 
@@ -59,8 +60,10 @@ export function installProgram(system: System): Program {
         details: [failure],
       });
     }
+    mustRun(system, 'sync', '-f', staged);
     rmSync(target, { recursive: true, force: true });
     renameSync(staged, target);
+    makeDurable(target);
   } finally {
     rmSync(staged, { recursive: true, force: true });
   }

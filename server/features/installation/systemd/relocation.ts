@@ -9,7 +9,6 @@ import {
   closeSync,
   copyFileSync,
   existsSync,
-  fsyncSync,
   lstatSync,
   openSync,
   readdirSync,
@@ -20,7 +19,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { readIfPresent, syncDirectory } from '../../../../io/files/durable-files.ts';
+import { readIfPresent, syncDirectory, syncInode } from '../../../../io/files/durable-files.ts';
 import { isSameEntry, realPathOf } from '../../../../io/files/links.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { certificatesOnly } from '../../../../io/pki/credentials.ts';
@@ -142,12 +141,7 @@ export function copyFiles(moves: readonly Move[]): void {
     if (certificates === undefined) copyFileSync(from, temporary);
     else writeFileSync(temporary, certificates);
     chmodSync(temporary, 0o600);
-    const handle = openSync(temporary, 'r+');
-    try {
-      fsyncSync(handle);
-    } finally {
-      closeSync(handle);
-    }
+    syncInode(temporary);
     renameSync(temporary, to);
     syncDirectory(dirname(to));
   }

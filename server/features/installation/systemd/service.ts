@@ -17,10 +17,10 @@ import { adviceText, explainError, withAdvice } from '../../../../core/lib/expla
 import { parseListenAddress } from '../../../../io/address.ts';
 import {
   dropPending,
+  makeDurable,
   pendingPath,
   readIfPresent,
   settle,
-  syncDirectory,
   writePending,
 } from '../../../../io/files/durable-files.ts';
 import { isSameInode } from '../../../../io/files/links.ts';
@@ -97,6 +97,7 @@ export async function installService(system: System, installation: Installation)
   try {
     copyFiles(plan.moves);
     mustRun(system, 'chown', '-R', '-h', ownerOf(system), paths.state);
+    mustRun(system, 'sync', '-f', paths.state);
     for (const { to, isPassword } of plan.moves) if (isPassword) shareReadOnly(system, to);
     installConfig(system, program, plan.text, loaded.config);
   } catch (error) {
@@ -114,7 +115,7 @@ export async function installService(system: System, installation: Installation)
   for (const file of plan.exposedPasswords) {
     report(
       `warning: a copy of ${paths.state} would include the key's password; ` +
-        `move ${file} to ${dirname(paths.config)}, update key_password_file, and restart`,
+        `copy ${file} to ${dirname(paths.config)} with cp -p, update key_password_file, restart, and delete the original`,
     );
   }
   // This is how sd_booted(3) detects systemd.
@@ -206,6 +207,7 @@ function grantAccess(
     makeDirectory(directory);
     chmodSync(directory, 0o750);
     mustRun(system, 'chown', ownerOf(system), directory);
+    makeDurable(directory);
   }
   const denied = needs.filter((need) => runAsService(system, 'test', ...need) !== undefined);
   if (denied.length === 0) return [...writable];
@@ -268,7 +270,6 @@ function installConfig(system: System, program: Program, text: string, config: C
     if (isReachable(system, file)) replaceFiles({ path: file, content: text });
     else renameSync(trial, file);
     shareReadOnly(system, file);
-    syncDirectory(dirname(file));
   } finally {
     rmSync(trial, { force: true });
   }
@@ -288,6 +289,7 @@ function shareReadOnly(system: System, path: string): void {
   chmodSync(path, statSync(path).isDirectory() ? 0o750 : 0o640);
   // With an ACL, chmod has set only the mask. If setfacl is missing, the group may have access anyway.
   if (hasAcl(realpathSync(path))) system.run('setfacl', '-n', '-m', 'g::rX', path);
+  makeDurable(path);
 }
 
 function ownerOf(system: System): string {
@@ -323,6 +325,7 @@ function retire(
 ): void {
   if (config !== undefined) {
     renameSync(config, `${config}.installed`);
+    makeDurable(dirname(config));
     report(`renamed ${config} to ${config}.installed, which you can delete`);
   }
   for (const { from, to, keepsOriginal, certificates } of moves) {
@@ -334,6 +337,7 @@ function retire(
       );
       continue;
     }
+    makeDurable(dirname(from));
     const what = certificates === undefined ? from : `only the certificates in ${from}`;
     report(`${keepsOriginal ? 'copied' : 'moved'} ${what} to ${to}`);
   }
@@ -345,6 +349,7 @@ function install(path: string, text: string, mode: number): void {
   writePending({ path, content: bytesOf(text), mode });
   chmodSync(pendingPath(path), mode);
   settle(path);
+  makeDurable(path);
 }
 
 /** UTF-8, as one character for each byte. */

@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { chownSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { makeDurable } from '../../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import { shellWord } from '../../../../io/printable.ts';
@@ -33,7 +34,10 @@ export async function createLog(values: OptionValues, context: Context): Promise
     // Root may be running this on behalf of the server's user.
     const { keyFile, certFile } = config.ca.find(({ isDefault }) => isDefault)!;
     const { uid, gid } = statSync(isTokenUri(keyFile) ? certFile : keyFile);
-    for (const each of [file, votesFile(dirname(file))]) chownSync(each, uid, gid);
+    for (const each of [file, votesFile(dirname(file))]) {
+      chownSync(each, uid, gid);
+      makeDurable(each);
+    }
   }
   show(values, context, { file, founder: node }, () => {
     const word = shellWord(file);

@@ -1,0 +1,54 @@
+// The files that a command writes or relies on must be on disk when it returns.
+
+import { Readable } from 'node:stream';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { createNodeFile } from '../../../io/files/ownership.ts';
+import { readPassphrase } from '../../../io/files/passphrase.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { unsyncedAfter } from '../../../io/testing/unsynced.ts';
+import { writeNewFile } from '../../cli/new-file.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import { createCas, enter, put } from '../../cli/testing/node-directory.ts';
+
+const before = process.cwd();
+test.before.each(() => enter(tempDir()));
+test.after.each(() => process.chdir(before));
+
+const WRITERS = {
+  'a new config file and CA': async () => {
+    assert.is((await runCommand(['init', '--host', 'localhost'])).code, 0);
+    createCas();
+  },
+  'an export': () => writeNewFile('export', Readable.from(['text'])),
+  'a restored file with its mode': () => {
+    const former = { mode: 0o750, uid: 0, gid: 0 };
+    createNodeFile({ path: 'a/b/key', content: 'key', mode: 0o600 }, () => former);
+  },
+};
+for (const [name, write] of Object.entries(WRITERS)) {
+  test(`${name} must be synced`, async () => assert.equal(await unsyncedAfter('.', write), []));
+}
+
+test("the operator's password is on disk by the time the first key is encrypted", async () => {
+  put({ 'akamu.toml': '' });
+  createCas();
+  put({ 'akamu.toml': '[ca]\nkey_password_file = "secrets/password"\n' });
+  const steps: string[][] = [];
+  await unsyncedAfter('.', (unsynced) => {
+    put({ 'secrets/password': 'a long enough password' });
+    return runCommand(['ca', 'encrypt'], { print: () => void steps.push(unsynced()) });
+  });
+  assert.equal(steps.slice(0, 2), [[], []]);
+});
+
+test('a PIN is synced again only if it has changed', async () => {
+  const read = (pin: string) =>
+    unsyncedAfter('.', () => {
+      put({ pin });
+      readPassphrase('pin');
+    });
+  assert.equal([await read('1'), await read('1\n'), await read('2')], [[], ['pin'], []]);
+});
+
+test.run();
