@@ -89,7 +89,7 @@ test.before(() => {
   [own, theirs] = keys.map((each) => {
     return openChannel({ keys: each, secrets, nowMs: Date.now, limits });
   }) as [Channel, Channel];
-  theirs.members([own.descriptor], []);
+  theirs.members({ members: [own.descriptor], removed: [], leaving: [] });
 });
 test.after(async () => {
   await Promise.all([own.close(), theirs.close()]);

@@ -290,8 +290,9 @@ export class Calls implements PeerPort {
     await Promise.allSettled(notices);
   }
 
-  readonly members = ({ members, removed, leaving, pendingShares }: Members): void => {
-    for (const { node, error } of this.#channel.members(members, removed, leaving, pendingShares)) {
+  readonly members = (effect: Members): void => {
+    const { members, removed } = effect;
+    for (const { node, error } of this.#channel.members(effect)) {
       this.#peerLog.log('warn', 'ignoring a peer whose descriptor is not authentic', node, {
         fault: error,
       });

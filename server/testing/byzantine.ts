@@ -52,7 +52,7 @@ export class Liar {
     const introduction = this.#channel.introduce(url);
     const answer = await this.#post('identity', url, introduction.body);
     const victim = this.#channel.concludeHandshake(introduction, answer.body);
-    this.#channel.members([victim], []);
+    this.#channel.members({ members: [victim], removed: [], leaving: [] });
     this.#channel.noteBoot(victim.node, headerOf(answer, BOOT_HEADER));
     return victim.node;
   }

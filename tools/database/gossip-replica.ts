@@ -76,8 +76,8 @@ export class GossipReplica {
     const [atA, atB] = files.map((file) => new SqliteDatabase(file, {}));
     const a = new GossipReplica(atA!, 'aaaaaaaa', secret, hash);
     const b = new GossipReplica(atB!, 'bbbbbbbb', secret, hash);
-    a.channel.members([b.channel.descriptor], []);
-    b.channel.members([a.channel.descriptor], []);
+    a.channel.members({ members: [b.channel.descriptor], removed: [], leaving: [] });
+    b.channel.members({ members: [a.channel.descriptor], removed: [], leaving: [] });
     a.channel.noteBoot(b.channel.node, b.channel.boot);
     b.channel.noteBoot(a.channel.node, a.channel.boot);
     return [a, b];

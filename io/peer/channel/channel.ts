@@ -11,6 +11,7 @@ import type { Sightings } from '../../../core/gossip/members/sightings.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import type { Sender } from '../../../core/lib/sender.ts';
 import type { Introduction } from '../../../core/runtime/host/peer-calls.ts';
+import type { Members } from '../../../core/runtime/host/ports.ts';
 import type { MembershipSecret } from '../identity/cluster-secret.ts';
 import type { NodeKeys } from '../identity/node-keys.ts';
 import type { Content } from './content.ts';
@@ -127,15 +128,10 @@ export interface Channel {
 
   /**
    * Replaces the member list. Removed ids are rejected even if listed as members, except that
-   * responses from `leavingIds` (members due a removal notice) are still accepted. Descriptors are
+   * responses from `leaving` (members due a removal notice) are still accepted. Descriptors are
    * untrusted: those not signed by their own key are skipped and returned.
    */
-  members(
-    members: readonly NodeDescriptor[],
-    removed: readonly string[],
-    leavingIds?: readonly string[],
-    pendingShares?: readonly string[],
-  ): readonly Forged[];
+  members(list: Omit<Members, 'kind'>): readonly Forged[];
 
   /** Builds the body for POST …/admin/gossip/sync. Fails with `no-kem-key`. */
   sealSync(peer: string, request: Json, push: Json | null): Promise<Sent>;

@@ -186,7 +186,7 @@ test('a key from before a rotation expires in time, whether or not a later one i
   const held = await bob.sealFast(alice.node, CALL);
   const renewed = rotateKemKey(BOB, NOW);
   await bob.renew(renewed);
-  alice.members([renewed.descriptor], []);
+  alice.members({ members: [renewed.descriptor], removed: [], leaving: [] });
   clock.ms = NOW + 60_000;
   await refused('no-fast-key', () => alice.openFast(bob.node, held.body));
   await exchange(bob, alice);
@@ -198,7 +198,7 @@ test('a peer with a new KEM key gets a new fast key, and the old one is dropped'
   const held = await bob.sealFast(alice.node, CALL);
   const renewed = rotateKemKey(BOB, NOW);
   await bob.renew(renewed);
-  alice.members([renewed.descriptor], []);
+  alice.members({ members: [renewed.descriptor], removed: [], leaving: [] });
   await callFast(bob, alice);
   await callFast(alice, bob);
   await exchange(bob, alice);

@@ -100,7 +100,7 @@ test('a replayed request cannot pin older keys', () => {
   const renewed = rotateKemKey(ALICE, NOW);
   // A replayed request pins the old descriptor, which is harmless and is replaced later.
   assert.equal(bob.answerHandshake(old).descriptor, ALICE.descriptor);
-  bob.members([renewed.descriptor], []);
+  bob.members({ members: [renewed.descriptor], removed: [], leaving: [] });
   assert.ok(bob.answerHandshake(old).isIgnored);
   assert.equal(
     bob.answerHandshake(channelOf(renewed).introduce('').body).descriptor,
@@ -119,7 +119,7 @@ test('two holders of the CA key know each other after one round trip', () => {
 test('only a node with outdated keys is shown its later ones, whichever side calls', () => {
   const renewed = rotateKemKey(ALICE, NOW);
   const bob = channelOf(BOB);
-  bob.members([renewed.descriptor], []);
+  bob.members({ members: [renewed.descriptor], removed: [], leaving: [] });
   const shown: NodeDescriptor[] = [];
   const restored = channelOf(ALICE, SECRET, (later) => shown.push(later));
   const question = restored.introduce('');
@@ -154,7 +154,7 @@ test('after a rekey, the old secret gets an answer only for a removed node', () 
   bob.rekey(keys.map((key, age) => ({ key, fingerprint: String(age), isEnforced: false })));
   const handshake = alice.introduce('');
   refused('secret', () => bob.answerHandshake(handshake.body));
-  bob.members([], [alice.node]);
+  bob.members({ members: [], removed: [alice.node], leaving: [] });
   assert.equal(
     alice.concludeHandshake(handshake, bob.answerHandshake(handshake.body).body),
     bob.descriptor,

@@ -37,7 +37,7 @@ test('missing, invalid, unknown and removed senders are distinguished', async ()
   await refused('header', () => bob.openSync(undefined, body));
   await refused('header', () => bob.openSync(`${alice.node} `, body));
   await refused('sender', () => bob.openSync(UNIDENTIFIED.descriptor.node, body));
-  bob.members([ALICE.descriptor], [ALICE.descriptor.node]);
+  bob.members({ members: [ALICE.descriptor], removed: [ALICE.descriptor.node], leaving: [] });
   await refused('removed', () => bob.openSync(alice.node, body));
   const { refused: counts } = bob.stats();
   assert.is(counts.header, 2);
@@ -125,7 +125,7 @@ test('a removed member may respond to its removal notice, but send nothing else'
     await bob.sealSync(alice.node, 1, null),
     await bob.sealFast(alice.node, CALL),
   ];
-  alice.members([BOB.descriptor], [], [bob.node]);
+  alice.members({ members: [BOB.descriptor], removed: [], leaving: [bob.node] });
   await refused('removed', () => alice.openSync(bob.node, request.body));
   await refused('removed', () => alice.openFast(bob.node, call.body));
   await refused('no-fast-key', () => alice.sealFast(bob.node, CALL));
@@ -135,7 +135,11 @@ test('a removed member may respond to its removal notice, but send nothing else'
 test('members that fail verification are skipped and reported', async () => {
   const alice = channelOf(ALICE, []);
   const forgedUrl = { ...BOB.descriptor, url: 'http://eve.test' };
-  const forged = alice.members([forgedUrl, EVE.descriptor, ALICE.descriptor], []);
+  const forged = alice.members({
+    members: [forgedUrl, EVE.descriptor, ALICE.descriptor],
+    removed: [],
+    leaving: [],
+  });
   assert.is(forged.length, 1);
   assert.is(forged[0]!.node, BOB.descriptor.node);
   assert.match(forged[0]!.error, /does not match the descriptor/);
@@ -149,7 +153,7 @@ test('a peer that has replaced its KEM key can be reached with either key', asyn
   const bob = channelOf(renewed, [ALICE.descriptor]);
   alice.noteBoot(bob.node, bob.boot);
   await exchange(alice, bob);
-  alice.members([renewed.descriptor], []);
+  alice.members({ members: [renewed.descriptor], removed: [], leaving: [] });
   await exchange(alice, bob);
 });
 
@@ -190,9 +194,9 @@ test('a peer that uses a key from two rotations ago is rejected until it gets th
   await bob.renew(second);
   const { body } = await alice.sealSync(bob.node, 1, null);
   await refused('decryption', () => bob.openSync(alice.node, body));
-  alice.members([first.descriptor], []);
+  alice.members({ members: [first.descriptor], removed: [], leaving: [] });
   await exchange(alice, bob);
-  alice.members([second.descriptor], []);
+  alice.members({ members: [second.descriptor], removed: [], leaving: [] });
   await exchange(alice, bob);
 });
 
@@ -204,7 +208,7 @@ test('an introduction carries the new key, and one with the old key is outdated'
   const { body } = bob.answerHandshake(wish.body);
   const hello = alice.concludeHandshake(wish, body);
   assert.equal(hello, bob.descriptor);
-  alice.members([hello], []);
+  alice.members({ members: [hello], removed: [], leaving: [] });
   assert.ok(alice.answerHandshake(before.body).isIgnored);
 });
 

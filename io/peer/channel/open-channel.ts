@@ -17,6 +17,7 @@ import type { Sightings } from '../../../core/gossip/members/sightings.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import type { Json } from '../../../core/lib/json.ts';
 import type { Introduction } from '../../../core/runtime/host/peer-calls.ts';
+import type { Members } from '../../../core/runtime/host/ports.ts';
 import { clusterKey } from '../identity/cluster-key.ts';
 import type { MembershipSecret } from '../identity/cluster-secret.ts';
 import { readDescriptor } from '../identity/descriptor.ts';
@@ -143,12 +144,7 @@ class ThreadedChannel implements Channel {
     return this.#admission.sightings;
   }
 
-  members(
-    members: readonly NodeDescriptor[],
-    removed: readonly string[],
-    leavingIds: readonly string[] = [],
-    pendingShares?: readonly string[],
-  ): readonly Forged[] {
+  members({ members, removed, leaving, pendingShares }: Omit<Members, 'kind'>): readonly Forged[] {
     const forged: Forged[] = [];
     const authentic: NodeDescriptor[] = [];
     for (const descriptor of members) {
@@ -158,7 +154,7 @@ class ThreadedChannel implements Channel {
       if ('error' in read) forged.push({ node, error: read.error });
       else authentic.push(read);
     }
-    this.#sessions.setMembers(authentic, removed, leavingIds, pendingShares);
+    this.#sessions.setMembers(authentic, removed, leaving, pendingShares);
     // A failure of the thread surfaces in the next seal or open.
     this.#thread.run(['members', [...this.#admission.members.values()]]).catch(() => {});
     return forged;

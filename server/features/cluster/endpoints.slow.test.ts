@@ -48,8 +48,8 @@ async function withNode(
     const keys = makeNodeKeys(`http://${name}.test`, Date.now());
     return openChannel({ keys, secrets, nowMs: Date.now, limits });
   }) as [Channel, Channel];
-  caller.members([called.descriptor], []);
-  called.members([caller.descriptor], []);
+  caller.members({ members: [called.descriptor], removed: [], leaving: [] });
+  called.members({ members: [caller.descriptor], removed: [], leaving: [] });
   caller.noteBoot(called.node, called.boot);
   const core: Core = {
     requests: [],

@@ -24,8 +24,8 @@ async function main(): Promise<void> {
     const keys = makeNodeKeys(`http://${name}.test`, Date.now());
     return openChannel({ keys, secrets, nowMs: Date.now, limits: LIMITS });
   }) as [Channel, Channel];
-  alice.members([bob.descriptor], []);
-  bob.members([alice.descriptor], []);
+  alice.members({ members: [bob.descriptor], removed: [], leaving: [] });
+  bob.members({ members: [alice.descriptor], removed: [], leaving: [] });
   alice.noteBoot(bob.node, bob.boot);
   const pages: [name: string, page: Json][] = [
     ['1 KB', recordsOf(2)],

@@ -71,7 +71,7 @@ export function channelOf(
   const options = { keys, secrets: SECRET.rotations, nowMs: () => clock.ms, limits };
   const channel = openChannel({ ...options, monoMs: () => clock.monoMs });
   opened.push(channel);
-  assert.equal(channel.members(members, []), []);
+  assert.equal(channel.members({ members, removed: [], leaving: [] }), []);
   return channel;
 }
 

@@ -73,7 +73,7 @@ test('a removed member has its fast calls refused', async () => {
     const view = a.engine.gossip();
     if (typeof view === 'string') throw new Error(view);
     // What the core reports once the removal notice has been sent.
-    view.channel.members([], [b.node]);
+    view.channel.members({ members: [], removed: [b.node], leaving: [] });
     assert.is(await status(), REFUSALS.removed.status);
     assert.match(a.metrics(), 'akamu_gossip_refusals_total{reason="removed"}');
     await a.logged(/belongs to a removed node/);
