@@ -21,6 +21,7 @@ import {
 import type { RevokedEntry } from '../../../../../io/pki/x509/crl.ts';
 import { type Issuer, makeIssuer } from '../../../../../io/pki/x509/issuer.ts';
 import type { CaKey } from '../../../../../io/pki/x509/keys.ts';
+import { isInMemory } from '../../../../../io/pki/x509/keys.ts';
 import { commonNamesOf, MAX_NAME_PART, withCommonName } from '../../../../../io/pki/x509/name.ts';
 import type { Signer } from '../../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../../io/printable.ts';
@@ -97,8 +98,13 @@ export function openRootKey(config: AuthorityConfig, rootKeyFile: string): Signe
   if (key === undefined) {
     throw new CaError({
       problem: `the root key was not found at ${rootKeyFile}`,
-      fix: 'put it back temporarily, or pass --root-key FILE. If another team holds it, use akamu ca csr',
+      fix: 'mount its medium, and pass its path with --root-key FILE. If another team holds it, use akamu ca csr',
     });
+  }
+  // An EC key's file includes the public key, which still matches the root after damage to the rest.
+  const { spki } = key.publicKey;
+  if (isInMemory(key) && !key.verify(spki, key.sign(spki))) {
+    throw new CaError({ problem: `${rootKeyFile}: this key is damaged`, fix: 'use another copy' });
   }
   return key;
 }

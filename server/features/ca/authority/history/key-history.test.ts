@@ -233,6 +233,11 @@ test('without the key of the root nothing is signed, and the message helps', () 
   refuses(wrong, /does not belong to the intermediate CA's issuer/);
   writeFileSync(wrong, readFileSync(config.certFile));
   refuses(wrong, /has a certificate, but no private key/);
+  const damaged = fromPem(readFileSync(config.rootKeyFile, 'utf8'))[0]!.der;
+  // This byte is in the private scalar.
+  damaged[50]! ^= 1;
+  writeFileSync(wrong, toPem('PRIVATE KEY', damaged));
+  refuses(wrong, /this key is damaged/);
 });
 
 test.run();
