@@ -4,7 +4,7 @@
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';
 import { errorCode } from '../../core/lib/errors.ts';
-import { makeDurable } from './durable-files.ts';
+import { makeDurable } from './sync.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 

@@ -2,8 +2,8 @@
 // Invariant: a passphrase comes from a file or a prompt, never from the command line.
 
 import { OperatorError } from '../operator-error.ts';
-import { syncSecret } from './durable-files.ts';
 import { readTextFile } from './operator-file.ts';
+import { syncSecret } from './sync.ts';
 
 /** A stolen file can be attacked offline. Reading accepts any length, for older backups. */
 const MIN_PASSPHRASE_LENGTH = 12;

@@ -21,10 +21,11 @@ import {
 import { dirname, join } from 'node:path';
 import { equalBytes } from '../../core/lib/bytes.ts';
 import { errorCode } from '../../core/lib/errors.ts';
-import { readIfPresent, syncDirectory } from './durable-files.ts';
+import { readIfPresent } from './durable-files.ts';
 import { followLinks, requireNotPlanted } from './links.ts';
 import { encodeLike, FileError, readFileBytes, readOpenFile } from './operator-file.ts';
 import { isPublic } from './ownership.ts';
+import { syncDirectory } from './sync.ts';
 
 export interface Replacement {
   readonly path: string;

@@ -5,9 +5,9 @@
 import { accessSync, constants, existsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorCode } from '../../core/lib/errors.ts';
-import { makeDurable } from '../../io/files/durable-files.ts';
 import { isPublic } from '../../io/files/ownership.ts';
 import { replaceFiles, requireReplaceable } from '../../io/files/replace.ts';
+import { makeDurable } from '../../io/files/sync.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { shellWord } from '../../io/printable.ts';
 import { DEFAULT_CONFIG_FILE } from '../config/load.ts';

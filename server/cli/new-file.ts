@@ -5,8 +5,8 @@ import { createWriteStream, existsSync, openSync, renameSync, rmSync } from 'nod
 import { PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { makeDurable } from '../../io/files/durable-files.ts';
 import { FileError } from '../../io/files/operator-file.ts';
+import { makeDurable } from '../../io/files/sync.ts';
 
 export async function writeNewFile(file: string, chunks: AsyncIterable<string>): Promise<void> {
   requireUnused(file);

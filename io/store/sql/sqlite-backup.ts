@@ -8,8 +8,8 @@ import { closeSync, existsSync, openSync, readSync, renameSync, rmSync, statSync
 import { dirname, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { errorMessage } from '../../../core/lib/errors.ts';
-import { syncDirectory, syncInode } from '../../files/durable-files.ts';
 import { inheritPermissions } from '../../files/replace.ts';
+import { syncDirectory, syncInode } from '../../files/sync.ts';
 import { OperatorError } from '../../operator-error.ts';
 import type { Progress } from '../../progress.ts';
 import { type Source, UNFINISHED } from '../copy.ts';

@@ -5,7 +5,7 @@
 import { closeSync, existsSync, mkdirSync, openSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute } from 'node:path';
 import { errorCode } from '../../../core/lib/errors.ts';
-import { makeDurable } from '../../files/durable-files.ts';
+import { makeDurable } from '../../files/sync.ts';
 import { type SqliteInfo, StoreError } from '../store.ts';
 import { RESTORE_REVOKED_TERMS } from './revoked-terms.ts';
 import { MIGRATIONS, type Migration } from './schema.ts';

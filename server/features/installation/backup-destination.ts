@@ -6,9 +6,9 @@ import { existsSync, lstatSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import type { Explained } from '../../../core/lib/explanation.ts';
-import { syncDirectory } from '../../../io/files/durable-files.ts';
 import { followLinks, realPathOf, requireNotPlanted } from '../../../io/files/links.ts';
 import { requireRenamable, writing } from '../../../io/files/replace.ts';
+import { syncDirectory } from '../../../io/files/sync.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { type Backup, fileType, peekBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import type { Config } from '../../config/config.ts';

@@ -15,13 +15,14 @@ import {
   withPrefix,
 } from '../../../core/lib/explanation.ts';
 import { pluralize } from '../../../core/lib/time.ts';
-import { makeDurable, type NewFile } from '../../../io/files/durable-files.ts';
+import type { NewFile } from '../../../io/files/durable-files.ts';
 import {
   createNodeDirectory,
   createNodeFile,
   type FormerPermissions,
   withoutPublicAccess,
 } from '../../../io/files/ownership.ts';
+import { makeDurable } from '../../../io/files/sync.ts';
 import { describeError, OperatorError } from '../../../io/operator-error.ts';
 import { formatSecond, truncateList } from '../../../io/printable.ts';
 import type { Progress } from '../../../io/progress.ts';

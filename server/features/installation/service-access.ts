@@ -3,8 +3,8 @@
 
 import { chmodSync, existsSync, lstatSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { makeDurable } from '../../../io/files/durable-files.ts';
 import { hasAcl } from '../../../io/files/replace.ts';
+import { makeDurable } from '../../../io/files/sync.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { AccessGrant } from '../../cli/command.ts';

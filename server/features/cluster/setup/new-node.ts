@@ -13,12 +13,12 @@ import {
 } from '../../../../io/address.ts';
 import {
   dropPending,
-  makeDurable,
   type NewFile,
   readIfPresent,
   settle,
   writePending,
 } from '../../../../io/files/durable-files.ts';
+import { makeDurable } from '../../../../io/files/sync.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { printable } from '../../../../io/printable.ts';
 import type { Config, Schema } from '../../../config/config.ts';

@@ -14,7 +14,7 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { makeDurable } from '../../../../io/files/durable-files.ts';
+import { makeDurable } from '../../../../io/files/sync.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { runAsService } from './installed-service.ts';
 import { isHidden, isWithin, makeDirectory, mustRun, type System, servicePaths } from './system.ts';

@@ -19,8 +19,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { readIfPresent, syncDirectory, syncInode } from '../../../../io/files/durable-files.ts';
+import { readIfPresent } from '../../../../io/files/durable-files.ts';
 import { isSameEntry, realPathOf } from '../../../../io/files/links.ts';
+import { syncDirectory, syncInode } from '../../../../io/files/sync.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { certificatesOnly } from '../../../../io/pki/credentials.ts';
 import { type Change, withSettings } from '../../../config/edit.ts';

@@ -17,7 +17,6 @@ import { adviceText, explainError, withAdvice } from '../../../../core/lib/expla
 import { parseListenAddress } from '../../../../io/address.ts';
 import {
   dropPending,
-  makeDurable,
   pendingPath,
   readIfPresent,
   settle,
@@ -26,6 +25,7 @@ import {
 import { isSameInode } from '../../../../io/files/links.ts';
 import { type FileUse, permissionAdvice } from '../../../../io/files/permission-advice.ts';
 import { hasAcl, replaceFiles } from '../../../../io/files/replace.ts';
+import { makeDurable, syncInode } from '../../../../io/files/sync.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
@@ -348,8 +348,8 @@ function install(path: string, text: string, mode: number): void {
   dropPending(path);
   writePending({ path, content: bytesOf(text), mode });
   chmodSync(pendingPath(path), mode);
+  syncInode(pendingPath(path));
   settle(path);
-  makeDurable(path);
 }
 
 /** UTF-8, as one character for each byte. */

@@ -35,7 +35,9 @@ export function thisSystem(): System {
     node: process.execPath,
     package: resolve(fileURLToPath(new URL('../../../../..', import.meta.url))),
     run: (program, ...args) => {
-      const how = { cwd: '/', env, encoding: 'utf8', timeout: TIMEOUT_MS } as const;
+      // A busy disk may need longer to flush.
+      const timeout = program === 'sync' ? undefined : TIMEOUT_MS;
+      const how = { cwd: '/', env, encoding: 'utf8', timeout } as const;
       const { status, stderr, error } = spawnSync(program, args, how);
       return status === 0 ? undefined : (error?.message ?? stderr.trim());
     },

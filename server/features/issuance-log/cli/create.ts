@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { chownSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { makeDurable } from '../../../../io/files/durable-files.ts';
+import { makeDurable } from '../../../../io/files/sync.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { isTokenUri } from '../../../../io/pki/signer/token-uri.ts';
 import { shellWord } from '../../../../io/printable.ts';
