@@ -7,11 +7,16 @@
 source "$(dirname "${BASH_SOURCE[0]}")/wait.sh"
 
 image=$work/guest
+# In the guest. Its tag `previous` is the previous release.
+checkout=/root/akamu
 wait_limit_secs=600
+poll_secs=2
 
 create_guest() {
   scratch=$(mktemp -d)
   ln -s "$PWD" "$scratch/checkout"
+  # The guest's clock starts at noon, so that no nightly timer fires by chance.
+  clock_offset_secs=$(($(date -u -d 'tomorrow 12:00' +%s) - EPOCHSECONDS))
   ip link set lo up
   mkfs.ext4 -q "$scratch/medium.img" 64M
   replace_disk
@@ -33,6 +38,7 @@ power_on() {
     -kernel "$image/vmlinuz" -initrd "$image/initrd.img" -append "${kernel_options[*]}" \
     -drive "file=$scratch/disk.qcow2,if=virtio" -drive "file=$scratch/medium.img,format=raw,if=virtio" \
     -nic user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:22-:22 \
+    -rtc "base=$(date -u -d "+$clock_offset_secs seconds" +%FT%T)" \
     -device virtio-rng-pci -serial "file:$scratch/console.log" &
   qemu=$!
   eventually on node1 true
@@ -46,7 +52,7 @@ cut_power() {
 }
 
 reboot_guest() {
-  on node1 systemd-run --quiet --on-active=1 systemctl reboot
+  on node1 systemd-run --quiet --on-active=1 --timer-property=AccuracySec=1ms systemctl reboot
   timeout "$wait_limit_secs" tail --pid "$qemu" -f /dev/null
   power_on
 }
@@ -55,7 +61,7 @@ reboot_guest() {
 on() {
   local command=("${@:2}")
   [[ $1 == node1 ]] || command=(ip netns exec "$@")
-  ssh -F none -i "$image/key" -o BatchMode=yes -o ConnectTimeout=30 -o LogLevel=error \
+  timeout --foreground $((6 * wait_limit_secs)) ssh -F none -i "$image/key" -o BatchMode=yes -o ConnectTimeout=30 -o LogLevel=error \
     -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null \
     -o ControlMaster=auto -o ControlPath="$scratch/ssh" -o ControlPersist=yes \
     root@127.0.0.1 "cd work && ${command[*]@Q}"
@@ -72,6 +78,12 @@ finish() {
 
 fetch_root() {
   on www curl -fsS http://ca.example.com/ca/root
+}
+
+# mentions_commit REVISION: searches standard input.
+mentions_commit() {
+  local commit
+  commit=$(on node1 git -C "$checkout" rev-parse "$1" </dev/null) && grep "${commit:0:7}"
 }
 
 # is_on_crl SERIAL…

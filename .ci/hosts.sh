@@ -12,6 +12,7 @@ node=$(realpath "$(command -v node)")
 scratch=/mnt
 declare -A holder=() address=()
 wait_limit_secs=60
+poll_secs=0.2
 overlaid=(/etc /usr/local /var/lib)
 
 create_network() {

@@ -17,8 +17,9 @@ x-node: &node
   command: ["serve", "--config", "/etc/akamu/akamu.toml"]
   healthcheck:
     test: ["CMD", "akamu", "ready"]
-    interval: 10s
-    timeout: 5s
+    # Each check starts Node.js. HAProxy has its own, faster checks.
+    interval: 30s
+    timeout: 15s
     start_period: 60s
 
 services:
