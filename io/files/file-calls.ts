@@ -2,9 +2,9 @@
 // Invariant: each does a small amount of work, so one that takes long means that its disk hangs.
 
 import * as fs from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { errorCode } from '../../core/lib/errors.ts';
-import { makeDurable } from './sync.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 
@@ -18,7 +18,7 @@ export interface FileCalls {
   stat(file: string | number): Promise<FileStats>;
   realpath(path: string): Promise<string>;
   readdir(directory: string): Promise<string[]>;
-  /** With its parents, and private. */
+  /** With its parents, private and synced. */
   mkdir(directory: string): Promise<unknown>;
   rename(from: string, to: string): Promise<void>;
   /** The file need not exist. */
@@ -45,8 +45,13 @@ export const LOCAL_CALLS: FileCalls = {
   },
   realpath: (path) => promisify(fs.realpath)(path),
   readdir: (directory) => promisify(fs.readdir)(directory),
-  mkdir: async (path) => {
-    if (await promisify(fs.mkdir)(path, { recursive: true, mode: 0o700 })) makeDurable(path);
+  mkdir: async (directory) => {
+    let path = resolve(directory);
+    const topmost = await promisify(fs.mkdir)(path, { recursive: true, mode: 0o700 });
+    while (topmost !== undefined && path.startsWith(topmost)) {
+      path = dirname(path);
+      await withFile(LOCAL_CALLS, path, 'r', LOCAL_CALLS.sync);
+    }
   },
   rename: promisify(fs.rename),
   remove: (file) => promisify(fs.rm)(file, { force: true }),

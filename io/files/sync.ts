@@ -13,8 +13,8 @@ export function syncDirectory(path: string): void {
 }
 
 /**
- * Syncs a file or directory, whoever wrote it, and the directories that lead to it. Skips those that
- * cannot be synced, such as a pipe or an unreadable directory. Throws FileError if the disk fails.
+ * Syncs a file or directory, and the directories that lead to it. Skips those that cannot be synced,
+ * such as a missing file, a pipe or an unreadable directory. Throws FileError if the disk fails.
  */
 export function makeDurable(path: string): void {
   ifSupported(path, () => {

@@ -8,7 +8,6 @@ import { resolve } from 'node:path';
 import { type Explained, explainError, withContext } from '../../../core/lib/explanation.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
-import { makeDurable } from '../../../io/files/sync.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { certificatesOnly } from '../../../io/pki/credentials.ts';
 import { seal, unseal } from '../../../io/pki/crypto/sealing.ts';
@@ -166,7 +165,6 @@ function findMissing(
     if (saved === undefined) return [];
     const content = contentToCopy(config, path, saved);
     if (!existsSync(path)) return [{ path, content: encrypt?.(content) ?? content, mode }];
-    makeDurable(path);
     if (mayDiffer || contentToCopy(config, path, readIfPresent(path)!) === content) return [];
     throw new OperatorError({
       problem: `${path} already exists with different contents`,
@@ -180,7 +178,7 @@ export function isCaSecret(config: Config, file: string): boolean {
   return caFiles(config).some(({ path, mode }) => path === file && mode === PRIVATE);
 }
 
-function allFiles(config: Config): readonly NodeFile[] {
+export function allFiles(config: Config): readonly NodeFile[] {
   return [...caFiles(config), ...otherFiles(config)];
 }
 

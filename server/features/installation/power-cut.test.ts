@@ -3,7 +3,7 @@
 import { Readable } from 'node:stream';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createNodeFile } from '../../../io/files/ownership.ts';
+import { createNodeDirectory, createNodeFile } from '../../../io/files/ownership.ts';
 import { readPassphrase } from '../../../io/files/passphrase.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { unsyncedAfter } from '../../../io/testing/unsynced.ts';
@@ -21,6 +21,7 @@ const WRITERS = {
     createCas();
   },
   'an export': () => writeNewFile('export', Readable.from(['text'])),
+  'a new directory': () => createNodeDirectory('a/b'),
   'a restored file with its mode': () => {
     const former = { mode: 0o750, uid: 0, gid: 0 };
     createNodeFile({ path: 'a/b/key', content: 'key', mode: 0o600 }, () => former);

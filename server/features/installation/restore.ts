@@ -48,7 +48,13 @@ import { passphraseOption } from './backup.ts';
 import { emptyStore } from './backup-file.ts';
 import { describeLoss, lossLines } from './journal/loss.ts';
 import { noteRestoredBackup } from './last-backup.ts';
-import { isCaSecret, missingCredentials, missingFiles, type SavedFiles } from './node-files.ts';
+import {
+  allFiles,
+  isCaSecret,
+  missingCredentials,
+  missingFiles,
+  type SavedFiles,
+} from './node-files.ts';
 import { planRestore, type RestorePlan, readTarget, type Target } from './restore-plan.ts';
 import { resolvePermissions } from './saved-permissions.ts';
 import { installOn } from './service.ts';
@@ -272,6 +278,8 @@ async function writeNode(
   const config = readTarget(plan.config.schema, target, 'database');
   files.push(...writeFiles(config, missingCredentials(config, saved), former));
   const missing = missingFiles(config, saved);
+  // The operator may have just copied the other files into place.
+  for (const { path } of allFiles(config)) makeDurable(path);
   const mark = await backupFingerprint(backup);
   const { store, before } = await emptyStore(config.database, mark, isForced, former);
   try {
@@ -322,9 +330,7 @@ function writeConfig(
   former: FormerPermissions,
 ): string {
   for (const setting of fileSettings(config)) {
-    if (setting.use !== 'output') continue;
-    createNodeDirectory(dirname(setting.file), former);
-    makeDurable(dirname(setting.file));
+    if (setting.use === 'output') createNodeDirectory(dirname(setting.file), former);
   }
   const content = Buffer.from(text).toString('latin1');
   createNodeFile({ path: file, content, mode: 0o600 }, (path) =>

@@ -148,8 +148,8 @@ export async function prepareToken(values: OptionValues, context: Context): Prom
   context.print(`copied ${file} to ${keyName(uri)}\n`);
   if (!isRoot) await requireServiceCanUse(command, file);
   context.stderr(
-    `next: ${isRoot ? '' : 'restart this node, then '}copy ${shellWord(file)} off this host,\n` +
-      '  run sync wherever the token and the copy are, and delete the original\n',
+    `next: ${isRoot ? '' : 'restart this node, then '}copy ${shellWord(file)} to another host;\n` +
+      '  run sync on both hosts before you delete the original\n',
   );
 }
 

@@ -337,7 +337,7 @@ function retire(
       );
       continue;
     }
-    makeDurable(dirname(from));
+    if (!keepsOriginal) makeDurable(dirname(from));
     const what = certificates === undefined ? from : `only the certificates in ${from}`;
     report(`${keepsOriginal ? 'copied' : 'moved'} ${what} to ${to}`);
   }
