@@ -39,11 +39,11 @@ take_blocks() {
 }
 
 # follow HOST BLOCK…: runs the blocks in one shell, up to the first command that fails.
-# It starts in $workdir if that is set.
+# If they are set, it starts in $workdir, with the commands in $prelude.
 follow() {
   local commands
   commands=$(take_blocks "${@:2}") &&
-    on "$1" env -C "${workdir-.}" timeout $((5 * wait_limit_secs)) bash -exo pipefail -c "$commands" </dev/null
+    on "$1" env -C "${workdir-.}" timeout $((5 * wait_limit_secs)) bash -exo pipefail -c "${prelude-:}; $commands" </dev/null
 }
 
 # Like `follow`, and standard input is typed on a terminal.

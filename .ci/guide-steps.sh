@@ -34,6 +34,16 @@ follow_revocation() {
   check 'OCSP reports the revocation' grep -q 'printer.crt: revoked' "$scratch/ocsp"
 }
 
+encrypt_key_files() {
+  paste_on node1 keys/encrypt-the-key-files.1
+  add_settings node1 keys/encrypt-the-key-files.1
+  paste_on node1 keys/encrypt-the-key-files.2
+}
+
+renew_intermediate() {
+  paste_on node1 keys/{renew-the-intermediate,replace-the-intermediate-key}.1
+}
+
 rehearse_restore() {
   paste_on node1 backup/rehearse-a-restore.1 | tee "$scratch/rehearsal"
   check 'the rehearsal lists the certificates' grep -q www.example.com "$scratch/rehearsal"
