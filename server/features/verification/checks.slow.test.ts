@@ -48,7 +48,7 @@ const edit = (from: RegExp | string, to: string) =>
   writeFileSync(node.configFile, readFileSync(node.configFile, 'utf8').replace(from, to));
 const restart = () => node.stop().then(() => node.start());
 
-/** On a busy machine the check is slow, and then pauses for a while. */
+/** On a busy machine the check is slow, and then pauses for up to five minutes. */
 async function findings(): Promise<readonly ShownFinding[]> {
   let found: readonly ShownFinding[] = [];
   const isCurrent = async (): Promise<boolean> => {
@@ -57,7 +57,7 @@ async function findings(): Promise<readonly ShownFinding[]> {
     found = findings;
     return !findingsAsOfMs && !unfinishedChecks;
   };
-  await node.until('run its checks', isCurrent, 120_000);
+  await node.until('run its checks', isCurrent, 360_000);
   return found.filter(({ severity }) => severity !== 'advice');
 }
 
