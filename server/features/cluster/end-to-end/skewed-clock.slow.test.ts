@@ -122,8 +122,11 @@ test('a node six minutes ahead syncs by default, and is not ready if a limit cut
     skewed.start(SIX_MINUTES_MS, 'gossip_envelope_max_age_secs = 300');
     await skewed.shows('/readyz', /^not ready: this node's clock is wrong: 6 minutes ahead of/);
     await right.shows('/metrics', /akamu_gossip_last_sync_age_seconds ([3-9]|\d\d)/);
+    await until(
+      () => /verify_and_open response failed.*check the clocks/.test(right.log),
+      () => `the log does not blame the clocks:\n${right.log}`,
+    );
     assert.is(await right.get('/readyz'), 'ready\n');
-    assert.match(right.log, /verify_and_open response failed.*check the clocks/);
 
     skewed.setClock(0);
     await skewed.shows('/readyz', /^ready/);
