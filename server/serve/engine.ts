@@ -266,6 +266,7 @@ export class ServerEngine implements Engine {
         peerUrls: () => gossip.membership.peers.map((peer) => gossip.membership.urlOf(peer)),
         peerNameAt: (url) => peerNameAt(gossip.membership, url),
         missingPeers: () => gossip.missingPeers,
+        fetchSettings: membership.fetchSettings,
         describeDrift: (config) => membership.driftValues.describe(gossip.membership, config),
         rotate: (by) => new Promise((resolve) => rotation!.run(resolve, by)),
       },

@@ -484,7 +484,7 @@ export class ServerNode {
     }
     if (gossip === undefined) return undefined;
     const url = advertisedUrl(config, hostname());
-    const settings = () => sharedSettings(this.live.current);
+    const settings = () => ({ ...sharedSettings(this.live.current), journal: this.journal.report });
     return { config: gossip, url, tls: this.#outbound.to('peers'), log, metrics, settings };
   }
 }

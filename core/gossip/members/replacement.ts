@@ -23,6 +23,12 @@ export function replacedBy(record: Draft | undefined): string | undefined {
   return typeof successor === 'string' && NODE_ID.test(successor) ? successor : undefined;
 }
 
+/** The URL in a `node` record, unless that node was removed or replaced. */
+export function memberUrl(record: Draft): string | undefined {
+  const hasLeft = !isMember(record) || replacedBy(record) !== undefined;
+  return hasLeft ? undefined : descriptorFromRecord(record)?.url;
+}
+
 export function replace(store: RecordReader, out: Effects, node: string, successor: string): void {
   const record = store.stored({ kind: 'node', id: node });
   if (!isMember(record) || replacedBy(record) !== undefined) return;

@@ -5,6 +5,7 @@
 import type { LocalState } from '../../../core/gossip/clocks/peer-health.ts';
 import type { GossipOptions } from '../../../core/gossip/gossip.ts';
 import type { NodeDescriptor } from '../../../core/gossip/members/descriptor.ts';
+import { DUPLICATE_FIX } from '../../../core/gossip/members/duplicates.ts';
 import type { Result } from '../../../core/runtime/result.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
@@ -62,6 +63,8 @@ export interface ClusterSide {
   readonly peerNameAt: (url: string) => string;
   /** The URLs of the peers that the cluster was founded without. */
   readonly missingPeers: () => readonly string[];
+  /** Those of the peer at this URL, unvalidated. */
+  readonly fetchSettings: (url: string) => Promise<unknown>;
   /** The shared settings that differ, with their values. It may call the peers that differ. */
   readonly describeDrift: (config: Config) => Promise<readonly SettingDrift[]>;
   /** Rotates the node's KEM key. Resolves to undefined if the node stopped first. */
@@ -90,6 +93,7 @@ export interface ClusterConnection {
   readonly channel: Channel;
   readonly calls: Calls;
   readonly rotation: RotationOptions;
+  readonly fetchSettings: ClusterSide['fetchSettings'];
   readonly driftValues: DriftValues;
   readonly clusterSecrets: () => readonly Uint8Array[];
   /** The node's newest keys. */
@@ -139,6 +143,7 @@ export async function joinCluster(
     await leaveCluster({ calls, channel });
     throw error;
   }
+  const fetchSettings = (url: string) => calls.fetchSettings(url, secret.current.key('membership'));
   return {
     get descriptor() {
       return channel.descriptor;
@@ -150,8 +155,9 @@ export async function joinCluster(
     keys: () => kept,
     rewrapKeys: () => keep(kept, secret.metadata),
     rotation: { keys, keep, channel, wallMs: Date.now, notices },
+    fetchSettings,
     driftValues: new DriftValues({
-      fetchSettings: (url) => calls.fetchSettings(url, secret.current.key('membership')),
+      fetchSettings,
       fingerprintsOf: (each) => sharedFingerprints(each, undefined, secret.current),
       monoMs: () => performance.now(),
     }),
@@ -185,8 +191,6 @@ async function refuseCopy(calls: Calls, urls: readonly string[]): Promise<void> 
   if (url === undefined) return;
   throw new OperatorError({
     problem: `this node is already running at ${url}, so this database is a copy`,
-    fix:
-      'keep this database, which may have writes that no peer has; to replicate them, stop ' +
-      'the other copy and start this one; then run only one',
+    fix: DUPLICATE_FIX,
   });
 }

@@ -34,7 +34,8 @@ export function withRestartGrace(
     if (blocked) return { ...member, reachable: reachable || hasResponded, blocked: null };
     // A node can get ready while its first sync with a member is still in flight.
     const isUntried = reachable === null && status.reasons?.[member.url] === undefined;
-    return isUntried ? { ...member, reachable: true } : member;
+    // A rebuilt node's former identity is about to be recorded as replaced.
+    return isUntried || member.url === status.url ? { ...member, reachable: true } : member;
   });
   return { ...status, members };
 }

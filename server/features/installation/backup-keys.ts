@@ -1,6 +1,7 @@
 // Checks that a node could start with a backup's database and a given set of CA files.
 // Invariant: nothing is written, and no token is opened.
 
+import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { CA_FILE, isFileInUse, readCaFile } from '../../../core/features/ca/files.ts';
 import { CA_ISSUER, type CaIssuer, readCaRecords } from '../../../core/features/ca/records.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
@@ -82,7 +83,7 @@ export async function caKeyIdsIn(backup: Backup): Promise<readonly string[]> {
   return [...decodeMetadata(new Map(await backup.meta())).keyIds.values()].flat();
 }
 
-async function recordsIn(backup: Backup, kind: string) {
+export async function recordsIn(backup: Backup, kind: string): Promise<StoredRecord[]> {
   const rows = await backup.select({ kind, limit: MAX_PAGE_RECORDS });
   return rows.map((row) => rowToRecord(...row));
 }

@@ -4,7 +4,7 @@
 // Invariant: only a backup that has succeeded counts, and only for the keys that it could have read.
 
 import { hash } from 'node:crypto';
-import { existsSync, rmSync, utimesSync } from 'node:fs';
+import { existsSync, rmSync, statSync, utimesSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { NOTICE } from '../../../core/features/acme/records/kinds.ts';
@@ -28,6 +28,13 @@ export function saveBackupTime(config: Config, contents: Contents, startedMs: nu
   const path = timeFile(config, contents);
   rmSync(path, { force: true });
   createNodeFile({ path, content: `${new Date(startedMs).toISOString()}\n`, mode: 0o644 });
+}
+
+/** Whether this host has noted a backup since this time. The file is written after the backup. */
+export function hasNotedBackup(config: Config, sinceMs: number): boolean {
+  const notedMs = (contents: Contents) =>
+    statSync(timeFile(config, contents), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  return Math.max(notedMs('keys'), notedMs('data')) >= sinceMs;
 }
 
 /**

@@ -21,6 +21,7 @@ import { readConfig } from '../../config/read.ts';
 import { peek } from '../ca/stored.ts';
 import { logRestoreWarnings } from '../issuance-log/files.ts';
 import { checkKeys } from './backup-keys.ts';
+import { type BackupSource, readSource } from './backup-source.ts';
 import { type JournalPreview, previewStart } from './journal/preview.ts';
 import { missingFiles, type SavedFiles, unsealFiles } from './node-files.ts';
 import { isCredential, type System, servicePaths } from './systemd/system.ts';
@@ -37,6 +38,7 @@ export interface Target {
 
 export interface RestorePlan extends JournalPreview {
   readonly backup: Backup;
+  readonly source: BackupSource;
   readonly saved: SavedFiles;
   readonly target: Target;
   /** Without its secrets, whose files may still have to be restored. */
@@ -84,14 +86,16 @@ export async function planRestore(backup: Backup, options: PlanOptions): Promise
         fix: 'to restore them, repeat this with --ca-files and --force',
       });
     }
+    const source = await readSource(backup, config);
     return {
       backup,
+      source,
       saved,
       target,
       config,
       records: backup.count(COUNT_RECORDS),
       files: [...files.map(({ path }) => path), ...(target.isNew ? [target.file!] : [])],
-      ...(await previewStart(backup, config, (message) => warnings.push(message))),
+      ...(await previewStart(backup, source.journal, config, (message) => warnings.push(message))),
       ...(await compareWithCurrent(backup, schema, target)),
       warnings,
     };

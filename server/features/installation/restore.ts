@@ -43,6 +43,7 @@ import type { Config } from '../../config/config.ts';
 import { fileSettings } from '../../config/file-settings.ts';
 import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
 import { thisMachine } from '../../host/machine.ts';
+import { expectJournal } from '../../node/journal/stamped-store.ts';
 import { databaseLocation } from '../../node/store.ts';
 import { passphraseOption } from './backup.ts';
 import { emptyStore } from './backup-file.ts';
@@ -70,6 +71,9 @@ const IMPORT_CRL = {
   fix: 'once the node runs, get the newest CRL from a client or a cache, and run',
   command: 'akamu cert import FILE',
 };
+const PEERS_HAVE_DATA =
+  'you need no backup while any node of that cluster is running: a node with an empty database ' +
+  'copies the data from it; see "Replace a node" in docs/topics/nodes.md';
 const MAX_LISTED = 20;
 const QUESTION = 'Restore this backup anyway? Type yes to confirm: ';
 
@@ -86,7 +90,8 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
     note(context, describeBackup(plan, textOption(values, 'FILE')!));
     const losses = describeLosses(plan);
     for (const loss of losses) warn(context, loss);
-    if (plan.isJournalMissing) warn(context, describeMissingJournal(plan));
+    if (plan.isJournalMissing || plan.isJournalOutdated)
+      warn(context, describeMissingJournal(plan));
     if (plan.held.length > 0) warn(context, describeHeld(plan));
     if (values.has('dry-run')) {
       showPlan(plan, values, context);
@@ -104,16 +109,19 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
 }
 
 function describeBackup(
-  { backup: { createdMs }, reapplied = [] }: RestorePlan,
+  { backup: { createdMs }, source, reapplied = [] }: RestorePlan,
   file: string,
 ): string {
   const date =
     createdMs === undefined
       ? `the backup has no date; its file was last written on ${formatSecond(statSync(file).mtimeMs)}`
       : `the backup was made on ${formatSecond(createdMs)}`;
-  if (reapplied.length === 0) return date;
+  const lines = [date, `it is a backup of ${source.name}`];
+  if (source.hasPeers) lines.push(PEERS_HAVE_DATA);
   const forget = "to undo a thief's work instead, run akamu journal forget before that start";
-  return `${date}\nthe next start will reapply ${summarize(reapplied)} from the journal; ${forget}`;
+  if (reapplied.length > 0)
+    lines.push(`the next start will reapply ${summarize(reapplied)} from the journal; ${forget}`);
+  return lines.join('\n');
 }
 
 function describeMissingJournal(plan: RestorePlan): Explanation {
@@ -125,8 +133,11 @@ function describeMissingJournal(plan: RestorePlan): Explanation {
   }
   const { journalDir } = plan.config.server;
   const where = journalDir === undefined ? '' : ` in ${journalDir} (is its volume mounted?)`;
+  const state = plan.isJournalMissing
+    ? 'this host has no journal of this database'
+    : 'the backup is newer than the journal';
   return {
-    problem: `this host has no journal of this database${where}, so ${WHAT_RETURNS}${unlessPeers(plan)}`,
+    problem: `${state}${where}, so ${WHAT_RETURNS}${unlessPeers(plan)}`,
     ...IMPORT_CRL,
   };
 }
@@ -286,6 +297,7 @@ async function writeNode(
     files.push(...writeFiles(config, missing, former));
     if (target.isNew) files.push(writeConfig(config, target, saved, former));
     const records = await copyAll(backup, store, (copied) => progress(copied, plan.records));
+    if (plan.source.journal) await expectJournal(store, plan.source.journal);
     return { database: config.database, records, files, before };
   } finally {
     await store.close();

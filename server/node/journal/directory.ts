@@ -4,20 +4,33 @@
 import { dirname, join } from 'node:path';
 import { isPredecessor } from '../../../core/runtime/journal-ancestry.ts';
 import { volumeOf } from '../../../io/files/volume.ts';
-import { type AsideReason, asideReason, movedPath, stemOf } from './file.ts';
+import { type AsideReason, movedPath, stemOf } from './file.ts';
 import { type Location, ownFile, type Source, type Sources } from './sources.ts';
 
 export interface AsideFile {
   readonly file: string;
   readonly reason: AsideReason;
+  /** The time from which withdrawals may be lost. An earlier release may not have recorded it. */
+  readonly sinceMs: number | undefined;
 }
 
+const ASIDE_SUFFIX = /^(?:\.(\d+))?\.(damaged|foreign|missing)$/;
+
 export async function asideFilesOf(journal: string): Promise<readonly AsideFile[]> {
+  const stem = stemOf(journal);
   return (await volumeOf(journal).readdir(dirname(journal))).flatMap((name) => {
     const file = join(dirname(journal), name);
-    const reason = asideReason(journal, file);
-    return reason === undefined ? [] : { file, reason };
+    const match = file.startsWith(stem) && ASIDE_SUFFIX.exec(file.slice(stem.length));
+    if (!match) return [];
+    const [, time, reason] = match;
+    return { file, reason: reason as AsideReason, sinceMs: time ? Number(time) : undefined };
   });
+}
+
+/** Ends the report of this file. A copy stays, because it may be all that is left of a journal. */
+export function dismissAside({ file, reason }: AsideFile): Promise<void> {
+  const volume = volumeOf(file);
+  return reason === 'missing' ? volume.remove(file) : volume.rename(file, `${file}.accepted`);
 }
 
 /**
@@ -33,9 +46,6 @@ export function heldPath({ owner }: Location, source: Source): string {
 /** Call this once the node has written its journal. */
 export async function tidyDirectory(location: Location, sources: Sources): Promise<void> {
   const own = ownFile(location);
-  // A node that starts afresh does not miss the journal of the host's earlier database.
-  if (sources.replay.length === 0 && !sources.isMissing)
-    await volumeOf(own).remove(`${stemOf(own)}.missing`);
   // Findings must outlast a change of name.
   for (const { file, owner } of sources.replay) {
     const isRenamed = file !== own && owner?.database === location.owner.database;
@@ -43,6 +53,13 @@ export async function tidyDirectory(location: Location, sources: Sources): Promi
     for (const aside of await asideFilesOf(file)) {
       await volumeOf(own).rename(aside.file, stemOf(own) + aside.file.slice(stemOf(file).length));
     }
+  }
+  // A node that starts afresh does not miss the journal of the host's earlier database.
+  const { replay, ancestry, isMissing } = sources;
+  const hasTurnedUp = ancestry.missing.length === 0 && replay.some(({ missing }) => missing[0]);
+  if (!isMissing && (replay.length === 0 || hasTurnedUp)) {
+    for (const aside of await asideFilesOf(own))
+      if (aside.reason === 'missing') await dismissAside(aside);
   }
   // The writer has already moved a file that had the node's own name.
   for (const source of sources.hold.filter(({ place }) => place !== 'own')) {

@@ -18,8 +18,7 @@ import {
 import { volumeOf } from '../../../io/files/volume.ts';
 import { entryLine } from './lines.ts';
 
-const ASIDE_REASONS = ['damaged', 'foreign', 'missing'] as const;
-export type AsideReason = (typeof ASIDE_REASONS)[number];
+export type AsideReason = 'damaged' | 'foreign' | 'missing';
 
 /** What a file may grow by, beyond twice its entries, before it is compacted. */
 const SLACK_BYTES = 1024 * 1024;
@@ -108,7 +107,7 @@ export class JournalFile {
     }
   }
 
-  /** Keeps a copy of this file or another, which `asideReason` recognizes. A retry makes no second. */
+  /** Keeps a copy of this file or another, which `asideFilesOf` finds. A retry makes no second. */
   async setAside(reason: AsideReason, file: string = this.path): Promise<void> {
     const volume = this.#volume();
     if ((await sizeOf(volume, file)) === undefined) return;
@@ -126,10 +125,10 @@ export class JournalFile {
     await this.#syncDirectory(volume);
   }
 
-  /** Leaves an empty file in place of a copy, to say that there was no journal to keep. */
-  async noteMissing(): Promise<void> {
+  /** Leaves an empty file in place of a copy, to say that no journal has what followed this time. */
+  async noteMissing(sinceMs: number): Promise<void> {
     const volume = this.#volume();
-    await volume.close(await volume.open(`${stemOf(this.path)}.missing`, 'w'));
+    await volume.close(await volume.open(`${stemOf(this.path)}.${sinceMs}.missing`, 'w'));
   }
 
   /** Work that is still running fails at its next step, because another writer may take over. */
@@ -159,12 +158,6 @@ export class JournalFile {
     this.#last = result.catch(() => {});
     return result;
   }
-}
-
-/** Why `path` is a copy of this journal, if it is one. */
-export function asideReason(journal: string, path: string): AsideReason | undefined {
-  if (!path.startsWith(`${stemOf(journal)}.`)) return undefined;
-  return ASIDE_REASONS.find((reason) => path.endsWith(`.${reason}`));
 }
 
 /** Where the journal with this ID goes when another one takes its file's name. */

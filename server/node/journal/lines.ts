@@ -16,6 +16,7 @@ import {
 import { type VersionVector, vectorToJson } from '../../../core/crdt/version-vector.ts';
 import { parseJson } from '../../../core/lib/json.ts';
 import type { Ancestry, Version } from '../../../core/runtime/journal-ancestry.ts';
+import type { Milestone } from '../../../core/runtime/journal-timeline.ts';
 
 /** Record kinds contain no period, so these cannot be mistaken for entries. */
 export const HEADER = 'journal.header';
@@ -59,6 +60,8 @@ export const isStamp = object({
   atMs: time,
   /** If this stamp is not meant for the journal, the last one that was. */
   journaled: optional(isVersion),
+  /** The last stamp that the journal had saved by then. A journal without it has gone back. */
+  saved: optional(object({ journal: string, boot: string, count, atMs: time })),
 });
 export type Stamp = TypeOf<typeof isStamp>;
 
@@ -84,6 +87,11 @@ export function stampLine(stamp: Stamp, written: VersionVector, isComplete: bool
 /** The version of its journal that a database with this stamp belongs to. */
 export function versionOf({ journal, boot, count, journaled }: Stamp): Version {
   return journaled?.journal === journal ? journaled : { journal, boot, count };
+}
+
+export function milestoneOf(stamp: Stamp, written: VersionVector): Milestone {
+  const { journal, boot, count, atMs } = stamp;
+  return { journal, boot, count, atMs, written };
 }
 
 export function stampText(stamp: Stamp | undefined): string {

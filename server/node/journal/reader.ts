@@ -3,9 +3,10 @@
 
 import type { Draft } from '../../../core/crdt/record.ts';
 import type { Schema } from '../../../core/crdt/schema.ts';
-import { vectorFromJson } from '../../../core/crdt/version-vector.ts';
+import { EMPTY_VECTOR, entriesAhead, vectorFromJson } from '../../../core/crdt/version-vector.ts';
 import { addEntry, type JournalEntries } from '../../../core/runtime/journal.ts';
 import { NO_ANCESTRY } from '../../../core/runtime/journal-ancestry.ts';
+import type { Milestone } from '../../../core/runtime/journal-timeline.ts';
 import { chunksOf } from '../../../io/files/file-calls.ts';
 import { volumeOf } from '../../../io/files/volume.ts';
 import {
@@ -14,6 +15,7 @@ import {
   isEntry,
   isHeader,
   isStamp,
+  milestoneOf,
   parseLine,
   STAMP,
   type Stamp,
@@ -27,6 +29,7 @@ export interface Summary {
   isComplete: boolean;
   /** By origin, the last write of data that the database has had. */
   readonly written: Map<string, number>;
+  readonly timeline: Milestone[];
   damagedLines: number;
   bytes: number;
   entryBytes: number;
@@ -81,6 +84,7 @@ export function emptySummary(): Summary {
     stamp: undefined,
     isComplete: false,
     written: new Map(),
+    timeline: [],
     damagedLines: 0,
     bytes: 0,
     entryBytes: 0,
@@ -92,9 +96,9 @@ function takeStamp(summary: Summary, line: readonly unknown[]): void {
   if (type !== STAMP || !isStamp(stamp)) return;
   summary.stamp = stamp;
   summary.isComplete = isComplete === true;
-  for (const [origin, seq] of vectorFromJson(written) ?? []) {
-    summary.written.set(origin, Math.max(seq, summary.written.get(origin) ?? 0));
-  }
+  const added = entriesAhead(vectorFromJson(written) ?? EMPTY_VECTOR, summary.written);
+  summary.timeline.push(milestoneOf(stamp, added));
+  for (const [origin, seq] of added) summary.written.set(origin, seq);
 }
 
 function takeEntry(

@@ -21,6 +21,7 @@ import {
   NO_ANCESTRY,
   type StartingNode,
 } from '../../../core/runtime/journal-ancestry.ts';
+import type { Timeline } from '../../../core/runtime/journal-timeline.ts';
 import { readError } from '../../../io/files/operator-file.ts';
 import { VolumeError, volumeOf } from '../../../io/files/volume.ts';
 import { isMoved } from './file.ts';
@@ -43,7 +44,7 @@ interface ScannedFile {
 }
 
 /** What a running node knows of its journal, whatever the file has. */
-export interface Memory extends Pick<Summary, 'stamp' | 'written'> {
+export interface Memory extends Pick<Summary, 'stamp' | 'written' | 'timeline'> {
   readonly header: Header;
   readonly entries: JournalEntries;
 }
@@ -71,6 +72,7 @@ export interface Expected {
   readonly written: VersionVector;
   /** The latest one. */
   readonly stamp: Stamp | undefined;
+  readonly timeline: Timeline;
   readonly lost: Header['lost'];
 }
 
@@ -81,9 +83,10 @@ export interface Contents extends Expected {
 }
 
 /** A journal, or one that was moved out of the way as another history's or another CA's. */
-export const JOURNAL_FILE_NAME: RegExp = /^journal-[0-9a-f]{12}\.(?:log|\w+\.(?:earlier|foreign))$/;
+export const JOURNAL_FILE_NAME: RegExp =
+  /^journal-[0-9a-f]{12}\.(?:log|\w+\.(?:earlier|foreign|foreign\.accepted))$/;
 /** The files that show that a journal was damaged or missing. */
-export const LOSS_FILE_NAME: RegExp = /^journal-[0-9a-f]{12}\.(?:missing|\w+\.damaged)$/;
+export const LOSS_FILE_NAME: RegExp = /^journal-[0-9a-f]{12}\.(?:\w+\.)?(?:missing|damaged)$/;
 
 export function ownFile({ directories: [directory], owner }: Location): string {
   const name = hash('sha256', JSON.stringify([owner.host, owner.config, owner.address]));
@@ -112,12 +115,12 @@ export async function scanJournals(location: Location, caKeyIds: readonly string
 }
 
 /** Adds what a running node may have failed to write. */
-export function withMemory(scan: Scan, { header, entries, stamp, written }: Memory): Scan {
+export function withMemory(scan: Scan, { header, entries, ...known }: Memory): Scan {
   const file = ownFile(scan.location);
   const saved = scan.files.find(
     (each) => each.file === file && (each.header ?? header).id === header.id,
   );
-  const summary = { ...(saved?.summary ?? emptySummary()), stamp, written };
+  const summary = { ...(saved?.summary ?? emptySummary()), ...known };
   const own = { file, header, summary, unsaved: { entries, hasFile: saved !== undefined } };
   return { ...scan, files: [own, ...scan.files.filter((each) => each !== saved)] };
 }
@@ -161,6 +164,7 @@ export function expectedBy(sources: readonly Source[], ...others: readonly Expec
   return {
     written: all.reduce((sum, { written }) => joinVectors(sum, written), EMPTY_VECTOR),
     stamp: all.flatMap(({ stamp }) => stamp ?? []).sort((a, b) => b.atMs - a.atMs)[0],
+    timeline: all.flatMap(({ timeline }) => timeline).sort((a, b) => a.atMs - b.atMs),
     lost: all.flatMap(({ lost }) => lost),
   };
 }

@@ -29,6 +29,8 @@ import { isStamp, STAMP, type Stamp, versionOf } from './lines.ts';
 
 /** The journal's side. `append` never rejects. */
 export interface Recorder {
+  /** The last stamp that is in the file. */
+  readonly saved?: Stamp['saved'];
   /** The database has committed data under this dot. */
   noteWrite(dot: Dot): void;
   append(entries: readonly Draft[], stamp: Stamp): Promise<void>;
@@ -60,6 +62,15 @@ export async function readStamp(database: Pick<Store, 'load'>): Promise<StoredSt
   }
   const isMixed = later.count !== earlier.count + 1;
   return { stamp: isMixed ? earlier : later, isMixed };
+}
+
+/** Has the next start check that the journal includes this version, which is as of `atMs`. */
+export async function expectJournal(
+  database: Pick<Store, 'load' | 'commit'>,
+  saved: NonNullable<Stamp['saved']>,
+): Promise<void> {
+  const { stamp } = await readStamp(database);
+  await database.commit({ ...NO_CHANGES, records: [stampRecord({ ...stamp!, saved })] });
 }
 
 export class StampedStore implements Store {
@@ -128,7 +139,9 @@ export class StampedStore implements Store {
     records: readonly StoredRecord[] = [],
   ): Promise<void> {
     const forget = this.#stamp === undefined ? [stampKey(0)] : [];
-    await this.#commitStamped({ ...NO_CHANGES, records, forget }, [], stamp);
+    const saved = recorder?.saved ?? this.#stamp?.saved;
+    const first = { ...stamp, ...(saved && { saved }) };
+    await this.#commitStamped({ ...NO_CHANGES, records, forget }, [], first);
     this.#recorder = recorder;
   }
 
@@ -197,7 +210,8 @@ export class StampedStore implements Store {
   };
 
   #next(changes: Partial<Stamp>): Stamp {
-    return { ...this.#stamp!, count: this.#stamp!.count + 1, ...changes };
+    const saved = this.#recorder?.saved;
+    return { ...this.#stamp!, count: this.#stamp!.count + 1, ...(saved && { saved }), ...changes };
   }
 
   #commitStamped(

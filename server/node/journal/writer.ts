@@ -17,6 +17,7 @@ import {
   isObsolete,
   type JournalEntries,
 } from '../../../core/runtime/journal.ts';
+import { condense, type Milestone } from '../../../core/runtime/journal-timeline.ts';
 import type { Failure } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
 import { type Store, StoreError } from '../../../io/store/store.ts';
@@ -24,7 +25,15 @@ import { within } from '../../../io/timeout.ts';
 import { scanRecords } from '../scan-records.ts';
 import { appeared, missing, unwritable } from './failures.ts';
 import { JournalFile } from './file.ts';
-import { entryLine, type Header, headerLine, isOfSameCa, type Stamp, stampLine } from './lines.ts';
+import {
+  entryLine,
+  type Header,
+  headerLine,
+  isOfSameCa,
+  milestoneOf,
+  type Stamp,
+  stampLine,
+} from './lines.ts';
 import { readHeader, readJournal, type Summary } from './reader.ts';
 import type { Contents, Memory } from './sources.ts';
 import type { Recorder } from './stamped-store.ts';
@@ -38,8 +47,8 @@ export interface WriterOptions {
   readonly trustedMs: () => number;
   /** The IDs of the journals that the boot saw. Any other is on a volume that was mounted later. */
   readonly seen?: readonly string[];
-  /** The database had been used with a journal, which the boot did not find. */
-  readonly isMissing?: boolean;
+  /** Set if the boot did not find the database's journal, or only an older copy. It is the database's time. */
+  readonly missingSinceMs?: number | undefined;
   /** If the file vanishes, its volume may have been unmounted. */
   readonly hasOwnVolume?: boolean;
 }
@@ -58,13 +67,15 @@ export class JournalWriter implements Recorder {
   readonly #file: JournalFile;
   #header: Header;
   #stamp: Stamp | undefined;
+  #saved: Stamp['saved'];
   #written: Map<string, number>;
+  #timeline: Milestone[];
   /** What the file has yet to get. */
   #pending: JournalEntries;
   /** What a running rewrite has taken from `#pending`. */
   #rewriting: JournalEntries | undefined;
   /** Set until a file says so. */
-  #isMissing: boolean;
+  #missingSinceMs: number | undefined;
   #hasAppeared = false;
   /** Set until the file has been written from these, whose entries are then all in `#pending`. */
   #replaces: Pick<Contents, 'damaged'> | undefined;
@@ -85,13 +96,18 @@ export class JournalWriter implements Recorder {
     this.#file = new JournalFile(options.path);
     this.#header = header;
     this.#written = new Map(written);
+    this.#timeline = [...(contents?.timeline ?? [])];
     this.#pending = contents?.entries ?? new Map();
     this.#replaces = contents;
-    this.#isMissing = options.isMissing === true;
+    this.#missingSinceMs = options.missingSinceMs;
   }
 
   get header(): Header {
     return this.#header;
+  }
+
+  get saved(): Stamp['saved'] {
+    return this.#saved;
   }
 
   /** Why the file cannot be written, if it cannot. */
@@ -103,7 +119,10 @@ export class JournalWriter implements Recorder {
     const { path } = this.#options;
     const late = this.#hasAppeared ? [appeared(dirname(path))] : [];
     if (this.#error === undefined) return late;
-    return [...(this.#isMissing ? [missing(path)] : late), unwritable(this.#error)];
+    return [
+      ...(this.#missingSinceMs === undefined ? late : [missing(path)]),
+      unwritable(this.#error),
+    ];
   }
 
   /** What the next boot must know, in case the file does not have it. */
@@ -113,6 +132,7 @@ export class JournalWriter implements Recorder {
       entries: this.#pending,
       written: this.#written,
       stamp: this.#stamp,
+      timeline: this.#timeline,
     };
   }
 
@@ -124,13 +144,14 @@ export class JournalWriter implements Recorder {
   /** Continues a file that has all of the database's withdrawals. */
   async resume(summary: Summary, stamp: Stamp): Promise<void> {
     this.#file.resume(summary);
+    this.#timeline = [...summary.timeline];
     this.#isComplete = true;
     await this.append([], stamp);
   }
 
   /** Writes the file again, and then adds the database's withdrawals in the background. */
   rebuild(stamp: Stamp | undefined = this.#stamp): Promise<void> {
-    this.#stamp ??= stamp;
+    if (this.#stamp === undefined && stamp) this.#takeStamp(stamp);
     return this.#rewrite(true);
   }
 
@@ -141,7 +162,7 @@ export class JournalWriter implements Recorder {
   }
 
   async append(entries: readonly Draft[], stamp: Stamp = this.#stamp!): Promise<void> {
-    this.#stamp = stamp;
+    this.#takeStamp(stamp);
     for (const entry of entries) addEntry(this.#options.schema, this.#pending, entry);
     await this.#flush();
     if (this.#file.isBloated && this.#rewrites === 0 && this.#error === undefined)
@@ -151,7 +172,12 @@ export class JournalWriter implements Recorder {
   /** Changes the header. With `vector`, also gives up on the writes beyond it. */
   amend(changes: Partial<Header>, vector?: VersionVector): Promise<void> {
     this.#header = { ...this.#header, ...changes };
-    if (vector) this.#written = new Map(meetVectors(this.#written, vector));
+    if (vector) {
+      this.#written = new Map(meetVectors(this.#written, vector));
+      this.#timeline = this.#timeline.map((each) =>
+        milestoneOf(each, meetVectors(each.written, vector)),
+      );
+    }
     return this.#rewrite(this.#error !== undefined);
   }
 
@@ -167,7 +193,7 @@ export class JournalWriter implements Recorder {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     // The operator may just have mounted the volume, which hides the file.
-    if (this.#options.isMissing) await this.verify();
+    if (this.#options.missingSinceMs !== undefined) await this.verify();
     await within(APPEND_MS, this.#error === undefined ? this.#lastRewrite : this.rebuild());
     this.#isClosed = true;
     this.#file.close();
@@ -195,12 +221,15 @@ export class JournalWriter implements Recorder {
     if (this.#error !== undefined) return;
     const entries = this.#takePending();
     const text = [...entries.values()].map(entryLine).join('');
-    const stamp = stampLine(this.#stamp!, this.unstamped, this.#isComplete);
+    const { written, ...stamp } = milestoneOf(this.#stamp!, this.unstamped);
+    const line = stampLine(stamp, written, this.#isComplete);
     this.#unstamped.clear();
-    const error = await this.#errorOf(this.#file.append(text + stamp), APPEND_MS);
-    if (error === undefined) return;
-    this.#putBack(entries);
-    this.#fail(error);
+    const error = await this.#errorOf(this.#file.append(text + line), APPEND_MS);
+    if (error === undefined) this.#saved = stamp;
+    else {
+      this.#putBack(entries);
+      this.#fail(error);
+    }
   }
 
   /** Runs after any earlier rewrite. Never rejects. */
@@ -216,9 +245,11 @@ export class JournalWriter implements Recorder {
 
   async #replaceFile(): Promise<void> {
     const entries = (this.#rewriting = this.#takePending());
+    this.#timeline = condense(this.#timeline);
+    const stamps = this.#timeline.map(({ written, ...stamp }) => stampLine(stamp, written, false));
     try {
       await this.#file.replace(
-        () => headerLine(this.#header),
+        () => headerLine(this.#header) + stamps.join(''),
         (bytes) => this.#entriesToKeep(entries, bytes),
         () =>
           stampLine(
@@ -236,7 +267,8 @@ export class JournalWriter implements Recorder {
     if (this.#error !== undefined) this.#options.log.info('node', 'the journal is written again');
     this.#error = undefined;
     this.#replaces = undefined;
-    if (this.#pending.size > 0) await this.#flush();
+    // This also notes that the stamp is saved.
+    await this.#flush();
     if (!this.#isComplete) void this.#scan(entries);
   }
 
@@ -250,9 +282,9 @@ export class JournalWriter implements Recorder {
       await this.#file.setAside('damaged', file);
     }
     if (bytes !== undefined) await this.#salvage(entries, bytes);
-    else if (this.#options.hasOwnVolume && this.#file.wasInUse) this.#isMissing = true;
-    if (this.#isMissing) await this.#file.noteMissing();
-    this.#isMissing = false;
+    else if (this.#options.hasOwnVolume && this.#file.wasInUse) this.#missingSinceMs ??= Date.now();
+    if (this.#missingSinceMs !== undefined) await this.#file.noteMissing(this.#missingSinceMs);
+    this.#missingSinceMs = undefined;
     const nowMs = trustedMs();
     return [...entries.values()].filter((entry) => !isObsolete(schema, entry, nowMs));
   }
@@ -281,7 +313,7 @@ export class JournalWriter implements Recorder {
   #holdLateJournal(id: string): void {
     this.#header = { ...this.#header, held: [...new Set([...this.#header.held, id])] };
     this.#hasAppeared = true;
-    if (this.#header.missing.includes(id)) this.#isMissing = false;
+    if (this.#header.missing.includes(id)) this.#missingSinceMs = undefined;
   }
 
   /** Adds the withdrawals in the database that are not among `known`. A later scan takes over. */
@@ -319,6 +351,11 @@ export class JournalWriter implements Recorder {
   #requireScan(): void {
     this.#isComplete = false;
     this.#scans++;
+  }
+
+  #takeStamp(stamp: Stamp): void {
+    this.#stamp = stamp;
+    this.#timeline.push(milestoneOf(stamp, this.unstamped));
   }
 
   #takePending(): JournalEntries {

@@ -9,6 +9,7 @@ import { explainError, withContext } from '../../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { addEntry } from '../../../../core/runtime/journal.ts';
 import { isNamesake, NO_ANCESTRY, versionText } from '../../../../core/runtime/journal-ancestry.ts';
+import { endsBefore } from '../../../../core/runtime/journal-timeline.ts';
 import type { Config } from '../../../config/config.ts';
 import { heldPath } from '../../../node/journal/directory.ts';
 import { readLineage } from '../../../node/journal/lineage.ts';
@@ -36,6 +37,8 @@ import { convertMarker, recordsIn } from './marker.ts';
 export interface Journals extends Sources {
   /** Those that are held from now on, and may be this node's from a later time than the database. */
   readonly newer: readonly Source[];
+  /** The database's journal is an older copy, as after the rollback of a disk. */
+  readonly isOutdated: boolean;
   readonly marker?: Marker;
   readonly heldMarker?: Marker;
   /** What a marker that is held from now on lists. Not all of that can be made into entries. */
@@ -156,11 +159,12 @@ async function journalsFor(
   const sources = chooseSources(memory ? withMemory(scan, memory) : scan, { ...lineage, named });
   const { replay, hold, ancestry, isMissing } = sources;
   const wasHeld = (id: string): boolean => replay.some(({ held }) => held.includes(id));
-  const { atMs = 0 } = (lineage.named && (await readStamp(database)).stamp) ?? {};
+  const { atMs = 0, saved } = (lineage.named && (await readStamp(database)).stamp) ?? {};
   const newer = hold
     .filter((each) => !replay.includes(each) && !wasHeld(each.journal) && isNamesake(owner, each))
     .filter(({ summary }) => (summary.stamp?.atMs ?? 0) > atMs);
-  const journals = { ...sources, newer };
+  const isOutdated = saved !== undefined && endsBefore(expectedBy(replay).timeline, saved);
+  const journals = { ...sources, newer, isOutdated };
   if (marker === undefined) return journals;
   const { fingerprint } = marker;
   const recordedAs = (list: 'merged' | 'held'): Journals => ({

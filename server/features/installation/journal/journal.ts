@@ -6,7 +6,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { storedVector } from '../../../../core/crdt/replica.ts';
-import { coversAll, EMPTY_VECTOR } from '../../../../core/crdt/version-vector.ts';
+import {
+  coversAll,
+  EMPTY_VECTOR,
+  joinVectors,
+  vectorFromJson,
+  vectorToJson,
+} from '../../../../core/crdt/version-vector.ts';
 import { journalEvent } from '../../../../core/features/installation/events.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import type { Report } from '../../../../core/lib/event.ts';
@@ -14,6 +20,7 @@ import type { Explanation } from '../../../../core/lib/explanation.ts';
 import { explainError } from '../../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { afterRelease, isPredecessor } from '../../../../core/runtime/journal-ancestry.ts';
+import { uptimes } from '../../../../core/runtime/journal-timeline.ts';
 import type { Failure, Fallible } from '../../../../io/failure.ts';
 import { volumeOf } from '../../../../io/files/volume.ts';
 import type { Log } from '../../../../io/log.ts';
@@ -21,7 +28,12 @@ import { type Store, StoreError } from '../../../../io/store/store.ts';
 import type { ServerSide } from '../../../api/route.ts';
 import type { Config } from '../../../config/config.ts';
 import type { Engine } from '../../../node/engine.ts';
-import { type AsideFile, asideFilesOf, tidyDirectory } from '../../../node/journal/directory.ts';
+import {
+  type AsideFile,
+  asideFilesOf,
+  dismissAside,
+  tidyDirectory,
+} from '../../../node/journal/directory.ts';
 import { unreadable } from '../../../node/journal/failures.ts';
 import { lineageRecord } from '../../../node/journal/lineage.ts';
 import { hasReached } from '../../../node/journal/lines.ts';
@@ -35,6 +47,7 @@ import { type HeldJournal, HeldJournals, type Outcome } from './held.ts';
 import {
   excuseWrites,
   type Loss,
+  NO_LOSS,
   readLoss,
   saveLoss,
   storedLoss,
@@ -42,6 +55,7 @@ import {
   vectorIn,
 } from './loss.ts';
 import { acceptLostRows, withLostRows } from './lost-rows.ts';
+import type { PeerReport } from './peer-report.ts';
 import { recoverWithoutJournal } from './recovery.ts';
 import { RowCheck } from './row-check.ts';
 
@@ -85,7 +99,8 @@ export class Journal implements Fallible {
   #readError: string | undefined;
   /** The node may be writing to an empty mount point. */
   #mayLackVolume = false;
-  #mayHaveLoss = false;
+  /** As it is stored. */
+  #loss: Loss | undefined;
 
   constructor(config: Config, log: Log) {
     this.#config = config;
@@ -109,6 +124,15 @@ export class Journal implements Fallible {
     return {
       problem: 'this node cannot use its journal, so a restore could undo this change',
       fix: 'see akamu status',
+    };
+  }
+
+  get report(): PeerReport {
+    const { isAccepted, writes, acceptedMs = 0 } = this.#loss ?? NO_LOSS;
+    const timeline = this.#writer?.memory.timeline ?? [];
+    return {
+      periods: [{ fromMs: 0, toMs: acceptedMs }, ...uptimes(timeline, Date.now())],
+      accepted: vectorToJson(isAccepted ? writes : EMPTY_VECTOR),
     };
   }
 
@@ -139,8 +163,7 @@ export class Journal implements Fallible {
       await recoverWithoutJournal(this.#config, store, this.#writer?.memory.entries);
     }
     this.#store = store;
-    const loss = await storedLoss(store);
-    this.#mayHaveLoss = loss !== undefined && !loss.isAccepted;
+    this.#loss = await storedLoss(store);
     return store;
   }
 
@@ -159,7 +182,8 @@ export class Journal implements Fallible {
       return;
     }
     const { journals } = opened;
-    const { seen, isMissing } = journals;
+    const { seen, isMissing, isOutdated } = journals;
+    const { atMs = Date.now(), saved } = store.stamp ?? {};
     const hasOwnVolume = this.#hasOwnVolume;
     this.#mayLackVolume = hasOwnVolume && isMissing;
     const options = {
@@ -169,12 +193,12 @@ export class Journal implements Fallible {
       log: this.#log,
       trustedMs,
       seen,
-      isMissing,
+      missingSinceMs: isMissing || isOutdated ? Math.max(atMs, saved?.atMs ?? 0) : undefined,
       hasOwnVolume,
     };
     const header = headerFor(location, caKeyIds, journals);
     const stamp = store.firstStamp(boot, header.id);
-    const lineage = [lineageRecord(location.owner.database, journals.earlier)];
+    const lineage = [lineageRecord(location.owner, journals.earlier)];
     if (opened.kind === 'current') {
       const { header: before, summary } = journals.continued!;
       const writer = (this.#writer = new JournalWriter(options, header, summary.written));
@@ -203,9 +227,10 @@ export class Journal implements Fallible {
   async loss(): Promise<Loss | undefined> {
     const store = this.#store;
     if (store === undefined) return undefined;
-    const loss = this.#mayHaveLoss ? await readLoss(store) : undefined;
+    const isOpen = this.#loss !== undefined && !this.#loss.isAccepted;
+    const loss = isOpen ? await readLoss(store) : undefined;
     // Otherwise a record that is deleted later would look lost again.
-    if (this.#mayHaveLoss && loss === undefined) await this.#endLoss();
+    if (isOpen && loss === undefined) await this.#endLoss();
     return withLostRows(loss, store);
   }
 
@@ -216,20 +241,36 @@ export class Journal implements Fallible {
     return await this.rows.needsRepair(this.#store!, ownFile(this.#location!));
   }
 
-  /** Stops reporting the loss. Whatever was put back in force stays so. */
+  /** Stops reporting the loss and the aside files. Whatever was put back in force stays so. */
   async acceptLoss(): Promise<void> {
     await acceptLostRows(this.#store!);
-    await this.#endLoss();
+    await this.#endLoss({ acceptedMs: Date.now() });
+    for (const aside of await this.asideFiles()) await dismissAside(aside);
   }
 
-  async #endLoss(): Promise<void> {
-    const store = this.#store!;
-    const loss = await storedLoss(store);
-    if (loss !== undefined) {
-      await saveLoss(store, { ...loss, isAccepted: true });
-      await this.#writer?.amend({ lost: [] }, await vectorIn(store));
+  /** Stops reporting what these peers have supplied, or an operator has accepted there. */
+  async settleWith(reports: readonly PeerReport[]): Promise<void> {
+    const periods = reports.flatMap((each) => each.periods);
+    const accepted = reports
+      .map((each) => vectorFromJson(each.accepted)!)
+      .reduce((sum, each) => joinVectors(sum, each), EMPTY_VECTOR);
+    const loss = await readLoss(this.#store!);
+    const isOnlyWrites = loss?.records.length === 0 && !loss.isUnverifiable;
+    if (isOnlyWrites && coversAll(accepted, loss.writes)) await this.#endLoss();
+    for (const aside of await this.asideFiles()) {
+      const { sinceMs = Infinity } = aside;
+      if (periods.some(({ fromMs, toMs }) => fromMs <= sinceMs && sinceMs <= toMs))
+        await dismissAside(aside);
     }
-    this.#mayHaveLoss = false;
+  }
+
+  async #endLoss(changes: Pick<Loss, 'acceptedMs'> = {}): Promise<void> {
+    const store = this.#store!;
+    const stored = (await storedLoss(store)) ?? NO_LOSS;
+    const loss = { ...stored, ...changes, timeline: [], isAccepted: true };
+    await saveLoss(store, loss);
+    await this.#writer?.amend({ lost: [] }, await vectorIn(store));
+    this.#loss = loss;
   }
 
   /** Audits a run of `akamu journal forget`, once the journal has forgotten. Call it when ready. */

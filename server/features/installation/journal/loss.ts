@@ -5,7 +5,15 @@ import { replicaFrom } from '../../../../core/crdt/metadata.ts';
 import { NO_EVENT, type RecordKey } from '../../../../core/crdt/record.ts';
 import { storedVector, vectorOf } from '../../../../core/crdt/replica.ts';
 import { LOST_ROWS } from '../../../../core/crdt/scrub.ts';
-import { count, dictionary, flag, object, optional, time } from '../../../../core/crdt/shape.ts';
+import {
+  count,
+  dictionary,
+  flag,
+  object,
+  optional,
+  string,
+  time,
+} from '../../../../core/crdt/shape.ts';
 import {
   coversAll,
   EMPTY_VECTOR,
@@ -22,9 +30,16 @@ import {
   showsRevocation,
 } from '../../../../core/features/acme/records/revoked-serial.ts';
 import type { Counts } from '../../../../core/features/installation/withdrawals.ts';
+import type { Json } from '../../../../core/lib/json.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
+import {
+  completeUntilMs,
+  condense,
+  type Timeline,
+} from '../../../../core/runtime/journal-timeline.ts';
 import { formatSecond } from '../../../../io/printable.ts';
 import { type Store, StoreError } from '../../../../io/store/store.ts';
+import type { AsideFile } from '../../../node/journal/directory.ts';
 import {
   hasReached,
   isLostRecord,
@@ -45,6 +60,8 @@ export interface Loss {
   readonly toMs?: number | undefined;
   /** The last write that was lost, by origin. */
   readonly writes: VersionVector;
+  /** When those writes were made. The period starts later as peers supply the first of them. */
+  readonly timeline?: Timeline;
   /** The node may have written to the older database, whose version vector then claims too much. */
   readonly isUnverifiable: boolean;
   readonly records: readonly LostRecord[];
@@ -54,17 +71,33 @@ export interface Loss {
   readonly rowsFoundMs?: number;
   /** An accepted loss stays stored, because an unwritable journal would report it again. */
   readonly isAccepted?: boolean;
+  /** When an operator last accepted a loss on this node. */
+  readonly acceptedMs?: number;
 }
+
+export const NO_LOSS: Loss = {
+  writes: EMPTY_VECTOR,
+  isUnverifiable: false,
+  records: [],
+  reapplied: {},
+};
+export const isVectorJson = (value: unknown): value is Json => vectorFromJson(value) !== undefined;
 
 const LOSS: RecordKey = { kind: 'journal.loss', id: 'open' };
 const isStoredLoss = object({
   fromMs: optional(time),
   toMs: optional(time),
-  writes: (value): value is unknown => vectorFromJson(value) !== undefined,
+  writes: isVectorJson,
+  timeline: optional(
+    unboundedList(
+      object({ journal: string, boot: string, count, atMs: time, written: isVectorJson }),
+    ),
+  ),
   isUnverifiable: flag,
   records: unboundedList(isLostRecord),
   reapplied: dictionary(count),
   isAccepted: optional(flag),
+  acceptedMs: optional(time),
 });
 
 /**
@@ -72,7 +105,7 @@ const isStoredLoss = object({
  * `wasInUse`: it went back under a running node.
  */
 export async function findLoss(
-  { written, stamp: last, lost }: Expected,
+  { written, stamp: last, timeline, lost }: Expected,
   database: Database,
   wasInUse = false,
 ): Promise<Loss | undefined> {
@@ -97,6 +130,7 @@ export async function findLoss(
     fromMs: fromMs !== undefined && toMs !== undefined && fromMs <= toMs ? fromMs : undefined,
     toMs,
     writes: joinVectors(writes, earlier?.writes ?? EMPTY_VECTOR),
+    timeline: earlier?.timeline ?? condense(timeline),
     isUnverifiable: isUnverifiable || earlier?.isUnverifiable === true,
     records,
     reapplied: earlier?.reapplied ?? {},
@@ -113,25 +147,38 @@ async function remainderOf(
   database: Database,
 ): Promise<Loss | undefined> {
   if (stored === undefined || stored.isAccepted) return undefined;
-  const writes = entriesAhead(stored.writes, await vectorIn(database));
+  const vector = await vectorIn(database);
+  const writes = entriesAhead(stored.writes, vector);
   const records = await stillLost(stored.records, database);
   const isOver = writes.size === 0 && records.length === 0 && !stored.isUnverifiable;
-  return isOver ? undefined : { ...stored, writes, records };
+  if (isOver) return undefined;
+  const untilMs = stored.isUnverifiable
+    ? undefined
+    : completeUntilMs(stored.timeline ?? [], vector);
+  const fromMs = untilMs !== undefined && untilMs > (stored.fromMs ?? 0) ? untilMs : stored.fromMs;
+  return { ...stored, fromMs, writes, records };
 }
 
 /** The loss as it was found. */
 export async function storedLoss(database: Database): Promise<Loss | undefined> {
   const stored: unknown = (await database.load([LOSS]))[0]?.fields;
-  return isStoredLoss(stored) ? { ...stored, writes: vectorFromJson(stored.writes)! } : undefined;
+  if (!isStoredLoss(stored)) return undefined;
+  const { writes, timeline = [] } = stored;
+  return {
+    ...stored,
+    writes: vectorFromJson(writes)!,
+    timeline: timeline.map((each) => ({ ...each, written: vectorFromJson(each.written)! })),
+  };
 }
 
 export function saveLoss(store: Pick<Store, 'commit'>, loss: Loss): Promise<void> {
-  const { fromMs, toMs, writes, ...rest } = loss;
+  const { fromMs, toMs, writes, timeline = [], ...rest } = loss;
   const fields = {
     ...rest,
     ...(fromMs !== undefined && { fromMs }),
     ...(toMs !== undefined && { toMs }),
     writes: vectorToJson(writes),
+    timeline: timeline.map((each) => ({ ...each, written: vectorToJson(each.written) })),
   };
   return store.commit({
     records: [{ ...LOSS, fields, dot: NO_EVENT }],
@@ -188,6 +235,14 @@ export function missingLines({ records, rowsFoundMs }: Loss): readonly string[] 
   const lines = records.map(({ text }) => text);
   if (rowsFoundMs === undefined) return lines;
   return [`rows that were deleted or changed before ${formatSecond(rowsFoundMs)}`, ...lines];
+}
+
+/** What may be lost with a journal that was missing, damaged or another CA's. */
+export function asideLine({ file, reason, sinceMs }: AsideFile): string {
+  if (reason === 'foreign')
+    return `the data of this host's earlier CA, whose journal is kept as ${file}`;
+  if (reason === 'damaged') return `any withdrawals in the damaged lines of ${file}`;
+  return `any revocations and other withdrawals since ${sinceMs ? formatSecond(sinceMs) : 'the backup'}`;
 }
 
 export async function vectorIn(database: Database, of = vectorOf): Promise<VersionVector> {

@@ -6,13 +6,11 @@ import { NO_DIGEST } from '../../../../core/crdt/metadata.ts';
 import { NO_EVENT } from '../../../../core/crdt/record.ts';
 import { LOST_ROWS, lostRowsRecord } from '../../../../core/crdt/scrub.ts';
 import { count, dictionary, object, optional, time } from '../../../../core/crdt/shape.ts';
-import { EMPTY_VECTOR } from '../../../../core/crdt/version-vector.ts';
 import type { Counts } from '../../../../core/features/installation/withdrawals.ts';
 import type { Store } from '../../../../io/store/store.ts';
-import type { Database, Loss } from './loss.ts';
+import { type Database, type Loss, NO_LOSS } from './loss.ts';
 
 const isLostRows = object({ foundMs: time, reapplied: optional(dictionary(count)) });
-const NO_LOSS: Loss = { writes: EMPTY_VECTOR, isUnverifiable: false, records: [], reapplied: {} };
 
 /** Adds the rows that the database has lost, if any, to what it has lost by going back. */
 export async function withLostRows(

@@ -10,7 +10,9 @@ import {
   type JournalEntries,
   type Withdrawal,
 } from '../../../../core/runtime/journal.ts';
+import { endsBefore } from '../../../../core/runtime/journal-timeline.ts';
 import type { Config } from '../../../config/config.ts';
+import type { Stamp } from '../../../node/journal/lines.ts';
 import { previewReplay } from '../../../node/journal/replay.ts';
 import type { Warn } from '../../ca/marker.ts';
 import type { HeldJournal } from './held.ts';
@@ -28,6 +30,8 @@ export interface JournalPreview {
   readonly isJournalMissing: boolean;
   /** Set if it is missing only because it cannot be read. */
   readonly journalError?: string | undefined;
+  /** It is a copy from before the backup. */
+  readonly isJournalOutdated: boolean;
   readonly isJournalDamaged: boolean;
 }
 
@@ -35,16 +39,19 @@ const NO_JOURNAL = {
   reapplied: undefined,
   held: [],
   isJournalMissing: true,
+  isJournalOutdated: false,
   isJournalDamaged: false,
 };
 
+/** `saved` is what the journal must include. */
 export async function previewStart(
   backup: Database,
+  saved: Stamp['saved'],
   config: Config,
   warn: Warn,
 ): Promise<JournalPreview> {
   let journalError: string | undefined;
-  const preview = await compare(backup, config, warn).catch((error: unknown) => {
+  const preview = await compare(backup, saved, config, warn).catch((error: unknown) => {
     journalError = errorMessage(error);
   });
   const found = preview ?? { ...NO_JOURNAL, journalError, loss: await readLoss(backup) };
@@ -68,6 +75,7 @@ export async function previewHeld(
 
 async function compare(
   backup: Database,
+  saved: Stamp['saved'],
   config: Config,
   warn: Warn,
 ): Promise<JournalPreview | undefined> {
@@ -87,6 +95,7 @@ async function compare(
       backup,
     ),
     isJournalMissing: isMissing || (!replays && hold.length === 0),
+    isJournalOutdated: saved !== undefined && endsBefore(history?.timeline ?? [], saved),
     isJournalDamaged: history !== undefined && history.damaged.length > 0,
   };
 }

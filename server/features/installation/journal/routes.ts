@@ -5,7 +5,8 @@ import { countTexts } from '../../../../core/features/installation/withdrawals.t
 import { done } from '../../../../core/runtime/result.ts';
 import { route } from '../../../api/route.ts';
 import * as s from '../../../api/schema.ts';
-import { describeLoss, type Loss, lossLines, unlessStopped } from './loss.ts';
+import type { Journal } from './journal.ts';
+import { asideLine, describeLoss, lossLines, unlessStopped } from './loss.ts';
 
 declare module '../../../api/route.ts' {
   interface RouteLists {
@@ -24,6 +25,12 @@ const DATA_LOSS = s.object('DataLoss', 'What this node had, and its database lac
   ),
 });
 
+const HOLDS_WITHDRAWALS = {
+  problem: 'this node holds withdrawals, and accepting a loss does not apply them',
+  fix: 'review them with',
+  command: 'akamu journal held',
+};
+
 export const DATA_LOSS_ROUTES = [
   route({
     method: 'GET',
@@ -32,7 +39,9 @@ export const DATA_LOSS_ROUTES = [
     minRole: 'administrator',
     description: "Show what this node's database has lost, and what the journal has reapplied.",
     returns: DATA_LOSS,
-    run: ({ server }) => server.journal.loss().then((loss) => done(shownLoss(loss)), unlessStopped),
+    warning: async ({ journal: { held } }) =>
+      held.journals.some(({ withdrawals }) => withdrawals?.length) ? HOLDS_WITHDRAWALS : undefined,
+    run: ({ server }) => shownLoss(server.journal).then(done, unlessStopped),
   }),
   route({
     method: 'POST',
@@ -44,19 +53,23 @@ export const DATA_LOSS_ROUTES = [
     run: async ({ caller, server: { journal, audit, unreadyReason } }) => {
       // Peers may still fill the gap, and the audit entry might not be stored.
       if (unreadyReason() !== undefined) return undefined;
-      const loss = await journal.loss();
-      if (loss !== undefined) {
+      const [loss, shown] = [await journal.loss(), await shownLoss(journal)];
+      if (shown.missing.length > 0) {
         await journal.acceptLoss();
-        audit.report(
-          journalEvent({ kind: 'loss-accepted', lost: describeLoss(loss), by: caller.name }),
-        );
+        const lost = loss ? describeLoss(loss) : shown.missing[0]!;
+        audit.report(journalEvent({ kind: 'loss-accepted', lost, by: caller.name }));
       }
-      return done(shownLoss(loss));
+      return done(shown);
     },
   }),
 ];
 
-function shownLoss(loss: Loss | undefined) {
+async function shownLoss(journal: Journal) {
+  const loss = await journal.loss();
   const { fromMs = null, toMs = null, reapplied = {} } = loss ?? {};
-  return { missing: loss ? lossLines(loss) : [], fromMs, toMs, reapplied: countTexts(reapplied) };
+  const missing = [
+    ...(loss ? lossLines(loss) : []),
+    ...(await journal.asideFiles()).map(asideLine),
+  ];
+  return { missing, fromMs, toMs, reapplied: countTexts(reapplied) };
 }
