@@ -91,6 +91,14 @@ test('a node that has just started reports a member once a call has failed, or t
   assert.equal(codes(NO_CONTACT), ['node-unreachable']);
 });
 
+test('a rebuilt node reports its former identity only if the peers do not replace it', () => {
+  restartThisNode();
+  const former = { ...NO_CONTACT, reachable: false, url: NODE_A.url };
+  assert.equal(codes(former), []);
+  monoMs += SETTLE_MS;
+  assert.equal(codes(former), ['node-unreachable']);
+});
+
 test('a one-way link is reported unless either node has just started', () => {
   const both = () => [...codes(OUTGOING), ...codes(INCOMING)];
   assert.equal(both(), ['one-way-link', 'one-way-link']);

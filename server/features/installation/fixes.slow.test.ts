@@ -69,7 +69,7 @@ for (const add of ['--apply', '--discard']) {
     await node.stop();
     rmSync(journalFile());
     await restore(node);
-    await followFix(node, 'journal-replaced', 'rm ');
+    await followFix(node, 'journal-replaced', 'akamu node accept-loss');
     await shell(node, 'akamu revoke host.crt');
     await restore(node);
     await followFix(node, 'journal-held', 'akamu journal held', { add });
@@ -80,13 +80,13 @@ test('a damaged journal', async () => {
   const node = await backedUp();
   await node.stop();
   appendFileSync(journalFile(), '12345678 ["certificate","0');
-  await followFix(await node.start(), 'journal-replaced', 'rm ');
+  await followFix(await node.start(), 'journal-replaced', 'akamu node accept-loss');
 });
 
 test('the journal of another CA', async () => {
   const node = await backedUp();
   await node.loseVolume();
-  await followFix(await node.start(), 'journal-replaced', 'rm ');
+  await followFix(await node.start(), 'journal-replaced', 'akamu node accept-loss');
 });
 
 test('a config file with an error', async () => {

@@ -10,7 +10,7 @@ import { type Location, ownFile, type Source, type Sources } from './sources.ts'
 export interface AsideFile {
   readonly file: string;
   readonly reason: AsideReason;
-  /** The time from which withdrawals may be lost. An earlier release may not have recorded it. */
+  /** The time from which withdrawals may be lost, if it is known. */
   readonly sinceMs: number | undefined;
 }
 
@@ -23,7 +23,7 @@ export async function asideFilesOf(journal: string): Promise<readonly AsideFile[
     const match = file.startsWith(stem) && ASIDE_SUFFIX.exec(file.slice(stem.length));
     if (!match) return [];
     const [, time, reason] = match;
-    return { file, reason: reason as AsideReason, sinceMs: time ? Number(time) : undefined };
+    return { file, reason: reason as AsideReason, sinceMs: Number(time) || undefined };
   });
 }
 

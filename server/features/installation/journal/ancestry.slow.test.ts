@@ -127,7 +127,9 @@ test(
       await member.close();
     }
     renameSync(`${journal}.away`, journal);
-    assert.equal(await crlOf(await start('a')), [serial]);
+    const last = await start('a');
+    assert.equal(await crlOf(last), [serial]);
+    assert.not.match((await problems(last)).join(), /was missing|withdrawals since/);
   }),
 );
 

@@ -59,9 +59,9 @@ export async function catchUp(
 
 /** Whether there is one intact journal, which has seen the database's last commit. */
 async function isOrdinaryStart(store: StampedStore, journals: Journals): Promise<boolean> {
-  const { continued, replay, newer, marker, isOutdated } = journals;
+  const { continued, replay, newer, marker, missingSinceMs } = journals;
   if (continued?.header === undefined || replay.length > 1 || newer.length > 0) return false;
-  if (marker || isOutdated) return false;
+  if (marker || missingSinceMs !== undefined) return false;
   const { stamp, isComplete, damagedLines } = continued.summary;
   const isSame = hasReached(store.stamp, stamp) && hasReached(stamp, store.stamp);
   // An earlier release may have used the database since.

@@ -67,7 +67,8 @@ test('restore and status say that its journal is missing, and that another is no
   assert.match(await restore(), /no journal of this database.*will not apply 1 revocation/s);
   assert.match(await akamu('journal forget --yes', 1), 'will hold 1 revocation');
   await node.start();
-  assert.match(await akamu('status --json', 1), /journal-held.*journal-replaced/s);
+  assert.match(await akamu('status --json', 1), 'journal-held');
+  assert.match(await akamu('node accept-loss --dry-run'), /does not apply them/);
 });
 
 test('journal held lists the withdrawals, and changes nothing without a confirmed choice', async () => {

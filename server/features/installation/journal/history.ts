@@ -37,8 +37,8 @@ import { convertMarker, recordsIn } from './marker.ts';
 export interface Journals extends Sources {
   /** Those that are held from now on, and may be this node's from a later time than the database. */
   readonly newer: readonly Source[];
-  /** The database's journal is an older copy, as after the rollback of a disk. */
-  readonly isOutdated: boolean;
+  /** Set if a journal is missing, or is an older copy: the time from which it is. 0 if that is unknown. */
+  readonly missingSinceMs: number | undefined;
   readonly marker?: Marker;
   readonly heldMarker?: Marker;
   /** What a marker that is held from now on lists. Not all of that can be made into entries. */
@@ -164,7 +164,14 @@ async function journalsFor(
     .filter((each) => !replay.includes(each) && !wasHeld(each.journal) && isNamesake(owner, each))
     .filter(({ summary }) => (summary.stamp?.atMs ?? 0) > atMs);
   const isOutdated = saved !== undefined && endsBefore(expectedBy(replay).timeline, saved);
-  const journals = { ...sources, newer, isOutdated };
+  const isOwnMissing = isOutdated || ancestry.missing.some((id) => id === named?.journal);
+  // Otherwise it is a held journal, whose withdrawals no peer has.
+  const sinceMs = isOwnMissing ? Math.max(atMs, saved?.atMs ?? 0) : 0;
+  const journals = {
+    ...sources,
+    newer,
+    missingSinceMs: isMissing || isOutdated ? sinceMs : undefined,
+  };
   if (marker === undefined) return journals;
   const { fingerprint } = marker;
   const recordedAs = (list: 'merged' | 'held'): Journals => ({

@@ -117,14 +117,14 @@ for (const [name, damage] of Object.entries(DAMAGE)) {
       host.restore();
       const member = await start('a');
       assert.equal([await crlOf(member), await needsToken(member)], [[serial], true]);
-      assert.match((await findings(member, 'journal-replaced'))[0]!, 'was damaged');
+      assert.match((await problems(member)).join('|'), /^[^|]*has lost[^|]*damaged lines[^|]*$/);
       const copy = join(
         host.folder,
         readdirSync(host.folder).find((each) => each.endsWith('.damaged'))!,
       );
-      assert.is(readFileSync(copy, 'utf8'), damaged);
-      rmSync(copy);
-      assert.equal(await findings(member, 'journal-replaced'), []);
+      await post(member, '/admin/data-loss/accept');
+      assert.equal(await problems(member), []);
+      assert.is(readFileSync(`${copy}.accepted`, 'utf8'), damaged);
     }),
   );
 }
@@ -145,8 +145,9 @@ test(
     rmSync(journal);
     assert.is((await problems(member)).length, 1);
     await isFilled();
+    await post(member, '/admin/data-loss/accept');
     appendFileSync(journal, 'a note\n');
-    assert.is((await problems(member)).length, 2);
+    assert.match((await problems(member)).join(), 'was damaged');
   }),
 );
 
@@ -205,7 +206,9 @@ test(
     rmSync(host.database);
     const other = await start('a', { caDirectory: join(host.folder, 'other') });
     assert.equal([await crlOf(other), await needsToken(other)], [[], false]);
-    assert.match((await problems(other)).join(), /^[^,]*belonged to a different CA[^\n]*$/);
+    assert.match((await problems(other)).join(), /^[^,]*belonged to a different CA/);
+    await post(other, '/admin/data-loss/accept');
+    assert.equal(await problems(other), []);
     await other.close();
     host.restore();
     rmSync(join(host.folder, 'cluster-secret.pem'));
@@ -259,7 +262,7 @@ for (const [name, damage] of Object.entries(DAMAGE)) {
       host.restore();
       const member = await start('a', { host: '127.0.0.2' });
       assert.equal(await crlOf(member), [serial]);
-      assert.match((await findings(member, 'journal-replaced'))[0]!, 'was damaged');
+      assert.match((await problems(member))[0]!, 'damaged lines');
     }),
   );
 }

@@ -182,8 +182,7 @@ export class Journal implements Fallible {
       return;
     }
     const { journals } = opened;
-    const { seen, isMissing, isOutdated } = journals;
-    const { atMs = Date.now(), saved } = store.stamp ?? {};
+    const { seen, isMissing, missingSinceMs } = journals;
     const hasOwnVolume = this.#hasOwnVolume;
     this.#mayLackVolume = hasOwnVolume && isMissing;
     const options = {
@@ -193,7 +192,7 @@ export class Journal implements Fallible {
       log: this.#log,
       trustedMs,
       seen,
-      missingSinceMs: isMissing || isOutdated ? Math.max(atMs, saved?.atMs ?? 0) : undefined,
+      missingSinceMs,
       hasOwnVolume,
     };
     const header = headerFor(location, caKeyIds, journals);

@@ -1,8 +1,8 @@
 // A member's files, and the requests and commands with which the journal's tests change and inspect it.
 
 import { X509Certificate } from 'node:crypto';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { Callback } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCrl } from '../../../../../io/pki/x509/crl-reader.ts';
@@ -13,14 +13,18 @@ import { AcmeClient } from '../../../../testing/acme-client.ts';
 import type { Member } from '../../../../testing/member.ts';
 import { type Start, withMembers } from '../../../../testing/members.ts';
 
-/** The files of the member `a`. */
+/** The files of a member. */
 export class Host {
   readonly folder: string;
   readonly database: string;
 
-  constructor(directory: string) {
-    this.folder = join(directory, 'a');
-    this.database = join(directory, 'a.db');
+  constructor(directory: string, name = 'a') {
+    this.folder = join(directory, name);
+    this.database = join(directory, `${name}.db`);
+  }
+
+  of(name: string): Host {
+    return new Host(dirname(this.folder), name);
   }
 
   get journal(): string {
@@ -35,6 +39,20 @@ export class Host {
 
   backUp(): Promise<void> {
     return copySqlite(this.database, `${this.database}.backup`);
+  }
+
+  /** Copies the journal and the database, as an image of the disk does. */
+  async snapshot(): Promise<{ putBack(): void }> {
+    const copy = `${this.database}.image`;
+    await copySqlite(this.database, copy);
+    const [journal, database] = [readFileSync(this.journal), readFileSync(copy)];
+    rmSync(copy);
+    return {
+      putBack: () => {
+        writeFileSync(this.journal, journal);
+        writeFileSync(this.database, database);
+      },
+    };
   }
 
   restore(): void {

@@ -1,0 +1,47 @@
+// A journal that is older than its database, as after a restore on an old image of the host.
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { crlOf, issue, onHost, post, problems, revoke } from './testing/host.ts';
+
+test(
+  'it is reported although the image has run for longer, until the loss is accepted',
+  onHost(async (start, host) => {
+    const first = await start('a');
+    const [early, late] = [await issue(first), await issue(first)];
+    const image = await host.snapshot();
+    await revoke(first, early!);
+    await revoke(first, await issue(first));
+    await host.backUp();
+    await revoke(first, late!);
+    await first.close();
+    image.putBack();
+    for (let starts = 0; starts < 3; starts++) await (await start('a')).close();
+    host.restore();
+    const restored = await start('a');
+    assert.not((await crlOf(restored))!.includes(late!), 'no copy of the revocation must be left');
+    assert.match((await problems(restored)).join('|'), /^[^|]*newest part was missing[^|]*$/);
+    await post(restored, '/admin/data-loss/accept');
+    await restored.close();
+    assert.equal(await problems(await start('a')), []);
+  }),
+);
+
+test(
+  'one that missed the last commit before a crash is no finding',
+  onHost(async (start, host) => {
+    const first = await start('a');
+    const serial = await issue(first);
+    await revoke(first, await issue(first));
+    const journal = readFileSync(host.journal);
+    await revoke(first, serial);
+    await host.backUp();
+    await first.close();
+    host.restore();
+    writeFileSync(host.journal, journal);
+    assert.equal(await problems(await start('a')), []);
+  }),
+);
+
+test.run();
