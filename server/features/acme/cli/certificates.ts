@@ -60,7 +60,7 @@ export async function showCertificate(values: OptionValues, context: Context): P
   const prefix = serialDigits(text);
   const path = operatorPath(context, text);
   if (text === '-' || (prefix === undefined ? isFilePath(path) : mayMeanFile(text, path))) {
-    const { stored } = await certificateNamedBy(server, text, values, context);
+    const { stored } = await certificateNamedBy(server, text, context);
     return show(values, context, stored, textOf);
   }
   const serial = await serialToShow(server, text, context);

@@ -1,6 +1,5 @@
 // `cert create`, `cert sign` and `cert renew` for people and workloads, against real nodes.
 
-import { execFileSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
@@ -83,9 +82,9 @@ async function toolsOf(start: Parameters<Parameters<typeof withMembers>[0]>[0], 
   };
   const nodeKey = ['-CA', path('ca/cert.pem'), '-CAkey', path('ca/key.pem')];
   /** Signs a CSR as another CA program would. With 0 days, the certificate expires at once. */
-  const opensslSign = (request: string, out: string, days: number, signer = nodeKey): void => {
+  const opensslSign = (request: string, out: string, days: number): void => {
     const options = ['-copy_extensions', 'copy', '-days', `${days}`, '-out', out];
-    succeeds('x509', '-req', '-in', request, ...signer, ...options);
+    succeeds('x509', '-req', '-in', request, ...nodeKey, ...options);
   };
   const imported = async (name: string, subject: string, ...extensions: string[]) => {
     opensslSign(csr(`${name}.csr`, subject, ...extensions), path(name), 20);
@@ -354,52 +353,17 @@ test("a kept common name must match the new profile's patterns", () =>
     assert.match(error, 'does not allow the common name "postgres"');
   }));
 
-test('the advice for an expired file keeps the subject if it can, and says what is lost', () =>
+test('the error for an expired file lists its names, and the commands that issue a new one', () =>
   withNode(async ({ path, cert, csr, opensslSign }) => {
-    const advice = async (subject: string, signer?: string[]) => {
-      const request = csr('old.csr', subject, 'extendedKeyUsage=clientAuth', '1.2.3=DER:0500');
-      opensslSign(request, path('old.crt'), 0, signer);
-      return (await cert('renew', path('old.crt'))).err;
-    };
-    const lossy = await advice('/O=Corp/CN=Jane');
-    assert.match(lossy, 'would be CN "Jane" instead of O "Corp", CN "Jane"');
-    assert.match(lossy, 'would omit extension 1.2.3.');
-    const same = await advice('/O=Guests/CN=guest1');
-    assert.match(same, '--profile guests');
-    assert.not.match(same, 'subject');
-    assert.match(
-      await advice('/CN=Jane', ['-key', path('old.csr.key')]),
-      'is not an issuing CA on this server',
-    );
-  }));
-
-test('the suggested command for an expired file works when pasted', () =>
-  withNode(async ({ path, cert, csr, opensslSign }) => {
-    const file = path("it's old.crt");
-    const sans = `subjectAltName=email:j@a.test,${UPN}j@a.test`;
-    for (const [subject, ...extensions] of [
-      [`/CN=--O'Neil, $HOME; "J."`, 'extendedKeyUsage=clientAuth', sans],
-      ['/CN=j.doe', 'extendedKeyUsage=clientAuth'],
-      ['/CN=a.test', 'subjectAltName=DNS:*.a.test,DNS:a.test,IP:2001:db8::1'],
-    ] as const) {
-      const request = csr('old.csr', subject, ...extensions);
-      opensslSign(request, file, 0);
-      const old = new X509Certificate(readFileSync(file));
-      for (const args of [['show'], ['renew'], ['renew', '--csr', request]]) {
-        const { err } = await cert(...args, file);
-        const command = /expired.*\n +akamu cert (.*)/.exec(err)?.[1];
-        assert.ok(command, err);
-        const words = String(execFileSync('sh', ['-c', `printf '%s\\n' ${command}`]))
-          .trimEnd()
-          .split('\n');
-        const pasted = await cert(...words);
-        assert.is(pasted.code, 0, pasted.err);
-        const next = new X509Certificate(readFileSync(words[words.indexOf('--out') + 1]!));
-        assert.equal([next.subject, next.subjectAltName], [old.subject, old.subjectAltName]);
-      }
+    const sans = `subjectAltName=DNS:a.test,IP:10.0.0.7,${UPN}j@a.test`;
+    const request = csr('old.csr', '/O=Corp/CN=Jane\u001b', sans);
+    opensslSign(request, path('old.crt'), 0);
+    for (const args of [['show'], ['renew'], ['renew', '--csr', request]]) {
+      const { code, err } = await cert(...args, path('old.crt'));
+      assert.is(code, 1);
+      assert.match(err, /old\.crt: expired at .* akamu cert create or akamu cert sign\n/);
+      assert.match(err, 'O=Corp, CN=Jane\uFFFD\n  DNS:a.test\n  IP:10.0.0.7\n  UPN:j@a.test\n');
     }
-    const { err } = await cert('renew', file, '--profile', 'mesh');
-    assert.match(err, /expired.*\n.*"mesh" does not allow/);
   }));
 
 test.run();

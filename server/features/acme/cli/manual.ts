@@ -75,7 +75,7 @@ export async function renewCertificate(values: OptionValues, context: Context): 
     throw new FileError(given, 'is encrypted', fix);
   }
   const server = await findServer(values, context);
-  const { stored: old, file } = await certificateNamedBy(server, given, values, context);
+  const { stored: old, file } = await certificateNamedBy(server, given, context);
   const request = { ...terms, renews: old.serial };
   const renewal = {
     server,

@@ -4,15 +4,17 @@
 import type { X509Certificate } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
 import { SERIAL_DIGITS, serialOf, serialPrefix } from '../../../../core/lib/serial.ts';
+import { formatTime } from '../../../../core/lib/time.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
+import { OperatorError } from '../../../../io/operator-error.ts';
 import { readX509Certificates } from '../../../../io/pki/credentials.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
-import { quote, shellWord } from '../../../../io/printable.ts';
+import { summarize } from '../../../../io/pki/x509/summary.ts';
+import { printable, quote, shellWord } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
-import { type Context, type OptionValues, operatorPath, UsageError } from '../../../cli/command.ts';
+import { type Context, operatorPath, UsageError } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
 import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
-import { refuseExpired } from './expired-advice.ts';
 
 /** A file, which is `-` for standard input, or a full serial number. The server may know neither. */
 export type Target = { readonly file: string } | { readonly serial: string };
@@ -40,21 +42,16 @@ export async function resolveTarget(
 }
 
 /** The stored certificate that the text means, and its file if the text named one. */
-export async function certificateNamedBy(
-  server: AdminServer,
-  text: string,
-  values: OptionValues,
-  context: Context,
-) {
+export async function certificateNamedBy(server: AdminServer, text: string, context: Context) {
   const target = await resolveTarget(server, text, context);
   if ('serial' in target) {
     const stored = await fetchCertificate(server, target.serial);
     return { stored: stored ?? (await refuseUnknown(server, text)), file: undefined };
   }
   const { file } = target;
-  const { stored, pem } = await lookUpFile(server, file);
+  const { stored, leaf } = await lookUpFile(server, file);
   if (stored !== undefined) return { stored, file: file === '-' ? undefined : file };
-  await refuseExpired(server, file, pem, values);
+  refuseExpired(file, leaf);
   const fix = {
     fix: 'if it is a CA certificate, see akamu ca show; if another program issued it with this CA, first run',
     command: `akamu cert import ${shellWord(file)}`,
@@ -106,7 +103,7 @@ export async function lookUpFile(server: AdminServer, file: string) {
   const found = serial === undefined ? undefined : await fetchCertificate(server, serial);
   const stored = found?.pem === pem ? found : undefined;
   if (stored === undefined && leaf.ca) await refuseSubordinate(server, leaf.serialNumber);
-  return { pem, serial, stored };
+  return { leaf, pem, serial, stored };
 }
 
 /** Whether text that reads as a serial number may have been meant as the file of that name. */
@@ -116,6 +113,21 @@ export function mayMeanFile(text: string, file: string): boolean {
   if (!stats?.isFile() || stats.size === 0) return false;
   // A long name is no coincidence: such a file is about the certificate with that number.
   return serialPrefix(text) === undefined || pemIn(file) !== undefined;
+}
+
+/** An expired certificate may have been pruned with its revocation, and an import would skip it. */
+function refuseExpired(file: string, leaf: X509Certificate): void {
+  const old = summarize(leaf.raw);
+  if (leaf.ca || old === null || old.notAfterMs > Date.now()) return;
+  const names = [
+    old.subject,
+    ...old.sans.map(({ type, value }) => `${type.toUpperCase()}:${value}`),
+  ];
+  throw new OperatorError({
+    problem: `${file}: expired at ${formatTime(old.notAfterMs)}, and the server does not have it, so it may have been revoked`,
+    fix: 'if its holder should have a new one, use akamu cert create or akamu cert sign',
+    details: ['It was issued to:', ...names.filter(Boolean).map((name) => `  ${printable(name)}`)],
+  });
 }
 
 async function fullSerial(server: AdminServer, text: string): Promise<string> {

@@ -16,7 +16,7 @@ import { toWritten } from './manual-names.ts';
 /** What the record of a certificate says about it. */
 interface Origin {
   readonly isImported: boolean;
-  readonly identifiers?: readonly Identifier[];
+  readonly identifiers: readonly Identifier[];
 }
 
 /**
@@ -25,7 +25,7 @@ interface Origin {
  */
 export function renewedNames(
   { subject, extensions }: Certificate,
-  { isImported, identifiers = [] }: Origin,
+  { isImported, identifiers }: Origin,
   patterns: readonly string[],
 ): readonly WrittenName[] {
   const sans = findExtension(extensions, 'subjectAltName');
