@@ -14,6 +14,7 @@ import { FileError } from '../files/operator-file.ts';
 import { tempDir } from '../testing/temp-dir.ts';
 import { readCertificates, readPrivateKey } from './credentials.ts';
 import { knownDer, splitDerValues } from './der-kind.ts';
+import { fromPem } from './pem.ts';
 
 const opensslTest = skipIf(test, NO_OPENSSL);
 
@@ -179,6 +180,29 @@ test('format detection never throws, whatever the bytes', () => {
     }),
     { numRuns: 2000 },
   );
+});
+
+test('junk that passes for DER is not split to its end, but what precedes it is found', () => {
+  const certificate = fromPem(one)[0]!.der;
+  for (const hex of ['0000', '3000', '300402000400']) {
+    const junk = Buffer.alloc(6000, hex, 'hex');
+    const bytes = Buffer.concat([...Array(50).fill(certificate), junk]);
+    const values = splitDerValues(bytes);
+    assert.ok(values.length < 100, hex);
+    assert.ok(Buffer.concat(values).equals(bytes));
+    assert.is(values.filter((each) => knownDer(each)?.kind === 'certificate').length, 50);
+  }
+});
+
+test('a value is identified by its first members, and the rest is not read', () => {
+  // The last byte is a truncated member, which would be an error.
+  const content = Buffer.from(`${'020100'.repeat(20)}02`, 'hex');
+  assert.is(knownDer(Uint8Array.of(0x30, content.length, ...content))?.label, 'RSA PRIVATE KEY');
+});
+
+test('a DER key is found after its parameters', () => {
+  const curve = Buffer.from('06082a8648ce3d030107', 'hex');
+  assert.is(readPrivateKey(put('way.der', Buffer.concat([curve, fromPem(key)[0]!.der]))), key);
 });
 
 function refusalOf(read: () => unknown): FileError {

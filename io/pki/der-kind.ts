@@ -1,8 +1,9 @@
 // Identifies a DER structure by its shape, because file names and PEM labels are often wrong.
-// Invariant: nothing is rejected here; an unknown shape simply has no kind.
+// Invariant: nothing is rejected here; an unknown shape simply has no kind. Junk can pass for DER
+// (every two zero bytes are a value), so it is read only as far as needed.
 
 import { toHex } from '../../core/lib/bytes.ts';
-import { DerError, DerReader, type DerValue, readChildren } from './der-reader.ts';
+import { DerError, DerReader, type DerValue } from './der-reader.ts';
 
 export type DerKind =
   | 'certificate'
@@ -40,6 +41,10 @@ const BEGINNINGS: readonly (readonly [beginning: RegExp, kind: DerKind])[] = [
   [/^6f70656e7373682d6b65792d7631/, 'OpenSSH key'],
   [/^feedfeed/, 'Java keystore'],
 ];
+/** No outline looks at more members than the nine of an RSA key. */
+const MAX_MEMBERS = 9;
+/** Only certificates and CRLs come in bulk. A file has few keys, parameters or other values. */
+const MAX_OTHER_VALUES = 32;
 
 /** Identifies the first value in `bytes`; undefined if it is not recognized. */
 export function knownDer(bytes: Uint8Array): Known | undefined {
@@ -51,13 +56,23 @@ export function knownDer(bytes: Uint8Array): Known | undefined {
   return kind && label ? { kind, label } : undefined;
 }
 
-/** Splits concatenated DER values. Input that is not DER is returned whole. */
+/**
+ * Splits concatenated DER values. Input that is not DER is returned whole. After too many values that
+ * are neither certificates nor CRLs, the rest stays in one piece.
+ */
 export function splitDerValues(bytes: Uint8Array): readonly Uint8Array[] {
   try {
     const reader = new DerReader(bytes, 'it');
     const values: Uint8Array[] = [];
-    while (!reader.done) values.push(reader.any('it').bytes);
-    return values;
+    let offset = 0;
+    for (let others = 0; !reader.done && others < MAX_OTHER_VALUES; ) {
+      const value = reader.any('it').bytes;
+      values.push(value);
+      offset += value.length;
+      const kind = knownDer(value)?.kind;
+      if (kind !== 'certificate' && kind !== 'CRL') others++;
+    }
+    return reader.done ? values : [...values, bytes.subarray(offset)];
   } catch (error) {
     if (error instanceof DerError) return [bytes];
     throw error;
@@ -66,14 +81,21 @@ export function splitDerValues(bytes: Uint8Array): readonly Uint8Array[] {
 
 function outlineOf(bytes: Uint8Array): string {
   try {
-    const members = readChildren(new DerReader(bytes, 'it').any('it'), 'it');
+    const members = firstMembers(new DerReader(bytes, 'it').any('it'));
     const [first] = members;
     const isConstructed = first !== undefined && (first.tag & 0x20) !== 0;
-    return `${tagsOf(members)} (${isConstructed ? tagsOf(readChildren(first, 'it')) : ''}`;
+    return `${tagsOf(members)} (${isConstructed ? tagsOf(firstMembers(first)) : ''}`;
   } catch (error) {
     if (error instanceof DerError) return '';
     throw error;
   }
+}
+
+function firstMembers({ content }: DerValue): readonly DerValue[] {
+  const reader = new DerReader(content, 'it');
+  const members: DerValue[] = [];
+  while (!reader.done && members.length < MAX_MEMBERS) members.push(reader.any('it'));
+  return members;
 }
 
 function tagsOf(values: readonly DerValue[]): string {

@@ -95,7 +95,9 @@ function filesNear(path: string) {
       const real = realPathOf(each);
       if (seen.has(real)) return [];
       seen.add(real);
-      return tryReading(each) ?? [];
+      const file = tryReading(each);
+      // Hundreds of other files, of up to 1 MiB each, must not stay in memory.
+      return file?.parts.some(({ kind }) => kind !== undefined) ? file : [];
     });
   const stems = starts.map(stemOf);
   const nearby = starts
