@@ -29,8 +29,10 @@ export interface Extension {
 
 /** Extensions ::= SEQUENCE OF Extension, as DER. Throws X509Refusal or DerError. */
 export function readExtensions(der: Uint8Array, what: string): Extension[] {
-  const list = readChildren(readDer(der, TAG.sequence, `the extensions of ${what}`), what);
-  const extensions = list.map((member) => readExtension(member, what));
+  const list = readSequence(der, `the extensions of ${what}`);
+  const extensions: Extension[] = [];
+  // One at a time, so that junk is refused at its first value.
+  while (!list.done) extensions.push(readExtension(list.any(`a part of ${what}`), what));
   const seen = new Set<string>();
   for (const { oid } of extensions) {
     if (seen.has(oid)) refuse(`${what} has extension ${oid} twice`);
