@@ -10,7 +10,7 @@ import { OperatorError } from '../../../../io/operator-error.ts';
 import { readX509Certificates } from '../../../../io/pki/credentials.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
 import { summarize } from '../../../../io/pki/x509/summary.ts';
-import { printable, quote, shellWord } from '../../../../io/printable.ts';
+import { printableData, quote, shellWord } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, operatorPath, UsageError } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
@@ -119,14 +119,11 @@ export function mayMeanFile(text: string, file: string): boolean {
 function refuseExpired(file: string, leaf: X509Certificate): void {
   const old = summarize(leaf.raw);
   if (leaf.ca || old === null || old.notAfterMs > Date.now()) return;
-  const names = [
-    old.subject,
-    ...old.sans.map(({ type, value }) => `${type.toUpperCase()}:${value}`),
-  ];
+  const sans = old.sans.map(({ type, value }) => `${type.toUpperCase()}:${value}`).join(' ');
   throw new OperatorError({
     problem: `${file}: expired at ${formatTime(old.notAfterMs)}, and the server does not have it, so it may have been revoked`,
     fix: 'if its holder should have a new one, use akamu cert create or akamu cert sign',
-    details: ['It was issued to:', ...names.filter(Boolean).map((name) => `  ${printable(name)}`)],
+    details: printableData([`subject: ${old.subject || 'empty'}`, `SANs: ${sans || 'none'}`]),
   });
 }
 
