@@ -27,6 +27,8 @@ export interface Option {
   /** It may be repeated. Read it with `listOption`. */
   readonly isList?: true;
   readonly writes?: Writes;
+  /** The value names a file with a key's password. A command that never reads it warns (run.ts). */
+  readonly isKeyPassword?: true;
   readonly doc: string;
 }
 

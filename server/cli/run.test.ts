@@ -10,7 +10,7 @@ import { SCHEMA } from '../testing/config.ts';
 import type { Context as CommandContext } from './command.ts';
 import { messageText } from './layout.ts';
 import { programVersion, runCommandLine } from './run.ts';
-import { type CommandRun, runCommand } from './testing/command.ts';
+import { type CommandRun, ignoredOptions, runCommand } from './testing/command.ts';
 
 interface Context {
   before: string;
@@ -54,6 +54,18 @@ test('a command that writes a file refuses a stream, and creates nothing', async
   }
   assert.match((await akamu(['restore', '-'])).err, 'cannot be read from a pipe');
   assert.equal(readdirSync('.'), []);
+});
+
+test('an option without effect gets a warning before the command needs a node', async () => {
+  writeFileSync('akamu.toml', '[admin]\nlisten_addr = "unix:none.sock"\n');
+  for (const [line, ...expected] of [
+    ['audit verify --file absent --server https://localhost --root-file a', 'server', 'root-file'],
+    ['backup absent/a.db --server https://localhost', 'server'],
+    ['cluster changes --dry-run --yes', 'dry-run', 'yes'],
+    ['cluster changes --undo --dry-run --config akamu.toml'],
+  ] as const) {
+    assert.equal(ignoredOptions((await akamu(line.split(' '))).err), expected, line);
+  }
 });
 
 test('errors are wrapped on a terminal only, and a command to copy stays on one line', async () => {

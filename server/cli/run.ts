@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { ExplainedError, toExplanation } from '../../core/lib/explanation.ts';
 import { describeError, OperatorError } from '../../io/operator-error.ts';
 import { packageVersion } from '../../io/package-version.ts';
+import { wasPasswordRead } from '../../io/pki/signer/password.ts';
 import { problemText } from '../../io/problem-text.ts';
 import { renderErrors } from '../config/error.ts';
 import {
@@ -15,6 +16,7 @@ import {
   EXIT,
   type ExitCode,
   InvalidConfig,
+  type Invocation,
   type OptionValues,
   textOption,
   UsageError,
@@ -22,7 +24,8 @@ import {
 import { type CommandLine, findCommand, parseCommandLine } from './command-line.ts';
 import { helpText, usageOf } from './help.ts';
 import { painter } from './layout.ts';
-import { SERVER_CONFIG } from './options.ts';
+import { SERVER_CONFIG, SERVER_OPTIONS } from './options.ts';
+import { warnIfGiven } from './server-command.ts';
 
 /** These look like regular files when the shell redirects to one. */
 const DESCRIPTOR = /^(?:\/dev\/std(?:in|out|err)|\/(?:dev|proc\/self)\/fd\/\d+)$/;
@@ -77,13 +80,32 @@ async function runCommand(
   try {
     refuseStreams(command, values);
     const given = { command, values, context };
+    warnOfUnusedConfig(given);
     const needsNode = command.options.includes(SERVER_CONFIG);
     const found = needsNode && context.findNode ? await context.findNode(given) : given;
     const code = await command.run(found.values, found.context, rest);
+    warnOfUnusedPasswords(found);
     return code ?? EXIT.ok;
   } catch (error) {
     reportFailure(command.words, error, context);
     return error instanceof UsageError ? EXIT.usage : EXIT.failure;
+  }
+}
+
+/** Call it before `findNode`, which fills in --config. */
+function warnOfUnusedConfig({ command, values, context }: Invocation): void {
+  if (!SERVER_OPTIONS.every((option) => command.options.includes(option))) return;
+  if (!values.has('server') && context.env['AKAMU_SERVER'] === undefined) return;
+  const source = values.has('server') ? '--server' : 'AKAMU_SERVER';
+  warnIfGiven(values, context, ['config'], `${source} selects the node`);
+}
+
+/** This is known only at the end, because a password that opens no key may encrypt a new one. */
+function warnOfUnusedPasswords({ command, values, context }: Invocation): void {
+  for (const { name, isKeyPassword } of command.options) {
+    const file = textOption(values, name);
+    if (isKeyPassword && file !== undefined && !wasPasswordRead(file))
+      warnIfGiven(values, context, [name], 'no key needed this password');
   }
 }
 

@@ -35,7 +35,10 @@ export async function findServer(
     if (!warnings.has(message)) warn(context, warning);
     warnings.add(message);
   };
-  return { ...config, remote: readRemoteOptions(values, env), hostProof, onUnreachable, onWarning };
+  const remote = readRemoteOptions(values, env);
+  if (remote.url?.protocol !== 'https:')
+    warnIfGiven(values, context, ['root-file'], 'it needs an https:// URL in --server');
+  return { ...config, remote, hostProof, onUnreachable, onWarning };
 }
 
 /** Like `loadConfig`, but errors in the file fail the command. */
@@ -76,6 +79,18 @@ export function note({ stderr, widths }: Stderr, message: string): void {
 
 export function warn({ stderr, widths }: Stderr, warning: Explained): void {
   stderr(problemText({ severity: 'warning', ...toExplanation(warning) }, widths?.stderr));
+}
+
+/** Warns of each of these options that was given. `reason` says why they have no effect. */
+export function warnIfGiven(
+  values: OptionValues,
+  context: Stderr,
+  options: readonly string[],
+  reason: string,
+): void {
+  for (const name of options) {
+    if (values.has(name)) warn(context, `--${name} has no effect: ${reason}`);
+  }
 }
 
 /** Prints an error after which the command goes on. Any other error is thrown. */

@@ -34,6 +34,10 @@ export function passwordFileOf({ keyPasswordFile }: KeyAccess): string | undefin
   return existsSync(credential) ? credential : undefined;
 }
 
+export function wasPasswordRead(file: string): boolean {
+  return remembered.has(file);
+}
+
 /** The first line of a file. Throws an OperatorError. */
 export function readPassword(file: string): string {
   try {

@@ -51,3 +51,8 @@ export async function runCommand(
   assert.equal(commandErrors(err), [], 'every command in a message must parse');
   return { code, out, err };
 }
+
+/** The options of which a command has warned that they have no effect. */
+export function ignoredOptions(err: string): readonly string[] {
+  return [...err.matchAll(/warning: --([a-z-]+) has no effect/g)].map(([, name]) => name!);
+}

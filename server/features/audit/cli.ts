@@ -19,7 +19,7 @@ import {
 import { splitPhrase, wrapLine } from '../../cli/layout.ts';
 import { withProgress } from '../../cli/progress.ts';
 import { readRouteOptions } from '../../cli/route-options.ts';
-import { findServer } from '../../cli/server-command.ts';
+import { findServer, warnIfGiven } from '../../cli/server-command.ts';
 import { downloadChain, fetchNodeNames, listChains, resolveNodeId } from './download.ts';
 import { chainLabel, withNodeNames, writerName } from './node-names.ts';
 import { AUDIT_FILTERS } from './parameters.ts';
@@ -87,6 +87,7 @@ export async function showAudit(values: OptionValues, context: Context): Promise
 export async function verifyAudit(values: OptionValues, context: Context): Promise<ExitCode> {
   const file = textOption(values, 'file');
   if (file !== undefined) {
+    warnIfGiven(values, context, ['server', 'token-file', 'root-file'], '--file needs no server');
     const { verdicts, skipped } = await withProgress(context, 'verifying', (progress) =>
       verifyFile(file, progress),
     );

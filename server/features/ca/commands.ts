@@ -17,11 +17,13 @@ const ROOT_KEY: Option = {
 const ROOT_PASSWORD: Option = {
   name: 'root-password-file',
   value: 'FILE',
+  isKeyPassword: true,
   doc: 'File with the password of the root key. Default: key_password_file, or a prompt.',
 };
 const PASSWORD: Option = {
   name: 'password-file',
   value: 'FILE',
+  isKeyPassword: true,
   doc: 'File with the password of that key. Default: key_password_file, or a prompt.',
 };
 const DELAY: Option = {
@@ -146,6 +148,7 @@ export const CA_COMMANDS: readonly Command[] = [
       {
         name: 'new-root-password-file',
         value: 'FILE',
+        isKeyPassword: true,
         doc: 'File with the password of the new root key. Default: that of the old one.',
       },
       DELAY,
@@ -297,6 +300,7 @@ export const CA_COMMANDS: readonly Command[] = [
       {
         name: 'old-password-file',
         value: 'FILE',
+        isKeyPassword: true,
         doc: 'To change the password: the file with the previous one.',
       },
       DRY_RUN,

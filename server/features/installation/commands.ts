@@ -40,6 +40,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
       {
         name: 'from-password-file',
         value: 'FILE',
+        isKeyPassword: true,
         doc: 'File with the password of that key. Default: ask for it.',
       },
       { name: 'cluster', doc: 'Make this the first node of a cluster behind a load balancer.' },

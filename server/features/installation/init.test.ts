@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
-import { runCommand } from '../../cli/testing/command.ts';
+import { ignoredOptions, runCommand } from '../../cli/testing/command.ts';
 import type { Config } from '../../config/config.ts';
 import { exampleConfig } from '../../config/example.ts';
 import { HOUSE_CA } from '../../config/testing/house-ca.ts';
@@ -114,6 +114,10 @@ test('an existing CA keeps its name, and init does not ask for another', async (
   assert.is(asked.length, 5);
   assert.match(err, 'This directory already contains a CA: "House CA"');
   assert.equal([written().ca[0]!.commonName, written().ca[0]!.organization], ['House CA', 'House']);
+  const named = (name: string) =>
+    initWith([], '--yes', '--force', '--host', 'ca.test', '--ca-name', name);
+  assert.equal(ignoredOptions((await named('Other CA')).err), ['ca-name']);
+  assert.equal(ignoredOptions((await named('House CA')).err), []);
 });
 
 test("a cluster needs the load balancer's name, and its first node starts without warnings", async () => {

@@ -10,9 +10,10 @@ import { replaceFiles } from '../../../io/files/replace.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import { problemText } from '../../../io/problem-text.ts';
-import type { Context, OptionValues } from '../../cli/command.ts';
+import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
 import { WIDTH } from '../../cli/layout.ts';
 import { readPassphraseFile } from '../../cli/passphrase-file.ts';
+import { warnIfGiven } from '../../cli/server-command.ts';
 import type { Prompt } from '../../cli/terminal.ts';
 import { type Answers, defaultPort, HTTPS_PORT } from '../../config/starter.ts';
 import { machineName, thisMachine } from '../../host/machine.ts';
@@ -66,6 +67,8 @@ export async function interview(
       ? await answer(portQuestion(HTTPS_PORT), 'port')
       : requireAnswer(portQuestion(defaultPort(host, isCluster)), 'port', values);
   if (existing) reportExistingCa(existing.caName, context);
+  if (existing && textOption(values, 'ca-name') !== existing.caName)
+    warnIfGiven(values, context, ['ca-name'], 'an existing CA cannot be renamed');
   const isNew = origin.kind === 'new';
   const caName = isNew ? await answer(nameQuestion(host), 'ca-name') : (existing?.caName ?? '');
   if (existing && values.has('name-constraints')) {

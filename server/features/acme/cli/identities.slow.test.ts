@@ -1,7 +1,7 @@
 // `cert create`, `cert sign` and `cert renew` for people and workloads, against real nodes.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,7 +11,7 @@ import { skipIf } from '../../../../core/testing/skip.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
 import { ApiClient, Coverage } from '../../../api/testing/api-client.ts';
-import { runCommand } from '../../../cli/testing/command.ts';
+import { ignoredOptions, runCommand } from '../../../cli/testing/command.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { succeeds } from '../../ca/authority/testing/openssl.ts';
 
@@ -38,6 +38,10 @@ description = "Guests and their laptops"
 eku = ["client_auth"]
 allowed_identifiers = ['cn:guest.*', 'dns:b\.test']
 subject = { organization = "Guests", keep_on_renewal = true }
+[profiles.providers.local.profiles.anonymous]
+description = "Hosts without a common name"
+eku = ["server_auth"]
+subject.common_name = false
 [profiles.providers.local.profiles.mesh]
 description = "Workloads"
 eku = ["server_auth", "client_auth"]
@@ -312,9 +316,11 @@ test('a renewal and its preview warn of dropped fields, and an unchanged renewal
     assert.equal(ignored, ['O "Corp"', 'extension 1.2.3', 'certificate policy 1.2.4']);
     assert.match(warnings[0].fix, 'subject.keep_on_renewal');
     assert.match(preview.err, 'warning: the renewal drops extension 1.2.3');
-    assert.match(preview.err, 'valid for 90 days instead of 20 days');
+    assert.match(preview.err, /warning: .* 90 days instead of 20 days; .* --days 20\n/);
     assert.match((await issued('a.crt', ...renew)).err, preview.err);
-    assert.not.match((await issued('b.crt', 'renew', path('a.crt'))).err, /warning|note/);
+    assert.not.match((await issued('b.crt', 'renew', path('a.crt'))).err, 'warning');
+    const chosen = await cert(...renew, '--days', '80', '--dry-run', '--out', path('c.crt'));
+    assert.not.match(chosen.err, 'instead of 20 days');
   }));
 
 test('a profile keeps the subject through every renewal, and never takes it from a CSR', () =>
@@ -362,8 +368,54 @@ test('the error for an expired file lists its names, and the commands that issue
       const { code, err } = await cert(...args, path('old.crt'));
       assert.is(code, 1);
       assert.match(err, /old\.crt: expired at .* akamu cert create or akamu cert sign\n/);
-      assert.match(err, 'O=Corp, CN=Jane\uFFFD\n  DNS:a.test\n  IP:10.0.0.7\n  UPN:j@a.test\n');
+      assert.match(err, 'O=Corp, CN=Jane\uFFFD\nSANs: DNS:a.test IP:10.0.0.7 UPN:j@a.test\n');
     }
+  }));
+
+test('a renewal says so if it leaves the named file as it was', () =>
+  withNode(async ({ path, cert, issued, csr }) => {
+    const { err } = await issued('a.crt', 'create', 'a.test', ...EC);
+    const renew = async (...args: string[]) => {
+      const run = await cert('renew', ...args);
+      assert.is(run.code, 0, run.err);
+      return /(\w+): the renewal does not change .*a\.crt, .* as expiring/.exec(run.err)?.[1];
+    };
+    const file = path('a.crt');
+    const request = ['--csr', csr('a.csr', '/CN=a.test')];
+    assert.is(await renew(file, ...request, '--json'), 'warning');
+    assert.is(await renew(file, ...request, '--dry-run'), 'warning');
+    assert.is(await renew(file, '--format', 'pkcs12', '--force'), 'warning');
+    assert.is(await renew(file, '--out', path('b.crt')), 'note');
+    assert.is(await renew(/serial +(\w+)/.exec(err)![1]!, ...request), undefined);
+    assert.is(await renew(file, '--force'), undefined);
+    symlinkSync(file, path('link.crt'));
+    assert.is(await renew(file, ...request, '--force', '--out', path('link.crt')), undefined);
+  }));
+
+test('an option that has no effect gets a warning, also with --json', () =>
+  withNode(async ({ path, cert, issued, csr }) => {
+    const ignored = async (...args: string[]) => {
+      const { code, out, err } = await cert(...args, '--json');
+      assert.is(code, 0, err);
+      JSON.parse(out);
+      return ignoredOptions(err);
+    };
+    const request = csr('a.csr', '/CN=a.test');
+    await issued('a.crt', 'create', 'a.test', ...EC);
+    assert.equal(await ignored('sign', request, '--force'), ['force']);
+    assert.equal(await ignored('renew', path('a.crt'), '--csr', request, '--force'), ['force']);
+    const named = ['sign', request, '--common-name', 'a.test'];
+    assert.equal(await ignored(...named, '--force', '--out', path('b.crt')), []);
+    assert.equal(await ignored(...named, '--profile', 'anonymous'), ['common-name']);
+
+    const asPem = ['renew', path('a.crt'), '--force', '--format', 'pem'];
+    assert.equal(await ignored(...asPem), []);
+    writeFileSync(path('a.crt'), new X509Certificate(readFileSync(path('a.crt'))).raw);
+    assert.equal(await ignored(...asPem), ['format']);
+
+    writeFileSync(path('empty.toml'), '');
+    const options = ['--config', path('empty.toml'), '--root-file', path('ca/root.pem')];
+    assert.equal(await ignored('export', path('all.jsonl'), ...options), ['config', 'root-file']);
   }));
 
 test.run();

@@ -10,7 +10,7 @@ import { permissionAdvice } from '../../../../io/files/permission-advice.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
-import { type Certificate, parseCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import type { KeyType } from '../../../../io/pki/x509/key-type.ts';
 import { findCsr } from '../../../../io/pki/x509/manual-csr.ts';
 import { explainReading } from '../../../../io/pki/x509/refusal.ts';
@@ -27,21 +27,27 @@ import {
 } from '../../../cli/command.ts';
 import { PKCS12_NAME, requirePrinted } from '../../../cli/output-file.ts';
 import { readPassphraseFile } from '../../../cli/passphrase-file.ts';
-import { findServer, show, warn } from '../../../cli/server-command.ts';
+import { findServer, show, warn, warnIfGiven } from '../../../cli/server-command.ts';
 import { keyTypeIn, newKey, passwordError } from '../../ca/authority/leaves/key-bundle.ts';
 import { splitNames } from '../api/name-list.ts';
 import { csrRenewalOutput, renewalOutput, requireOwnPkcs12 } from './files/in-place.ts';
 import { fileNameFor, keyOptionsOf } from './files/options.ts';
-import { chainFile, checkOutput, pemOutput, pkcs12Output, save } from './files/output.ts';
-import { type Files, reportChanges, summaryOf } from './manual-summary.ts';
+import {
+  chainFile,
+  checkOutput,
+  type Output,
+  pemOutput,
+  pkcs12Output,
+  save,
+} from './files/output.ts';
+import { type Files, type Predecessor, reportSurprises, summaryOf } from './manual-summary.ts';
 import { certificateNamedBy } from './serial.ts';
 
 /** A request without its CSR. */
 type Request = Omit<Api['POST /admin/certs/sign']['input'], 'csr'>;
 
-interface Renewal {
+interface Renewal extends Predecessor {
   readonly server: AdminServer;
-  readonly old: Certificate;
   readonly keyType: KeyType | undefined;
   /** Its name in a PKCS#12 file. */
   readonly alias: string;
@@ -80,6 +86,8 @@ export async function renewCertificate(values: OptionValues, context: Context): 
   const renewal = {
     server,
     old: parseCertificate(fromPem(old.pem)[0]!.der),
+    account: old.account,
+    file,
     keyType: keyTypeIn(old.pem),
     alias: old.names[0] ?? '',
   };
@@ -110,10 +118,11 @@ async function issueForCsr(
   const output = out === undefined ? undefined : outputAt(out);
   const server = renewal?.server ?? (await findServer(values, context));
   if (output) checkOutput(output, values, context, server);
-  if (values.has('dry-run')) return preview(values, context, server, body, renewal);
+  else warnIfGiven(values, context, ['force'], 'it needs --out');
+  if (values.has('dry-run')) return preview(values, context, server, body, output, renewal);
   const signed = await callRoute(server, 'POST /admin/certs/sign', body, 'chainPem');
   if (output) save(output, signed);
-  if (renewal) reportChanges(values, context, renewal.old, signed);
+  reportSurprises(values, context, signed, output, renewal);
   show(
     values,
     context,
@@ -151,10 +160,10 @@ async function issueForNewKey(
   checkOutput(output, values, context, server);
   const key = await newKey(keyType);
   const body = { ...request, csr: key.csrPem };
-  if (values.has('dry-run')) return preview(values, context, server, body, renewal);
+  if (values.has('dry-run')) return preview(values, context, server, body, output, renewal);
   const signed = await callRoute(server, 'POST /admin/certs/sign', body, 'chainPem');
   save(output, { ...signed, keyPem: key.keyPem });
-  if (renewal) reportChanges(values, context, renewal.old, signed);
+  reportSurprises(values, context, signed, output, renewal);
   const keyFile = output.key?.path ?? out;
   if (isPublic(statSync(keyFile)))
     warn(context, {
@@ -182,10 +191,11 @@ async function preview(
   context: Context,
   server: AdminServer,
   body: Request & { readonly csr: string },
+  output: Output | undefined,
   renewal: Renewal | undefined,
 ): Promise<void> {
   const answer = await callRoute(server, 'POST /admin/certs/preview', body, 'names');
-  if (renewal) reportChanges(values, context, renewal.old, answer);
+  reportSurprises(values, context, answer, output, renewal);
   show(values, context, answer, summaryOf);
 }
 

@@ -7,7 +7,7 @@ import { equalBytes } from '../../../../core/lib/bytes.ts';
 import { isInMemory } from '../../../../io/pki/x509/keys.ts';
 import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
-import { show, warn } from '../../../cli/server-command.ts';
+import { show, warn, warnIfGiven } from '../../../cli/server-command.ts';
 import {
   firstRequest,
   importableKeys,
@@ -43,9 +43,11 @@ import {
 export async function writeRequest(values: OptionValues, context: Context): Promise<void> {
   const command = await selectCa(values, context);
   const { ca } = command;
-  const file: NewFile = existsSync(ca.certFile)
-    ? request(await openSession(command))
-    : { pem: firstRequest(ca, keyAt(command, 'key_file', ca.keyFile)) };
+  const isFirst = !existsSync(ca.certFile);
+  if (isFirst) warnIfGiven(values, context, ['new-key'], "a CA's first request is for key_file");
+  const file: NewFile = isFirst
+    ? { pem: firstRequest(ca, keyAt(command, 'key_file', ca.keyFile)) }
+    : request(await openSession(command));
   const stored = file.key === undefined ? [] : ['store a new key on all nodes, encrypted'];
   if (!(await approveWithKeys(command, { steps: [...stored, 'print a CSR'] }))) return;
   if (file.key !== undefined) {
@@ -65,11 +67,17 @@ export async function importCa(values: OptionValues, context: Context): Promise<
   const file = givenFiles(values);
   if (!existsSync(command.ca.certFile)) return importFirst(command, file);
   const session = await openSession(command);
-  if (file.certificates.length === 0) return importCrls(session, file.pem);
+  if (file.certificates.length === 0) {
+    warnIfGiven(values, context, ['key', 'new-root', 'delay'], 'this imports only CRLs');
+    return importCrls(session, file.pem);
+  }
   const { issuer, parents, alternate = [] } = latestGeneration(session.history);
-  const keys = [...(await givenKey(command)), ...importableKeys(session, file)];
+  const given = await givenKey(command);
+  const keys = [...given, ...importableKeys(session, file)];
   const known = [issuer.certificate, ...parents];
   const chain = importChain(file, keys, known, alternate, command.caContext.nowMs);
+  if (!given.includes(chain.key))
+    warnIfGiven(values, context, ['key'], 'the certificate is for another key of this CA');
   const proposal = withGivenCrls(command, chain, file.pem, session.history);
   warnOfName(session, proposal);
   const installed = await install(session, { ...proposal, changesRoot: values.has('new-root') });
@@ -98,6 +106,7 @@ async function importFirst(command: CaCommand, file: CertFile): Promise<void> {
       fix: 'put the key there, or run akamu ca csr',
     });
   }
+  warnIfGiven(values, context, ['new-root', 'delay'], "this is the CA's first certificate");
   const roots = readCertFile('root certificate file', caPaths(ca).rootCert)?.certificates;
   const chain = importChain(file, [key], [], roots ?? [], caContext.nowMs);
   const proposal = withGivenCrls(command, chain, file.pem);

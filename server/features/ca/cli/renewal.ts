@@ -13,7 +13,7 @@ import type { Signer } from '../../../../io/pki/x509/signer.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { paragraphs } from '../../../cli/layout.ts';
-import { show, warn } from '../../../cli/server-command.ts';
+import { show, warn, warnIfGiven } from '../../../cli/server-command.ts';
 import { fingerprint } from '../authorities.ts';
 import { CRL_LABEL } from '../authority/chain/root-crl.ts';
 import { newRoot, requireSwitched, switchRoot } from '../authority/changes/new-root.ts';
@@ -45,9 +45,7 @@ interface Renewed extends Installed {
 /** Signs the next intermediate certificate, and renews the root too if that is due. */
 export async function renewCa(values: OptionValues, context: Context): Promise<void> {
   const session = await openSession(await selectCa(values, context));
-  const ceremony = await withRootKey(session, (ca, file) =>
-    beginCeremony(ca, session.history, file),
-  );
+  const { ceremony } = await openCeremony(session);
   const newKey = values.has('new-key') ? newIntermediateKey(session) : undefined;
   const renewsRoot = values.has('renew-root');
   const proposal = renew(ceremony, session.ca, session.caContext, { newKey, renewsRoot });
@@ -85,9 +83,7 @@ export async function createRoot(values: OptionValues, context: Context): Promis
   }
   const session = await openSession(await selectCa(values, context));
   requireSwitched(latestGeneration(session.history));
-  const { ceremony, ca } = await withRootKey(session, (ca, file) => {
-    return { ceremony: beginCeremony(ca, session.history, file), ca };
-  });
+  const { ceremony, ca } = await openCeremony(session);
   const key = newIntermediateKey(session);
   const rootKey = await newRootKey({ ...session, ca }, location);
   const proposal = newRoot(
@@ -138,6 +134,14 @@ export function withRootKey<T>(
 ): Promise<T> {
   const location = textOption(session.values, 'root-key') ?? caPaths(session.ca).rootKey;
   return withKeyPassword(session, 'root-password-file', (ca) => open(ca, location));
+}
+
+/** Also returns the CA's settings with the root key's password. */
+function openCeremony(session: CaSession) {
+  const { history, values, context } = session;
+  if (isSelfIssued(latestGeneration(history).issuer.certificate))
+    warnIfGiven(values, context, ['root-key'], 'this CA is its own root');
+  return withRootKey(session, (ca, file) => ({ ceremony: beginCeremony(ca, history, file), ca }));
 }
 
 /** Uses the key at `location` if there is one, so that a failed run can be repeated. */

@@ -18,7 +18,7 @@ import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
 import { truncateList } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { messageText, paragraphs } from '../../../cli/layout.ts';
-import { show } from '../../../cli/server-command.ts';
+import { show, warnIfGiven } from '../../../cli/server-command.ts';
 import { fingerprint } from '../authorities.ts';
 import { CRL_LABEL } from '../authority/chain/root-crl.ts';
 import { requireSwitched } from '../authority/changes/new-root.ts';
@@ -59,6 +59,7 @@ export async function renewRootCrl(values: OptionValues, context: Context): Prom
   const known = await knownCertificates(session);
   const signed = known.filter((each) => !isSelfIssued(each) && isSignedBy(each, root.certificate));
   const serial = await serialToRevoke(session, root.certificate, known);
+  if (serial === undefined) warnIfGiven(values, context, ['reason', 'force'], 'it needs --revoke');
   const reason = parseReason(textOption(values, 'reason') ?? 'cACompromise');
   if (typeof reason !== 'number') throw new CaError(reason);
   const listed = serial === undefined ? [] : serialsToRevoke(serial, reason, signed);

@@ -21,7 +21,7 @@ import { StoreError } from '../../../../io/store/store.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { paragraphs } from '../../../cli/layout.ts';
-import { findServer, warn } from '../../../cli/server-command.ts';
+import { findServer, warn, warnIfGiven } from '../../../cli/server-command.ts';
 import { implausibleClockError } from '../../../host/build-date.ts';
 import { certifiedUrl, hostOf } from '../addresses.ts';
 import { readParentCrls, receivedAt, withoutSuperseded } from '../authority/chain/parent-crl.ts';
@@ -251,8 +251,9 @@ export async function install(
     else if (hasNewKey) announceReplication(session);
     await publish(session, files);
     const lacking = await confirmChain(session, next);
-    // A new key takes over from a revoked one at once.
     const waitMs = latestGeneration(history).revocation ? 0 : delayMs;
+    if (waitMs < delayMs)
+      warnIfGiven(values, context, ['delay'], 'a new key takes over from a revoked one at once');
     return { ...installed, ...(hasNewKey && { delayMs: waitMs }), ...(isLocal && lacking) };
   }
   if (

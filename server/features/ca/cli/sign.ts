@@ -20,7 +20,7 @@ import {
   requireWritable,
 } from '../../../cli/output-file.ts';
 import { formatDetails } from '../../../cli/search-results.ts';
-import { show } from '../../../cli/server-command.ts';
+import { show, warnIfGiven } from '../../../cli/server-command.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
 import { CSR_LABEL } from '../authority/changes/external-parent.ts';
 import { beginCeremony, signed } from '../authority/changes/renewal.ts';
@@ -58,6 +58,7 @@ export async function signSubordinate(values: OptionValues, context: Context): P
     throw new FileError(file, explanation.problem, explanation);
   }
   const out = textOption(values, 'out');
+  if (out === undefined) warnIfGiven(values, context, ['force'], 'it needs --out');
   const selected = await selectCa(values, context);
   if (out !== undefined) {
     requireFittingName(out);
@@ -77,6 +78,8 @@ export async function signSubordinate(values: OptionValues, context: Context): P
   const succession = await checkOnServer(session, request.value);
   const ceremony = await withRootKey(session, (access, at) => beginCeremony(access, history, at));
   const permittedNames = names ?? ca.nameConstraints ?? [];
+  if (permittedNames.length === 0)
+    warnIfGiven(values, context, ['any-uri'], 'the new CA has no name constraints');
   const allowsAnyUri = values.has('any-uri');
   const terms = { ...request.value, days, pathLength, permittedNames, allowsAnyUri };
   const plan = planSubordinate(ceremony, ca, caContext, terms);

@@ -9,7 +9,7 @@ import { groupBy, type Page } from '../../../api/find.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import { table } from '../../../cli/search-results.ts';
-import { confirm, findServer, show, warn } from '../../../cli/server-command.ts';
+import { confirm, findServer, show, warn, warnIfGiven } from '../../../cli/server-command.ts';
 import { nodeName } from '../../../health/check.ts';
 import { writerName } from '../../audit/node-names.ts';
 import {
@@ -92,6 +92,7 @@ export async function reviewChanges(values: OptionValues, context: Context): Pro
   const node = textOption(values, 'node');
   const isFiltered = Boolean(since || node);
   if (values.has('undo')) checkUndoOptions(values, context, isFiltered);
+  else warnIfGiven(values, context, ['dry-run', 'yes'], 'it needs --undo');
   const server = await findServer(values, context);
   const cluster = await fetchCluster(server);
   const names = cluster?.names ?? {};

@@ -9,7 +9,7 @@ import { skipIf } from '../../../../core/testing/skip.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { NO_LOOPBACK_RANGE } from '../../../../tools/rig/requirements.ts';
-import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
+import { type CommandRun, ignoredOptions, runCommand } from '../../../cli/testing/command.ts';
 import { configAt, createCas, enter, filesIn, put } from '../../../cli/testing/node-directory.ts';
 import { loadConfig } from '../../../config/load.ts';
 import { SCHEMA } from '../../../testing/config.ts';
@@ -105,6 +105,16 @@ listen_only_when_ready = true
   const { err } = await runCommand(['cluster', 'invite', '--address', '10.0.0.1']);
   assert.match(err.replace(/\s+/g, ' '), 'a name that all nodes can share');
   assert.not.match(err, 'listen_only_when_ready');
+});
+
+test('--address has an effect only on a node that has no address yet', async () => {
+  assert.equal(ignoredOptions(invited.err), []);
+  newHost({ 'akamu.toml': `[admin]\nlisten_addr = "127.0.0.1:${unusedPort}"\n` });
+  createCas();
+  const invite = (address: string) =>
+    runCommand(['cluster', 'invite', '--force', '--address', address]);
+  assert.equal(ignoredOptions((await invite('10.0.0.1')).err), []);
+  assert.equal(ignoredOptions((await invite('10.0.0.2')).err), ['address']);
 });
 
 test('an invitation does not carry the name of the node', () => {

@@ -16,7 +16,7 @@ import { shellWord } from '../../../../io/printable.ts';
 import { AdminFailure } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, operatorPath, textOption } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
-import { note, requireConfig, show } from '../../../cli/server-command.ts';
+import { note, requireConfig, show, warnIfGiven } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { type Change, withSettings } from '../../../config/edit.ts';
 import { renderErrors } from '../../../config/error.ts';
@@ -55,6 +55,8 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
     });
   }
   const loaded = clustered(before, values);
+  if (loaded.config.gossip?.listenAddr === before.config.gossip?.listenAddr)
+    warnIfGiven(values, context, ['address'], `${before.file} already sets this node's address`);
   const content = invitationContent(loaded);
   const passphraseFile = textOption(values, 'passphrase-file');
   const passphrase = passphraseFile ? readPassphrase(passphraseFile) : newPassphrase();

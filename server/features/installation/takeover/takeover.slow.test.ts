@@ -20,7 +20,7 @@ import { withFailingRename } from '../../../../io/testing/failing-rename.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { OpensslPki } from '../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../tools/rig/requirements.ts';
-import { runCommand } from '../../../cli/testing/command.ts';
+import { ignoredOptions, runCommand } from '../../../cli/testing/command.ts';
 import type { Config } from '../../../config/config.ts';
 import { loadConfig } from '../../../testing/config.ts';
 import { profilesIn } from '../../ca/settings/profiles.ts';
@@ -390,6 +390,14 @@ test('options that contradict --from, or lack it, are usage errors', async () =>
   assertRefused(await init('--ca-name', 'New'), 'from its certificate');
   assertRefused(await init('--full'), 'cannot be used with --from');
   assertRefused(await runCommand(['init', '--from-key', 'key']), 'needs --from');
+});
+
+test('a password for a plain key, and "none" for a constrained CA, get a warning', async () => {
+  pki.certify('limited', { by: 'root', extensions: ['nameConstraints=permitted;DNS:corp.test'] });
+  place({ all: 'limited.pem limited.key root.pem' });
+  const { code, err } = await init('--name-constraints', 'none', '--from-password-file', 'absent');
+  assert.is(code, 0, err);
+  assert.equal(ignoredOptions(err), ['name-constraints', 'from-password-file']);
 });
 
 test.run();

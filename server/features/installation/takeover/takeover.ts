@@ -23,6 +23,7 @@ import { printable } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import type { ConfigFile } from '../../../cli/config-file.ts';
 import { withStatusLine } from '../../../cli/progress.ts';
+import { warnIfGiven } from '../../../cli/server-command.ts';
 import type { Config, Schema } from '../../../config/config.ts';
 import { readConfig } from '../../../config/read.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
@@ -72,6 +73,8 @@ export async function takeOver(
   });
   const found = await findSigningKey(folder, values, context, nowMs);
   context.stderr(describeCa(found, nowMs));
+  if (limitsOf(found.ca).names.length > 0)
+    warnIfGiven(values, context, ['name-constraints'], "the old CA's constraints still apply");
 
   const passwordFile = found.wasEncrypted ? pathFor(file, PASSWORD_FILE) : undefined;
   const answers = await interview(values, { kind: 'taken over', passwordFile }, context);

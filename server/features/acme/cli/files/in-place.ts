@@ -138,7 +138,8 @@ function edited(file: CredentialFile, old: Certificate, isKeyFile: boolean): Tar
     const problem = "has OpenSSL's trust settings, which would be lost";
     throw new FileError(file.path, problem, 'name another file with --out FILE');
   }
-  return { path: file.path, fill: (issued) => renewedFile(file, old, issued, isKeyFile) };
+  const fill: Target['fill'] = (issued) => renewedFile(file, old, issued, isKeyFile);
+  return { path: file.path, isDer: !file.isPem, fill };
 }
 
 function requireNoHardLinks(path: string): void {

@@ -16,7 +16,7 @@ import {
   requireNotKeyFile,
   requireWritable,
 } from '../../../../cli/output-file.ts';
-import { warn } from '../../../../cli/server-command.ts';
+import { warn, warnIfGiven } from '../../../../cli/server-command.ts';
 import type { Config } from '../../../../config/config.ts';
 import { toPkcs12 } from '../../../ca/authority/leaves/key-bundle.ts';
 import type { KeyFormat } from '../../../ca/authority/leaves/key-formats.ts';
@@ -32,6 +32,8 @@ export interface Issued extends Pick<Signed, 'serial' | 'names' | 'chainPem' | '
 /** A file that is chosen before issuance, and filled afterwards. */
 export interface Target {
   readonly path: string;
+  /** A file that is edited keeps its encoding. */
+  readonly isDer?: boolean;
   readonly fill: (issued: Issued) => Replacement;
 }
 
@@ -87,12 +89,17 @@ export function checkOutput(
   context: Context,
   config: Config,
 ): void {
-  for (const { path } of targetsOf(output)) {
+  for (const { path, isDer } of targetsOf(output)) {
     requireNotCaFile(path, config);
     requireWritable(path, values);
     if (hasHardLinks(path)) warn(context, `${path} has hard links, which keep the old contents`);
+    if (isDer) warnIfGiven(values, context, ['format'], `${path} stays in DER format`);
   }
   if (output.warning !== undefined) warn(context, output.warning);
+}
+
+export function writesTo(output: Output, file: string): boolean {
+  return targetsOf(output).some(({ path }) => isSamePath(path, file));
 }
 
 function targetsOf({ certificate, key }: Output): readonly Target[] {
