@@ -187,8 +187,7 @@ function publicRoutes(node: ServerNode): Routes {
     answer: engine.answer,
     nowMs: Date.now,
   });
-  const answer = node.refusedClients.watch(engine.answer);
-  const acme = edge({ maxBodyBytes: config.server.maxBodyBytes, client }, answer, observe);
+  const acme = edge({ maxBodyBytes: config.server.maxBodyBytes, client }, engine.answer, observe);
   const logView = () => issuanceLog.opened?.view();
   return observeExceptions(observe, withLog(logView, observe, withOcsp(ocsp, observe, log, acme)));
 }
@@ -205,8 +204,8 @@ function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefin
     log,
     tls?.options,
   );
-  const handshakes = new HandshakeObserver(server, config, (caller, failure) => {
-    node.outcomes.noteHandshakeFailure(caller, failure, Date.now());
+  const handshakes = new HandshakeObserver(server, config, (caller, stop) => {
+    node.outcomes.noteHandshakeFailure(caller, stop);
   });
   acceptProxyProtocol(server, () => live.current.server, log, handshakes);
   admitClients(

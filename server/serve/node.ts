@@ -30,7 +30,6 @@ import {
   attestationPolicy,
   loadAttestation,
 } from '../features/acme/attestation.ts';
-import { RefusedClients } from '../features/acme/http/refused-clients.ts';
 import { createMailTransport } from '../features/acme/mail.ts';
 import { ClientOutcomes } from '../features/acme/outcomes/outcomes.ts';
 import { OutboundTls } from '../features/acme/own-certificates/outbound-tls.ts';
@@ -132,11 +131,7 @@ export class ServerNode {
   /** The same connection, with a limit on the wait for the search index. */
   readonly apiReader: Reader;
   readonly statistics: StatisticsService;
-  readonly refusedClients: RefusedClients;
-  readonly outcomes: ClientOutcomes = new ClientOutcomes(
-    () => this.live.current,
-    () => this.engine.unreadyReason === undefined,
-  );
+  readonly outcomes: ClientOutcomes;
   readonly slots: Slots = new Slots();
   readonly health: HealthMonitor;
   readonly rowCheck: NodeTask;
@@ -236,7 +231,8 @@ export class ServerNode {
     this.backfill = this.#isInMemory ? undefined : backfill.task;
     audit.read = (chain, page) => auditChain(this.reader, chain, page);
     this.statistics = new StatisticsService(openReader(config.database));
-    this.refusedClients = new RefusedClients(audit.report);
+    const isReady = () => this.engine.unreadyReason === undefined;
+    this.outcomes = new ClientOutcomes(() => this.live.current, isReady, audit.report);
     this.rowCheck = rowCheckTask(
       () => journal.needsRepair(),
       (cause) => this.engine.running?.driver.fail(cause),
@@ -376,7 +372,7 @@ export class ServerNode {
   }
 
   #createMonitor(checks: readonly Check[]): HealthMonitor {
-    const { config, engine, authorities, caWatch, refusedClients, journal, metrics, log } = this;
+    const { config, engine, authorities, caWatch, outcomes, journal, metrics, log } = this;
     const { host } = new URL(config.gossip ? advertisedUrl(config, hostname()) : config.baseUrl);
     const context = (): CheckContext => ({
       self: { name: this.#policy.label?.name ?? host, host },
@@ -397,8 +393,7 @@ export class ServerNode {
       live: this.live,
       authorities,
       caWatch,
-      refusedClients,
-      outcomes: this.outcomes,
+      outcomes,
       journal,
       metrics,
     });

@@ -2,37 +2,25 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { AuditEvent } from '../../../../core/lib/event.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { codesOf, runChecks } from '../../../testing/checks.ts';
-import { MAX_KEPT, RefusedClients } from '../http/refused-clients.ts';
+import { MAX_KEPT } from '../http/refused-clients.ts';
+import { CONFIG, fixture } from '../outcomes/testing/fixture.ts';
 import { certificateOf, HOUR, NOW, onEachDatabase } from '../queries/testing/databases.ts';
 import { CLIENT_CHECK } from './clients.ts';
 
-function fixture() {
-  const events: AuditEvent[] = [];
-  const refusedClients = new RefusedClients((event) => events.push(event));
-  const encode = (part: object) => Buffer.from(JSON.stringify(part)).toString('base64url');
+function refusingNode() {
+  const { state, events, outcomes, respond } = fixture();
+  state.nowMs = Date.now();
   const order = (name: unknown, problem?: string, route = 'new-order'): void => {
-    const body = JSON.stringify({
-      protected: encode({ kid: 'https://ca.test/acme/account/abc' }),
-      payload: encode({ identifiers: [{ type: 'dns', value: name }] }),
-    });
-    const outcome = problem ? { status: 400, problem } : { status: 201 };
-    const handler = refusedClients.watch((_, answered) => {
-      answered({ ...outcome, route, headers: [], body: '{"detail":"the reason"}' });
-      return () => {};
-    });
-    handler(
-      { method: 'POST', target: '/', contentType: '', body, sender: { from: '10.0.0.7' } },
-      () => {},
-    );
+    state.payload = { identifiers: [{ type: 'dns', value: name }] };
+    respond(['https://ca.test/acme/account/abc'], problem ? 400 : 201, route, problem);
   };
-  return { events, refusedClients, order };
+  return { events, context: { outcomes, config: CONFIG }, order };
 }
 
 test('a denied order is audited once, and reported until it is accepted', async () => {
-  const { events, refusedClients, order } = fixture();
+  const { events, context, order } = refusingNode();
   order('a.test', 'rejectedIdentifier');
   order('a.test', 'rejectedIdentifier');
   order('b.test');
@@ -40,15 +28,15 @@ test('a denied order is audited once, and reported until it is accepted', async 
     events.map(({ fields }) => [fields['account'], fields['names']]),
     [['abc', 'a.test']],
   );
-  const [found] = await runChecks([CLIENT_CHECK], { refusedClients });
+  const [found] = await runChecks([CLIENT_CHECK], context);
   assert.is(found?.code, 'requests-denied');
-  assert.equal(found?.details, ['a.test, from 10.0.0.7, account abc: the reason']);
+  assert.equal(found?.details, ['a.test, from 10.0.0.1, account abc: rejectedIdentifier']);
   order('a.test');
-  assert.equal(await codesOf([CLIENT_CHECK], { refusedClients }), []);
+  assert.equal(await codesOf([CLIENT_CHECK], context), []);
 });
 
 test('an unknown account is reported for a day, but a routine error is not', async () => {
-  const { events, refusedClients, order } = fixture();
+  const { events, context, order } = refusingNode();
   order('a.test', 'badNonce');
   order(undefined, 'accountDoesNotExist', 'new-account');
   assert.equal(events, []);
@@ -57,33 +45,33 @@ test('an unknown account is reported for a day, but a routine error is not', asy
     [events[0]?.fields['account'], events[0]?.fields['claimed_account']],
     [undefined, 'abc'],
   );
-  assert.equal(await codesOf([CLIENT_CHECK], { refusedClients }), ['unknown-accounts']);
-  assert.equal(await codesOf([CLIENT_CHECK], { refusedClients, nowMs: Date.now() + DAY_MS }), []);
+  assert.equal(await codesOf([CLIENT_CHECK], context), ['unknown-accounts']);
+  assert.equal(await codesOf([CLIENT_CHECK], { ...context, nowMs: Date.now() + DAY_MS }), []);
 });
 
 test('a refused CSR is reported until that account finalizes an order', async () => {
-  const { refusedClients, order } = fixture();
+  const { context, order } = refusingNode();
   order(undefined, 'badCSR', 'finalize');
   order('a.test');
-  assert.equal(await codesOf([CLIENT_CHECK], { refusedClients }), ['requests-denied']);
+  assert.equal(await codesOf([CLIENT_CHECK], context), ['requests-denied']);
   order(undefined, undefined, 'finalize');
-  assert.equal(await codesOf([CLIENT_CHECK], { refusedClients }), []);
+  assert.equal(await codesOf([CLIENT_CHECK], context), []);
 });
 
 test('a flood of anonymous requests is bounded, and hides no authenticated one', () => {
-  const { events, refusedClients, order } = fixture();
+  const { events, context, order } = refusingNode();
   order('first.test', 'rejectedIdentifier');
   for (let at = 0; at < 1000; at++) order(`${at}\n${'x'.repeat(1000)}`, 'accountDoesNotExist');
   order('last.test', 'rejectedIdentifier');
-  assert.is(refusedClients.recent(Date.now()).length, MAX_KEPT + 2);
+  assert.is(context.outcomes.refused.recent(Date.now()).length, MAX_KEPT + 2);
   assert.ok(events.length < 210);
   assert.match(String(events[1]?.fields['names']), /^0\?x{250}…$/);
   assert.is(events.at(-1)?.fields['names'], 'last.test');
 });
 
 test('a long list keeps the authenticated clients, and counts the rest', async () => {
-  const { refusedClients, order } = fixture();
-  const details = async () => (await runChecks([CLIENT_CHECK], { refusedClients }))[0]!.details!;
+  const { context, order } = refusingNode();
+  const details = async () => (await runChecks([CLIENT_CHECK], context))[0]!.details!;
   order('signed.test', 'rejectedIdentifier');
   for (let at = 0; at < 7; at++) order(`${at}.test`, 'unauthorized');
   assert.match((await details())[0]!, 'signed.test');
@@ -94,9 +82,9 @@ test('a long list keeps the authenticated clients, and counts the rest', async (
 
 onEachDatabase('refused clients', {
   'a later certificate from any node ends the finding': async ({ reader, write }) => {
-    const { refusedClients, order } = fixture();
+    const { context, order } = refusingNode();
     const hour = Math.floor((Date.now() - NOW) / HOUR);
-    const found = () => codesOf([CLIENT_CHECK], { refusedClients, reader });
+    const found = () => codesOf([CLIENT_CHECK], { ...context, reader });
     order('a.test', 'accountDoesNotExist');
     await write(certificateOf(1, { names: ['a.test'], from: hour - 60, to: hour + 30 }));
     assert.equal(await found(), ['unknown-accounts']);

@@ -7,7 +7,7 @@ import type { Reader } from '../../../../io/store/reader.ts';
 import { check } from '../../../health/check.ts';
 import { listDetails } from '../../../health/details.ts';
 import { MAX_KEPT, type RefusedRequest } from '../http/refused-clients.ts';
-import { UNKNOWN_ACCOUNT } from '../http/unverified.ts';
+import { UNKNOWN_ACCOUNT } from '../outcomes/exchange.ts';
 
 /** Clients choose this text, and it goes into mail and chat. */
 const MAX_LISTED = 5;
@@ -29,14 +29,13 @@ export const CLIENT_CHECK = check({
       doc: 'In the last day, the node turned away clients that have not obtained a certificate since.',
     },
   },
-  run: async ({ refusedClients, node, reader, nowMs }) => {
+  run: async ({ outcomes: { refused }, node, reader, nowMs }) => {
     if (node !== 'stopped' && reader !== undefined) {
-      for (const request of refusedClients.recent(nowMs)) {
-        if (await wasIssuedSince(reader, request))
-          refusedClients.forget((each) => each === request);
+      for (const request of refused.recent(nowMs)) {
+        if (await wasIssuedSince(reader, request)) refused.forget((each) => each === request);
       }
     }
-    const requests = refusedClients.recent(nowMs);
+    const requests = refused.recent(nowMs);
     const unknown = requests.filter(({ problem }) => problem === UNKNOWN_ACCOUNT);
     const denied = requests.filter(({ problem }) => problem !== UNKNOWN_ACCOUNT);
     const findings = [

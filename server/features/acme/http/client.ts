@@ -7,12 +7,6 @@ import { clientAddress, describeSender, rateLimitKey } from '../../../http/clien
 
 export type RequestOrigin = Pick<WebRequest, 'client' | 'sender'>;
 
-/** Tells clients without an account apart. Behind a proxy, only their software may differ. */
-export function clientKey(message: IncomingMessage, { server }: Config): string {
-  const address = clientAddress(message, server.trustedProxies) ?? '';
-  return `${rateLimitKey(address)} ${message.headers['user-agent']}`;
-}
-
 export function describeClient(message: IncomingMessage, config: Config): RequestOrigin {
   const { server, policy } = config;
   const isLimited = (policy.ordersPerAddress ?? policy.accountsPerAddress) !== undefined;

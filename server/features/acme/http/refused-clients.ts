@@ -6,36 +6,20 @@
 import { clientEvent, defineEvents, type Report } from '../../../../core/lib/event.ts';
 import type { Sender } from '../../../../core/lib/sender.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
-import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import { type LogRate, RateLimitedLog } from '../../../../io/peer/rate-limited-log.ts';
-import { sanitizeLine } from '../../../../io/printable.ts';
-import type { RequestHandler } from '../../../node/engine.ts';
 import {
-  claimsOf,
-  isAccountLookup,
-  MAX_CHARACTERS,
-  problemDetail,
+  type Client,
+  type Exchange,
+  type ResponseError,
   UNKNOWN_ACCOUNT,
-} from './unverified.ts';
+} from '../outcomes/exchange.ts';
 
-declare module '../../../health/check.ts' {
-  interface CheckContext {
-    readonly refusedClients: RefusedClients;
-  }
-}
-
-export interface RefusedRequest extends Sender {
+export interface RefusedRequest extends Sender, ResponseError, Pick<Client, 'account' | 'names'> {
   readonly route: string;
-  readonly problem: string;
-  readonly detail: string;
-  /** What the request claims, unless it `isAuthenticated`. */
-  readonly account: string | undefined;
+  /** If not, `account` is only what the request claims. */
   readonly isAuthenticated: boolean;
-  /** The first few identifiers of a new order. */
-  readonly names: readonly string[];
-  /** The times of the first and the latest attempt. */
+  /** The time of the first attempt. `atMs` is that of the latest. */
   readonly firstMs: number;
-  readonly atMs: number;
 }
 
 const deniedEvent = defineEvents({
@@ -79,13 +63,22 @@ export class RefusedClients {
     this.#report = report;
   }
 
-  /** Returns a handler that passes each request to `next`, and takes note of the response. */
-  watch(next: RequestHandler): RequestHandler {
-    return (web, answered) =>
-      next(web, (response) => {
-        if (response !== undefined) this.#observe(web, response);
-        answered(response);
+  note({ route, client, error }: Exchange): void {
+    if (error === undefined) {
+      if (ROUTES.has(route)) this.forget((refused) => isRetryOf(refused, route, client()));
+    } else if (isRefusal(route, error)) {
+      const { account, names, sender } = client();
+      const isAuthenticated = account !== undefined && POLICY_PROBLEMS.has(error.problem);
+      this.#add({
+        ...error,
+        ...sender,
+        route,
+        account,
+        names,
+        isAuthenticated,
+        firstMs: error.atMs,
       });
+    }
   }
 
   /** Newest first. */
@@ -96,14 +89,6 @@ export class RefusedClients {
 
   forget(isOver: (request: RefusedRequest) => boolean): void {
     this.#requests = this.#requests.filter((request) => !isOver(request));
-  }
-
-  #observe(web: WebRequest, response: WebResponse): void {
-    if (isRefusal(response)) this.#add(describe(web, response));
-    else if (this.#requests.length > 0 && ROUTES.has(response.route) && response.status < 300) {
-      const accepted = describe(web, response);
-      this.forget((refused) => isRetryOf(refused, accepted));
-    }
   }
 
   #add(request: RefusedRequest): void {
@@ -138,36 +123,19 @@ export class RefusedClients {
   }
 }
 
-function isRefusal(response: WebResponse): boolean {
-  const { route, problem = '' } = response;
-  if (problem === UNKNOWN_ACCOUNT) return !isAccountLookup(response);
+function isRefusal(route: string, { problem, step }: ResponseError): boolean {
+  if (problem === UNKNOWN_ACCOUNT) return step !== undefined;
   return ROUTES.has(route) && (problem === 'unauthorized' || POLICY_PROBLEMS.has(problem));
 }
 
-function isRetryOf(refused: RefusedRequest, accepted: RefusedRequest): boolean {
+function isRetryOf(refused: RefusedRequest, route: string, accepted: Client): boolean {
   if (refused.names.length > 0) return refused.names.every((name) => accepted.names.includes(name));
   if (refused.isAuthenticated)
-    return refused.account === accepted.account && refused.route === accepted.route;
+    return refused.account === accepted.account && refused.route === route;
   // A client without a usable account has to register.
-  return accepted.route === 'new-account' && refused.from === accepted.from;
+  return route === 'new-account' && refused.from === accepted.sender?.from;
 }
 
 function keyOf({ problem, account, from, names }: RefusedRequest): string {
   return JSON.stringify([problem, account, from, names]);
-}
-
-function describe(web: WebRequest, { route, problem = '', body }: WebResponse): RefusedRequest {
-  const { account, names } = claimsOf(web.body);
-  const atMs = Date.now();
-  return {
-    route,
-    problem,
-    detail: sanitizeLine(problemDetail(body) ?? problem, MAX_CHARACTERS),
-    account,
-    isAuthenticated: account !== undefined && POLICY_PROBLEMS.has(problem),
-    names,
-    firstMs: atMs,
-    atMs,
-    ...web.sender,
-  };
 }

@@ -2,13 +2,12 @@
 // it never decides what a client may do, and no input makes it throw.
 
 import { isJsonObject, type Json, parseJson } from '../../../../core/lib/json.ts';
-import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
+import type { WebRequest } from '../../../../core/lib/web.ts';
 import { sanitizeLine } from '../../../../io/printable.ts';
 
 const MAX_NAMES = 3;
 /** The length of a DNS name. */
-export const MAX_CHARACTERS = 253;
-export const UNKNOWN_ACCOUNT = 'accountDoesNotExist';
+const MAX_CHARACTERS = 253;
 
 /** What a request says about itself. */
 export interface Claims {
@@ -20,27 +19,14 @@ export interface Claims {
   readonly names: readonly string[];
 }
 
-/** The observers of a request run one after another, so one entry lets them share the work. */
-let latest: { readonly jws: string; readonly claims: Claims } | undefined;
-
-export function claimsOf(body: WebRequest['body'] | undefined): Claims {
-  const jws = typeof body === 'string' ? body : '';
-  if (latest?.jws !== jws) latest = { jws, claims: readClaims(parseJson(jws)) };
-  return latest.claims;
-}
-
-/** Many clients look for an existing account before they register, so this is not a refusal. */
-export function isAccountLookup({ route, problem }: WebResponse): boolean {
-  return route === 'new-account' && problem === UNKNOWN_ACCOUNT;
-}
-
 /** The `detail` of a problem document. */
 export function problemDetail(body: string | Uint8Array): string | undefined {
   const detail = member(parseJson(Buffer.from(body).toString()), 'detail');
   return typeof detail === 'string' ? detail : undefined;
 }
 
-function readClaims(jws: Json | undefined): Claims {
+export function claimsOf(body: WebRequest['body'] | undefined): Claims {
+  const jws = typeof body === 'string' ? parseJson(body) : undefined;
   const header = decodePart(jws, 'protected');
   const kid = member(header, 'kid');
   const key = ['x', 'n', 'pub'].map((name) => member(member(header, 'jwk'), name));

@@ -7,14 +7,9 @@ import { errorCode } from '../../../../core/lib/errors.ts';
 import type { Config } from '../../../config/config.ts';
 import { type ConnectionObserver, connectionAddress } from '../../../http/client-address.ts';
 import { TLS_HANDSHAKE } from '../../../http/dual-protocol.ts';
-import type { Caller } from './attempts.ts';
+import type { Caller, Stop } from './attempts.ts';
 
-export interface HandshakeFailure {
-  readonly cause: string;
-  readonly text: string;
-}
-
-type Report = (caller: Caller, failure: HandshakeFailure) => void;
+type Report = (caller: Caller, stop: Stop) => void;
 
 const ACME_REQUEST = /^(?:GET|HEAD|POST) \S*\/acme\//;
 /** OpenSSL 3.2 renamed the `SSLV3` in these codes. */
@@ -56,8 +51,9 @@ export class HandshakeObserver implements ConnectionObserver {
       this.#fail(socket, 'unknown', { cause: 'client-certificate', text });
   }
 
-  #fail(socket: Socket, kind: Caller['kind'], failure: HandshakeFailure): void {
-    this.#report({ address: connectionAddress(socket) ?? '', kind }, failure);
+  #fail(socket: Socket, kind: Caller['kind'], failure: Pick<Stop, 'cause' | 'text'>): void {
+    const caller = { address: connectionAddress(socket) ?? '', kind };
+    this.#report(caller, { ...failure, step: 'handshake', atMs: Date.now() });
   }
 }
 

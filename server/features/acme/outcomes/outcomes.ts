@@ -1,6 +1,6 @@
 // Turns connections, responses and stored records into the outcomes that the tallies count. Records
 // include those from peers, whose timestamps name the node that wrote them.
-// Invariant: it sends and stores nothing, so it starts empty after a restart.
+// Invariant: it stores only audit entries, so it starts empty after a restart.
 
 import { isDeepStrictEqual } from 'node:util';
 import { timestampMs, timestampNode } from '../../../../core/crdt/hlc.ts';
@@ -14,16 +14,14 @@ import {
   orderSpec,
   storedSender,
 } from '../../../../core/features/acme/records/records.ts';
+import type { Report } from '../../../../core/lib/event.ts';
 import type { Config } from '../../../config/config.ts';
-import { clientAddress } from '../../../http/client-address.ts';
 import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
-import { clientKey } from '../http/client.ts';
-import { claimsOf } from '../http/unverified.ts';
+import { RefusedClients } from '../http/refused-clients.ts';
 import { parseFailure } from '../queries/problems.ts';
 import { Attempts, type Caller, type Step, type Stop } from './attempts.ts';
-import type { HandshakeFailure } from './handshakes.ts';
-import { isSigned, refusedStep } from './refusals.ts';
-import { errorText, RequestOutcomes } from './requests.ts';
+import { readExchange } from './exchange.ts';
+import { RequestOutcomes } from './requests.ts';
 import { isRecent, shorten } from './tally.ts';
 import { ValidationOutcomes } from './validations.ts';
 
@@ -45,15 +43,16 @@ const SILENT_STOPS = {
 export class ClientOutcomes {
   readonly attempts: Attempts = new Attempts();
   readonly validations: ValidationOutcomes = new ValidationOutcomes();
-  readonly requests: RequestOutcomes;
+  readonly requests: RequestOutcomes = new RequestOutcomes();
+  readonly refused: RefusedClients;
   readonly #config: () => Config;
   readonly #isReady: () => boolean;
   #settings: unknown;
 
-  constructor(config: () => Config, isReady: () => boolean) {
+  constructor(config: () => Config, isReady: () => boolean, report: Report) {
     this.#config = config;
     this.#isReady = isReady;
-    this.requests = new RequestOutcomes(({ message }) => clientKey(message, config()));
+    this.refused = new RefusedClients(report);
   }
 
   /** Many reloads change nothing, such as those that reopen a log file. */
@@ -63,28 +62,26 @@ export class ClientOutcomes {
     this.#settings = settings;
   }
 
-  noteHandshakeFailure(caller: Caller, { cause, text }: HandshakeFailure, atMs: number): void {
-    if (this.#isReady())
-      this.attempts.noteRefusal(caller, { step: 'handshake', atMs, cause, text });
+  noteHandshakeFailure(caller: Caller, stop: Stop): void {
+    if (this.#isReady()) this.attempts.noteRefusal(caller, stop);
   }
 
   noteResponse(request: ObservedRequest, response: ObservedResponse, atMs: number): void {
+    const exchange = readExchange(request, response, this.#config(), atMs);
+    const { target, isSigned, client, error } = exchange;
+    this.refused.note(exchange);
     // A node that is not ready is expected to refuse clients, and has a finding of its own.
-    if (response.status >= 400 && !this.#isReady()) return;
-    this.requests.noteResponse(request, response, atMs);
-    const step = refusedStep(request, response);
-    if (step === undefined) return;
-    const { message, target, body } = request;
-    const address = clientAddress(message, this.#config().server.trustedProxies) ?? '';
-    const claims = claimsOf(body);
-    const from: string | Caller = claims.account ?? {
+    if (error !== undefined && !this.#isReady()) return;
+    this.requests.noteExchange(exchange);
+    if (error?.step === undefined) return;
+    const { account, address } = client();
+    const from: string | Caller = account ?? {
       address,
-      kind: isSigned(message) ? 'acme-client' : 'unknown',
+      kind: isSigned ? 'acme-client' : 'unknown',
     };
-    const names = shorten(claims.names.join(' '));
-    const cause = `${response.route} ${response.status} ${response.problem}`;
-    const text = shorten(`${target}: ${errorText(response)}`);
-    this.attempts.noteRefusal(from, { step, atMs, cause, text, ...(names && { names, address }) });
+    const names = shorten(client().names.join(' '));
+    const stop = { ...error, step: error.step, text: shorten(`${target}: ${error.text}`) };
+    this.attempts.noteRefusal(from, { ...stop, ...(names && { names, address }) });
   }
 
   noteRecord(record: StoredRecord, self: string, nowMs: number): void {

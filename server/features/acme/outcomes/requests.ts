@@ -1,10 +1,8 @@
 // Counts the requests that fail with a 5xx status, by route, and the orders that fail with
 // `serverInternal`. Invariant: while no request on its route has failed, a success costs two lookups.
 
-import { hash } from 'node:crypto';
 import { routeName } from '../../../../core/features/acme/routes.ts';
-import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
-import { claimsOf, problemDetail } from '../http/unverified.ts';
+import type { Exchange } from './exchange.ts';
 import { ClientTally, type FailingRun, shorten, type Threshold } from './tally.ts';
 
 export interface FailingService extends FailingRun {
@@ -22,27 +20,19 @@ export class RequestOutcomes {
   /** Only the routes that have failures. Their names come from a fixed table. */
   readonly #routes = new Map<string, ClientTally>();
   readonly #orders = new ClientTally();
-  readonly #senderOf: (request: ObservedRequest) => string;
 
-  constructor(senderOf: (request: ObservedRequest) => string) {
-    this.#senderOf = senderOf;
-  }
-
-  noteResponse(request: ObservedRequest, response: ObservedResponse, nowMs: number): void {
-    const { status, route } = response;
-    if (status < 400) {
-      this.#routes.get(route)?.pass(this.#clientOf(request), nowMs);
-      this.#routes.get(NO_ROUTE)?.pass(this.#clientOf(request), nowMs);
+  noteExchange({ route, status, target, atMs, client, error }: Exchange): void {
+    if (error === undefined) {
+      this.#routes.get(route)?.pass(client().id, atMs);
+      this.#routes.get(NO_ROUTE)?.pass(client().id, atMs);
       return;
     }
     if (status < 500) return;
     // Otherwise reads that succeed would hide writes that all fail outside their handlers.
-    const name = route === NO_ROUTE ? (routeName(request.target) ?? NO_ROUTE) : route;
+    const name = route === NO_ROUTE ? (routeName(target) ?? NO_ROUTE) : route;
     const tally = this.#routes.get(name) ?? new ClientTally();
     this.#routes.set(name, tally);
-    const text = shorten(errorText(response));
-    const isTemporary = status === 503;
-    tally.fail(this.#clientOf(request), { atMs: nowMs, cause: text, text, isTemporary });
+    tally.fail(client().id, { ...error, cause: error.text, isTemporary: status === 503 });
   }
 
   /** This node has signed an order's certificate, or failed to with an internal error. */
@@ -62,11 +52,6 @@ export class RequestOutcomes {
     }
     return found.sort((a, b) => b.failures.length - a.failures.length);
   }
-
-  /** Accounts tell clients apart even behind a proxy. Hashed, because the client chose its length. */
-  #clientOf(request: ObservedRequest): string {
-    return hash('sha256', claimsOf(request.body).signer ?? this.#senderOf(request));
-  }
 }
 
 function failingService(service: string, tally: ClientTally, nowMs: number): FailingService[] {
@@ -76,9 +61,4 @@ function failingService(service: string, tally: ClientTally, nowMs: number): Fai
   const isBrief = run.lastMs - tally.failingSinceMs! < UNAVAILABLE_MS;
   const isTemporary = run.failures.every((failure) => failure.isTemporary);
   return isBrief && isTemporary ? [] : [{ service, ...run }];
-}
-
-export function errorText({ status, body, reason, from }: ObservedResponse): string {
-  const text = reason ?? problemDetail(body) ?? String(body).trim();
-  return `${status} ${text}${from === undefined ? '' : ' (from another node)'}`;
 }

@@ -2,6 +2,7 @@
 
 import { timestampBound } from '../../../../../core/crdt/hlc.ts';
 import type { StoredRecord } from '../../../../../core/crdt/record.ts';
+import type { AuditEvent } from '../../../../../core/lib/event.ts';
 import type { Config } from '../../../../config/config.ts';
 import type { ObservedRequest } from '../../../../http/server.ts';
 import { runChecks } from '../../../../testing/checks.ts';
@@ -9,7 +10,11 @@ import { FAILURE_CHECK } from '../../checks/failures.ts';
 import { ClientOutcomes } from '../outcomes.ts';
 
 export const SELF = 'self';
-const CONFIG = { server: { trustedProxies: [] } } as unknown as Config;
+export const CONFIG = {
+  baseUrl: 'https://ca.test',
+  formerBaseUrls: ['https://former.test'],
+  server: { trustedProxies: [], recordClients: true },
+} as unknown as Config;
 const POST = { method: 'POST', headers: { 'content-type': 'application/jose+json' } };
 
 type Accounts = readonly string[];
@@ -18,17 +23,25 @@ export function clients(count: number, prefix = 'c'): Accounts {
   return Array.from({ length: count }, (_, at) => `${prefix}${at}`);
 }
 
+function encode(part: object): string {
+  return Buffer.from(JSON.stringify(part)).toString('base64url');
+}
+
 export function fixture() {
   const state = {
     nowMs: Date.UTC(2027, 0, 31, 12),
     isReady: true,
     target: '/',
+    url: CONFIG.baseUrl,
+    payload: {},
     address: '10.0.0.1',
     nameOf: (account: string) => `${account}.test`,
   };
+  const events: AuditEvent[] = [];
   const outcomes = new ClientOutcomes(
     () => CONFIG,
     () => state.isReady,
+    (event) => events.push(event),
   );
   const register = (node: string, value: object) => {
     return { at: `${timestampBound(state.nowMs)}-${node}`, value };
@@ -47,8 +60,8 @@ export function fixture() {
   /** `detail` is also the problem type. */
   const respond = (kids: Accounts, status: number, route = 'new-order', detail = 'no') => {
     for (const kid of kids) {
-      const header = Buffer.from(JSON.stringify({ kid })).toString('base64url');
-      const body = JSON.stringify({ protected: header });
+      const header = { kid, url: state.url + state.target };
+      const body = JSON.stringify({ protected: encode(header), payload: encode(state.payload) });
       const message = { ...POST, socket: { remoteAddress: state.address } };
       const request = { message, target: state.target, body } as ObservedRequest;
       const response = { status, route, headers: [], body: JSON.stringify({ detail }) };
@@ -75,5 +88,16 @@ export function fixture() {
   const findings = () =>
     runChecks([FAILURE_CHECK], { outcomes, config: CONFIG, nowMs: state.nowMs });
   const message = async () => (await findings())[0]?.message;
-  return { state, outcomes, respond, order, finalize, authorize, validate, findings, message };
+  return {
+    state,
+    outcomes,
+    events,
+    respond,
+    order,
+    finalize,
+    authorize,
+    validate,
+    findings,
+    message,
+  };
 }
