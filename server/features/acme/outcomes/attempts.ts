@@ -35,6 +35,12 @@ export interface Stall {
   readonly stop: Stop;
 }
 
+/**
+ * `waiting`: its next step is due. `refused` and `order-failed`: it got an error, and once its order
+ * has failed, further errors are only consequences. `idle`: nothing is expected of it.
+ */
+type State = 'idle' | 'waiting' | 'refused' | 'order-failed';
+
 interface Client {
   readonly caller: Caller | undefined;
   /** The names that it last ordered, by address, because a fleet may share one account. */
@@ -44,10 +50,9 @@ interface Client {
   /** Since the last certificate. */
   attempts: number;
   stop: Stop;
-  /** From then on, `stop` counts as a failure. */
+  state: State;
+  /** When a client that is still waiting counts as failed. */
   deadlineMs: number;
-  /** Its latest order has failed, so further errors are only consequences. */
-  hasOrderFailed?: boolean;
   /** Others got certificates while it failed with this cause, so that is its own problem. */
   ownCause?: string;
   /** Cached from the history. */
@@ -95,7 +100,7 @@ export class Attempts {
     const mayHaveGivenUp =
       client.attempts >= 2 && (this.#followsChange || client.stop.names === stop.names);
     client.isLocal ||= isLocal;
-    client.hasOrderFailed = false;
+    if (client.state === 'order-failed') client.state = 'refused';
     client.attempts++;
     wait(client, stop, mayHaveGivenUp ? REORDER_MS : STEP_MS);
   }
@@ -121,8 +126,8 @@ export class Attempts {
     for (const client of this.#clients.values()) {
       if (!isLocal && !hasOrder(client.stop)) continue;
       client.attempts = 0;
-      if (client.deadlineMs <= nowMs) client.ownCause = client.stop.cause;
-      else client.deadlineMs = Infinity;
+      if (hasFailed(client, nowMs)) client.ownCause = client.stop.cause;
+      else client.state = 'idle';
     }
   }
 
@@ -131,7 +136,7 @@ export class Attempts {
     const isOld = (atMs: number): boolean => Math.abs(nowMs - atMs) >= KEEP_MS;
     this.#forget(({ stop }) => isOld(stop.atMs));
     const failed = [...this.#clients.values()]
-      .filter(({ deadlineMs }) => deadlineMs <= nowMs)
+      .filter((client) => hasFailed(client, nowMs))
       .filter(({ stop, ownCause }) => stop.cause !== ownCause || isOld(this.#issuedMs))
       .reverse();
     if (sumAttempts(failed) < THRESHOLD.attempts) return undefined;
@@ -155,7 +160,8 @@ export class Attempts {
       isLocal: false,
       attempts: 0,
       stop,
-      deadlineMs: Infinity,
+      state: 'idle',
+      deadlineMs: stop.atMs,
     };
     if (stop.names !== undefined)
       putLatest(client.hosts, stop.address, stop.names, THRESHOLD.clients);
@@ -177,21 +183,25 @@ export class Attempts {
   }
 }
 
+function hasFailed({ state, deadlineMs }: Client, nowMs: number): boolean {
+  return state === 'waiting' ? deadlineMs <= nowMs : state !== 'idle';
+}
+
 function fail(client: Client, stop: Stop): void {
-  if (client.hasOrderFailed && hasOrder(stop)) return;
-  client.hasOrderFailed = hasOrder(stop);
+  if (client.state === 'order-failed' && hasOrder(stop)) return;
+  client.state = hasOrder(stop) ? 'order-failed' : 'refused';
   client.stop = { ...client.stop, ...stop };
-  client.deadlineMs = -Infinity;
 }
 
 function wait(client: Client, stop: Stop, timeoutMs: number): void {
   // A failed order stands while its client tries again, so that the finding does not flap.
-  if (client.deadlineMs <= stop.atMs && hasOrder(client.stop)) {
+  if (hasFailed(client, stop.atMs) && hasOrder(client.stop)) {
     client.stop = { ...client.stop, atMs: stop.atMs };
     return;
   }
-  const earlierMs = stop.cause === client.stop.cause ? client.deadlineMs : Infinity;
-  client.deadlineMs = Math.min(earlierMs, stop.atMs + timeoutMs);
+  const isSameStop = client.state === 'waiting' && stop.cause === client.stop.cause;
+  client.deadlineMs = Math.min(isSameStop ? client.deadlineMs : Infinity, stop.atMs + timeoutMs);
+  client.state = 'waiting';
   client.stop = { ...client.stop, ...stop };
 }
 
