@@ -19,7 +19,8 @@ import { describeClient } from '../features/acme/http/client.ts';
 import { admitClients, clientTrust } from '../features/acme/http/client-certificates.ts';
 import { edge } from '../features/acme/http/edge.ts';
 import { answerReader } from '../features/acme/mail.ts';
-import { observeRequests } from '../features/acme/metrics.ts';
+import { countRequest } from '../features/acme/metrics.ts';
+import { readExchange } from '../features/acme/outcomes/exchange.ts';
 import { HandshakeObserver } from '../features/acme/outcomes/handshakes.ts';
 import { AdminTls } from '../features/acme/own-certificates/admin-tls.ts';
 import { identitySource } from '../features/acme/own-certificates/server-identity.ts';
@@ -173,10 +174,10 @@ export class NodeListeners {
 function publicRoutes(node: ServerNode): Routes {
   const { config, live, authorities, engine, issuanceLog, log } = node;
   const client = (message: IncomingMessage) => describeClient(message, live.current);
-  const count = observeRequests(node.metrics, log);
   const observe: Observer = (request, response, seconds) => {
-    count(request, response, seconds);
-    node.outcomes.noteResponse(request, response, Date.now());
+    const exchange = readExchange(request, response, live.current, Date.now());
+    countRequest(node.metrics, log, exchange, seconds);
+    node.outcomes.noteExchange(exchange);
   };
   const ocsp = new OcspResponses({
     authorities,
@@ -204,9 +205,7 @@ function acmeServer(node: ServerNode, routes: Routes, tls: ListenerTls | undefin
     log,
     tls?.options,
   );
-  const handshakes = new HandshakeObserver(server, config, (caller, stop) => {
-    node.outcomes.noteHandshakeFailure(caller, stop);
-  });
+  const handshakes = new HandshakeObserver(server, config, node.outcomes);
   acceptProxyProtocol(server, () => live.current.server, log, handshakes);
   admitClients(
     server,

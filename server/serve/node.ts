@@ -232,7 +232,7 @@ export class ServerNode {
     audit.read = (chain, page) => auditChain(this.reader, chain, page);
     this.statistics = new StatisticsService(openReader(config.database));
     const isReady = () => this.engine.unreadyReason === undefined;
-    this.outcomes = new ClientOutcomes(() => this.live.current, isReady, audit.report);
+    this.outcomes = new ClientOutcomes(isReady, audit.report);
     this.rowCheck = rowCheckTask(
       () => journal.needsRepair(),
       (cause) => this.engine.running?.driver.fail(cause),

@@ -6,18 +6,22 @@ import { AUTHORIZATION } from '../../../core/features/acme/records/kinds.ts';
 import type { Effect, Input } from '../../../core/modules.ts';
 import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
-import type { Observer } from '../../http/server.ts';
-import { logRefusal } from './http/refusal-log.ts';
+import type { Exchange } from './outcomes/exchange.ts';
 
-/** Counts answered requests, and logs why rejected ones were rejected. */
-export function observeRequests(metrics: Metrics, log: Log): Observer {
-  return ({ target }, response, seconds) => {
-    const { route, status, problem } = response;
-    metrics.increment('akamu_http_requests_total', { route, status: String(status) });
-    if (problem !== undefined) metrics.increment('akamu_acme_problems_total', { type: problem });
-    logRefusal(log, target, response);
-    metrics.observe('akamu_http_request_seconds', seconds);
-  };
+/** Counts a request, and logs why it was rejected, because some clients do not show the error. */
+export function countRequest(
+  metrics: Metrics,
+  log: Log,
+  exchange: Exchange,
+  seconds: number,
+): void {
+  const { route, status, target, error } = exchange;
+  metrics.increment('akamu_http_requests_total', { route, status: String(status) });
+  metrics.observe('akamu_http_request_seconds', seconds);
+  if (!error?.problem) return;
+  const { problem, detail } = error;
+  metrics.increment('akamu_acme_problems_total', { type: problem });
+  log.debug('acme', 'request rejected', { path: target, problem, detail });
 }
 
 /** `cause` is the input that led to the effect. */

@@ -13,6 +13,7 @@ import {
   type ResponseError,
   UNKNOWN_ACCOUNT,
 } from '../outcomes/exchange.ts';
+import { shorten } from '../outcomes/tally.ts';
 
 export interface RefusedRequest extends Sender, ResponseError, Pick<Client, 'account' | 'names'> {
   readonly route: string;
@@ -67,17 +68,7 @@ export class RefusedClients {
     if (error === undefined) {
       if (ROUTES.has(route)) this.forget((refused) => isRetryOf(refused, route, client()));
     } else if (isRefusal(route, error)) {
-      const { account, names, sender } = client();
-      const isAuthenticated = account !== undefined && POLICY_PROBLEMS.has(error.problem);
-      this.#add({
-        ...error,
-        ...sender,
-        route,
-        account,
-        names,
-        isAuthenticated,
-        firstMs: error.atMs,
-      });
+      this.#add(describe(route, client(), error));
     }
   }
 
@@ -138,4 +129,11 @@ function isRetryOf(refused: RefusedRequest, route: string, accepted: Client): bo
 
 function keyOf({ problem, account, from, names }: RefusedRequest): string {
   return JSON.stringify([problem, account, from, names]);
+}
+
+function describe(route: string, client: Client, error: ResponseError): RefusedRequest {
+  const { account, names, sender } = client;
+  const isAuthenticated = account !== undefined && POLICY_PROBLEMS.has(error.problem);
+  const request = { ...sender, route, account, names, isAuthenticated, firstMs: error.atMs };
+  return { ...request, ...error, detail: shorten(error.detail) };
 }

@@ -8,8 +8,7 @@ import type { Config } from '../../../config/config.ts';
 import { type ConnectionObserver, connectionAddress } from '../../../http/client-address.ts';
 import { TLS_HANDSHAKE } from '../../../http/dual-protocol.ts';
 import type { Caller, Stop } from './attempts.ts';
-
-type Report = (caller: Caller, stop: Stop) => void;
+import type { ClientOutcomes } from './outcomes.ts';
 
 const ACME_REQUEST = /^(?:GET|HEAD|POST) \S*\/acme\//;
 /** OpenSSL 3.2 renamed the `SSLV3` in these codes. */
@@ -18,11 +17,11 @@ const CERTIFICATE_ALERT =
 
 export class HandshakeObserver implements ConnectionObserver {
   readonly #tls: Config['tls'];
-  readonly #report: Report;
+  readonly #outcomes: ClientOutcomes;
 
-  constructor(server: Server, { tls }: Config, report: Report) {
+  constructor(server: Server, { tls }: Config, outcomes: ClientOutcomes) {
     this.#tls = tls;
-    this.#report = report;
+    this.#outcomes = outcomes;
     if (!tls.enabled) return;
     // A socket remembers its address once it is read, but cannot read it after a reset.
     server.on('connection', (socket: Socket) => socket.remoteAddress);
@@ -53,7 +52,11 @@ export class HandshakeObserver implements ConnectionObserver {
 
   #fail(socket: Socket, kind: Caller['kind'], failure: Pick<Stop, 'cause' | 'text'>): void {
     const caller = { address: connectionAddress(socket) ?? '', kind };
-    this.#report(caller, { ...failure, step: 'handshake', atMs: Date.now() });
+    this.#outcomes.noteHandshakeFailure(caller, {
+      ...failure,
+      step: 'handshake',
+      atMs: Date.now(),
+    });
   }
 }
 

@@ -16,11 +16,10 @@ import {
 } from '../../../../core/features/acme/records/records.ts';
 import type { Report } from '../../../../core/lib/event.ts';
 import type { Config } from '../../../config/config.ts';
-import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
 import { RefusedClients } from '../http/refused-clients.ts';
 import { parseFailure } from '../queries/problems.ts';
 import { Attempts, type Caller, type Step, type Stop } from './attempts.ts';
-import { readExchange } from './exchange.ts';
+import type { Exchange } from './exchange.ts';
 import { RequestOutcomes } from './requests.ts';
 import { isRecent, shorten } from './tally.ts';
 import { ValidationOutcomes } from './validations.ts';
@@ -45,12 +44,10 @@ export class ClientOutcomes {
   readonly validations: ValidationOutcomes = new ValidationOutcomes();
   readonly requests: RequestOutcomes = new RequestOutcomes();
   readonly refused: RefusedClients;
-  readonly #config: () => Config;
   readonly #isReady: () => boolean;
   #settings: unknown;
 
-  constructor(config: () => Config, isReady: () => boolean, report: Report) {
-    this.#config = config;
+  constructor(isReady: () => boolean, report: Report) {
     this.#isReady = isReady;
     this.refused = new RefusedClients(report);
   }
@@ -66,8 +63,7 @@ export class ClientOutcomes {
     if (this.#isReady()) this.attempts.noteRefusal(caller, stop);
   }
 
-  noteResponse(request: ObservedRequest, response: ObservedResponse, atMs: number): void {
-    const exchange = readExchange(request, response, this.#config(), atMs);
+  noteExchange(exchange: Exchange): void {
     const { target, isSigned, client, error } = exchange;
     this.refused.note(exchange);
     // A node that is not ready is expected to refuse clients, and has a finding of its own.
@@ -80,8 +76,9 @@ export class ClientOutcomes {
       kind: isSigned ? 'acme-client' : 'unknown',
     };
     const names = shorten(client().names.join(' '));
-    const stop = { ...error, step: error.step, text: shorten(`${target}: ${error.text}`) };
-    this.attempts.noteRefusal(from, { ...stop, ...(names && { names, address }) });
+    const { step, atMs, cause } = error;
+    const text = shorten(`${target}: ${error.text}`);
+    this.attempts.noteRefusal(from, { step, atMs, cause, text, ...(names && { names, address }) });
   }
 
   noteRecord(record: StoredRecord, self: string, nowMs: number): void {

@@ -32,7 +32,12 @@ export class RequestOutcomes {
     const name = route === NO_ROUTE ? (routeName(target) ?? NO_ROUTE) : route;
     const tally = this.#routes.get(name) ?? new ClientTally();
     this.#routes.set(name, tally);
-    tally.fail(client().id, { ...error, cause: error.text, isTemporary: status === 503 });
+    tally.fail(client().id, {
+      atMs,
+      cause: error.text,
+      text: error.text,
+      isTemporary: status === 503,
+    });
   }
 
   /** This node has signed an order's certificate, or failed to with an internal error. */

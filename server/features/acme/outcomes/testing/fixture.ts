@@ -7,6 +7,7 @@ import type { Config } from '../../../../config/config.ts';
 import type { ObservedRequest } from '../../../../http/server.ts';
 import { runChecks } from '../../../../testing/checks.ts';
 import { FAILURE_CHECK } from '../../checks/failures.ts';
+import { readExchange } from '../exchange.ts';
 import { ClientOutcomes } from '../outcomes.ts';
 
 export const SELF = 'self';
@@ -39,7 +40,6 @@ export function fixture() {
   };
   const events: AuditEvent[] = [];
   const outcomes = new ClientOutcomes(
-    () => CONFIG,
     () => state.isReady,
     (event) => events.push(event),
   );
@@ -65,7 +65,9 @@ export function fixture() {
       const message = { ...POST, socket: { remoteAddress: state.address } };
       const request = { message, target: state.target, body } as ObservedRequest;
       const response = { status, route, headers: [], body: JSON.stringify({ detail }) };
-      outcomes.noteResponse(request, { ...response, problem: detail }, state.nowMs);
+      outcomes.noteExchange(
+        readExchange(request, { ...response, problem: detail }, CONFIG, state.nowMs),
+      );
     }
   };
   const order = (accounts: Accounts, node = SELF) =>

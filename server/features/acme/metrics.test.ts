@@ -1,8 +1,14 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { WebResponse } from '../../../../core/lib/web.ts';
-import { createLog } from '../../../../io/log.ts';
-import { logRefusal } from './refusal-log.ts';
+import { parseProblemType } from '../../../core/features/acme/web/problem.ts';
+import type { WebResponse } from '../../../core/lib/web.ts';
+import { createLog } from '../../../io/log.ts';
+import { createMetrics } from '../../../io/metrics.ts';
+import type { ObservedRequest } from '../../http/server.ts';
+import { ALL_METRICS } from '../../metrics.ts';
+import { countRequest } from './metrics.ts';
+import { readExchange } from './outcomes/exchange.ts';
+import { CONFIG } from './outcomes/testing/fixture.ts';
 
 function loggedFor(level: 'info' | 'debug', status: number, body: WebResponse['body']): string {
   let text = '';
@@ -10,7 +16,11 @@ function loggedFor(level: 'info' | 'debug', status: number, body: WebResponse['b
     text += line;
   };
   const log = createLog({ level, format: 'text', timestamps: false, now: Date.now, write });
-  logRefusal(log, '/acme/new-order', { status, body, headers: [], route: 'new-order' });
+  const request = { message: { headers: {} }, target: '/acme/new-order' } as ObservedRequest;
+  const response = { status, body, headers: [], route: 'new-order' };
+  const problem = parseProblemType(response);
+  const exchange = readExchange(request, { ...response, ...(problem && { problem }) }, CONFIG, 0);
+  countRequest(createMetrics(ALL_METRICS), log, exchange, 0);
   return text;
 }
 
@@ -30,7 +40,7 @@ test('the reason for a rejection is logged as one line at debug level', () => {
   assert.is(loggedFor('info', 429, REFUSAL), '');
 });
 
-test('a response that is not a rejection, or has no detail, is not logged', () => {
+test('a response that is not a rejection, or not a problem document, is not logged', () => {
   assert.is(loggedFor('debug', 200, REFUSAL), '');
   for (const body of ['', 'not ready', '[]', 'null', '{"type":1}', new Uint8Array(2)]) {
     assert.is(loggedFor('debug', 503, body), '');
