@@ -16,7 +16,10 @@ function loggedFor(level: 'info' | 'debug', status: number, body: WebResponse['b
     text += line;
   };
   const log = createLog({ level, format: 'text', timestamps: false, now: Date.now, write });
-  const request = { message: { headers: {} }, target: '/acme/new-order' } as ObservedRequest;
+  const request = {
+    message: { headers: {}, socket: {} },
+    target: '/acme/new-order',
+  } as ObservedRequest;
   const response = { status, body, headers: [], route: 'new-order' };
   const problem = parseProblemType(response);
   const exchange = readExchange(request, { ...response, ...(problem && { problem }) }, CONFIG, 0);

@@ -65,7 +65,7 @@ test('a flood of anonymous requests is bounded, and hides no authenticated one',
   order('last.test', 'rejectedIdentifier');
   assert.is(context.outcomes.refused.recent(Date.now()).length, MAX_KEPT + 2);
   assert.ok(events.length < 210);
-  assert.match(String(events[1]?.fields['names']), /^0\?x{250}…$/);
+  assert.match(String(events[1]?.fields['names']), /^0\?x{297}…$/);
   assert.is(events.at(-1)?.fields['names'], 'last.test');
 });
 

@@ -4,15 +4,23 @@
 import { TERMS, termOf } from '../../../../core/features/acme/records/search-terms.ts';
 import { backdatingMs, DAY_MS } from '../../../../core/lib/time.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
+import { groupBy } from '../../../api/find.ts';
 import { check } from '../../../health/check.ts';
 import { listDetails } from '../../../health/details.ts';
 import { MAX_KEPT, type RefusedRequest } from '../http/refused-clients.ts';
 import { UNKNOWN_ACCOUNT } from '../outcomes/exchange.ts';
+import { clientHistory } from '../outcomes/history.ts';
+import { mostCommon } from '../outcomes/tally.ts';
+import { fixFor } from './fixes.ts';
 
 /** Clients choose this text, and it goes into mail and chat. */
 const MAX_LISTED = 5;
 /** For each name. The newest certificate need not be the last to expire. */
 const MAX_CERTIFICATES = 20;
+const MESSAGES = {
+  'unknown-accounts': 'Clients with an unknown account cannot renew',
+  'requests-denied': 'Clients were denied in the last day, and have not succeeded since',
+} as const;
 
 export const CLIENT_CHECK = check({
   finds: {
@@ -20,7 +28,7 @@ export const CLIENT_CHECK = check({
       severity: 'warning',
       scope: 'node',
       canBeTransient: true,
-      doc: 'In the last day, clients used accounts that this CA does not know, such as those of another CA or a lost database. [Register them again](#register-again).',
+      doc: 'In the last day, clients used accounts that this CA does not know, such as those of another CA or a lost database. Restore that database, or [register them again](#register-again).',
     },
     'requests-denied': {
       severity: 'warning',
@@ -29,44 +37,32 @@ export const CLIENT_CHECK = check({
       doc: 'In the last day, the node turned away clients that have not obtained a certificate since.',
     },
   },
-  run: async ({ outcomes: { refused }, node, reader, nowMs }) => {
-    if (node !== 'stopped' && reader !== undefined) {
-      for (const request of refused.recent(nowMs)) {
-        if (await wasIssuedSince(reader, request)) refused.forget((each) => each === request);
-      }
+  needs: 'running',
+  run: async ({ outcomes: { refused, attempts }, reader, config, nowMs }) => {
+    for (const request of refused.recent(nowMs)) {
+      if (reader && (await wasIssuedSince(reader, request)))
+        refused.forget((each) => each === request);
     }
-    const requests = refused.recent(nowMs);
-    const unknown = requests.filter(({ problem }) => problem === UNKNOWN_ACCOUNT);
-    const denied = requests.filter(({ problem }) => problem !== UNKNOWN_ACCOUNT);
-    const findings = [
-      {
-        code: 'unknown-accounts' as const,
-        message: 'Clients with an unknown account cannot renew',
-        fix: 'register these hosts again (see docs/topics/troubleshooting.md). For the full list',
-        ...summarize(unknown, describe, nowMs),
-      },
-      {
-        code: 'requests-denied' as const,
-        message: 'Clients were denied in the last day, and have not succeeded since',
-        fix: 'if they should get certificates, correct the client or the policy. For the full list',
-        ...summarize(denied, (request) => `${describe(request)}: ${request.detail}`, nowMs),
-      },
-    ];
-    return findings.filter(({ details }) => details.length > 0);
+    const groups = groupBy(refused.recent(nowMs), codeOf);
+    if (groups.size === 0) return [];
+    const hasIssued = await attempts.hasIssued(clientHistory(reader, config.server.trustedProxies));
+    return [...groups.values()].map((requests) => findingFor(requests, hasIssued, nowMs));
   },
 });
 
-function summarize(
-  requests: readonly RefusedRequest[],
-  lineOf: (request: RefusedRequest) => string,
-  nowMs: number,
-) {
+function findingFor(requests: readonly RefusedRequest[], hasIssued: boolean, nowMs: number) {
+  const typical = mostCommon(requests);
+  const fix = `${fixFor(typical, hasIssued)}. For the full list`;
   // Anyone can send the others, so requests with a verified signature come first.
   const sorted = requests.toSorted((a, b) => Number(b.isAuthenticated) - Number(a.isAuthenticated));
   const total = { count: requests.length, isCapped: requests.length >= MAX_KEPT };
-  const newestMs = Math.max(0, ...requests.map(({ firstMs }) => firstMs));
+  const newestMs = Math.max(...requests.map(({ firstMs }) => firstMs));
+  const code = codeOf(typical);
   return {
-    ...listDetails(sorted, MAX_LISTED, lineOf, total),
+    code,
+    message: MESSAGES[code],
+    ...listDetails(sorted, MAX_LISTED, describe, total),
+    fix: code === 'requests-denied' ? `if they should get certificates, ${fix}` : fix,
     command: 'akamu audit list --type denied',
     page: '/audit?type=denied',
     // Further clients are notified at most daily.
@@ -74,9 +70,14 @@ function summarize(
   };
 }
 
-function describe({ names, from, account }: RefusedRequest): string {
+function codeOf({ problem }: RefusedRequest): keyof typeof MESSAGES {
+  return problem === UNKNOWN_ACCOUNT ? 'unknown-accounts' : 'requests-denied';
+}
+
+function describe({ names, from, account, problem, detail }: RefusedRequest): string {
   const parts = [names.join(' '), from && `from ${from}`, account && `account ${account}`];
-  return parts.filter(Boolean).join(', ') || 'a new client';
+  const client = parts.filter(Boolean).join(', ') || 'a new client';
+  return problem === UNKNOWN_ACCOUNT ? client : `${client}: ${detail}`;
 }
 
 /** The client's next attempt may have gone to another node. */

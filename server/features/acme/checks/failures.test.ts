@@ -16,24 +16,27 @@ test('clients can never cause an error', () => {
 });
 
 test('one client, bad requests, rate limits and a small share raise nothing', async () => {
-  const { respond, findings } = fixture();
+  const { respond, finalize, findings } = fixture();
   respond(repeated(1000), 500);
   respond(clients(20), 400);
   respond(clients(20), 429);
+  finalize(['good'], SELF);
   assert.equal(await findings(), []);
   for (const client of clients(5)) {
     respond(clients(9, client), 201);
     respond([client], 500);
+    finalize(['good'], SELF);
   }
   assert.equal(await findings(), []);
 });
 
 test('server errors are reported with the most common one, until requests succeed', async () => {
-  const { respond, findings } = fixture();
+  const { respond, finalize, findings } = fixture();
   respond(clients(1000, 'earlier'), 201);
   respond(clients(3), 500, 'new-order', 'disk\u001b full');
   respond(repeated(1000), 500, 'new-order', 'noise');
   respond(clients(100), 200, 'new-nonce');
+  finalize(['good'], SELF);
   assert.is((await findings())[0]?.code, 'requests-failing');
   assert.equal((await findings())[0]?.details, [
     'new-order requests failed for 4 of the last 4 clients, last at 2027-01-31 12:00:00 UTC. Most common error: 500 disk? full',

@@ -4,45 +4,15 @@
 
 import { formatSecond } from '../../../../io/printable.ts';
 import { check, type Finding } from '../../../health/check.ts';
-import type { Stall, Step } from '../outcomes/attempts.ts';
+import { hasOrder, type Stall } from '../outcomes/attempts.ts';
 import { clientHistory } from '../outcomes/history.ts';
 import type { FailingService } from '../outcomes/requests.ts';
 import { type FailingRun, mostCommon } from '../outcomes/tally.ts';
 import type { FailingValidations } from '../outcomes/validations.ts';
 import { describeProblem } from '../queries/problems.ts';
+import { fixFor } from './fixes.ts';
 
 type Code = 'requests-failing' | 'validations-failing';
-
-const DENIED = { command: 'akamu audit list --type denied', page: '/audit?type=denied' };
-const ORDERS = { command: 'akamu order list', page: '/orders' };
-
-/** What to report when clients stop at each step. */
-const STALLS: { readonly [step in Step]: Omit<Finding<Code>, 'message'> } = {
-  handshake: {
-    code: 'requests-failing',
-    fix: 'check [tls] and the load balancer, and that clients trust the root',
-  },
-  account: {
-    code: 'requests-failing',
-    fix: "check base_url, the clients' directory URL and their EAB keys. List the denied requests",
-    ...DENIED,
-  },
-  order: {
-    code: 'requests-failing',
-    fix: 'check base_url, [policy] and the profiles. List the denied requests',
-    ...DENIED,
-  },
-  challenge: {
-    code: 'validations-failing',
-    fix: "check challenge_types, the node's resolver and firewall, and the clients' logs. List their orders",
-    ...ORDERS,
-  },
-  certificate: {
-    code: 'requests-failing',
-    fix: "check that the policy and the CA allow the clients' keys and names. List their orders",
-    ...ORDERS,
-  },
-};
 
 export const FAILURE_CHECK = check({
   finds: {
@@ -74,14 +44,17 @@ export const FAILURE_CHECK = check({
 /** One outage is one finding, and a tally that knows its cause has the better advice. */
 function withStall(
   findings: readonly Finding<Code>[],
-  { attempts, lastMs, stop }: Stall,
+  { attempts, lastMs, stop, hasIssued }: Stall,
   name: string,
 ): readonly Finding<Code>[] {
   const message = `Clients of ${name} are not getting certificates: they stop at the ${stop.step} step`;
   const detail = `${attempts} attempts have failed, last at ${formatSecond(lastMs)}. Most common cause: ${stop.text}`;
-  const stalled = { ...STALLS[stop.step], message, details: [detail] };
-  const same = findings.find(({ code }) => code === stalled.code);
-  if (same === undefined) return [...findings, stalled];
+  const code = stop.step === 'challenge' ? 'validations-failing' : 'requests-failing';
+  const fix = fixFor(stop, hasIssued);
+  const orders = { fix: `${fix}. List their orders`, command: 'akamu order list', page: '/orders' };
+  const next = hasOrder(stop) ? orders : { fix };
+  const same = findings.find((each) => each.code === code);
+  if (same === undefined) return [...findings, { code, message, details: [detail], ...next }];
   const details = [...same.details!, `${message}. ${detail}`];
   return findings.map((each) => (each === same ? { ...same, details } : each));
 }
@@ -107,6 +80,7 @@ function validationFindings(
 ): readonly Finding<'validations-failing'>[] {
   const [worst] = runs;
   if (worst === undefined) return [];
+  const { cause } = mostCommon(worst.failures);
   const what = runs.length === 1 ? validationsOf(worst) : 'validations';
   const summary = {
     compared: `Most ${what} fail on ${name}, but pass on another node`,
@@ -116,9 +90,9 @@ function validationFindings(
   return [
     {
       code: 'validations-failing',
-      message: `${summary} (${describeProblem(mostCommon(worst.failures).cause)})`,
+      message: `${summary} (${describeProblem(cause)})`,
       details: runs.map((run) => describe(validationsOf(run), run)),
-      fix: `check that ${name} can resolve and reach these hosts: its dns_resolver_addr, validation_networks, proxy and firewall. List the failed orders`,
+      fix: `${fixFor({ step: 'challenge', cause })}. List the failed orders`,
       command: 'akamu order list --state invalid',
       page: '/orders?state=invalid',
     },

@@ -60,7 +60,7 @@ export function admitClients(
   if (clientAuth === undefined) return;
   const notices = new PeerLog(log, undefined, 'tls');
   const [serve] = server.listeners('secureConnection') as ((socket: TLSSocket) => void)[];
-  server.removeAllListeners('secureConnection');
+  server.off('secureConnection', serve!);
   server.on('secureConnection', async (socket: TLSSocket) => {
     // The client may disconnect during the lookup.
     socket.on('error', () => {});

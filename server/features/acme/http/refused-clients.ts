@@ -7,17 +7,17 @@ import { clientEvent, defineEvents, type Report } from '../../../../core/lib/eve
 import type { Sender } from '../../../../core/lib/sender.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { type LogRate, RateLimitedLog } from '../../../../io/peer/rate-limited-log.ts';
-import {
-  type Client,
-  type Exchange,
-  type ResponseError,
-  UNKNOWN_ACCOUNT,
-} from '../outcomes/exchange.ts';
+import type { Stop } from '../outcomes/attempts.ts';
+import { type Client, type Exchange, UNKNOWN_ACCOUNT } from '../outcomes/exchange.ts';
 import { shorten } from '../outcomes/tally.ts';
 
-export interface RefusedRequest extends Sender, ResponseError, Pick<Client, 'account' | 'names'> {
+export interface RefusedRequest extends Sender, Pick<Stop, 'step' | 'cause' | 'atMs'> {
   readonly route: string;
-  /** If not, `account` is only what the request claims. */
+  readonly problem: string;
+  readonly detail: string;
+  /** What the request claims, unless it `isAuthenticated`. */
+  readonly account: string | undefined;
+  readonly names: readonly string[];
   readonly isAuthenticated: boolean;
   /** The time of the first attempt. `atMs` is that of the latest. */
   readonly firstMs: number;
@@ -64,12 +64,14 @@ export class RefusedClients {
     this.#report = report;
   }
 
-  note({ route, client, error }: Exchange): void {
-    if (error === undefined) {
-      if (ROUTES.has(route)) this.forget((refused) => isRetryOf(refused, route, client()));
-    } else if (isRefusal(route, error)) {
-      this.#add(describe(route, client(), error));
-    }
+  note({ route, client, error, stop }: Exchange): void {
+    if (error === undefined && ROUTES.has(route))
+      this.forget((refused) => isRetryOf(refused, route, client()));
+    if (error === undefined || stop === undefined || !isRefusal(route, error.problem)) return;
+    const { account, names, sender } = client();
+    const isAuthenticated = account !== undefined && POLICY_PROBLEMS.has(error.problem);
+    const reason = { ...stop, problem: error.problem, detail: shorten(error.detail) };
+    this.#add({ ...reason, ...sender, route, account, names, isAuthenticated, firstMs: stop.atMs });
   }
 
   /** Newest first. */
@@ -114,8 +116,8 @@ export class RefusedClients {
   }
 }
 
-function isRefusal(route: string, { problem, step }: ResponseError): boolean {
-  if (problem === UNKNOWN_ACCOUNT) return step !== undefined;
+function isRefusal(route: string, problem: string): boolean {
+  if (problem === UNKNOWN_ACCOUNT) return true;
   return ROUTES.has(route) && (problem === 'unauthorized' || POLICY_PROBLEMS.has(problem));
 }
 
@@ -129,11 +131,4 @@ function isRetryOf(refused: RefusedRequest, route: string, accepted: Client): bo
 
 function keyOf({ problem, account, from, names }: RefusedRequest): string {
   return JSON.stringify([problem, account, from, names]);
-}
-
-function describe(route: string, client: Client, error: ResponseError): RefusedRequest {
-  const { account, names, sender } = client;
-  const isAuthenticated = account !== undefined && POLICY_PROBLEMS.has(error.problem);
-  const request = { ...sender, route, account, names, isAuthenticated, firstMs: error.atMs };
-  return { ...request, ...error, detail: shorten(error.detail) };
 }

@@ -2,10 +2,11 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Attempts, type Caller, KEEP_MS, REORDER_MS, STEP_MS } from './attempts.ts';
+import { Attempts, type Caller, KEEP_MS, REORDER_MS, SETUP_MS, STEP_MS } from './attempts.ts';
 import { clients, fixture, SELF } from './testing/fixture.ts';
 
 const FIVE = clients(5);
+const CERTBOT = 'CertbotACMEClient/2.1.0 (certbot; Debian GNU/Linux 12)';
 const THREE_TWICE = [...clients(3), ...clients(3)];
 
 /** A node that has just issued a certificate. */
@@ -28,16 +29,79 @@ test('the warning names the step of the refusals, and the next certificate ends 
   }
 });
 
-test('routine refusals, a node that is not ready and a new CA raise nothing', async () => {
+test('routine refusals and a node that is not ready raise nothing', async () => {
   const { state, respond, findings } = workingNode();
-  respond(FIVE, 400, 'new-order', 'badNonce');
+  respond(FIVE, 400, 'new-order', 'alreadyReplaced');
   respond(FIVE, 400, 'new-account', 'accountDoesNotExist');
   respond(FIVE, 400, 'revoke-cert');
   state.isReady = false;
   respond(FIVE, 400);
-  const unused = fixture();
-  unused.respond(FIVE, 400);
-  assert.equal([await findings(), await unused.findings()], [[], []]);
+  assert.equal(await findings(), []);
+});
+
+test('bad nonces count until a request gets past its nonce', async () => {
+  const { respond, step } = workingNode();
+  respond(THREE_TWICE, 400, 'new-order', 'badNonce');
+  assert.is(await step(), 'nonce');
+  respond(['c0'], 200, 'account');
+  assert.is(await step(), undefined);
+});
+
+test("one client's bad nonces raise nothing, although it keeps fetching new ones", async () => {
+  const { respond, fetchNonces, step } = workingNode();
+  for (let run = 0; run < 20; run++) {
+    fetchNonces(1, CERTBOT);
+    respond(['broken'], 400, 'new-order', 'badNonce');
+  }
+  assert.is(await step(), undefined);
+});
+
+test('an ordinary bad nonce does not hide the error that follows it', async () => {
+  const { respond, step } = workingNode();
+  for (const account of THREE_TWICE) {
+    respond([account], 400, 'new-order', 'badNonce');
+    respond([account], 400, 'new-order', 'rejectedIdentifier');
+  }
+  assert.is(await step(), 'order');
+});
+
+test('nonces that are never used count, unless a health check has fetched them', async () => {
+  const { fetchNonces, order, step } = workingNode();
+  fetchNonces(100, 'acme-corp-monitor/1.0');
+  fetchNonces(6, CERTBOT);
+  assert.is(await step(), undefined);
+  fetchNonces(1, 'lego-cli/4.9.1 xenolf-acme/4.9.1');
+  assert.is(await step(), 'nonce');
+  order(['c0'], 'peer');
+  assert.is(await step(), undefined);
+});
+
+test('signed requests count although a proxy has changed their media type', async () => {
+  const { state, respond, step } = workingNode();
+  state.headers = { 'content-type': 'application/json' };
+  respond(FIVE, 415, 'new-order', 'malformed');
+  assert.is(await step(), 'order');
+});
+
+test('a CA that has never issued counts the unknown callers that reject its root', async () => {
+  const cases: [string, number, number, boolean, boolean][] = [
+    // cause, addresses, duration, has issued, reported
+    ['untrusted-root', 3, 0, false, true],
+    ['untrusted-root', 3, SETUP_MS, true, false],
+    ['untrusted-root', 1, SETUP_MS - 1, false, false],
+    ['untrusted-root', 1, SETUP_MS, false, true],
+    ['scheme', 30, SETUP_MS, false, false],
+  ];
+  for (const row of cases) {
+    const [cause, addresses, lastMs, hasIssued, isReported] = row;
+    const attempts = new Attempts();
+    for (let at = 0; at < 90; at++) {
+      const stop = { step: 'handshake', atMs: at < 45 ? 0 : lastMs, cause, text: '' } as const;
+      attempts.noteRefusal({ address: `10.0.0.${at % addresses}`, kind: 'unknown' }, stop);
+    }
+    const history = { hasIssued: async () => hasIssued, accountsAt: async () => 0 };
+    assert.is((await attempts.stall(history, lastMs)) !== undefined, isReported, String(row));
+  }
 });
 
 test('one broken client raises nothing, even with a new account for each attempt', async () => {
@@ -106,7 +170,7 @@ test('hosts that fail while others succeed count again only for a new cause', as
   finalize(['good'], SELF);
   respond(FIVE, 400);
   assert.is(await step(), undefined);
-  respond(FIVE, 429);
+  respond(FIVE, 429, 'new-order', 'rateLimited');
   assert.is(await step(), 'order');
 });
 

@@ -5,7 +5,7 @@ import { DAY_MS } from '../../../../core/lib/time.ts';
 import { putLatest } from '../../../../io/bounded-map.ts';
 import { type ClientFailure, MAX_CLIENTS, mostCommon } from './tally.ts';
 
-export type Step = 'handshake' | 'account' | 'order' | 'challenge' | 'certificate';
+export type Step = 'handshake' | 'nonce' | 'account' | 'order' | 'challenge' | 'certificate';
 
 /** Where a client has stopped, for now. */
 export interface Stop extends ClientFailure {
@@ -33,6 +33,7 @@ export interface Stall {
   readonly lastMs: number;
   /** The latest stop with the most common cause. */
   readonly stop: Stop;
+  readonly hasIssued: boolean;
 }
 
 /**
@@ -43,6 +44,7 @@ type State = 'idle' | 'waiting' | 'refused' | 'order-failed';
 
 interface Client {
   readonly caller: Caller | undefined;
+  readonly firstMs: number;
   /** The names that it last ordered, by address, because a fleet may share one account. */
   readonly hosts: Map<string | undefined, string>;
   /** False if only a peer has seen it. */
@@ -68,6 +70,8 @@ export const STEP_MS: number = 30 * 60_000;
 export const REORDER_MS = 20_000;
 /** At a shared address, it takes this many attempts to count one more client. */
 const ATTEMPTS_PER_CLIENT = 3;
+/** An operator who has only forgotten to install the root notices sooner than this. */
+export const SETUP_MS = 3_600_000;
 const MAX_ENTRIES = 200;
 
 export class Attempts {
@@ -85,13 +89,18 @@ export class Attempts {
     this.#forget(({ caller, ownCause }) => caller !== undefined || ownCause !== undefined);
   }
 
-  /** This node has refused a connection or a request. */
+  /** This node has refused a connection or a request, or handed out a nonce that is still unused. */
   noteRefusal(from: string | Caller, stop: Stop): void {
     const client = this.#touch(from, stop);
     client.isLocal = true;
     // The attempt of a client that got further was counted with its order.
     if (!hasOrder(stop) || client.attempts === 0) client.attempts++;
     fail(client, stop);
+  }
+
+  /** Shows that nonces get through, and that they work unless it failed for the same `cause`. */
+  noteSignedRequest(cause: string | undefined): void {
+    this.#forget(({ stop }) => stop.step === 'nonce' && stop.cause !== cause);
   }
 
   noteOrder(account: string, stop: Stop, isLocal: boolean): void {
@@ -140,14 +149,23 @@ export class Attempts {
       .filter(({ stop, ownCause }) => stop.cause !== ownCause || isOld(this.#issuedMs))
       .reverse();
     if (sumAttempts(failed) < THRESHOLD.attempts) return undefined;
-    if (this.#hasEverIssued === undefined) {
-      const hasIssued = await history.hasIssued();
-      this.#hasEverIssued ||= hasIssued;
-    }
+    const hasIssued = await this.hasIssued(history);
     for (const client of failed) {
       if (client.caller) client.accounts ??= await history.accountsAt(client.caller.address);
     }
-    return this.#hasEverIssued ? judge(failed, this.#followsChange) : undefined;
+    const hosts = (client: Client) => hostsOf(client, this.#followsChange, hasIssued);
+    const counted = failed.filter((client) => hosts(client).length > 0);
+    const attempts = sumAttempts(counted);
+    if (new Set(counted.flatMap(hosts)).size < THRESHOLD.clients) return undefined;
+    if (attempts < THRESHOLD.attempts || !counted.some(({ isLocal }) => isLocal)) return undefined;
+    const stops = counted.flatMap((client) => hosts(client).map(() => client.stop));
+    const lastMs = Math.max(...stops.map(({ atMs }) => atMs));
+    return { attempts, lastMs, stop: mostCommon(stops), hasIssued };
+  }
+
+  async hasIssued(history: History): Promise<boolean> {
+    const hadIssued = this.#hasEverIssued ?? (await history.hasIssued());
+    return (this.#hasEverIssued ||= hadIssued);
   }
 
   #touch(from: string | Caller, stop: Stop): Client {
@@ -156,6 +174,7 @@ export class Attempts {
     const key = typeof from === 'string' ? from : JSON.stringify([from, stop.cause]);
     const client = this.#clients.get(key) ?? {
       caller,
+      firstMs: stop.atMs,
       hosts: new Map(),
       isLocal: false,
       attempts: 0,
@@ -205,29 +224,21 @@ function wait(client: Client, stop: Stop, timeoutMs: number): void {
   client.stop = { ...client.stop, ...stop };
 }
 
-/** `failed`: the newest first. */
-function judge(failed: readonly Client[], followsChange: boolean): Stall | undefined {
-  const counted = failed.filter((client) => hostsOf(client, followsChange).length > 0);
-  const hosts = new Set(counted.flatMap((client) => hostsOf(client, followsChange)));
-  const attempts = sumAttempts(counted);
-  if (hosts.size < THRESHOLD.clients || attempts < THRESHOLD.attempts) return undefined;
-  if (!counted.some(({ isLocal }) => isLocal)) return undefined;
-  const stops = counted.flatMap((client) => hostsOf(client, followsChange).map(() => client.stop));
-  return { attempts, lastMs: Math.max(...stops.map(({ atMs }) => atMs)), stop: mostCommon(stops) };
-}
-
 /**
  * The hosts that an entry stands for, as values that are equal for the same host. Behind NAT or a
  * proxy, one broken client looks the same as all of them, so an address counts as several only if a
  * change to this node may be the cause.
  */
-function hostsOf(client: Client, followsChange: boolean): readonly unknown[] {
-  const { caller, hosts, accounts = 0, attempts } = client;
+function hostsOf(client: Client, followsChange: boolean, hasIssued: boolean): readonly unknown[] {
+  const { caller, hosts, accounts = 0, attempts, stop, firstMs } = client;
   if (caller === undefined) return hosts.size > 0 ? [...hosts.values()] : [client];
   const { address, kind } = caller;
   const atMost = Math.min(Math.ceil(attempts / ATTEMPTS_PER_CLIENT), MAX_CLIENTS);
-  const known = Math.max(accounts, kind === 'acme-client' ? 1 : 0);
-  const length = kind === 'load-balancer' ? atMost : Math.min(known, followsChange ? atMost : 1);
+  // A node that has lost its data knows none of the clients that trust its old root.
+  const mayBeFormer = !hasIssued && stop.cause === 'untrusted-root';
+  const known = Math.max(accounts, kind === 'acme-client' || mayBeFormer ? 1 : 0);
+  const isShared = kind === 'load-balancer' || (mayBeFormer && stop.atMs - firstMs >= SETUP_MS);
+  const length = isShared ? atMost : Math.min(known, followsChange ? atMost : 1);
   return Array.from({ length }, (_, index) => `${address}/${index}`);
 }
 
@@ -235,6 +246,6 @@ function sumAttempts(clients: readonly Client[]): number {
   return clients.reduce((sum, { attempts }) => sum + attempts, 0);
 }
 
-function hasOrder({ step }: Stop): boolean {
+export function hasOrder({ step }: Stop): boolean {
   return step === 'challenge' || step === 'certificate';
 }

@@ -1,16 +1,15 @@
 // Reads a request and its response once, for everything that counts or reports clients.
-// Invariant: no request that a health check, a scan or an idle client sends stops at a step.
+// Invariant: no request that a health check, a scan or an idle client sends has a stop.
 // Nothing here is verified, so it never decides what a client may do, and no input makes it throw.
 
 import { hash } from 'node:crypto';
 import { isJsonObject, type Json, parseJson } from '../../../../core/lib/json.ts';
 import type { Sender } from '../../../../core/lib/sender.ts';
-import { sanitizeLine } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
 import { clientAddress, describeSender, rateLimitKey } from '../../../http/client-address.ts';
 import type { ObservedRequest, ObservedResponse } from '../../../http/server.ts';
-import type { Step } from './attempts.ts';
-import { type ClientFailure, shorten } from './tally.ts';
+import type { Step, Stop } from './attempts.ts';
+import { shorten } from './tally.ts';
 
 export interface Exchange extends Pick<ObservedResponse, 'route' | 'status'> {
   readonly target: string;
@@ -18,7 +17,10 @@ export interface Exchange extends Pick<ObservedResponse, 'route' | 'status'> {
   readonly isSigned: boolean;
   /** Parses the request at the first call, which most successes never need. */
   readonly client: () => Client;
-  readonly error: ResponseError | undefined;
+  /** `text` has the status and the start of the detail. */
+  readonly error?: { readonly problem: string; readonly detail: string; readonly text: string };
+  /** Where it leaves the client on its way to a certificate, unless it is routine. */
+  readonly stop?: Stop | undefined;
 }
 
 /** What a request says about its client. */
@@ -29,16 +31,10 @@ export interface Client {
   readonly account: string | undefined;
   /** The first few identifiers of a new order or authorization. */
   readonly names: readonly string[];
+  /** The URL that it has signed. */
+  readonly url: string | undefined;
   readonly address: string;
   readonly sender: Sender | undefined;
-}
-
-export interface ResponseError extends ClientFailure {
-  readonly problem: string;
-  /** Unlike `text`, not shortened. */
-  readonly detail: string;
-  /** Where it stops the client on its way to a certificate, if it does. */
-  readonly step: Step | undefined;
 }
 
 export const UNKNOWN_ACCOUNT = 'accountDoesNotExist';
@@ -54,13 +50,12 @@ const STEP_BY_ROUTE: ReadonlyMap<string, Step> = new Map([
   // A proxy may have changed the path.
   ['none', 'account'],
 ]);
-/** Clients retry at once after these. */
-const ROUTINE_PROBLEMS = new Set(['badNonce', 'alreadyReplaced']);
 const FIRST_REQUEST = /\/(?:directory|new-nonce)$/;
 const JWS_TYPE = /^application\/jose\+json/i;
+/** Health checks fetch nonces too, so only those of well-known clients are expected back. */
+const ACME_AGENT = /certbot|xenolf-acme|acmez|crypto\/acme|acme\.sh|dehydrated/i;
+const UNUSED_NONCE = 'clients fetch nonces, but none sends a signed request';
 const MAX_NAMES = 3;
-/** The length of a DNS name. */
-const MAX_CHARACTERS = 253;
 
 export function readExchange(
   request: ObservedRequest,
@@ -72,15 +67,25 @@ export function readExchange(
   const { route, status, problem = '', body, reason, from } = response;
   let known: Client | undefined;
   const client = () => (known ??= readClient(request, config));
+  const { 'content-type': type = '', 'user-agent': agent = '' } = message.headers;
+  // A proxy may have changed the media type.
   const isSigned =
-    message.method === 'POST' && JWS_TYPE.test(message.headers['content-type'] ?? '');
-  const exchange = { route, status, target, atMs, isSigned, client, error: undefined };
+    status === 415 ? client().url !== undefined : message.method === 'POST' && JWS_TYPE.test(type);
+  const exchange = { route, status, target, atMs, isSigned, client };
+  if (status < 400 && route === 'new-nonce' && ACME_AGENT.test(agent))
+    return {
+      ...exchange,
+      stop: { step: 'nonce', atMs, cause: 'unused-nonce', text: UNUSED_NONCE },
+    };
   if (status < 400) return exchange;
-  const detail = reason ?? detailOf(Buffer.from(body).toString());
+  const content = Buffer.from(body).toString().trim();
+  const stated = member(parseJson(content), 'detail');
+  const detail = reason ?? (typeof stated === 'string' ? stated : content);
   const text = shorten(`${status} ${detail}${from === undefined ? '' : ' (from another node)'}`);
-  const cause = `${route} ${status} ${problem}`;
+  const cause = causeOf(exchange, problem, config);
   const step = stepOf(exchange, problem);
-  return { ...exchange, error: { atMs, problem, cause, detail, text, step } };
+  const stop = step && { step, atMs, cause, text: shorten(`${target}: ${text}`) };
+  return { ...exchange, error: { problem, detail, text }, stop };
 }
 
 function readClient({ message, body }: ObservedRequest, config: Config): Client {
@@ -98,24 +103,28 @@ function readClient({ message, body }: ObservedRequest, config: Config): Client 
     id: hash('sha256', signer ?? `${rateLimitKey(address)} ${message.headers['user-agent']}`),
     account: textOf(kid)?.split('/').at(-1),
     names: wanted.slice(0, MAX_NAMES).flatMap((each) => textOf(member(each, 'value')) ?? []),
+    url: textOf(member(header, 'url')),
     address,
     sender: describeSender(message, config),
   };
 }
 
+/** The problem type, unless the client has the wrong URL, for which there is no type. */
+function causeOf({ status, client }: Exchange, problem: string, config: Config): string {
+  const { url } = client();
+  const isBase = (base: string) => url?.startsWith(`${base}/acme/`) ?? true;
+  if (![config.baseUrl, ...config.formerBaseUrls].some(isBase)) return 'unknown-url';
+  return status === 404 ? 'not-found' : problem;
+}
+
 function stepOf({ route, status, target, isSigned }: Exchange, problem: string): Step | undefined {
-  // A 503 asks the client to try again. If it lasts, requests.ts reports it.
-  if (status === 503 || ROUTINE_PROBLEMS.has(problem)) return undefined;
+  // Clients try again after these. If a 503 lasts, requests.ts reports it.
+  if (status === 503 || problem === 'alreadyReplaced') return undefined;
+  if (problem === 'badNonce') return 'nonce';
   // Many clients look for an existing account before they register.
   if (problem === UNKNOWN_ACCOUNT) return route === 'new-account' ? undefined : 'account';
   if (isSigned) return STEP_BY_ROUTE.get(route);
   return target.includes('/acme/') && FIRST_REQUEST.test(target) ? 'account' : undefined;
-}
-
-/** The `detail` of a problem document, or else the whole body. */
-function detailOf(body: string): string {
-  const detail = member(parseJson(body), 'detail');
-  return typeof detail === 'string' ? detail : body.trim();
 }
 
 function decodePart(jws: Json | undefined, name: 'protected' | 'payload'): Json | undefined {
@@ -125,7 +134,7 @@ function decodePart(jws: Json | undefined, name: 'protected' | 'payload'): Json 
 }
 
 function textOf(value: Json | undefined): string | undefined {
-  return typeof value === 'string' ? sanitizeLine(value, MAX_CHARACTERS) : undefined;
+  return typeof value === 'string' ? shorten(value) : undefined;
 }
 
 function member(object: Json | undefined, name: string): Json | undefined {

@@ -16,8 +16,10 @@ const UNSAMPLED = '[server]\nproxy_protocol = true\ntrusted_proxies = ["10.9.9.9
 /** A TLS record with the fatal alert `unknown_ca`, which Node.js itself never sends. */
 const UNKNOWN_CA = Buffer.from('15030300020230', 'hex');
 
-function clientHello(): Promise<Buffer> {
-  return new Promise((write) => connectTls({ socket: new Duplex({ read: () => {}, write }) }));
+function clientHello(servername = 'acme.test'): Promise<Buffer> {
+  return new Promise((write) =>
+    connectTls({ servername, socket: new Duplex({ read: () => {}, write }) }),
+  );
 }
 
 function get(path: string): string {
@@ -48,13 +50,13 @@ function afterRestart(
         const socket: Socket = tls
           ? connectTls({ ...address, rejectUnauthorized: false, ...tls })
           : connect(address);
-        if (data.length === 0) socket.end();
+        if (data.length === 0) socket.once(tls ? 'secureConnect' : 'connect', () => socket.end());
         else socket.write(data);
         await once(socket.resume(), 'close').catch(() => {});
       }
       await member.health.refresh();
       const found = member.health.findings.find(({ code }) => code === 'requests-failing');
-      return found === undefined ? '' : `${found.message}. ${found.details}`;
+      return found === undefined ? '' : `${found.message}. ${found.details}. ${found.fix}`;
     }, member);
   });
 }
@@ -65,12 +67,21 @@ test('health checks and scans raise nothing, but clients that stop at the handsh
   return afterRestart({ settings, servesTls: true }, async (attempt, member) => {
     for (const data of ['', 'SSH-2.0-scan\r\n', get('/readyz')])
       assert.equal([await attempt(data), await attempt(data, {})], ['', '']);
+    const oldName = { servername: 'old.test', ALPNProtocols: ['http/1.1'] };
+    assert.is(await attempt('', { servername: 'old.test' }), '');
+    assert.is(await attempt('', { ...oldName, servername: 'ACME.test' }), '');
+    assert.is(await attempt(get('/readyz'), oldName), '');
     const accidents: [string, ...Parameters<Attempt>][] = [
       ['the client sent no certificate', get('/acme/directory'), {}],
       ['the client uses HTTP, but', get('/acme/directory')],
       ['does not support TLSv1.3', '', { maxVersion: 'TLSv1.2' }],
       ['does not support the key type', '', { sigalgs: 'ed25519' }],
-      ['TLS certificate .unknown_ca.', Buffer.concat([await clientHello(), UNKNOWN_CA])],
+      ['TLS certificate .unknown_ca.*root', Buffer.concat([await clientHello(), UNKNOWN_CA])],
+      [
+        'for old.test.*former_base_urls',
+        Buffer.concat([await clientHello('old.test'), UNKNOWN_CA]),
+      ],
+      ['for old.test.*former_base_urls', '', oldName],
       ['add it to .server. trusted_proxies', 'PROXY UNKNOWN\r\n'],
     ];
     let limit = 99;

@@ -21,7 +21,7 @@ import { parseFailure } from '../queries/problems.ts';
 import { Attempts, type Caller, type Step, type Stop } from './attempts.ts';
 import type { Exchange } from './exchange.ts';
 import { RequestOutcomes } from './requests.ts';
-import { isRecent, shorten } from './tally.ts';
+import { type ClientFailure, isRecent, shorten } from './tally.ts';
 import { ValidationOutcomes } from './validations.ts';
 
 declare module '../../../health/check.ts' {
@@ -38,6 +38,9 @@ const SILENT_STOPS = {
   validated: ['certificate', 'the client passed a challenge, but did not finalize its order'],
   finalized: ['certificate', 'the order was finalized, but is still being processed'],
 } as const satisfies Record<string, readonly [Step, string]>;
+
+/** Nonces go wrong at a proxy, which may hide its clients' addresses. */
+const ANY_PROXY: Caller = { address: '', kind: 'load-balancer' };
 
 export class ClientOutcomes {
   readonly attempts: Attempts = new Attempts();
@@ -59,26 +62,24 @@ export class ClientOutcomes {
     this.#settings = settings;
   }
 
-  noteHandshakeFailure(caller: Caller, stop: Stop): void {
-    if (this.#isReady()) this.attempts.noteRefusal(caller, stop);
+  noteHandshakeFailure(caller: Caller, failure: ClientFailure): void {
+    if (this.#isReady()) this.attempts.noteRefusal(caller, { ...failure, step: 'handshake' });
   }
 
   noteExchange(exchange: Exchange): void {
-    const { target, isSigned, client, error } = exchange;
+    const { isSigned, client, error, stop } = exchange;
     this.refused.note(exchange);
+    if (isSigned) this.attempts.noteSignedRequest(stop?.cause);
     // A node that is not ready is expected to refuse clients, and has a finding of its own.
     if (error !== undefined && !this.#isReady()) return;
     this.requests.noteExchange(exchange);
-    if (error?.step === undefined) return;
-    const { account, address } = client();
-    const from: string | Caller = account ?? {
-      address,
-      kind: isSigned ? 'acme-client' : 'unknown',
-    };
+    if (stop === undefined) return;
+    const { id, account, address } = client();
+    const caller: Caller = { address, kind: isSigned ? 'acme-client' : 'unknown' };
+    // An ordinary badNonce must not replace an account's real error, so it has its own entry.
+    const from = stop.step !== 'nonce' ? (account ?? caller) : isSigned ? id : ANY_PROXY;
     const names = shorten(client().names.join(' '));
-    const { step, atMs, cause } = error;
-    const text = shorten(`${target}: ${error.text}`);
-    this.attempts.noteRefusal(from, { step, atMs, cause, text, ...(names && { names, address }) });
+    this.attempts.noteRefusal(from, { ...stop, ...(names && { names, address }) });
   }
 
   noteRecord(record: StoredRecord, self: string, nowMs: number): void {
@@ -92,6 +93,8 @@ export class ClientOutcomes {
     const createdAt = ORDER.stored(order, 'made')!.at;
     const finalizedAt = ORDER.stored(order, 'csr')?.at;
     if (!isRecent(timestampMs(finalizedAt ?? createdAt), atMs)) return;
+    // A nonce from this node may have been used on a peer, which says nothing about bad ones here.
+    this.attempts.noteSignedRequest('badNonce');
     const status = ORDER.read(order, 'status');
     const error = status === 'invalid' ? parseFailure(ORDER.read(order, 'error')) : null;
     // A single node takes no leases.

@@ -137,7 +137,7 @@ export function isRecent(atMs: number, nowMs: number): boolean {
 }
 
 /** The first failure with the most common cause. */
-export function mostCommon<T extends ClientFailure>(failures: readonly T[]): T {
+export function mostCommon<T extends { readonly cause: string }>(failures: readonly T[]): T {
   const groups = [...groupBy(failures, ({ cause }) => cause).values()];
   return groups.sort((a, b) => b.length - a.length)[0]![0]!;
 }

@@ -16,7 +16,6 @@ export const CONFIG = {
   formerBaseUrls: ['https://former.test'],
   server: { trustedProxies: [], recordClients: true },
 } as unknown as Config;
-const POST = { method: 'POST', headers: { 'content-type': 'application/jose+json' } };
 
 type Accounts = readonly string[];
 
@@ -32,9 +31,10 @@ export function fixture() {
   const state = {
     nowMs: Date.UTC(2027, 0, 31, 12),
     isReady: true,
-    target: '/',
+    target: '/acme/path',
     url: CONFIG.baseUrl,
     payload: {},
+    headers: { 'content-type': 'application/jose+json' },
     address: '10.0.0.1',
     nameOf: (account: string) => `${account}.test`,
   };
@@ -62,13 +62,28 @@ export function fixture() {
     for (const kid of kids) {
       const header = { kid, url: state.url + state.target };
       const body = JSON.stringify({ protected: encode(header), payload: encode(state.payload) });
-      const message = { ...POST, socket: { remoteAddress: state.address } };
+      const message = {
+        method: 'POST',
+        headers: state.headers,
+        socket: { remoteAddress: state.address },
+      };
       const request = { message, target: state.target, body } as ObservedRequest;
       const response = { status, route, headers: [], body: JSON.stringify({ detail }) };
       outcomes.noteExchange(
         readExchange(request, { ...response, problem: detail }, CONFIG, state.nowMs),
       );
     }
+  };
+  const fetchNonces = (count: number, agent: string) => {
+    const message = {
+      method: 'HEAD',
+      headers: { 'user-agent': agent },
+      socket: { remoteAddress: state.address },
+    };
+    const request = { message, target: '/acme/new-nonce' } as ObservedRequest;
+    const response = { status: 200, route: 'new-nonce', headers: [], body: '' };
+    for (let at = 0; at < count; at++)
+      outcomes.noteExchange(readExchange(request, response, CONFIG, state.nowMs));
   };
   const order = (accounts: Accounts, node = SELF) =>
     store('order', accounts, node, { status: 'pending' });
@@ -95,6 +110,7 @@ export function fixture() {
     outcomes,
     events,
     respond,
+    fetchNonces,
     order,
     finalize,
     authorize,
