@@ -20,6 +20,13 @@ sees_peers() {
   status=$(on "$1" akamu cluster status) && grep -q " of $(($2 + 1)) nodes\? reachable" <<<"$status"
 }
 
+# `akamu status` shows no error and no warning, except about this machine's disk.
+is_clean() {
+  local status
+  status=$(on "$1" akamu status --json) &&
+    jq -e '[.findings[] | select(.severity != "advice" and .code != "disk-low")] | debug | . == []' <<<"$status"
+}
+
 run_lego() {
   on www lego --server "$directory" --accept-tos --email ops@example.com --http --domains www.example.com "$@"
 }

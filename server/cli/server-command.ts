@@ -12,7 +12,7 @@ import type { WantedSecrets } from '../config/secret-source.ts';
 import type { AdminServer } from './admin-client.ts';
 import { type Context, InvalidConfig, type OptionValues, textOption } from './command.ts';
 import { messageText, WIDTH } from './layout.ts';
-import { readRemoteOptions } from './remote.ts';
+import { readRemoteOptions, requireThisHost } from './remote.ts';
 
 /** The server that a command calls, from the config file, the options and the environment. */
 export async function findServer(
@@ -39,6 +39,12 @@ export async function findServer(
   if (remote.url?.protocol !== 'https:')
     warnIfGiven(values, context, ['root-file'], 'it needs an https:// URL in --server');
   return { ...config, remote, hostProof, onUnreachable, onWarning };
+}
+
+/** For commands that open the node's database, and so call no server. */
+export function requireLocalNode(values: OptionValues, context: Context): void {
+  requireThisHost(values, context.env);
+  warnIfGiven(values, context, ['server'], 'the config file selects the node');
 }
 
 /** Like `loadConfig`, but errors in the file fail the command. */

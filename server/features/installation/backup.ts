@@ -16,8 +16,7 @@ import {
 } from '../../cli/command.ts';
 import { readPassphraseFile } from '../../cli/passphrase-file.ts';
 import { withProgress } from '../../cli/progress.ts';
-import { requireThisHost } from '../../cli/remote.ts';
-import { requireConfig, show, warn, warnIfGiven } from '../../cli/server-command.ts';
+import { requireConfig, requireLocalNode, show, warn } from '../../cli/server-command.ts';
 import type { Config } from '../../config/config.ts';
 import { databaseLocation } from '../../node/store.ts';
 import { auditKeyExport } from '../ca/cli/key-export.ts';
@@ -50,8 +49,7 @@ export async function saveBackup(values: OptionValues, context: Context): Promis
 
 async function save(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'FILE')!;
-  requireThisHost(values, context.env);
-  warnIfGiven(values, context, ['server'], 'the config file selects the node');
+  requireLocalNode(values, context);
   const loaded = requireConfig(await context.schema(), textOption(values, 'config'), 'database');
   const { config } = loaded;
   const destination = resolveDestination(config, file, values.has('force'));

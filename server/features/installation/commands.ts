@@ -168,9 +168,9 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     summary: 'Restore a stopped or lost node from a backup.',
     details: [
       'First verifies the checksum, and that the backup fits the CA files and the key password.',
-      'The database must be empty. In a cluster, the node catches up from its peers when it',
-      'starts. Otherwise later accounts and certificates are lost, but the journal on this host',
-      'keeps later revocations and other withdrawals in force.',
+      'The database must be empty. A cluster node with a running peer needs no backup, because it',
+      "copies that peer's data. Otherwise later accounts and certificates are lost, but the journal",
+      'on this host keeps later revocations and other withdrawals in force.',
     ],
     argument: { name: 'FILE', doc: 'Backup file created by `akamu backup`.' },
     options: [
@@ -211,7 +211,8 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     summary: "Accept that a node's database has lost data.",
     details: [
       'Shows which period the database lost when it was restored or replaced, and stops reporting',
-      'it. Whatever the journal has reapplied, such as revocations, stays in force.',
+      'it, or that its journal was missing or damaged. Other nodes stop reporting the same loss.',
+      'Whatever the journal has reapplied, such as revocations, stays in force.',
     ],
     options: [
       ...SERVER_OPTIONS,

@@ -10,13 +10,16 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   symlinkSync,
   truncateSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { get } from 'node:https';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { copySqlite } from '../../../io/store/sql/sqlite-backup.ts';
@@ -238,6 +241,29 @@ test('a restore says what it loses, and the node reports that until it is accept
   assert.not.match(await akamu('backup ../noon --force'), 'incomplete');
   assert.not.match(await akamu('cert list'), 'warning');
   assert.match(await akamu('audit list --json'), /data loss accepted.*journal replayed/s);
+});
+
+test('a restore names the node, and warns of an older journal even if the node was idle', async () => {
+  await issue();
+  // Its stamp follows within a second.
+  await sleep(1_500);
+  const image = Object.entries(filesIn('ca')).filter(([name]) => /journal-|last-/.test(name));
+  const times = image.map(([name]) => statSync(join('ca', name)).mtime);
+  await akamu('backup ../idle');
+  const intact = await akamu('restore ../idle --dry-run --server http://localhost:1');
+  assert.match(intact, /--server has no effect.*backup of a single node on the host \S/s);
+  assert.not.match(intact, /newer than the journal|need no backup/);
+  await akamu(`revoke ${await issue()}`);
+  await node.stop();
+  for (const [at, [name, text]] of image.entries()) {
+    writeFileSync(join('ca', name), text);
+    utimesSync(join('ca', name), times[at]!, times[at]!);
+  }
+  assert.match(await restore('../idle'), 'warning: the backup is newer than the journal');
+  await node.start();
+  assert.match(await status(), 'journal-replaced');
+  assert.match(await akamu('node accept-loss --yes'), 'lost: any revocations');
+  assert.not.match(await status(), /journal-replaced|data-loss/);
 });
 
 test('even after forgetting, the key stays revoked and the admin API stays closed', async () => {

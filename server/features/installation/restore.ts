@@ -37,8 +37,14 @@ import {
 } from '../../cli/command.ts';
 import { messageText } from '../../cli/layout.ts';
 import { withProgress } from '../../cli/progress.ts';
-import { requireThisHost } from '../../cli/remote.ts';
-import { confirm, note, requireConfig, show, warn } from '../../cli/server-command.ts';
+import {
+  confirm,
+  note,
+  requireConfig,
+  requireLocalNode,
+  show,
+  warn,
+} from '../../cli/server-command.ts';
 import type { Config } from '../../config/config.ts';
 import { fileSettings } from '../../config/file-settings.ts';
 import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
@@ -78,7 +84,7 @@ const MAX_LISTED = 20;
 const QUESTION = 'Restore this backup anyway? Type yes to confirm: ';
 
 export async function restoreBackup(values: OptionValues, context: Context): Promise<ExitCode> {
-  requireThisHost(values, context.env);
+  requireLocalNode(values, context);
   const options = {
     system: thisSystem(),
     schema: await context.schema(),

@@ -27,6 +27,6 @@ export async function acceptLoss(values: OptionValues, context: Context): Promis
   }
   if (!(await confirm(values, context, QUESTION, 'the loss was not accepted'))) return EXIT.failure;
   await callRoute(server, 'POST /admin/data-loss/accept', {}, 'missing');
-  context.stderr('accepted the loss on this node\n');
+  context.stderr('accepted the loss\n');
   return EXIT.ok;
 }

@@ -17,8 +17,14 @@ import {
   systemUser,
   textOption,
 } from '../../../cli/command.ts';
-import { requireThisHost } from '../../../cli/remote.ts';
-import { confirm, note, requireConfig, show, warn } from '../../../cli/server-command.ts';
+import {
+  confirm,
+  note,
+  requireConfig,
+  requireLocalNode,
+  show,
+  warn,
+} from '../../../cli/server-command.ts';
 import { stampText } from '../../../node/journal/lines.ts';
 import { openStopped } from '../../../node/store.ts';
 import { parseSelection, resolveSelection } from './forget-selection.ts';
@@ -44,7 +50,7 @@ const DISCARD =
 const REPLACES = 'this replaces the earlier run of akamu journal forget, and its options';
 
 export async function forgetWithdrawals(values: OptionValues, context: Context): Promise<ExitCode> {
-  requireThisHost(values, context.env);
+  requireLocalNode(values, context);
   const typed = parseSelection(values);
   const { config } = requireConfig(
     await context.schema(),

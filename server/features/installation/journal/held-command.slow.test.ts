@@ -75,6 +75,7 @@ test('journal held lists the withdrawals, and changes nothing without a confirme
   assert.match(await akamu('journal held --apply', 1), 'pass --yes');
   assert.match(await akamu('journal held --apply --discard --yes', 2), 'not both');
   assert.match(await akamu('journal held other --discard --yes', 1), 'no journal with that ID');
+  assert.match(await akamu('journal held --yes'), '--yes has no effect');
   assert.match(await akamu('journal held'), `revocation: ${serial} (a.example.com`);
   assert.not.match(await akamu(`cert show ${serial}`), 'revoked');
 });

@@ -11,7 +11,14 @@ import {
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
-import { confirm, findServer, note, report, show } from '../../../cli/server-command.ts';
+import {
+  confirm,
+  findServer,
+  note,
+  report,
+  show,
+  warnIfGiven,
+} from '../../../cli/server-command.ts';
 import type { ShownJournal } from './held-routes.ts';
 
 const ACTIONS = {
@@ -33,6 +40,7 @@ const NEXT_STEP =
 export async function settleHeld(values: OptionValues, context: Context): Promise<ExitCode> {
   const [name, other] = (['apply', 'discard'] as const).filter((each) => values.has(each));
   if (other !== undefined) throw new UsageError('pass either --apply or --discard, not both');
+  if (name === undefined) warnIfGiven(values, context, ['yes'], 'it needs --apply or --discard');
   const server = await findServer(values, context);
   const choice = { journal: textOption(values, 'ID') };
   const held = await callRoute(server, 'GET /admin/journal/held', choice, 'journals');

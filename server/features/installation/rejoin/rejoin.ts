@@ -22,8 +22,14 @@ import {
   systemUser,
   textOption,
 } from '../../../cli/command.ts';
-import { requireThisHost } from '../../../cli/remote.ts';
-import { confirm, note, requireConfig, show, warn } from '../../../cli/server-command.ts';
+import {
+  confirm,
+  note,
+  requireConfig,
+  requireLocalNode,
+  show,
+  warn,
+} from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { scanRecords } from '../../../node/scan-records.ts';
 import { openStopped } from '../../../node/store.ts';
@@ -46,7 +52,7 @@ const NEXT = 'this node gets a new ID at its next start';
 const START = 'next: start it, and run: akamu cluster status';
 
 export async function rejoinCluster(values: OptionValues, context: Context): Promise<ExitCode> {
-  requireThisHost(values, context.env);
+  requireLocalNode(values, context);
   const file = textOption(values, 'config');
   const { config } = requireConfig(await context.schema(), file, 'database');
   if (config.gossip === undefined) {
