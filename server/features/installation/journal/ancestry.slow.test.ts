@@ -285,7 +285,8 @@ test(
     const gossip = { peers: [url] };
     await (await start('a', { gossip })).close();
     rmSync(join(host.folder, journalsOf(host).find((name) => name.endsWith('.earlier'))!));
-    assert.match((await problems(await start('a', { gossip }))).join(), 'was missing');
+    const found = await problems(await start('a', { gossip }));
+    assert.match(found.join(), 'missing any revocations and other withdrawals since the backup');
   }),
 );
 
