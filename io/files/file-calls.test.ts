@@ -5,8 +5,8 @@ import * as assert from 'uvu/assert';
 import { tempDir } from '../testing/temp-dir.ts';
 import { LOCAL_CALLS } from './file-calls.ts';
 
-const { sync } = LOCAL_CALLS;
-test.after(() => void Object.assign(LOCAL_CALLS, { sync }));
+const { open, sync } = LOCAL_CALLS;
+test.after.each(() => void Object.assign(LOCAL_CALLS, { open, sync }));
 
 test('mkdir syncs exactly the directories that get a new entry', async () => {
   const top = tempDir();
@@ -15,6 +15,15 @@ test('mkdir syncs exactly the directories that get a new entry', async () => {
   await LOCAL_CALLS.mkdir(join(top, 'a/b/'));
   await LOCAL_CALLS.mkdir(join(top, 'a/b'));
   assert.equal(synced, [statSync(join(top, 'a')).ino, statSync(top).ino]);
+});
+
+test('mkdir skips a parent that it may not read, but reports a failing disk', async () => {
+  const top = tempDir();
+  const errorOf = (code: string) => {
+    LOCAL_CALLS.open = () => Promise.reject(Object.assign(new Error(code), { code }));
+    return LOCAL_CALLS.mkdir(join(top, code)).catch((error) => error.code);
+  };
+  assert.equal([await errorOf('EACCES'), await errorOf('EIO')], [undefined, 'EIO']);
 });
 
 test.run();

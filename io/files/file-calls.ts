@@ -50,7 +50,10 @@ export const LOCAL_CALLS: FileCalls = {
     const topmost = await promisify(fs.mkdir)(path, { recursive: true, mode: 0o700 });
     while (topmost !== undefined && path.startsWith(topmost)) {
       path = dirname(path);
-      await withFile(LOCAL_CALLS, path, 'r', LOCAL_CALLS.sync);
+      await withFile(LOCAL_CALLS, path, 'r', LOCAL_CALLS.sync).catch((error) => {
+        // A directory that is writable but unreadable cannot be synced.
+        if (errorCode(error) !== 'EACCES') throw error;
+      });
     }
   },
   rename: promisify(fs.rename),

@@ -17,7 +17,7 @@ import {
 import { dirname } from 'node:path';
 import { dropPending, type NewFile, pendingPath, settle, writePending } from './durable-files.ts';
 import { followLinks } from './links.ts';
-import { makeDurable } from './sync.ts';
+import { syncName } from './sync.ts';
 
 export interface Permissions {
   readonly mode: number;
@@ -44,7 +44,7 @@ export function createNodeDirectory(path: string, former?: FormerPermissions): v
   requireSafeLinks(dirname(path));
   mkdirSync(path, { recursive: true, mode: 0o700 });
   setPermissions(path, former?.(path));
-  makeDurable(path);
+  syncName(path);
 }
 
 export function isPublic({ mode }: Permissions): boolean {

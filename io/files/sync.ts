@@ -45,13 +45,18 @@ export function syncInode(path: string): void {
   }
 }
 
+/** Syncs the name, unless its directory cannot be synced. Throws FileError if the disk fails. */
+export function syncName(path: string): void {
+  ifSupported(dirname(path), syncInode);
+}
+
 /** Stops at the mount point, so that it never waits for another disk. */
 function syncParents(path: string): void {
   const parent = dirname(path);
   // On overlayfs, a file can have another device number than its directory.
   const stats = statSync(path);
   if (parent === path || (stats.isDirectory() && statSync(parent).dev !== stats.dev)) return;
-  ifSupported(parent, syncInode);
+  syncName(path);
   syncParents(parent);
 }
 

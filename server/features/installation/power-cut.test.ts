@@ -1,5 +1,6 @@
 // The files that a command writes or relies on must be on disk when it returns.
 
+import { mkdirSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -30,6 +31,14 @@ const WRITERS = {
 for (const [name, write] of Object.entries(WRITERS)) {
   test(`${name} must be synced`, async () => assert.equal(await unsyncedAfter('.', write), []));
 }
+
+test('a new directory does not wait for the directories above its parent', async () => {
+  const unsynced = await unsyncedAfter('.', () => {
+    mkdirSync('a');
+    createNodeDirectory('a/b/c');
+  });
+  assert.equal(unsynced, ['a']);
+});
 
 test("the operator's password is on disk by the time the first key is encrypted", async () => {
   put({ 'akamu.toml': '' });
