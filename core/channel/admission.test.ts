@@ -17,11 +17,8 @@ test('members are admitted, and a leaving member may only respond', () => {
   const admission = new Admission({ ...PROCESS, descriptor: () => node('a'), outdated() {} });
   assert.is(admission.rejection('b', 'request'), 'sender');
   const ids = ['a', 'b', 'gone', 'leaving'];
-  admission.setMembers(
-    ids.map((id) => node(id)),
-    ['gone'],
-    ['leaving'],
-  );
+  const members = ids.map((id) => node(id));
+  admission.setMembers({ members, removed: ['gone'], leaving: ['leaving'] });
   const verdicts = ids.map((id) => admission.rejection(id, 'request'));
   assert.equal(verdicts, ['sender', undefined, 'removed', 'removed']);
   assert.is(admission.rejection('leaving', 'response'), undefined);
@@ -35,7 +32,7 @@ test('a restored node is rejected and learns of its later key, even at a new URL
     descriptor: () => node('b', 1),
     outdated: (it) => learned.push(it),
   });
-  a.setMembers([node('b', 2)], [], []);
+  a.setMembers({ members: [node('b', 2)], removed: [], leaving: [] });
   for (const expected of [[], [node('b', 2)]]) {
     const hello = a.hello('http://moved');
     assert.is(a.conclude('http://moved', hello, b.answer(hello, 'first')), false);

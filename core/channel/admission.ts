@@ -9,6 +9,7 @@ import type { NodeDescriptor } from '../gossip/members/descriptor.ts';
 import { type InquiryRole, supersedes } from '../gossip/members/duplicates.ts';
 import { type Sighting, Sightings } from '../gossip/members/sightings.ts';
 import type { Now } from '../lib/time.ts';
+import type { Members } from '../runtime/host/ports.ts';
 import { refuse } from './refusal.ts';
 import { type Secret, Secrets } from './secrets.ts';
 
@@ -68,13 +69,7 @@ export class Admission {
     return this.#members;
   }
 
-  /** `leaving`: removed members that are being sent their removal notice. */
-  setMembers(
-    members: readonly NodeDescriptor[],
-    removed: readonly string[],
-    leaving: readonly string[],
-    pendingShares: readonly string[] = [],
-  ): void {
+  setMembers({ members, removed, leaving, pendingShares = [] }: Omit<Members, 'kind'>): void {
     const self = this.#local.descriptor().node;
     this.#removed = new Set(removed);
     this.#leaving = new Set(leaving);

@@ -98,7 +98,12 @@ class TestNode {
 
   #setMembers(): void {
     const peerIf = (state: string) => (this.#peerState === state ? [this.peer] : []);
-    this.sessions.setMembers(MEMBERS, peerIf('removed'), peerIf('leaving'), this.#pending);
+    this.sessions.setMembers({
+      members: MEMBERS,
+      removed: peerIf('removed'),
+      leaving: peerIf('leaving'),
+      pendingShares: this.#pending,
+    });
   }
 }
 

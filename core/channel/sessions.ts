@@ -4,7 +4,7 @@
 // same boot of this node, which has seen it, or a later boot, which it does not name.
 // Never here: bytes or cryptography (io/peer/channel). The transport authenticates each header first.
 
-import type { NodeDescriptor } from '../gossip/members/descriptor.ts';
+import type { Members } from '../runtime/host/ports.ts';
 import { Admission, type LocalNode } from './admission.ts';
 import { type FreshnessLimits, requireFresh } from './freshness.ts';
 import { refuse } from './refusal.ts';
@@ -99,19 +99,14 @@ export class Sessions {
     this.#issued = new SessionKeys(() => local.newKey());
   }
 
-  setMembers(
-    descriptors: readonly NodeDescriptor[],
-    removed: readonly string[],
-    leaving: readonly string[],
-    pendingShares?: readonly string[],
-  ): void {
-    this.admission.setMembers(descriptors, removed, leaving, pendingShares);
+  setMembers(update: Omit<Members, 'kind'>): void {
+    this.admission.setMembers(update);
     const { members } = this.admission;
     const kemKeys = new Map([...members].map(([node, { kem }]) => [node, kem]));
     this.#issued.members(kemKeys, this.#local.now());
     for (const node of this.#reportedBoots.keys())
       if (!members.has(node)) this.#reportedBoots.delete(node);
-    for (const node of removed) {
+    for (const node of update.removed) {
       this.#peers.delete(node);
       this.#sealed.received.forget(node);
       this.#fast.received.forget(node);

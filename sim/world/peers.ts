@@ -27,10 +27,10 @@ export class Peers {
     this.calls = new Calls(this.#transport);
   }
 
-  members({ members, removed, leaving, pendingShares }: Members): void {
+  members({ members, removed, leaving, pendingShares = [] }: Members): void {
     const { owner, channel } = this.#transport;
     const shares = hasFeature(owner, 'secret-proofs') ? pendingShares : [];
-    channel.sessions.setMembers(members, removed, leaving, shares);
+    channel.sessions.setMembers({ members, removed, leaving, pendingShares: shares });
     this.clocks.keep(new Set(members.map(({ node }) => node)));
   }
 

@@ -144,17 +144,17 @@ class ThreadedChannel implements Channel {
     return this.#admission.sightings;
   }
 
-  members({ members, removed, leaving, pendingShares }: Omit<Members, 'kind'>): readonly Forged[] {
+  members(update: Omit<Members, 'kind'>): readonly Forged[] {
     const forged: Forged[] = [];
     const authentic: NodeDescriptor[] = [];
-    for (const descriptor of members) {
+    for (const descriptor of update.members) {
       const { node, certificate } = descriptor;
       const known = this.#admission.members.get(node);
       const read = known?.certificate === certificate ? known : readDescriptor(descriptor);
       if ('error' in read) forged.push({ node, error: read.error });
       else authentic.push(read);
     }
-    this.#sessions.setMembers(authentic, removed, leaving, pendingShares);
+    this.#sessions.setMembers({ ...update, members: authentic });
     // A failure of the thread surfaces in the next seal or open.
     this.#thread.run(['members', [...this.#admission.members.values()]]).catch(() => {});
     return forged;

@@ -268,7 +268,7 @@ function nodeOf(keys: NodeKeys, boot: string, members: readonly NodeDescriptor[]
   const local = { process: boot, descriptor: () => keys.descriptor, now: () => now, outdated() {} };
   const sessions = new Sessions({ ...local, secrets: () => [], newKey: () => FAST_KEY }, limits);
   messages.members(members);
-  sessions.setMembers(members, [], []);
+  sessions.setMembers({ members, removed: [], leaving: [] });
   return {
     seal(outgoing: Outgoing, content: string, issueMs: number) {
       return messages.seal(
