@@ -72,6 +72,8 @@ const STOP_NOTICE_TIMEOUT_MS = 2_000;
 /** How long a peer that hangs may delay a status report. */
 const SETTINGS_TIMEOUT_MS = 2_000;
 const OWN_URL_EVERY_MS = 60_000;
+/** While another node responds there, which may be due to a DNS record that is about to change. */
+const TAKEN_URL_EVERY_MS = 5_000;
 /** How much of a peer's error text is quoted, in bytes. */
 const MAX_QUOTED_BYTES = 200;
 
@@ -268,6 +270,7 @@ export class Calls implements PeerPort {
       return undefined;
     });
     const isTaken = found !== undefined && found.node !== node;
+    if (isTaken) this.#ownUrlDueMs = performance.now() + TAKEN_URL_EVERY_MS;
     if (!this.#contactErrors.taken(isTaken ? url : undefined)) return;
     this.#peerLog.log('warn', 'other nodes cannot reach this node', url, { reason: OWN_URL });
   }

@@ -1,4 +1,4 @@
-// Two copies of a node that advertise the same URL, as behind a load balancer.
+// A node's check of its own URL, where a copy or another node may respond, as behind a load balancer.
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -33,7 +33,7 @@ test.after(async () => {
   await end();
 });
 
-async function yieldsAfterCheck(): Promise<boolean> {
+function ownCalls(): Calls {
   const log = createLog({
     level: 'warn',
     format: 'text',
@@ -41,7 +41,11 @@ async function yieldsAfterCheck(): Promise<boolean> {
     now: Date.now,
     write: () => {},
   });
-  const calls = new Calls(own, new PeerLog(log), createMetrics());
+  return new Calls(own, new PeerLog(log), createMetrics());
+}
+
+async function yieldsAfterCheck(): Promise<boolean> {
+  const calls = ownCalls();
   let hasYielded = false;
   await calls.checkOwnUrl(() => {
     hasYielded = true;
@@ -66,6 +70,24 @@ test('a node does not yield to a copy that may be yielding to it', async () => {
     return copy.answerHandshake(body).body;
   };
   assert.not(await yieldsAfterCheck());
+});
+
+test('a URL at which another node responded is checked again within seconds', async () => {
+  const other = channelOf(makeNodeKeys('http://other.test', NOW), []);
+  const calls = ownCalls();
+  const { now } = performance;
+  const isTakenAt = async (monoMs: number, responder: Channel): Promise<boolean> => {
+    performance.now = () => monoMs;
+    route = (body) => responder.answerHandshake(body).body;
+    await calls.checkOwnUrl(() => {});
+    return calls.isOwnUrlTaken;
+  };
+  try {
+    assert.equal([await isTakenAt(0, other), await isTakenAt(5_000, own)], [true, false]);
+  } finally {
+    performance.now = now;
+    calls.close();
+  }
 });
 
 test.run();

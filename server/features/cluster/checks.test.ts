@@ -72,6 +72,28 @@ test('a member with an outdated secret is reported only while it does not sync',
   assert.equal(codesOf({ lastExchangeMs: 86_400_000 }), ['secret-outdated']);
 });
 
+test("an error at this node's URL counts as its own only if another node responds there", () => {
+  const read = readConfig('[gossip]', 'test');
+  assert.ok(read.ok);
+  const codesOf = (change: object, isOwnUrlTaken = false) => {
+    const calls = {
+      skewSecs: new Map(),
+      reasons: new Map([[NODE_A.url, 'an error']]),
+      isOwnUrlTaken,
+      hasCopy: () => false,
+      refusesSecret: () => false,
+      hasOutdatedSecret: () => false,
+    };
+    const status = { ...NODE_A, members: [PEER_B], ...change };
+    const full = withReasons(status as never, calls as never, read.config, undefined);
+    return clusterFindings(full).map(({ code }) => code);
+  };
+  const formerSelf = withPeer({ url: NODE_A.url, reachable: false });
+  assert.equal(codesOf(formerSelf), ['node-unreachable']);
+  assert.equal(codesOf({ strangers: [NODE_A.url] }), [], 'a shared list of peers must be quiet');
+  assert.equal(codesOf({}, true), ['own-url-broken']);
+});
+
 test("one peer's refusal does not hide the outage of another", () => {
   const change = { ...withPeer({ reachable: false }), secretRefusedBy: ['http://c'] };
   assert.equal(

@@ -32,9 +32,12 @@ export function withReasons(
     };
   });
   const away = status.members.filter(({ reachable }) => reachable !== true);
+  // A list of peers that all nodes share has our own URL, which need not work from here.
+  const isOther = (url: string): boolean => url !== status.url;
+  const strangers = status.strangers.filter(isOther);
   // Any other error at our own URL is about a member there, such as this node's old identity.
   const own = isOwnUrlTaken ? [status.url] : [];
-  const urls = [...own, ...status.strangers, ...away.map(({ url }) => url)];
+  const urls = [...own, ...strangers, ...away.map(({ url }) => url).filter(isOther)];
   const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
   const copied = away.filter(({ node }) => hasCopy(node)).map(({ url }) => [url, DUPLICATE_REASON]);
   const readiness = unreadyReason === undefined ? {} : { ready: false, reason: unreadyReason };
@@ -43,6 +46,7 @@ export function withReasons(
     ...status,
     ...readiness,
     members,
+    strangers,
     needsPeer,
     secretRefusedBy: urls.filter(calls.refusesSecret),
     reasons: Object.fromEntries([...known, ...copied]),
