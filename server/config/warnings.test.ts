@@ -88,6 +88,9 @@ const FINE: readonly string[] = [
   // The load balancer of a cluster has its own ports.
   'base_url = "https://ca.test"\nlisten_addr = "[::]:8443"\nca_listen_addr = "[::]:8080"\n' +
     '[ca]\ncrl_url = "http://ca.test/ca/crl"\n[gossip]\n',
+  // All nodes can share one list of peers.
+  '[gossip]\npeers = ["http://127.0.0.2:8081", "http://127.0.0.1:8081"]\n',
+  '[gossip]\nadvertise_url = "http://a:1"\npeers = ["http://a:1", "http://b:1"]\n',
   'listen_addr = "127.0.0.1:0"\n',
   'listen_addr = "[::1]:8443"\n',
   `${PROXIED}[tls]\nenabled = false\n[ca]\ncrl_url = "http://ca.test/ca/crl"\n`,

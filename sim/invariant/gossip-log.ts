@@ -71,10 +71,6 @@ const CAUSES: readonly (readonly [message: string, hasOccurred: (given: Case) =>
   ['too many nodes', () => false],
   ['peer reported too many origins', () => false],
   ['this node was removed', ({ traffic }) => traffic.gossip.membership.isRemoved],
-  [
-    'this peer is the node itself',
-    ({ peer, traffic }) => peer !== traffic.gossip.membership.self.url,
-  ],
   ['another node has the same node ID', hasClone],
   ['another copy of this node is running', hasClone],
   ['serving without peers', ({ world, step }) => world.nodes[step.node]!.startedEmpty === true],

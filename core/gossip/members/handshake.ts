@@ -20,8 +20,6 @@ import { supersedes } from './duplicates.ts';
 import type { Membership, MembershipView } from './membership.ts';
 import { reinstate } from './replacement.ts';
 
-const THIS_NODE = 'this peer is the node itself; remove it from [gossip] peers';
-const OWN_ENTRY = 'skipping this node in [gossip] peers';
 const COPIED =
   'another node has the same node ID, probably from a copied database; ' +
   'one of the two will stop serving, and its log says what to do';
@@ -90,15 +88,14 @@ export function receiveHandshake(
   const { node } = descriptor;
   const peer = url ?? descriptor.url;
   if (node === membership.self.node) {
-    const isHere = descriptor.url === membership.self.url;
-    // Nodes that share one config file all list themselves.
-    const here =
-      peer === descriptor.url ? (['info', OWN_ENTRY] as const) : (['warn', THIS_NODE] as const);
-    const [level, message] = isHere ? here : (['error', COPIED] as const);
-    if (membership.isNewRejection(peer, message)) out.log(level, message, { peer });
-    if (isHere) membership.noteHandshake(url, descriptor);
+    // Nodes that share one list of peers all list themselves, under any of their names.
+    if (descriptor.url === membership.self.url) {
+      membership.noteHandshake(url, descriptor);
+      return;
+    }
+    if (membership.isNewRejection(peer, COPIED)) out.log('error', COPIED, { peer });
     // Keep trying: the operator will replace the copy with another node.
-    else if (url !== null) membership.noteHandshakeFailure(url, COPIED, store.now.monoMs);
+    if (url !== null) membership.noteHandshakeFailure(url, COPIED, store.now.monoMs);
     return;
   }
   if (register(store, out, descriptor)) {

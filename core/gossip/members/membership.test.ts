@@ -190,15 +190,21 @@ test('an unresponsive URL is retried immediately when a new node appears', () =>
   assert.equal(tried(5_001), ['http://alias']);
 });
 
-test('a URL that responds with our own ID is logged as ours, and not called again', () => {
+test('a URL that responds with our own ID is not logged, and not called again', () => {
   const cluster = new Cluster(['a', 'b']);
   const rig = cluster.rig('a');
+  const before = rig.logs.length;
   rig.submit({ kind: 'configure', policy: rig.policy, peers: [urlOf('a')] });
   cluster.run(20);
-  assert.equal(logged(rig, /skipping this node in/), ['info']);
   rig.submit({ kind: 'handshake', url: 'http://alias', descriptor: descriptorOf('a') });
-  assert.equal(logged(rig, /this peer is the node itself/), ['warn']);
+  assert.equal(rig.logs.slice(before), []);
   assert.equal(administer(rig, { kind: 'status' }).body['strangers'], []);
+});
+
+test('a failed handshake at our own URL is not logged', () => {
+  const members = membership([urlOf('self')]);
+  members.noteHandshakeFailure(urlOf('self'), 'connection refused', 1);
+  assert.equal(members.takeChanges(), []);
 });
 
 test('a cloned database is logged once, however often the clone responds', () => {

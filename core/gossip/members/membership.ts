@@ -377,6 +377,8 @@ export class Membership {
     const failures = this.#urls.noteHandshakeFailure(url, monoMs);
     // A peer that answered here before is already known to be unreachable.
     if (failures === undefined) return;
+    // A list that all nodes share has our own URL, which need not work from here.
+    if (url === this.#self.url) return;
     const fields = { peer: url, reason: reason.slice(0, LIMITS.nodeUrlLength) };
     // A peer that starts a little later is found before the warning, so that needs attention.
     const isLogged = failures === 1 || failures === LIMITS.handshakesBeforeWarning;

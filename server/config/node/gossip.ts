@@ -216,21 +216,21 @@ export function gossipErrors({ gossip: settings, baseUrl, admin }: Config): read
   return [...found, { paths: [['gossip', 'peers', front], ['base_url']], message, fix }];
 }
 
-/** Other nodes must be able to reach the listener, and a node cannot be its own peer. */
+/** Other nodes must be able to reach the listener, and a node cannot be its own only peer. */
 function reachability(settings: GossipConfig, admin: Config['admin']): readonly Violation[] {
   const address = parseListenAddress(settings.listenAddr ?? admin.listenAddr);
   const isKnown = address?.kind === 'tcp' && address.port !== 0;
   const url = settings.advertiseUrl ?? (isKnown ? urlOf(address, 'localhost') : undefined);
-  const self = url === undefined ? -1 : settings.peers.indexOf(url);
-  if (self >= 0) {
+  // In a list that all nodes share, its own URL is normal.
+  if (settings.peers.length === 1 && settings.peers[0] === url) {
     return violation(
       [
-        ['gossip', 'peers', self],
+        ['gossip', 'peers', 0],
         ['gossip', 'advertise_url'],
         ['admin', 'listen_addr'],
       ],
       'this node is listed as its own peer',
-      'remove it: list only the other nodes in peers',
+      'remove it, or also list the other nodes',
     );
   }
   if (address === undefined) return [];
