@@ -123,7 +123,7 @@ export interface Context {
   /** Loads the settings of all features. */
   readonly schema: () => Promise<Schema>;
   /** Runs the server until it is told to stop. `reload` reads the configuration again. */
-  readonly serve: (config: Config, log: Log, reload: RereadConfig) => Promise<void>;
+  readonly serve: (loaded: LoadedConfig, log: Log, reload: RereadConfig) => Promise<void>;
   readonly simulator: () => Promise<Simulator>;
   /** An Authorization header for the local server; undefined if this user cannot read its secret. */
   readonly hostProof: (config: Config, request: SignedRequest) => Promise<string | undefined>;

@@ -214,7 +214,7 @@ test('warnings are shown, as text and as data, and change neither exit code nor 
   const { code, out } = await akamu(['config', 'check', '--json']);
   const result = JSON.parse(out) as { ok: boolean; warnings: { line: number }[] };
   assert.equal([code, result.ok, result.warnings[0]?.line], [0, true, 1]);
-  const served = await akamu(['serve'], async (_config, _log, reload) => void reload());
+  const served = await akamu(['serve'], async (_loaded, _log, reload) => void reload());
   const line = /WARN config: base_url uses port 8443.* at="akamu\.toml:1" fix="set /g;
   assert.is(served.err.match(line)?.length, 2, 'at the start, and when the file is read again');
 });
@@ -247,7 +247,7 @@ test('init keeps an existing file unless forced, and leaves no stray files', asy
 test('serve gets the configuration, a log, and a way to read the file again', async () => {
   writeFileSync('akamu.toml', '[log]\nlevel = "debug"\n');
   const levels: unknown[] = [];
-  const outcome = await akamu(['serve'], async (config, log, reload) => {
+  const outcome = await akamu(['serve'], async ({ config }, log, reload) => {
     levels.push(config.log.level);
     log.debug('test', 'here');
     writeFileSync('akamu.toml', '[log]\nlevel = "warn"\n');
@@ -266,7 +266,7 @@ test('serve gets the configuration, a log, and a way to read the file again', as
 test('a config file that disappears is an error, not a return to the defaults', async () => {
   for (const args of [['serve'], ['serve', '--config', 'akamu.toml']]) {
     writeFileSync('akamu.toml', '[server]\nexternal_account_required = true\n');
-    await akamu(args, async (_config, _log, reload) => {
+    await akamu(args, async (_loaded, _log, reload) => {
       rmSync('akamu.toml');
       const again = reload();
       assert.equal(again.ok ? 'defaults' : again.errors[0]!.message, 'no such file');
@@ -275,7 +275,7 @@ test('a config file that disappears is an error, not a return to the defaults', 
 });
 
 test('an ./akamu.toml created after startup is read, and is required from then on', async () => {
-  await akamu(['serve'], async (_config, _log, reload) => {
+  await akamu(['serve'], async (_loaded, _log, reload) => {
     assert.ok(reload().ok);
     writeFileSync('akamu.toml', '[log]\nlevel = "warn"\n');
     const found = reload();

@@ -30,7 +30,7 @@ export async function startServer(values: OptionValues, context: Context): Promi
   log.info('node', 'starting', { version: context.version, config: file ?? 'built-in defaults' });
   logWarnings(loaded, log);
   try {
-    await context.serve(config, log, ({ isQuiet } = {}) => {
+    await context.serve(loaded, log, ({ isQuiet } = {}) => {
       const again = load();
       if (again.ok && !isQuiet) logWarnings(again, log);
       return again;

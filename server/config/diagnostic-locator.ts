@@ -37,28 +37,28 @@ export class DiagnosticLocator {
   }
 
   /** Blames the first of the settings involved that appears in the file. */
-  toDiagnostic({ paths, message, fix }: Violation): Diagnostic {
+  toDiagnostic({ paths, ...problem }: Violation): Diagnostic {
     const path = paths.find((candidate) => this.has(candidate)) ?? paths[0] ?? [];
-    return { path, at: 'value', message, fix };
+    return { path, at: 'value', ...problem };
   }
 
-  /** Sorted by position in the text. */
+  /** Sorted by position in the text. A warning keeps its `reportedAs`. */
   toErrors(diagnostics: readonly Diagnostic[]): readonly ConfigError[] {
     return diagnostics
-      .map((fault) => ({ span: this.#spanOf(fault), fault }))
+      .map(({ path, at, ...problem }) => ({ span: this.#spanOf(path, at), problem }))
       .sort((left, right) => left.span.start - right.span.start)
-      .map(({ span, fault: { message, fix } }, index) => {
-        if (index < MAX_LOCATED) return this.errorAt(span, { message, fix });
-        return { file: this.#file, message, fix, line: 0, column: 0, excerpt: [] };
+      .map(({ span, problem }, index) => {
+        if (index < MAX_LOCATED) return this.errorAt(span, problem);
+        return { file: this.#file, ...problem, line: 0, column: 0, excerpt: [] };
       });
   }
 
-  errorAt(span: Span, { message, fix }: Pick<Diagnostic, 'message' | 'fix'>): ConfigError {
+  errorAt(span: Span, problem: Omit<Violation, 'paths'>): ConfigError {
     this.#isVisible ??= visibleOffsets(this.#schema.keys, this.#text, this.#index);
-    return { file: this.#file, message, fix, ...pointAt(this.#text, span, this.#isVisible) };
+    return { file: this.#file, ...problem, ...pointAt(this.#text, span, this.#isVisible) };
   }
 
-  #spanOf({ path, at }: Diagnostic): Span {
+  #spanOf(path: Path, at: Diagnostic['at']): Span {
     for (let length = path.length; length > 0; length--) {
       const location = this.#index.find(path.slice(0, length));
       if (location === undefined) continue;

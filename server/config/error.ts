@@ -6,6 +6,7 @@
 import { printable } from '../../io/printable.ts';
 import { problemText } from '../../io/problem-text.ts';
 import type { Path, Span } from './locate.ts';
+import type { Violation } from './violation.ts';
 
 export interface ConfigError {
   readonly file: string;
@@ -20,11 +21,9 @@ export interface ConfigError {
 }
 
 /** An error that has not been located in the text yet. */
-export interface Diagnostic {
+export interface Diagnostic extends Omit<Violation, 'paths'> {
   readonly path: Path;
   readonly at: 'key' | 'value';
-  readonly message: string;
-  readonly fix: string;
 }
 
 /** A warning does not prevent startup. */

@@ -7,6 +7,11 @@ export interface Violation {
   readonly paths: readonly Path[];
   readonly message: string;
   readonly fix: string;
+  /**
+   * How `akamu status` shows a config warning: as a warning if it keeps clients out, or through a
+   * finding of its own. Default: as advice.
+   */
+  readonly reportedAs?: 'warning' | 'own finding' | undefined;
 }
 
 export function violation(

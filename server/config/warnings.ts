@@ -5,11 +5,14 @@ import { DiagnosticLocator } from './diagnostic-locator.ts';
 import type { ConfigError } from './error.ts';
 import type { LoadedConfig } from './load.ts';
 import { paddedSecrets } from './padded-secrets.ts';
+import type { Violation } from './violation.ts';
+
+export type ConfigWarning = ConfigError & Pick<Violation, 'reportedAs'>;
 
 /** The warnings in file order. */
-export function collectWarnings(loaded: LoadedConfig): readonly ConfigError[] {
+export function collectWarnings(loaded: LoadedConfig): readonly ConfigWarning[] {
   const emptied = withoutSettings(loaded);
-  if (emptied !== undefined) return [emptied];
+  if (emptied !== undefined) return [{ ...emptied, reportedAs: 'warning' }];
   const { config, file, text, ignored } = loaded;
   const locator = new DiagnosticLocator(config.schema, text, file ?? 'the built-in defaults');
   const found = config.schema.parts.flatMap(({ warnings = [] }) =>

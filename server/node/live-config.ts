@@ -8,8 +8,9 @@ import type { Log } from '../../io/log.ts';
 import type { Config } from '../config/config.ts';
 import { effectiveConfig } from '../config/effective.ts';
 import { type ConfigError, renderErrors } from '../config/error.ts';
-import type { LoadResult, RereadConfig } from '../config/load.ts';
+import type { LoadedConfig, LoadResult, RereadConfig } from '../config/load.ts';
 import { type ReloadChanges, reloadChanges, reloadErrors } from '../config/reload.ts';
+import { type ConfigWarning, collectWarnings } from '../config/warnings.ts';
 import { nodeEvent } from './events.ts';
 
 /** The result of a reload. Settings are named as in the file: `section.key`. */
@@ -39,7 +40,7 @@ export interface Unapplied {
 }
 
 type ReloadPlan =
-  | (ReloadChanges & { readonly ok: true; readonly file: string | undefined })
+  | (ReloadChanges & { readonly ok: true; readonly loaded: LoadedConfig })
   | Extract<Reloaded, { ok: false }>;
 
 interface ReloadPorts {
@@ -52,6 +53,7 @@ interface ReloadPorts {
 
 export class LiveConfig {
   #current: Config;
+  #warnings: readonly ConfigWarning[];
   readonly #started: Config;
   readonly #ports: ReloadPorts;
   /** The last reload left something unapplied, and the file has differed ever since. */
@@ -59,14 +61,20 @@ export class LiveConfig {
   /** As of the last time that the file was valid. */
   #needRestart: readonly string[] = [];
 
-  constructor(current: Config, ports: ReloadPorts) {
-    this.#current = current;
-    this.#started = current;
+  constructor(loaded: LoadedConfig, ports: ReloadPorts) {
+    this.#current = loaded.config;
+    this.#warnings = collectWarnings(loaded);
+    this.#started = loaded.config;
     this.#ports = ports;
   }
 
   get current(): Config {
     return this.#current;
+  }
+
+  /** About the file as it was at the start, or at the last successful reload. */
+  get warnings(): readonly ConfigWarning[] {
+    return this.#warnings;
   }
 
   /** Records a change that the server has itself made to the file, and applied. */
@@ -84,10 +92,11 @@ export class LiveConfig {
       log.error('config', 'reload failed; keeping the previous configuration', { reason });
       return plan;
     }
-    const { file, next, changed, needRestart } = plan;
+    const { loaded, next, changed, needRestart } = plan;
     this.#needRestart = needRestart;
     apply(next);
     this.#current = next;
+    this.#warnings = collectWarnings(loaded);
     log.setLevel(next.log.level);
     report(nodeEvent({ kind: 'config-reloaded', changed: changed.join(', ') || undefined, by }));
     for (const key of needRestart) {
@@ -97,7 +106,7 @@ export class LiveConfig {
     const values = changed.map((key) => [key, valueAt(shown, key)] as const);
     return {
       ok: true,
-      file: file ?? null,
+      file: loaded.file ?? null,
       changed: Object.fromEntries(values),
       needRestart,
     };
@@ -127,7 +136,7 @@ export class LiveConfig {
     // Neither another config file nor another source for a secret is a change of a setting.
     const { externalSecrets, sourceFile } = loaded.config;
     const current = { ...this.#current, externalSecrets, sourceFile };
-    return { ok: true, file: loaded.file, ...reloadChanges(current, loaded.config, this.#started) };
+    return { ok: true, loaded, ...reloadChanges(current, loaded.config, this.#started) };
   }
 }
 

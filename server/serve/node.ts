@@ -23,7 +23,7 @@ import type { Reader } from '../../io/store/reader.ts';
 import type { Store } from '../../io/store/store.ts';
 import { programVersion } from '../cli/run.ts';
 import type { Config } from '../config/config.ts';
-import type { RereadConfig } from '../config/load.ts';
+import type { LoadedConfig, RereadConfig } from '../config/load.ts';
 import { callsPeers } from '../config/node/gossip.ts';
 import {
   type Attestation,
@@ -91,7 +91,7 @@ import { watchCore } from './metrics.ts';
 const VERSION = programVersion();
 
 export interface NodeOptions {
-  readonly config: Config;
+  readonly loaded: LoadedConfig;
   readonly readConfig: RereadConfig;
   readonly store: Store;
   readonly log: Log;
@@ -156,7 +156,8 @@ export class ServerNode {
   #renewals: readonly Renewal[] = [];
 
   static async open(options: NodeOptions): Promise<ServerNode> {
-    const { config, log } = options;
+    const { loaded, log } = options;
+    const { config } = loaded;
     const journal = new Journal(config, log);
     // Before the CAs open, because it may revoke their keys or bring back later ones.
     const store = await journal.open(options.store);
@@ -176,7 +177,8 @@ export class ServerNode {
     checks: readonly Check[],
     attestation?: Attestation,
   ) {
-    const { config, readConfig: read, store } = options;
+    const { loaded, readConfig: read, store } = options;
+    const { config } = loaded;
     const log = logWithNodeNames(options.log, () => {
       // The constructor logs before there is an engine.
       const gossip = this.engine?.running?.node.context.gossip;
@@ -216,11 +218,11 @@ export class ServerNode {
     this.engine.logSigner.opened = this.issuanceLog.opened;
     audit.view = this.engine.operator;
     const apply = (next: Config): void => this.configure(next);
-    const check: ReloadCheck = (current, loaded) =>
+    const check: ReloadCheck = (current, next) =>
       !config.gossip || this.engine.running?.node.hasFeature('eab-policy')
         ? []
-        : unenforceableProfiles(current, loaded);
-    this.live = new LiveConfig(config, { read, check, apply, log, report: audit.report });
+        : unenforceableProfiles(current, next);
+    this.live = new LiveConfig(loaded, { read, check, apply, log, report: audit.report });
     this.#sharer = new FileSharer(log);
     this.#firstNode = this.#createFirstNodeMarker();
     this.caWatch = this.#watchCas(source);

@@ -5,8 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 import { watchConnectionLimits } from '../../io/http/connection-limit.ts';
 import type { Log } from '../../io/log.ts';
 import { preloadNoble } from '../../io/pki/crypto/noble.ts';
-import type { Config } from '../config/config.ts';
-import type { RereadConfig } from '../config/load.ts';
+import type { LoadedConfig, RereadConfig } from '../config/load.ts';
 import { operatorIssuer } from '../features/acme/own-certificates/operator-certificate.ts';
 import { greeting } from '../features/acme/welcome/greeting.ts';
 import { welcomeFirstOperator } from '../features/operators/first-operator.ts';
@@ -30,7 +29,7 @@ const SHUTDOWN_MS = 35_000;
 /** Runs until SIGTERM or SIGINT. Rejects if the server cannot start. */
 export async function serve(
   signals: Signals,
-  config: Config,
+  loaded: LoadedConfig,
   log: Log,
   readConfig: RereadConfig,
 ): Promise<void> {
@@ -41,8 +40,8 @@ export async function serve(
     process.exit(0);
   };
   preloadNoble();
-  await requireFree(config);
-  await run(await Server.open({ config, readConfig, log }), signals);
+  await requireFree(loaded.config);
+  await run(await Server.open({ loaded, readConfig, log }), signals);
   log.info('node', 'stopped');
 }
 

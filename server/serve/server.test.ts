@@ -54,9 +54,10 @@ async function checkStart(listenOnlyWhenReady: boolean): Promise<void> {
     const listening = Object.values(server.listeners.servers).map((each) => each.listening);
     found = [listening, server.node.engine.unreadyReason];
   };
+  const loaded = { ok: true, config, ignored: [], file: undefined, text: '' } as const;
   const server = await Server.open({
-    config,
-    readConfig: () => ({ ok: true, config, ignored: [], file: undefined, text: '' }),
+    loaded,
+    readConfig: () => loaded,
     log: createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write }),
   });
   try {

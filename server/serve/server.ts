@@ -16,9 +16,9 @@ export class Server {
 
   /** Opens the database and the CAs. Call `close` afterwards, even if `start` fails. */
   static async open(options: Omit<NodeOptions, 'store'>): Promise<Server> {
-    const { config, log } = options;
+    const { loaded, log } = options;
     // The database opens first: it says which CAs exist, and so whether keys may be generated.
-    const store = await awaitStore(SCHEMA, config.database, log);
+    const store = await awaitStore(SCHEMA, loaded.config.database, log);
     const cancelWarning = warnIfStartHangs(store, log);
     try {
       logSqliteDriver(store, log);

@@ -99,12 +99,12 @@ export class Member {
     const options = { host: '127.0.0.1', ...given, port: given.port ?? (await freeStablePort()) };
     prepareFolder(options);
     const read = () => loadedConfig(options);
-    const { config } = read();
+    const loaded = read();
     const lines: string[] = [];
     const write = (line: string) => lines.push(line.trimEnd());
-    const { level } = config.log;
+    const { level } = loaded.config.log;
     const server = await Server.open({
-      config,
+      loaded,
       readConfig: read,
       log: createLog({ level, format: 'text', timestamps: false, now: Date.now, write }),
       validator: standInValidator(options.validate),

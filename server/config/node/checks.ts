@@ -111,21 +111,25 @@ export function baseUrlWarnings(config: Config): readonly Violation[] {
   const { hostname, protocol } = url;
   const paths = [['listen_addr'], ['base_url']];
   const isForAll = !isLoopbackHost(hostname);
+  // A proxy may bring clients here all the same.
+  const reportedAs = config.server.trustedProxies.length > 0 ? undefined : 'warning';
   if (isForAll && isLoopbackHost(listener.host)) {
     const message = `base_url points to ${quote(hostname)}, but listen_addr accepts only local connections`;
     const fix = `set listen_addr = "0.0.0.0:${portOf(url)}", unless a local proxy forwards to it`;
-    return [{ paths, message, fix }];
+    return [{ paths, message, fix, reportedAs }];
   }
   if (!isForAll && !isLoopbackHost(listener.host)) {
     const message = `base_url points to ${quote(hostname)}, which clients on other hosts cannot reach`;
     const fix = "use this server's hostname in base_url";
-    return [{ paths: [['base_url'], ['listen_addr']], message, fix }];
+    return [{ paths: [['base_url'], ['listen_addr']], message, fix, reportedAs: 'warning' }];
   }
   if (listener.port === 0 || listener.port === portOf(url) || isBalanced(config)) return [];
   const message = `base_url uses port ${portOf(url)}, but listen_addr uses port ${listener.port}`;
   const host = `${protocol}//${hostname}:${listener.port}`;
   const fix = `set base_url = "${host}", unless you use a proxy or port forwarding`;
-  return [{ paths: [['base_url'], ['listen_addr']], message, fix }];
+  const mismatch = { paths: [['base_url'], ['listen_addr']], message, fix };
+  // Containers and load balancers commonly forward the default port, which the node cannot see.
+  return [url.port === '' ? mismatch : { ...mismatch, reportedAs }];
 }
 
 export function startLimitWarnings({ debug }: Config): readonly Violation[] {

@@ -11,7 +11,6 @@ import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { createLog } from '../../../io/log.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
-import type { LoadResult } from '../../config/load.ts';
 import { openStore } from '../../node/store.ts';
 import { ServerNode } from '../../serve/node.ts';
 import { readConfig } from '../../testing/config.ts';
@@ -56,7 +55,8 @@ key_file = "${this.path(`${folder}/key.pem`)}"\ncert_file = "${this.path(`${fold
       write,
     });
     const store = await openStore(SCHEMA, read.config.database, { mustExist: false });
-    const options = { config: read.config, readConfig: () => read as LoadResult, store, log };
+    const loaded = { ...read, file: undefined, text: '' };
+    const options = { loaded, readConfig: () => loaded, store, log };
     let node: ServerNode | undefined;
     try {
       node = await ServerNode.open(options);

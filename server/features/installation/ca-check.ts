@@ -17,7 +17,7 @@ import type { Signer } from '../../../io/pki/x509/signer.ts';
 import { ServerUnavailable } from '../../../io/store/sql/session.ts';
 import { StoreError } from '../../../io/store/store.ts';
 import type { Config } from '../../config/config.ts';
-import type { FileCheck } from '../../config/file-settings.ts';
+import type { FileCheck, FileWarning } from '../../config/file-settings.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
 import {
   firstSecret,
@@ -183,19 +183,22 @@ function checkSecret(config: Config, report: CheckReport): ClusterSecret | undef
     if (protection === 'password' && !hasPassword) {
       throw new FileError(file, 'is encrypted', SET_PASSWORD, 'ENOKEY');
     }
-    // An operator who keeps a key in a token does not expect a plain secret on disk.
-    if (protection === 'none' && tokenIndex >= 0) {
-      const advice = hasPassword
-        ? 'restart the server'
-        : `if the token only signs, ${SET_PASSWORD}`;
-      report.add(settings, {
-        message: `the cluster secret ${file} is not encrypted`,
-        fix: `${advice}; the next start encrypts the file`,
-      });
-    }
+    for (const warning of plainSecretWarnings(config)) report.add(settings, warning);
     return readSecretFile(file, config.ca)?.secret;
   };
   return report.attempt(settings, read, undefined);
+}
+
+/** An operator who keeps a key in a token does not expect a plain secret on disk. */
+export function plainSecretWarnings(config: Config): readonly FileWarning[] {
+  const file = clusterSecretFile(config);
+  const hasToken = config.ca.some(({ keyFile }) => isTokenUri(keyFile));
+  if (!hasToken || secretFileProtection(file) !== 'none') return [];
+  const advice = config.ca.some(passwordFileOf)
+    ? 'restart the server'
+    : `if the token only signs, ${SET_PASSWORD}`;
+  const fix = `${advice}; the next start encrypts the file`;
+  return [{ message: `the cluster secret ${file} is not encrypted`, fix }];
 }
 
 /** Only a login would show whether the token can supply the secret. */

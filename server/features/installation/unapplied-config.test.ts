@@ -26,7 +26,7 @@ function runningNode() {
     now: Date.now,
     write() {},
   });
-  const live = new LiveConfig(loaded.config, {
+  const live = new LiveConfig(loaded, {
     read,
     check: () => [],
     apply() {},

@@ -6,7 +6,7 @@ import type { LiveConfig, Unapplied } from '../../node/live-config.ts';
 
 declare module '../../health/check.ts' {
   interface CheckContext {
-    readonly live: Pick<LiveConfig, 'unapplied'>;
+    readonly live: Pick<LiveConfig, 'unapplied' | 'warnings'>;
   }
 }
 

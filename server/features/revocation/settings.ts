@@ -5,6 +5,7 @@ import { trimEnd } from '../../../core/lib/text.ts';
 import { parseListenAddress } from '../../../io/address.ts';
 import { quote } from '../../../io/printable.ts';
 import type { Config, Settings } from '../../config/config.ts';
+import type { Path } from '../../config/locate.ts';
 import { isBalanced, isBehindProxy, portOf } from '../../config/node/checks.ts';
 import type { FormatError } from '../../config/setting/format.ts';
 import type { Violation } from '../../config/violation.ts';
@@ -20,7 +21,7 @@ export function crlWarnings(config: Config): readonly Violation[] {
     const url = new URL(ca.crlUrl);
     if (url.hostname !== base.hostname) return [];
     const problem = crlProblem(config, ca, url);
-    return problem ? [{ paths: [['ca', index, 'crl_url'], ['ca_listen_addr']], ...problem }] : [];
+    return problem ? unserved(['ca', index, 'crl_url'], problem) : [];
   });
 }
 
@@ -80,6 +81,10 @@ export function ocspWarnings(config: Config): readonly Violation[] {
     };
     const isHere = trimEnd(url.pathname, '/').endsWith(path);
     const problem = isHere ? portProblem(config, 'ocsp_url', url) : wrongPath;
-    return problem ? [{ paths: [['ca', index, 'ocsp_url'], ['ca_listen_addr']], ...problem }] : [];
+    return problem ? unserved(['ca', index, 'ocsp_url'], problem) : [];
   });
+}
+
+function unserved(path: Path, problem: FormatError): Violation {
+  return { paths: [path, ['ca_listen_addr']], ...problem, reportedAs: 'own finding' };
 }

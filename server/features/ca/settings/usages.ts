@@ -13,10 +13,8 @@ import { leafKeyUsages } from '../authority/leaves/leaf-policy.ts';
 import { findPurpose, isTimeStampingOnly, isUsable } from '../authority/leaves/purposes.ts';
 import { KEY_USAGES, type ProfileConfig, profilesIn, usagesOf } from './profiles.ts';
 
-interface Warning {
+interface Warning extends Omit<Violation, 'paths'> {
   readonly key: 'eku' | 'key_usage';
-  readonly message: string;
-  readonly fix: string;
 }
 
 /** The longest OID that an order can store. */
@@ -27,21 +25,23 @@ export function usageWarnings(config: Config): readonly Violation[] {
     const checks = [ekuWarnings, keyUsageWarnings, timeStampingWarnings];
     return checks
       .flatMap((check) => check(profile))
-      .map(({ key, message, fix }) => ({ paths: [[...path, key], path], message, fix }));
+      .map(({ key, ...warning }) => ({ paths: [[...path, key], path], ...warning }));
   });
 }
 
 function ekuWarnings(profile: ProfileConfig): readonly Warning[] {
   const { purposes } = usagesOf(profile);
   const found: Warning[] = [];
-  const warn = (message: string, fix: string): void => {
-    found.push({ key: 'eku', message, fix });
+  const warn = (message: string, fix: string, reportedAs?: Warning['reportedAs']): void => {
+    found.push({ key: 'eku', message, fix, reportedAs });
   };
   for (const oid of purposes.filter((each) => !isEncodable(each))) {
-    warn(`${oid} is not a valid OID, so no certificate can be issued`, 'correct it, or remove it');
+    const message = `${oid} is not a valid OID, so no certificate can be issued`;
+    warn(message, 'correct it, or remove it', 'warning');
   }
   if (purposes.some(({ length }) => length > MAX_OID_LENGTH)) {
-    warn(`ACME orders fail with an OID of over ${MAX_OID_LENGTH} characters`, 'use a shorter OID');
+    const message = `ACME orders fail with an OID of over ${MAX_OID_LENGTH} characters`;
+    warn(message, 'use a shorter OID', 'warning');
   }
   if (purposes.includes(OID.anyExtendedKeyUsage) && !purposes.some(findPurpose)) {
     warn(
@@ -78,6 +78,7 @@ function keyUsageWarnings(profile: ProfileConfig): readonly Warning[] {
       key: 'key_usage',
       message: `most software rejects these certificates for ${name ?? oid}`,
       fix: `add "${settingOf(needs[0]!)}" to key_usage, or change eku`,
+      reportedAs: 'warning',
     }));
   }
   const refused = keyTypesOf(profile).filter(
@@ -87,7 +88,7 @@ function keyUsageWarnings(profile: ProfileConfig): readonly Warning[] {
   const families = new Set(refused.map((type) => type.split(':')[0]));
   const message = `key_usage does not suit these key types: ${[...families].join(', ')}`;
   const fix = 'add "digital_signature", or list other types in allowed_key_types';
-  return [{ key: 'key_usage', message, fix }];
+  return [{ key: 'key_usage', message, fix, reportedAs: 'warning' }];
 }
 
 function timeStampingWarnings(profile: ProfileConfig): readonly Warning[] {

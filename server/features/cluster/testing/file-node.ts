@@ -9,6 +9,7 @@ import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { configAt } from '../../../cli/testing/node-directory.ts';
+import { renderErrors } from '../../../config/error.ts';
 import type { ServerNode } from '../../../serve/node.ts';
 import { Server } from '../../../serve/server.ts';
 import { loadConfig } from '../../../testing/config.ts';
@@ -83,8 +84,10 @@ ${gossip}\n`;
 
   async launch(): Promise<void> {
     const write = (line: string) => this.lines.push(line);
+    const loaded = loadConfig(this.file);
+    if (!loaded.ok) throw new Error(renderErrors(loaded.errors));
     const server = await Server.open({
-      config: configAt(this.file),
+      loaded,
       readConfig: () => loadConfig(this.file),
       log: createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write }),
       sampleProcess,
