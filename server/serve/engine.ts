@@ -251,6 +251,7 @@ export class ServerEngine implements Engine {
     const gossip = context.gossip!;
     const { log } = this.#policy;
     return {
+      id: context.options.node,
       command: (command, by) => driver.command(command, caller ?? by, sender),
       records: store,
       changeCount: (kind) => driver.changeCount(kind),

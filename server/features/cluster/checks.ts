@@ -8,6 +8,7 @@ import { healthOf, type Problem, type ProblemCode } from './console/health.ts';
 import { VALUES_ROLE } from './drift-values.ts';
 import type { ClusterSide } from './join.ts';
 import { UNMARKED_CHECK } from './mark/check.ts';
+import { MISSING_GOSSIP_CHECK } from './missing-gossip.ts';
 import { withRestartGrace } from './restart-grace.ts';
 import type { ClusterStatus } from './schemas.ts';
 import { withReasons } from './status.ts';
@@ -81,7 +82,12 @@ const replica = check({
   run: ({ node, self }) => replicaFindings(self.name, node.cluster),
 });
 
-export const CLUSTER_CHECKS: readonly Check[] = [cluster, replica, UNMARKED_CHECK];
+export const CLUSTER_CHECKS: readonly Check[] = [
+  cluster,
+  replica,
+  UNMARKED_CHECK,
+  MISSING_GOSSIP_CHECK,
+];
 
 export function replicaFindings(
   name: string,

@@ -76,6 +76,41 @@ test('a config file that does not say that the cluster exists', async () => {
   await followFix(b, 'cluster-unmarked', 'akamu cluster mark');
 });
 
+async function loseGossip(node: FileNode): Promise<void> {
+  node.edit((text) => text.replace(/\[gossip\].*/s, ''));
+  await node.restart();
+}
+
+async function errorsOf({ server: { health } }: FileNode): Promise<readonly string[]> {
+  await health.refresh();
+  return health.findings.filter(({ severity }) => severity === 'error').map(({ code }) => code);
+}
+
+test('a member that has lost its [gossip] section gets it back', async () => {
+  for (const node of Object.values(await pair())) {
+    const { text } = node;
+    await loseGossip(node);
+    assert.equal(await errorsOf(node), ['gossip-missing']);
+    node.edit(() => text);
+    await node.restart();
+    await node.until('have no error', async () => (await errorsOf(node)).length === 0);
+  }
+});
+
+test('the last member, without its [gossip] section, becomes a single node', async () => {
+  const { a, b } = await pair();
+  await lose(a);
+  await loseGossip(b);
+  assert.equal(await errorsOf(b), ['gossip-missing']);
+  b.edit((text) => `${text}[gossip]\n`);
+  await b.restart();
+  const { out } = await b.run('cluster', 'status');
+  await shell(b, /akamu node remove .*/.exec(out)![0]);
+  assert.equal(await errorsOf(b), []);
+  await loseGossip(b);
+  assert.equal(await errorsOf(b), []);
+});
+
 test('an issuance log that has lost one of two voters', async () => {
   const a = await (await FileNode.create(LOG)).start();
   const b = await FileNode.create(`existing_cluster = true\npeers = ["${a.url}"]\n${LOG}`);

@@ -4,8 +4,8 @@
 
 import { isEstablishedIn } from '../../../../core/crdt/metadata.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
-import { descriptorFromRecord, NODE } from '../../../../core/gossip/members/descriptor.ts';
-import { replacedBy } from '../../../../core/gossip/members/replacement.ts';
+import { NODE } from '../../../../core/gossip/members/descriptor.ts';
+import { memberUrl } from '../../../../core/gossip/members/replacement.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import type { Log } from '../../../../io/log.ts';
 import type { Batch, Store } from '../../../../io/store/store.ts';
@@ -68,9 +68,8 @@ export class FirstNodeMarker {
   }
 
   #observe(record: StoredRecord): void {
-    const url = descriptorFromRecord(record)?.url;
-    const hasLeft = NODE.read(record, 'status') === 'removed' || replacedBy(record) !== undefined;
-    if (url === undefined || hasLeft) this.#members.delete(record.id);
+    const url = memberUrl(record);
+    if (url === undefined) this.#members.delete(record.id);
     else this.#members.set(record.id, url);
   }
 

@@ -43,7 +43,7 @@ test("the manual's rehearsal runs next to the node, and leaves nothing behind", 
     .exec(page)![1]!
     .replace('/etc/akamu-backup-passphrase', join(root, 'passphrase'))
     .replaceAll('/etc/akamu-key-password', join(root, 'no-password'))
-    .replace(':18443', `:${await freeStablePort()}`)
+    .replaceAll(':18443', `:${await freeStablePort()}`)
     .replace(':18081', `:${await freeStablePort()}`);
   const program = `#!/bin/sh\nexec '${process.execPath}' '${ENTRY_POINT}' "$@"\n`;
   writeFileSync(join(root, 'akamu'), program, { mode: 0o755 });
