@@ -481,7 +481,10 @@ export class ServerNode {
     }
     if (gossip === undefined) return undefined;
     const url = advertisedUrl(config, hostname());
-    const settings = () => ({ ...sharedSettings(this.live.current), journal: this.journal.report });
+    const settings = () => ({
+      ...sharedSettings(this.live.current),
+      journal: this.journal.peerReport,
+    });
     return { config: gossip, url, tls: this.#outbound.to('peers'), log, metrics, settings };
   }
 }

@@ -47,7 +47,7 @@ export interface WriterOptions {
   readonly trustedMs: () => number;
   /** The IDs of the journals that the boot saw. Any other is on a volume that was mounted later. */
   readonly seen?: readonly string[];
-  /** Set if the boot did not find the database's journal, or only an older copy. It is the database's time. */
+  /** Set if the boot found no journal of the database, or only an older copy. See `AsideFile.sinceMs`. */
   readonly missingSinceMs?: number | undefined;
   /** If the file vanishes, its volume may have been unmounted. */
   readonly hasOwnVolume?: boolean;

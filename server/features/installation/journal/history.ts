@@ -37,7 +37,7 @@ import { convertMarker, recordsIn } from './marker.ts';
 export interface Journals extends Sources {
   /** Those that are held from now on, and may be this node's from a later time than the database. */
   readonly newer: readonly Source[];
-  /** Set if a journal is missing, or is an older copy: the time from which it is. 0 if that is unknown. */
+  /** If a journal is missing or is an older copy: since when withdrawals may be lost, or 0 if unknown. */
   readonly missingSinceMs: number | undefined;
   readonly marker?: Marker;
   readonly heldMarker?: Marker;

@@ -99,7 +99,7 @@ export class Journal implements Fallible {
   #readError: string | undefined;
   /** The node may be writing to an empty mount point. */
   #mayLackVolume = false;
-  /** As it is stored. */
+  /** The stored one, which may be over or accepted. */
   #loss: Loss | undefined;
 
   constructor(config: Config, log: Log) {
@@ -127,7 +127,7 @@ export class Journal implements Fallible {
     };
   }
 
-  get report(): PeerReport {
+  get peerReport(): PeerReport {
     const { isAccepted, writes, acceptedMs = 0 } = this.#loss ?? NO_LOSS;
     const timeline = this.#writer?.memory.timeline ?? [];
     return {
@@ -245,6 +245,7 @@ export class Journal implements Fallible {
     await acceptLostRows(this.#store!);
     await this.#endLoss({ acceptedMs: Date.now() });
     for (const aside of await this.asideFiles()) await dismissAside(aside);
+    this.#mayLackVolume = false;
   }
 
   /** Stops reporting what these peers have supplied, or an operator has accepted there. */
