@@ -101,6 +101,9 @@ test('the last member, without its [gossip] section, becomes a single node', asy
   const { a, b } = await pair();
   await lose(a);
   await loseGossip(b);
+  // Longer than tombstones last.
+  skipTime(30 * 86_400_000);
+  await b.restart();
   assert.equal(await errorsOf(b), ['gossip-missing']);
   b.edit((text) => `${text}[gossip]\n`);
   await b.restart();
