@@ -9,9 +9,10 @@ export interface Violation {
   readonly fix: string;
   /**
    * How `akamu status` shows a config warning: as a warning if it keeps clients out, or through a
-   * finding of its own. Default: as advice.
+   * finding of its own. Default: as advice. `warning if unused` becomes advice once a client has
+   * registered, or the node has been in a cluster, because then a load balancer may be in front.
    */
-  readonly reportedAs?: 'warning' | 'own finding' | undefined;
+  readonly reportedAs?: 'warning' | 'warning if unused' | 'own finding' | undefined;
 }
 
 export function violation(

@@ -111,7 +111,7 @@ export function baseUrlWarnings(config: Config): readonly Violation[] {
   const { hostname, protocol } = url;
   const paths = [['listen_addr'], ['base_url']];
   const isForAll = !isLoopbackHost(hostname);
-  // A proxy may bring clients here all the same.
+  // A proxy may still bring clients here.
   const reportedAs = config.server.trustedProxies.length > 0 ? undefined : 'warning';
   if (isForAll && isLoopbackHost(listener.host)) {
     const message = `base_url points to ${quote(hostname)}, but listen_addr accepts only local connections`;
@@ -127,9 +127,9 @@ export function baseUrlWarnings(config: Config): readonly Violation[] {
   const message = `base_url uses port ${portOf(url)}, but listen_addr uses port ${listener.port}`;
   const host = `${protocol}//${hostname}:${listener.port}`;
   const fix = `set base_url = "${host}", unless you use a proxy or port forwarding`;
-  const mismatch = { paths: [['base_url'], ['listen_addr']], message, fix };
   // Containers and load balancers commonly forward the default port, which the node cannot see.
-  return [url.port === '' ? mismatch : { ...mismatch, reportedAs }];
+  const level = reportedAs && url.port === '' ? 'warning if unused' : reportedAs;
+  return [{ paths: [['base_url'], ['listen_addr']], message, fix, reportedAs: level }];
 }
 
 export function startLimitWarnings({ debug }: Config): readonly Violation[] {

@@ -26,7 +26,7 @@ const CASES: readonly (readonly [text: string, ...codes: readonly string[]])[] =
   [`${REMOTE}[server]\ntrusted_proxies = ["127.0.0.1/32"]`, ADVICE],
   ['listen_addr = "0.0.0.0:8443"', WARNING],
   ['listen_addr = "127.0.0.1:9443"', WARNING],
-  [`${REMOTE}listen_addr = "0.0.0.0:8443"`, ADVICE],
+  [`${REMOTE}listen_addr = "0.0.0.0:8443"`, WARNING],
   [`${REMOTE}listen_addr = "0.0.0.0:443"`],
   [`${PROFILE}eku = ["1.40.1"]`, WARNING],
   [`${PROFILE}eku = ["server_auth"]\nkey_usage = ["key_encipherment"]`, WARNING],
@@ -36,7 +36,8 @@ const CASES: readonly (readonly [text: string, ...codes: readonly string[]])[] =
   ['[ca]\ncrl_url = "https://localhost:8443/crl"\nocsp_url = "https://localhost:8443/ocsp"'],
 ];
 
-function runningNode(first: string) {
+/** `kinds` are those of which its database has a record. */
+function runningNode(first: string, kinds: readonly string[] = []) {
   let text = first;
   const read = () => {
     const result = readConfig(text, 'akamu.toml');
@@ -52,7 +53,8 @@ function runningNode(first: string) {
     write() {},
   });
   const live = new LiveConfig(loaded, { read, check: () => [], apply() {}, log, report() {} });
-  const findings = () => runChecks([CONFIG_WARNINGS_CHECK], { live, config: live.current });
+  const node = { records: { select: async ({ kind }) => kinds.filter((each) => each === kind) } };
+  const findings = () => runChecks([CONFIG_WARNINGS_CHECK], { live, node, config: live.current });
   return {
     reload: (next: string): void => {
       text = next;
@@ -68,6 +70,12 @@ for (const [text, ...codes] of CASES) {
     assert.equal(await runningNode(text).codes(), codes);
   });
 }
+
+test('a default port that may be forwarded is advice once the node has had clients or peers', async () => {
+  const text = `${REMOTE}listen_addr = "0.0.0.0:8443"`;
+  for (const kind of ['account', 'node'])
+    assert.equal(await runningNode(text, [kind]).codes(), [ADVICE]);
+});
 
 test('a finding lasts until a reload succeeds with a file that lacks its cause', async () => {
   const { reload, codes } = runningNode('[log]');

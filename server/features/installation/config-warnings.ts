@@ -1,8 +1,11 @@
 // Shows the warnings of `akamu config check` as findings, unless they have one of their own.
 // Never here: which warning is how severe, which its declaration says (config/violation.ts).
 
+import { ACCOUNT } from '../../../core/features/acme/records/kinds.ts';
+import { NODE } from '../../../core/gossip/members/descriptor.ts';
 import { groupBy } from '../../api/find.ts';
 import { type Check, check } from '../../health/check.ts';
+import type { OperatorView } from '../../node/engine.ts';
 import { plainSecretWarnings } from './ca-check.ts';
 
 export const CONFIG_WARNINGS_CHECK: Check = check({
@@ -19,16 +22,20 @@ export const CONFIG_WARNINGS_CHECK: Check = check({
       doc: '`akamu config check` warns that a setting has no effect, or may be a mistake.',
     },
   },
-  run: ({ live, config, self }) => {
+  run: async ({ live, config, self, node }) => {
     const file = config.sourceFile;
     const secret = plainSecretWarnings(config).map((each) => ({ ...each, line: 0 }));
     const shown = [...live.warnings, ...secret].filter((each) => each.reportedAs !== 'own finding');
+    const isUnused =
+      shown.some((each) => each.reportedAs === 'warning if unused') && (await hasNoPast(node));
     // Several settings can have the same warning, and their lines change with every edit.
     return [...groupBy(shown, ({ message }) => message)].map(([subject, same]) => {
       const { reportedAs, fix } = same[0]!;
       const places = same.map(({ line }) => (line === 0 ? file : `${file}:${line}`));
+      const isBlocking =
+        reportedAs === 'warning' || (reportedAs === 'warning if unused' && isUnused);
       return {
-        code: reportedAs === 'warning' ? 'config-blocks-clients' : 'config-doubtful',
+        code: isBlocking ? 'config-blocks-clients' : 'config-doubtful',
         subject,
         message: `In the config of ${self.name}, ${subject}`,
         details: [places.join(', ')],
@@ -37,3 +44,9 @@ export const CONFIG_WARNINGS_CHECK: Check = check({
     });
   },
 });
+
+async function hasNoPast(node: OperatorView): Promise<boolean> {
+  if (node === 'stopped') return false;
+  const found = [ACCOUNT, NODE].map(({ name }) => node.records.select({ kind: name, limit: 1 }));
+  return (await Promise.all(found)).flat().length === 0;
+}
