@@ -2,17 +2,13 @@
 // Invariant: without the database, no chain is judged, because it may have been replaced there.
 
 import { existsSync } from 'node:fs';
-import { withSuccessors } from '../../../core/features/ca/rollover.ts';
-import { equalBytes } from '../../../core/lib/bytes.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { FileError } from '../../../io/files/operator-file.ts';
 import type { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { readCertificates } from '../../../io/pki/credentials.ts';
 import { passwordFileOf, SET_PASSWORD } from '../../../io/pki/signer/password.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
-import { isSelfIssued } from '../../../io/pki/x509/certificate.ts';
 import { isInMemory } from '../../../io/pki/x509/keys.ts';
-import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
 import type { Signer } from '../../../io/pki/x509/signer.ts';
 import { ServerUnavailable } from '../../../io/store/sql/session.ts';
 import { StoreError } from '../../../io/store/store.ts';
@@ -26,13 +22,13 @@ import {
 } from '../ca/authority/files/cluster-secret-file.ts';
 import type { CaFiles } from '../ca/authority/files/create.ts';
 import { openKey } from '../ca/authority/files/read.ts';
-import { readableCertificates } from '../ca/authority/history/chain-record.ts';
 import { awaitsClusterData } from '../ca/existing-cluster.ts';
 import { type Authorities, missingKeyError } from '../ca/issuers.ts';
 import { withJournal } from '../ca/journal.ts';
 import type { FilesByCa } from '../ca/loader.ts';
 import { tryNextKey } from '../ca/next-keys.ts';
 import { plannedConstraints, previewCa, previewFiles } from '../ca/preview.ts';
+import { serverChainWarnings } from '../ca/server-chain.ts';
 import { type CaConfig, clusterSecretFile, defaultFirst } from '../ca/settings/cas.ts';
 import { ownNameWarnings, type StartWarning, startWarnings } from '../ca/start-warnings.ts';
 import { type CaDatabase, peekCaDatabase } from '../ca/stored.ts';
@@ -222,19 +218,8 @@ function openNextKeys(config: Config, ca: CaConfig, report: CheckReport): readon
   });
 }
 
-/** Clients trust the root, so a certificate from one of our intermediates must come with it. */
 function checkServerChain({ tls }: Config, authorities: Authorities, report: CheckReport): void {
   if (!tls.enabled || tls.certFile === undefined || isCredential(tls.certFile)) return;
-  const sent = readableCertificates({ pem: readCertificates(tls.certFile) });
-  const isIncomplete = [...authorities.values()]
-    .flatMap(withSuccessors)
-    .map(({ issuer }) => issuer.certificate)
-    .filter((issuer) => !isSelfIssued(issuer) && sent.some((each) => isSignedBy(each, issuer)))
-    .some((issuer) => !sent.some(({ spki }) => equalBytes(spki, issuer.spki)));
-  if (!isIncomplete) return;
-  report.add([[['tls', 'cert_file'], tls.certFile]], {
-    message: "the server certificate's file lacks the intermediate, so clients cannot verify it",
-    fix: 'use the full chain',
-    blocksClients: true,
-  });
+  for (const warning of serverChainWarnings(readCertificates(tls.certFile), authorities))
+    report.add([[['tls', 'cert_file'], tls.certFile]], warning);
 }

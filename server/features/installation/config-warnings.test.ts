@@ -4,6 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Selection } from '../../../core/crdt/columns.ts';
+import { NO_EVENT } from '../../../core/crdt/record.ts';
 import { createLog } from '../../../io/log.ts';
 import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
@@ -53,7 +55,9 @@ function runningNode(first: string, kinds: readonly string[] = []) {
     write() {},
   });
   const live = new LiveConfig(loaded, { read, check: () => [], apply() {}, log, report() {} });
-  const node = { records: { select: async ({ kind }) => kinds.filter((each) => each === kind) } };
+  const select = async ({ kind }: Selection) =>
+    kinds.includes(kind) ? [{ kind, id: '1', fields: {}, dot: NO_EVENT }] : [];
+  const node = { records: { select } };
   const findings = () => runChecks([CONFIG_WARNINGS_CHECK], { live, node, config: live.current });
   return {
     reload: (next: string): void => {

@@ -7,6 +7,9 @@ import { groupBy } from '../../api/find.ts';
 import { type Check, check } from '../../health/check.ts';
 import type { OperatorView } from '../../node/engine.ts';
 import { plainSecretWarnings } from './ca-check.ts';
+import { unitWarnings } from './journal/volume-check.ts';
+import { InstalledService } from './systemd/installed-service.ts';
+import { thisSystem } from './systemd/system.ts';
 
 export const CONFIG_WARNINGS_CHECK: Check = check({
   finds: {
@@ -24,8 +27,13 @@ export const CONFIG_WARNINGS_CHECK: Check = check({
   },
   run: async ({ live, config, self, node }) => {
     const file = config.sourceFile;
-    const secret = plainSecretWarnings(config).map((each) => ({ ...each, line: 0 }));
-    const shown = [...live.warnings, ...secret].filter((each) => each.reportedAs !== 'own finding');
+    const service = config.server.journalDir
+      ? InstalledService.find(file, thisSystem())
+      : undefined;
+    const ofHost = [...plainSecretWarnings(config), ...unitWarnings(config, service)];
+    const shown = [...live.warnings, ...ofHost.map((each) => ({ ...each, line: 0 }))].filter(
+      (each) => each.reportedAs !== 'own finding',
+    );
     const isUnused =
       shown.some((each) => each.reportedAs === 'warning if unused') && (await hasNoPast(node));
     // Several settings can have the same warning, and their lines change with every edit.

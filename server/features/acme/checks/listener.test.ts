@@ -8,7 +8,7 @@ import { codesOf } from '../../../testing/checks.ts';
 import { withMembers } from '../../../testing/members.ts';
 import { LISTENER_CHECK } from './listener.ts';
 
-test('a certificate that is for another host or about to expire is reported', () =>
+test('a certificate that is for another host, about to expire or without its intermediate is reported', () =>
   withMembers(async (start) => {
     const member = await start('a');
     const client = new AcmeClient();
@@ -18,17 +18,20 @@ test('a certificate that is for another host or about to expire is reported', ()
       formerBaseUrls: [],
       tls: { certFile: 'tls.pem' },
     };
-    const found = async (name: string, days: number) => {
-      const { pem: listenerCertificate } = await client.certificate([member], name);
+    const found = async (name: string, days: number, edit = (pem: string) => pem) => {
+      const { pem } = await client.certificate([member], name);
       return codesOf([LISTENER_CHECK], {
         config,
-        listenerCertificate,
+        authorities: member.authorities,
+        listenerCertificate: edit(pem),
         nowMs: Date.now() + days * DAY_MS,
       });
     };
     assert.equal(await found('other.example.com', 0), ['tls-certificate']);
     assert.equal(await found('ca.example.com', 85), ['tls-certificate']);
     assert.equal(await found('ca.example.com', 0), []);
+    const leafOnly = (pem: string) => pem.slice(0, pem.lastIndexOf('-----BEGIN'));
+    assert.equal(await found('ca.example.com', 0, leafOnly), ['tls-certificate']);
   }));
 
 test.run();

@@ -2,6 +2,7 @@
 
 import { check } from '../../../health/check.ts';
 import { certificateWarnings } from '../../../http/tls.ts';
+import { serverChainWarnings } from '../../ca/server-chain.ts';
 
 declare module '../../../health/check.ts' {
   interface CheckContext {
@@ -19,10 +20,13 @@ export const LISTENER_CHECK = check({
       doc: 'Clients reject the certificate in `[tls] cert_file`, or soon will.',
     },
   },
-  run: ({ listenerCertificate, config, self, nowMs }) => {
+  run: ({ listenerCertificate, authorities, config, self, nowMs }) => {
     const { certFile } = config.tls;
     if (certFile === undefined || listenerCertificate === undefined) return [];
-    const warnings = certificateWarnings(listenerCertificate, config, nowMs);
+    const warnings = [
+      ...certificateWarnings(listenerCertificate, config, nowMs),
+      ...serverChainWarnings(listenerCertificate, authorities),
+    ];
     if (warnings.length === 0) return [];
     return [
       {

@@ -96,7 +96,14 @@ function timeStampingWarnings(profile: ProfileConfig): readonly Warning[] {
   if (!purposes.includes(OID.timeStamping)) return [];
   if (!isTimeStampingOnly(purposes)) {
     const message = 'OpenSSL rejects time_stamping with any other eku (RFC 3161 §2.3)';
-    return [{ key: 'eku', message, fix: 'give time_stamping a profile of its own' }];
+    return [
+      {
+        key: 'eku',
+        message,
+        fix: 'give time_stamping a profile of its own',
+        reportedAs: 'warning',
+      },
+    ];
   }
   return issuedUsages(profile)
     .filter((usage) => !isUsable(purposes, [usage]))
@@ -105,6 +112,7 @@ function timeStampingWarnings(profile: ProfileConfig): readonly Warning[] {
       key: 'key_usage',
       message: `OpenSSL rejects time_stamping with ${name}`,
       fix: `remove "${name}" from key_usage`,
+      reportedAs: 'warning',
     }));
 }
 

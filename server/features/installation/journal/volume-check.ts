@@ -2,6 +2,7 @@
 // Invariant: nothing touches the directory synchronously until it has responded.
 
 import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { errorCode, errorMessage } from '../../../../core/lib/errors.ts';
 import { volumeOf } from '../../../../io/files/volume.ts';
 import type { Config } from '../../../config/config.ts';
@@ -21,14 +22,22 @@ export async function journalWarnings(
 ): Promise<readonly Violation[]> {
   const location = journalLocation(config);
   if (location === undefined) return [];
-  const found = [await directoryWarning(config, location, service)];
-  if (config.server.journalDir !== undefined && service?.requires(location.directories[0])) {
-    found.push({
-      message: "systemd will not start the service while the journal's volume is missing",
-      fix: 'run akamu service install; in a unit or drop-in of your own, put "-" before the path in ReadWritePaths, and remove it from RequiresMountsFor',
-    });
-  }
+  const found = [
+    await directoryWarning(config, location, service),
+    ...unitWarnings(config, service),
+  ];
   return found.flatMap((each) => (each ? { ...each, paths: [['server', 'journal_dir']] } : []));
+}
+
+export function unitWarnings(
+  { server }: Config,
+  service: InstalledService | undefined,
+): readonly Warning[] {
+  if (server.journalDir === undefined || !service?.requires(resolve(server.journalDir))) return [];
+  const message = "systemd will not start the service while the journal's volume is missing";
+  const fix =
+    'run akamu service install; in a unit or drop-in of your own, put "-" before the path in ReadWritePaths, and remove it from RequiresMountsFor';
+  return [{ message, fix }];
 }
 
 /** Why the journal's directory hangs or fails, if it does. It may be missing, or closed to this user. */
