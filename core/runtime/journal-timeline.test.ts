@@ -7,7 +7,10 @@ import {
   completeUntilMs,
   condense,
   endsBefore,
+  extend,
+  MAX_DOWNTIME_MS,
   MAX_MILESTONES,
+  type Milestone,
   type Timeline,
   uptimes,
 } from './journal-timeline.ts';
@@ -57,14 +60,29 @@ test('condensing never moves the start of a loss forward, and keeps the uptimes'
 
 test('a long history stays short, and dates a loss to a tenth of its age', () => {
   const timeline = timelineOf(Array(50_000).fill({ pauseMs: 1_000, restarts: false }));
-  const condensed = condense(timeline);
-  assert.ok(condensed.length < 200, `${condensed.length} milestones`);
+  const growing: Milestone[] = [];
+  for (const each of timeline) extend(growing, each);
+  const condensed = condense(growing);
+  assert.ok(
+    growing.length < 8 * MAX_MILESTONES && condensed.length < 200,
+    `${condensed.length} milestones`,
+  );
   for (const ageSecs of [5, 500, 40_000]) {
     const errorMs =
       (50_000 - ageSecs) * 1_000 -
       completeUntilMs(condensed, new Map([['a.1', 50_000 - ageSecs]]))!;
     assert.ok(errorMs >= 0 && errorMs <= ageSecs * 100, `${errorMs} ms off at ${ageSecs} s`);
   }
+});
+
+test('uptimes go back over restarts, but not over a long downtime', () => {
+  const pauses = [0, 10, MAX_DOWNTIME_MS + 1, 10, MAX_DOWNTIME_MS, 10];
+  const timeline = timelineOf(pauses.map((pauseMs, at) => ({ pauseMs, restarts: at % 2 === 0 })));
+  const [, , start, stop, restart] = timeline.map(({ atMs }) => atMs);
+  assert.equal(uptimes(timeline, Infinity), [
+    { fromMs: start, toMs: stop },
+    { fromMs: restart, toMs: Infinity },
+  ]);
 });
 
 test('a crash loop drops the oldest boots, which then count as included', () => {

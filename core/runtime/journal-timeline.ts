@@ -24,6 +24,14 @@ export interface Period {
 export const MAX_MILESTONES = 1_000;
 /** Milestones are merged if the time between them is a smaller part of their age. */
 const RESOLUTION = 1 / 20;
+/** A peer that was down for longer may have missed another node's last writes. */
+export const MAX_DOWNTIME_MS = 300_000;
+
+/** Adds a milestone, and condenses the timeline once it is long. */
+export function extend(timeline: Milestone[], milestone: Milestone): void {
+  if (timeline.push(milestone) < 8 * MAX_MILESTONES) return;
+  timeline.splice(0, Infinity, ...condense(timeline));
+}
 
 export function condense(timeline: Timeline): Milestone[] {
   const newestFirst = timeline.toReversed();
@@ -56,11 +64,15 @@ export function completeUntilMs(timeline: Timeline, vector: VersionVector): numb
   return covered.some(({ written }) => written.size > 0) ? covered.at(-1)!.atMs : undefined;
 }
 
-/** One period for each boot. The last boot is still running. */
+/** One period for each boot since the last long downtime. The last boot is still running. */
 export function uptimes(timeline: Timeline, nowMs: number): readonly Period[] {
-  const periods = new Map<string, Period>();
-  const now = timeline.slice(-1).map((last) => ({ ...last, atMs: nowMs }));
-  for (const { boot, atMs } of [...timeline, ...now])
-    periods.set(boot, { fromMs: periods.get(boot)?.fromMs ?? atMs, toMs: atMs });
-  return [...periods.values()];
+  let periods: Period[] = [];
+  for (const [at, { boot, atMs }] of timeline.entries()) {
+    const toMs = at === timeline.length - 1 ? nowMs : atMs;
+    const previous = timeline[at - 1];
+    if (previous?.boot === boot) periods.push({ ...periods.pop()!, toMs });
+    else if (atMs - (previous?.atMs ?? 0) <= MAX_DOWNTIME_MS) periods.push({ fromMs: atMs, toMs });
+    else periods = [{ fromMs: atMs, toMs }];
+  }
+  return periods;
 }

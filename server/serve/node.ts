@@ -481,9 +481,9 @@ export class ServerNode {
     }
     if (gossip === undefined) return undefined;
     const url = advertisedUrl(config, hostname());
-    const settings = () => ({
+    const settings = async () => ({
       ...sharedSettings(this.live.current),
-      journal: this.journal.peerReport,
+      journal: await this.journal.peerReport(),
     });
     return { config: gossip, url, tls: this.#outbound.to('peers'), log, metrics, settings };
   }

@@ -47,7 +47,7 @@ export interface PeerSide {
   /** Derives one key for each rotation, newest first. */
   readonly clusterSecrets: () => readonly Uint8Array[];
   /** The cluster's shared settings, for a joining node. */
-  readonly settings: () => SharedSettings;
+  readonly settings: () => Promise<SharedSettings>;
 }
 
 /** `alone`: single-node mode (no [gossip] section). `stopped`: the node is out of service. */
@@ -104,7 +104,7 @@ const ENDPOINTS = {
     if (!status?.ok) throw new ExchangeError('stopped');
     const { url, members } = status.value;
     const urls = [url, ...members.map((member) => member.url)];
-    return { body: answerJoinRequest(secrets[0]!, body, { ...settings(), urls }) };
+    return { body: answerJoinRequest(secrets[0]!, body, { ...(await settings()), urls }) };
   },
 } as const satisfies { readonly [name in GossipPathName]: Endpoint };
 

@@ -63,7 +63,7 @@ export interface ClusterSide {
   readonly peerNameAt: (url: string) => string;
   /** The URLs of the peers that the cluster was founded without. */
   readonly missingPeers: () => readonly string[];
-  /** Those of the peer at this URL, unvalidated. */
+  /** The shared settings and the journal's report of the peer at this URL, unvalidated. */
   readonly fetchSettings: (url: string) => Promise<unknown>;
   /** The shared settings that differ, with their values. It may call the peers that differ. */
   readonly describeDrift: (config: Config) => Promise<readonly SettingDrift[]>;
@@ -82,7 +82,7 @@ export interface ClusterOptions {
   readonly log: Log;
   readonly metrics: Metrics;
   /** The settings that all nodes must share, from the active configuration. */
-  readonly settings: () => SharedSettings;
+  readonly settings: () => Promise<SharedSettings>;
 }
 
 /** The parts of a clustered node outside its core. */

@@ -7,6 +7,7 @@ import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
 import type { Config } from '../../config/config.ts';
 import { readLineage } from '../../node/journal/lineage.ts';
 import type { Stamp } from '../../node/journal/lines.ts';
+import { readStamp } from '../../node/journal/stamped-store.ts';
 import { recordsIn } from './backup-keys.ts';
 import { hasNotedBackup } from './last-backup.ts';
 
@@ -15,7 +16,7 @@ export interface BackupSource {
   readonly name: string;
   readonly hasPeers: boolean;
   /** What a journal must include, unless it is older than the backup. */
-  readonly journal: Stamp['saved'];
+  readonly saved: Stamp['saved'];
 }
 
 export async function readSource(backup: Backup, config: Config): Promise<BackupSource> {
@@ -25,14 +26,15 @@ export async function readSource(backup: Backup, config: Config): Promise<Backup
   const own = nodes.find(({ id }) => id === self);
   const { label } = readAnnouncement(own && NODE.stored(own, 'announcement'));
   const { createdMs: atMs = 0 } = backup;
-  // An idle node writes no stamps. But if the journal's disk has no trace of the backup, the node has
-  // outlived that copy of the journal.
-  const isDiskOlder = config.server.journalDir === undefined && !hasNotedBackup(config, atMs);
+  // An idle node writes few stamps. But if it was running, and the journal's disk has no trace of the
+  // backup, it has outlived that copy of the journal.
+  const { isRunning } = (await readStamp(backup)).stamp ?? {};
+  const isDiskOlder = isRunning && !config.server.journalDir && !hasNotedBackup(config, atMs);
   return {
     name: own
       ? `${label?.name ?? self} at ${descriptorFromRecord(own)?.url}`
       : `a single node${host === undefined ? '' : ` on the host ${host}`}`,
     hasPeers: nodes.some((each) => each !== own && memberUrl(each) !== undefined),
-    journal: named && { ...named, count: named.count + (isDiskOlder ? 1 : 0), atMs },
+    saved: named && { ...named, count: named.count + (isDiskOlder ? 1 : 0), atMs },
   };
 }

@@ -11,11 +11,12 @@ import { NOTICE } from '../../../core/features/acme/records/kinds.ts';
 import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { createNodeFile } from '../../../io/files/ownership.ts';
+import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
 import type { Config } from '../../config/config.ts';
 import type { CheckContext } from '../../health/check.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { clusterSecretFile } from '../ca/settings/cas.ts';
-import type { RestorePlan } from './restore-plan.ts';
+import type { SavedFiles } from './node-files.ts';
 
 /** The files with the time of the last backup, by what it included. Scripts may write `data`. */
 const TIME_FILES = { keys: 'last-backup', data: 'last-data-backup' } as const;
@@ -42,7 +43,7 @@ export function hasNotedBackup(config: Config, sinceMs: number): boolean {
  * written are no newer than the backup. A key that was already in place keeps its own time.
  */
 export async function noteRestoredBackup(
-  { config, backup: { createdMs }, saved }: RestorePlan,
+  { config, backup: { createdMs }, saved }: { config: Config; backup: Backup; saved: SavedFiles },
   written: readonly string[],
 ): Promise<void> {
   if (createdMs === undefined) return;

@@ -266,6 +266,15 @@ test('a restore names the node, and warns of an older journal even if the node w
   assert.not.match(await status(), /journal-replaced|data-loss/);
 });
 
+test('the journal of a stopped node is complete, even on a disk that has seen no backup', async () => {
+  await node.stop();
+  await akamu('backup ../stopped');
+  for (const name of ['last-backup', 'last-data-backup']) rmSync(join('ca', name));
+  assert.not.match(await restore('../stopped'), 'warning: the backup');
+  await node.start();
+  assert.not.match(await status(), /journal-replaced|data-loss/);
+});
+
 test('even after forgetting, the key stays revoked and the admin API stays closed', async () => {
   await restore('../night');
   assert.match(await akamu('journal forget --yes'), /forget CA key.*keep CA revocation/s);

@@ -95,7 +95,7 @@ export async function planRestore(backup: Backup, options: PlanOptions): Promise
       config,
       records: backup.count(COUNT_RECORDS),
       files: [...files.map(({ path }) => path), ...(target.isNew ? [target.file!] : [])],
-      ...(await previewStart(backup, source.journal, config, (message) => warnings.push(message))),
+      ...(await previewStart(backup, source.saved, config, (message) => warnings.push(message))),
       ...(await compareWithCurrent(backup, schema, target)),
       warnings,
     };

@@ -78,7 +78,7 @@ const IMPORT_CRL = {
   command: 'akamu cert import FILE',
 };
 const PEERS_HAVE_DATA =
-  'you need no backup while any node of that cluster is running: a node with an empty database ' +
+  'you need no backup while any node of the cluster is running: a node with an empty database ' +
   'copies the data from it; see "Replace a node" in docs/topics/nodes.md';
 const MAX_LISTED = 20;
 const QUESTION = 'Restore this backup anyway? Type yes to confirm: ';
@@ -303,7 +303,7 @@ async function writeNode(
     files.push(...writeFiles(config, missing, former));
     if (target.isNew) files.push(writeConfig(config, target, saved, former));
     const records = await copyAll(backup, store, (copied) => progress(copied, plan.records));
-    if (plan.source.journal) await expectJournal(store, plan.source.journal);
+    if (plan.source.saved) await expectJournal(store, plan.source.saved);
     return { database: config.database, records, files, before };
   } finally {
     await store.close();

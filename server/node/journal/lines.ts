@@ -6,6 +6,7 @@ import { crc32 } from 'node:zlib';
 import type { Draft } from '../../../core/crdt/record.ts';
 import {
   count,
+  flag,
   object,
   optional,
   type Shape,
@@ -62,6 +63,8 @@ export const isStamp = object({
   journaled: optional(isVersion),
   /** The last stamp that the journal had saved by then. A journal without it has gone back. */
   saved: optional(object({ journal: string, boot: string, count, atMs: time })),
+  /** False in the stamp with which a node stops. */
+  isRunning: optional(flag),
 });
 export type Stamp = TypeOf<typeof isStamp>;
 

@@ -6,7 +6,7 @@ import type { Schema } from '../../../core/crdt/schema.ts';
 import { EMPTY_VECTOR, entriesAhead, vectorFromJson } from '../../../core/crdt/version-vector.ts';
 import { addEntry, type JournalEntries } from '../../../core/runtime/journal.ts';
 import { NO_ANCESTRY } from '../../../core/runtime/journal-ancestry.ts';
-import type { Milestone } from '../../../core/runtime/journal-timeline.ts';
+import { extend, type Milestone } from '../../../core/runtime/journal-timeline.ts';
 import { chunksOf } from '../../../io/files/file-calls.ts';
 import { volumeOf } from '../../../io/files/volume.ts';
 import {
@@ -97,7 +97,7 @@ function takeStamp(summary: Summary, line: readonly unknown[]): void {
   summary.stamp = stamp;
   summary.isComplete = isComplete === true;
   const added = entriesAhead(vectorFromJson(written) ?? EMPTY_VECTOR, summary.written);
-  summary.timeline.push(milestoneOf(stamp, added));
+  extend(summary.timeline, milestoneOf(stamp, added));
   for (const [origin, seq] of added) summary.written.set(origin, seq);
 }
 

@@ -86,7 +86,8 @@ export interface Contents extends Expected {
 export const JOURNAL_FILE_NAME: RegExp =
   /^journal-[0-9a-f]{12}\.(?:log|\w+\.(?:earlier|foreign|foreign\.accepted))$/;
 /** The files that show that a journal was damaged or missing. */
-export const LOSS_FILE_NAME: RegExp = /^journal-[0-9a-f]{12}\.(?:\w+\.)?(?:missing|damaged)$/;
+export const LOSS_FILE_NAME: RegExp =
+  /^journal-[0-9a-f]{12}\.(?:\w+\.)?(?:missing|damaged|damaged\.accepted)$/;
 
 export function ownFile({ directories: [directory], owner }: Location): string {
   const name = hash('sha256', JSON.stringify([owner.host, owner.config, owner.address]));

@@ -45,6 +45,8 @@ export interface StoredStamp {
 const STAMP_KEYS = [0, 1].map(stampKey);
 const STAMP_ROWS: Selection = { kind: STAMP, limit: STAMP_KEYS.length };
 const STAMP_DELAY_MS = 1_000;
+/** So that a copy of an idle node's journal is older than its later backups too. */
+const IDLE_STAMP_MS = 3_600_000;
 const NO_READS: Query = { keys: [], selections: [], ranges: [] };
 const NO_CHANGES: Batch = { records: [], forget: [], meta: new Map() };
 
@@ -83,6 +85,7 @@ export class StampedStore implements Store {
   /** The latest one, once all commits so far are done. A new database has none. */
   #stamp: Stamp | undefined;
   #timer: NodeJS.Timeout | undefined;
+  #idleTimer: NodeJS.Timeout | undefined;
   /** Resolves once the last commit that wrote a stamp has been verified and journaled. */
   #stamping: Promise<void> | undefined;
   /** The same, without waiting for the journal. */
@@ -127,7 +130,7 @@ export class StampedStore implements Store {
   /** The stamp with which a boot begins. Without `journal`, that boot writes to none. */
   firstStamp(boot: string, journal?: string): Stamp {
     const last = this.#stamp;
-    const first = { boot, count: (last?.count ?? 0) + 1, atMs: Date.now() };
+    const first = { boot, count: (last?.count ?? 0) + 1, atMs: Date.now(), isRunning: true };
     if (journal !== undefined || last === undefined) return { ...first, journal: journal ?? '' };
     return { ...first, journal: last.journal, journaled: versionOf(last) };
   }
@@ -143,6 +146,7 @@ export class StampedStore implements Store {
     const first = { ...stamp, ...(saved && { saved }) };
     await this.#commitStamped({ ...NO_CHANGES, records, forget }, [], first);
     this.#recorder = recorder;
+    if (recorder) this.#idleTimer ??= setInterval(this.#stampLater, IDLE_STAMP_MS).unref();
   }
 
   async commit(batch: Batch): Promise<void> {
@@ -198,15 +202,17 @@ export class StampedStore implements Store {
 
   async close(): Promise<void> {
     // Even an idle node's last stamp shows that its journal went on after a rehearsal had read it.
-    if (this.#recorder !== undefined) this.#stampLater();
+    if (this.#recorder !== undefined) this.#stampLater(false);
     clearTimeout(this.#timer);
+    clearInterval(this.#idleTimer);
     await this.#stamping?.catch(() => {});
     await this.#store.close();
   }
 
   /** If this fails, so does the next request. */
-  readonly #stampLater = (): void => {
-    if (!this.#hasGoneBack) this.#commitStamped(NO_CHANGES, []).catch(() => {});
+  readonly #stampLater = (isRunning = true): void => {
+    const stamp = this.#next({ atMs: Date.now(), isRunning });
+    if (!this.#hasGoneBack) this.#commitStamped(NO_CHANGES, [], stamp).catch(() => {});
   };
 
   #next(changes: Partial<Stamp>): Stamp {

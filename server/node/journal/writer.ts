@@ -17,7 +17,7 @@ import {
   isObsolete,
   type JournalEntries,
 } from '../../../core/runtime/journal.ts';
-import { condense, type Milestone } from '../../../core/runtime/journal-timeline.ts';
+import { condense, extend, type Milestone } from '../../../core/runtime/journal-timeline.ts';
 import type { Failure } from '../../../io/failure.ts';
 import type { Log } from '../../../io/log.ts';
 import { type Store, StoreError } from '../../../io/store/store.ts';
@@ -355,7 +355,7 @@ export class JournalWriter implements Recorder {
 
   #takeStamp(stamp: Stamp): void {
     this.#stamp = stamp;
-    this.#timeline.push(milestoneOf(stamp, this.unstamped));
+    extend(this.#timeline, milestoneOf(stamp, this.unstamped));
   }
 
   #takePending(): JournalEntries {

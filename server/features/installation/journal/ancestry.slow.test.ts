@@ -286,7 +286,7 @@ test(
     await (await start('a', { gossip })).close();
     rmSync(join(host.folder, journalsOf(host).find((name) => name.endsWith('.earlier'))!));
     const found = await problems(await start('a', { gossip }));
-    assert.match(found.join(), 'missing any revocations and other withdrawals since the backup');
+    assert.match(found.join(), 'any revocations and other withdrawals since the backup');
   }),
 );
 

@@ -30,8 +30,8 @@ const PROBLEMS = {
   },
   missing: {
     state:
-      'or its newest part was missing, so a restore may have undone revocations and other withdrawals',
-    fix: 'if the journal still exists, put it back and restart; otherwise see "If the journal is lost too" in docs/topics/journal.md',
+      'was missing or older than the database, so a restore may have undone revocations and other withdrawals',
+    fix: 'mount its volume or put the newest journal back, and restart; otherwise see "If the journal is lost too" in docs/topics/journal.md',
   },
 } as const;
 
@@ -62,7 +62,9 @@ export const JOURNAL_CHECK: Check = check({
     if (held.journals.length + asides.length === 0 && !(await journal.loss())) return [];
     // The first sync usually brings it all back.
     if (config.gossip !== undefined && engine.unreadyReason !== undefined) return 'unknown';
-    const settled = fetchReports(node).then((reports) => journal.settleWith(reports));
+    const settled = fetchReports(node).then(async (reports) => {
+      for (const report of reports) await journal.settleWith(report);
+    });
     await within(COMPARE_MS, Promise.all([held.refresh(node), settled]));
     const withdrawals = held.journals.flatMap((each) => each.withdrawals ?? []);
     if (withdrawals.length > 0) return [heldFinding(context, withdrawals)];
@@ -95,9 +97,10 @@ function lossFinding(
   asides: readonly AsideFile[],
 ): Finding<'data-loss'> {
   const reapplied = countTexts(loss.reapplied).join(', ') || 'nothing';
-  const missing = [...asides.map(asideLine), ...missingLines(loss)].map(
-    (text) => `missing ${text}`,
-  );
+  const missing = [
+    ...asides.map(asideDetail),
+    ...missingLines(loss).map((text) => `missing ${text}`),
+  ];
   const peers = config.gossip?.peers.length ? 'start any node that is down, or ' : '';
   const discard =
     journal.held.journals.length > 0
@@ -125,11 +128,12 @@ function replacedFinding(
     code: 'journal-replaced',
     subject: file,
     message: `The journal of node ${self.name} ${PROBLEMS[reason].state}`,
-    ...listDetails(
-      asides.map((each) => `missing ${asideLine(each)}`),
-      MAX_DETAILS,
-    ),
+    ...listDetails(asides.map(asideDetail), MAX_DETAILS),
     fix: `${PROBLEMS[reason].fix}, then accept the loss`,
     command: ACCEPT,
   };
+}
+
+function asideDetail(aside: AsideFile): string {
+  return `not covered by the journal: ${asideLine(aside)}`;
 }

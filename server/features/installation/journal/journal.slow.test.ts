@@ -275,7 +275,7 @@ test(
     host.restore();
     assert.match(
       (await problems(await start('a'))).join(),
-      'was missing, so a restore may have undone',
+      'was missing or older than the database, so a restore may have undone',
     );
   }),
 );

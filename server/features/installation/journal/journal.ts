@@ -6,13 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { storedVector } from '../../../../core/crdt/replica.ts';
-import {
-  coversAll,
-  EMPTY_VECTOR,
-  joinVectors,
-  vectorFromJson,
-  vectorToJson,
-} from '../../../../core/crdt/version-vector.ts';
+import { coversAll, EMPTY_VECTOR, vectorToJson } from '../../../../core/crdt/version-vector.ts';
 import { journalEvent } from '../../../../core/features/installation/events.ts';
 import { errorMessage } from '../../../../core/lib/errors.ts';
 import type { Report } from '../../../../core/lib/event.ts';
@@ -45,6 +39,7 @@ import { catchUp, headerFor, type Opened } from './catch-up.ts';
 import { auditForgetting } from './forgetting.ts';
 import { type HeldJournal, HeldJournals, type Outcome } from './held.ts';
 import {
+  describeLoss,
   excuseWrites,
   type Loss,
   NO_LOSS,
@@ -55,7 +50,7 @@ import {
   vectorIn,
 } from './loss.ts';
 import { acceptLostRows, withLostRows } from './lost-rows.ts';
-import type { PeerReport } from './peer-report.ts';
+import { isCovered, type PeerReport, wasAccepted } from './peer-report.ts';
 import { recoverWithoutJournal } from './recovery.ts';
 import { RowCheck } from './row-check.ts';
 
@@ -99,8 +94,7 @@ export class Journal implements Fallible {
   #readError: string | undefined;
   /** The node may be writing to an empty mount point. */
   #mayLackVolume = false;
-  /** The stored one, which may be over or accepted. */
-  #loss: Loss | undefined;
+  #mayHaveLoss = false;
 
   constructor(config: Config, log: Log) {
     this.#config = config;
@@ -124,15 +118,6 @@ export class Journal implements Fallible {
     return {
       problem: 'this node cannot use its journal, so a restore could undo this change',
       fix: 'see akamu status',
-    };
-  }
-
-  get peerReport(): PeerReport {
-    const { isAccepted, writes, acceptedMs = 0 } = this.#loss ?? NO_LOSS;
-    const timeline = this.#writer?.memory.timeline ?? [];
-    return {
-      periods: [{ fromMs: 0, toMs: acceptedMs }, ...uptimes(timeline, Date.now())],
-      accepted: vectorToJson(isAccepted ? writes : EMPTY_VECTOR),
     };
   }
 
@@ -163,7 +148,8 @@ export class Journal implements Fallible {
       await recoverWithoutJournal(this.#config, store, this.#writer?.memory.entries);
     }
     this.#store = store;
-    this.#loss = await storedLoss(store);
+    const loss = await storedLoss(store);
+    this.#mayHaveLoss = loss !== undefined && !loss.isAccepted;
     return store;
   }
 
@@ -226,10 +212,9 @@ export class Journal implements Fallible {
   async loss(): Promise<Loss | undefined> {
     const store = this.#store;
     if (store === undefined) return undefined;
-    const isOpen = this.#loss !== undefined && !this.#loss.isAccepted;
-    const loss = isOpen ? await readLoss(store) : undefined;
+    const loss = this.#mayHaveLoss ? await readLoss(store) : undefined;
     // Otherwise a record that is deleted later would look lost again.
-    if (isOpen && loss === undefined) await this.#endLoss();
+    if (this.#mayHaveLoss && loss === undefined) await this.#endLoss();
     return withLostRows(loss, store);
   }
 
@@ -243,34 +228,52 @@ export class Journal implements Fallible {
   /** Stops reporting the loss and the aside files. Whatever was put back in force stays so. */
   async acceptLoss(): Promise<void> {
     await acceptLostRows(this.#store!);
-    await this.#endLoss({ acceptedMs: Date.now() });
-    for (const aside of await this.asideFiles()) await dismissAside(aside);
+    const asides = await this.asideFiles();
+    // Another CA's journal says nothing about this cluster's past.
+    const isOwnLoss = this.#mayHaveLoss || asides.some(({ reason }) => reason !== 'foreign');
+    await this.#endLoss(isOwnLoss ? { acceptedMs: Date.now() } : {});
+    for (const aside of asides) await dismissAside(aside);
     this.#mayLackVolume = false;
   }
 
-  /** Stops reporting what these peers have supplied, or an operator has accepted there. */
-  async settleWith(reports: readonly PeerReport[]): Promise<void> {
-    const periods = reports.flatMap((each) => each.periods);
-    const accepted = reports
-      .map((each) => vectorFromJson(each.accepted)!)
-      .reduce((sum, each) => joinVectors(sum, each), EMPTY_VECTOR);
+  /** A node whose own journal is in doubt vouches for no period. Rejects with a StoreError. */
+  async peerReport(): Promise<PeerReport> {
+    const {
+      isAccepted,
+      writes,
+      acceptedMs = 0,
+    } = (this.#store && (await storedLoss(this.#store))) ?? NO_LOSS;
+    const isIntact = (await this.asideFiles()).length + this.failures.length === 0;
+    const running = uptimes(this.#writer?.memory.timeline ?? [], Date.now());
+    return {
+      periods: isIntact ? [{ fromMs: 0, toMs: acceptedMs }, ...running] : [],
+      accepted: vectorToJson(isAccepted ? writes : EMPTY_VECTOR),
+    };
+  }
+
+  /** Stops reporting what this peer has supplied, or an operator has accepted there. */
+  async settleWith(report: PeerReport): Promise<void> {
     const loss = await readLoss(this.#store!);
-    const isOnlyWrites = loss?.records.length === 0 && !loss.isUnverifiable;
-    if (isOnlyWrites && coversAll(accepted, loss.writes)) await this.#endLoss();
-    for (const aside of await this.asideFiles()) {
-      const { sinceMs = Infinity } = aside;
-      if (periods.some(({ fromMs, toMs }) => fromMs <= sinceMs && sinceMs <= toMs))
-        await dismissAside(aside);
+    if (loss && wasAccepted(loss, report)) {
+      await this.#endLoss();
+      this.#log.info('node', 'the loss was accepted on a peer', { lost: describeLoss(loss) });
+    }
+    const asides = await this.asideFiles();
+    // No peer can supply the journal's volume.
+    for (const aside of this.#mayLackVolume
+      ? []
+      : asides.filter((each) => isCovered(each, report))) {
+      await dismissAside(aside);
+      this.#log.info('node', 'a peer has made up for the journal', { reason: aside.reason });
     }
   }
 
   async #endLoss(changes: Pick<Loss, 'acceptedMs'> = {}): Promise<void> {
     const store = this.#store!;
     const stored = (await storedLoss(store)) ?? NO_LOSS;
-    const loss = { ...stored, ...changes, timeline: [], isAccepted: true };
-    await saveLoss(store, loss);
+    await saveLoss(store, { ...stored, ...changes, timeline: [], isAccepted: true });
     await this.#writer?.amend({ lost: [] }, await vectorIn(store));
-    this.#loss = loss;
+    this.#mayHaveLoss = false;
   }
 
   /** Audits a run of `akamu journal forget`, once the journal has forgotten. Call it when ready. */

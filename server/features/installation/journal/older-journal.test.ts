@@ -21,7 +21,7 @@ test(
     host.restore();
     const restored = await start('a');
     assert.not((await crlOf(restored))!.includes(late!), 'no copy of the revocation must be left');
-    assert.match((await problems(restored)).join('|'), /^[^|]*newest part was missing[^|]*$/);
+    assert.match((await problems(restored)).join('|'), /^[^|]*older than the database[^|]*$/);
     await post(restored, '/admin/data-loss/accept');
     await restored.close();
     assert.equal(await problems(await start('a')), []);

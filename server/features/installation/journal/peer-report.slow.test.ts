@@ -1,6 +1,7 @@
 // When the peers of a node end its loss, and when they must not.
 
-import { rmSync } from 'node:fs';
+import { appendFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -65,6 +66,39 @@ test(
     await startB();
     await becomesClean(a);
     assert.equal(await crlOf(a), [serial]);
+  }),
+);
+
+test(
+  'a damaged journal is reported until the peer has an intact one',
+  onHost(async (start, host) => {
+    const b = await start('b', { gossip: {} });
+    const gossip = { peers: [b.url] };
+    const a = await start('a', { gossip });
+    for (const each of [host, host.of('b')]) appendFileSync(each.journal, 'a note\n');
+    await b.close();
+    const again = await start('b', { gossip: { peers: [a.url] }, port: b.port });
+    await Promise.all([a, again].map(problemsAfterSync));
+    assert.match((await problems(a)).join(), 'was damaged');
+    await post(again, '/admin/data-loss/accept');
+    await becomesClean(a);
+  }),
+);
+
+test(
+  'no peer makes up for a journal_dir that is not mounted',
+  onHost(async (start, host) => {
+    const b = await start('b', { gossip: {} });
+    const journalDir = join(host.folder, 'volume');
+    const options = {
+      gossip: { peers: [b.url] },
+      settings: `[server]\njournal_dir = "${journalDir}"`,
+    };
+    const first = await start('a', options);
+    await first.close();
+    rmSync(journalDir, { recursive: true });
+    const a = await start('a', { ...options, port: first.port });
+    assert.match((await problemsAfterSync(a)).join(), 'was missing');
   }),
 );
 

@@ -4,9 +4,11 @@
 // an earlier release, ends nothing.
 
 import { object, type TypeOf, time } from '../../../../core/crdt/shape.ts';
+import { coversAll, vectorFromJson } from '../../../../core/crdt/version-vector.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
+import type { AsideFile } from '../../../node/journal/directory.ts';
 import { unboundedList } from '../../../node/journal/lines.ts';
-import { isVectorJson } from './loss.ts';
+import { isVectorJson, type Loss } from './loss.ts';
 
 const isReport = object({
   /** When the node was running, and the time before it last accepted a loss. */
@@ -25,4 +27,15 @@ export async function fetchReports(node: OperatorSide): Promise<readonly PeerRep
   // A peer that does not respond has a finding of its own.
   const fetched = synced.map(({ url }) => node.cluster!.fetchSettings(url).catch(() => undefined));
   return (await Promise.all(fetched)).filter(hasReport).map(({ journal }) => journal);
+}
+
+export function wasAccepted(loss: Loss, { accepted }: PeerReport): boolean {
+  const isOnlyWrites = loss.records.length === 0 && !loss.isUnverifiable;
+  return isOnlyWrites && coversAll(vectorFromJson(accepted)!, loss.writes);
+}
+
+/** Whether the peer has whatever a missing or damaged journal had, or an operator has given up on it. */
+export function isCovered({ reason, sinceMs }: AsideFile, { periods }: PeerReport): boolean {
+  if (reason === 'foreign' || sinceMs === undefined) return false;
+  return periods.some(({ fromMs, toMs }) => fromMs <= sinceMs && sinceMs <= toMs);
 }
