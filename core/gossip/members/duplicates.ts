@@ -23,9 +23,10 @@ import { LATE_MS, outranks, RECENT_MS, type Sighting } from './sightings.ts';
 export const DUPLICATE_REASON = 'another copy of this node is running';
 
 export const DUPLICATE_FIX: string =
-  'leave the other copy running. To be a new node, this host needs its own gossip URL and an empty ' +
-  'database. Keep this database if it has served clients, because it may have writes that no peer ' +
-  'has; see "If a node runs twice" in docs/topics/nodes.md';
+  "if this host is a clone, or has another node's backup, leave the other copy running, and give " +
+  'this one its own gossip URL and an empty database. Otherwise stop the other copy, and restart ' +
+  'this one unless it resumes within a minute. Either way, keep this database, which may have ' +
+  'writes that no peer has';
 
 /** What the sender of an inquiry says about itself. */
 export type InquiryRole = 'active' | 'yielded';

@@ -169,7 +169,8 @@ test('without a majority no node is blamed, and a long list shows only what diff
 test('peers do not advise removing a node that has yielded to a copy', () => {
   const reasons = { [PEER_B.url]: `the peer returned HTTP 503: not ready: ${DUPLICATE_REASON}` };
   const released = { ...withPeer({ reachable: false }), reasons };
-  for (const status of [withPeer({ reachable: false, hasCopy: true }), released]) {
+  const unknown = { members: [], strangers: [PEER_B.url], reasons };
+  for (const status of [withPeer({ reachable: false, hasCopy: true }), released, unknown]) {
     const { fix, command } = findingsOf(status)[0]!;
     assert.match(fix, 'run only one copy');
     assert.is(command, undefined);
@@ -203,7 +204,7 @@ test('a node that waits for its data does not advise removing its peers', () => 
 
 test('a duplicate or removed node does not advise removing its peers', () => {
   for (const [cause, advice] of [
-    [{ isDuplicate: true }, 'leave the other copy running'],
+    [{ isDuplicate: true }, 'stop the other copy'],
     [{ reason: DUPLICATE_REASON }, 'leave the other copy running'],
     [{ removed: [NODE_A.node] }, 'to bring it back'],
   ] as const) {

@@ -14,6 +14,8 @@ import { hasNotedBackup } from './last-backup.ts';
 export interface BackupSource {
   /** Such as "node1 at http://10.0.0.1:8082" or "a single node on the host ca1". */
   readonly name: string;
+  /** Undefined for a single node. */
+  readonly url: string | undefined;
   readonly hasPeers: boolean;
   /** What a journal must include, unless it is older than the backup. */
   readonly saved: Stamp['saved'];
@@ -25,6 +27,7 @@ export async function readSource(backup: Backup, config: Config): Promise<Backup
   const nodes = await recordsIn(backup, NODE.name);
   const own = nodes.find(({ id }) => id === self);
   const { label } = readAnnouncement(own && NODE.stored(own, 'announcement'));
+  const url = descriptorFromRecord(own)?.url;
   const { createdMs: atMs = 0 } = backup;
   // An idle node writes few stamps. But if it was running, and the journal's disk has no trace of the
   // backup, it has outlived that copy of the journal.
@@ -32,8 +35,9 @@ export async function readSource(backup: Backup, config: Config): Promise<Backup
   const isDiskOlder = isRunning && !config.server.journalDir && !hasNotedBackup(config, atMs);
   return {
     name: own
-      ? `${label?.name ?? self} at ${descriptorFromRecord(own)?.url}`
+      ? `${label?.name ?? self} at ${url}`
       : `a single node${host === undefined ? '' : ` on the host ${host}`}`,
+    url,
     hasPeers: nodes.some((each) => each !== own && memberUrl(each) !== undefined),
     saved: named && { ...named, count: named.count + (isDiskOlder ? 1 : 0), atMs },
   };

@@ -3,6 +3,7 @@
 // overwritten. The records come after the files, so a node with its data never lacks its keys.
 
 import { statSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { summarize, withdrawalLines } from '../../../core/features/installation/withdrawals.ts';
 import {
@@ -48,6 +49,7 @@ import {
 import type { Config } from '../../config/config.ts';
 import { fileSettings } from '../../config/file-settings.ts';
 import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
+import { ownUrl } from '../../config/peer-address.ts';
 import { thisMachine } from '../../host/machine.ts';
 import { expectJournal } from '../../node/journal/stamped-store.ts';
 import { databaseLocation } from '../../node/store.ts';
@@ -78,8 +80,7 @@ const IMPORT_CRL = {
   command: 'akamu cert import FILE',
 };
 const PEERS_HAVE_DATA =
-  'you need no backup while any node of the cluster is running: a node with an empty database ' +
-  'copies the data from it; see "Replace a node" in docs/topics/nodes.md';
+  'if any node of the cluster is running, you need no backup: see "Replace a node" in docs/topics/nodes.md';
 const MAX_LISTED = 20;
 const QUESTION = 'Restore this backup anyway? Type yes to confirm: ';
 
@@ -94,8 +95,8 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
   return readBackup(textOption(values, 'FILE')!, async (backup) => {
     const plan = await planRestore(backup, options);
     note(context, describeBackup(plan, textOption(values, 'FILE')!));
-    const losses = describeLosses(plan);
-    for (const loss of losses) warn(context, loss);
+    const risks = describeRisks(plan);
+    for (const risk of risks) warn(context, risk);
     if (plan.isJournalMissing || plan.isJournalOutdated)
       warn(context, describeMissingJournal(plan));
     if (plan.held.length > 0) warn(context, describeHeld(plan));
@@ -105,7 +106,7 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
     }
     // Without --force, a database that has records is refused whatever the answer.
     const willRefuse = plan.isOccupied && !values.has('force');
-    const mustAsk = losses.length > 0 && !willRefuse && context.prompt !== undefined;
+    const mustAsk = risks.length > 0 && !willRefuse && context.prompt !== undefined;
     if (mustAsk && !(await confirm(values, context, QUESTION, 'nothing was restored'))) {
       return EXIT.failure;
     }
@@ -123,7 +124,7 @@ function describeBackup(
       ? `the backup has no date; its file was last written on ${formatSecond(statSync(file).mtimeMs)}`
       : `the backup was made on ${formatSecond(createdMs)}`;
   const lines = [date, `it is a backup of ${source.name}`];
-  if (source.hasPeers) lines.push(PEERS_HAVE_DATA);
+  if (source.hasPeers) lines.push(`the restored node takes that node's place; ${PEERS_HAVE_DATA}`);
   const forget = "to undo a thief's work instead, run akamu journal forget before that start";
   if (reapplied.length > 0)
     lines.push(`the next start will reapply ${summarize(reapplied)} from the journal; ${forget}`);
@@ -157,27 +158,34 @@ function unlessPeers({ config }: RestorePlan): string {
   return config.gossip ? ', unless a peer still has the data' : '';
 }
 
-function describeLosses(plan: RestorePlan): readonly Explained[] {
-  const { loss, newerCertificates } = plan;
+function describeRisks(plan: RestorePlan): readonly Explained[] {
+  const { loss, newerCertificates, config, source } = plan;
   const unless = unlessPeers(plan);
-  const losses: Explained[] = [];
+  const risks: Explained[] = [];
+  const url = config.gossip && ownUrl(config, hostname());
+  if (source.hasPeers && url !== undefined && url !== source.url) {
+    risks.push({
+      problem: `this node is at ${url}, but would start as a copy of ${source.name}`,
+      fix: 'unless that node has moved here or is permanently gone, start this one with an empty database instead',
+    });
+  }
   if (newerCertificates > 0) {
     const count = pluralize(newerCertificates, 'unexpired certificate');
-    losses.push(
+    risks.push(
       `the backup is missing ${count}, which this node can then revoke only from a file${unless}`,
     );
   }
   if (loss !== undefined) {
-    losses.push(
+    risks.push(
       `the backup is missing ${describeLoss(loss)}; akamu status will report an error${unless}`,
     );
   }
   if (plan.isJournalDamaged)
-    losses.push({
+    risks.push({
       problem: 'the journal is damaged, so some revocations may be lost',
       fix: 'check the CRL after the start',
     });
-  return losses;
+  return risks;
 }
 
 function showPlan(plan: RestorePlan, values: OptionValues, context: Context): void {

@@ -78,6 +78,11 @@ const NO_SOURCE = {
 
 const COPY_FIX = 'run only one copy of it, and restart that one unless it serves within a minute';
 
+const START_PEER: NextStep = {
+  fix: 'start that node, or correct [gossip] peers and run',
+  command: 'akamu reload',
+};
+
 const SETTINGS_DIFFER: Condition = { text: 'settings differ', tone: 'bad' };
 /** The problem is this node's. */
 const REFUSING: Condition = { text: 'refuses this node', tone: 'warn' };
@@ -171,8 +176,7 @@ function unknownPeerState(status: ClusterStatus, url: string): NodeState {
     code: 'peer-never-reached',
     subject: url,
     text: `${url} has not been reached yet${because(status, url)}`,
-    fix: 'start that node, or correct [gossip] peers and run',
-    command: 'akamu reload',
+    ...(reportsDuplicate(status.reasons?.[url]) ? { fix: COPY_FIX } : START_PEER),
   };
   return { name: hostOf(url), url, text: 'no contact yet', tone: 'bad', problem };
 }

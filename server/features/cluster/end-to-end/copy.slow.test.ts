@@ -17,7 +17,7 @@ test('a clone does not start while the original is running, and replaces it afte
       (error: Error) => error.message,
     );
     assert.match(refused, `this node is already running at ${a.url}`);
-    assert.match(refused, /leave the other copy running.*Keep this database/);
+    assert.match(refused, /leave the other copy running.*keep this database/);
     const { node } = a;
     await a.close();
     const successor = await start('copy', { gossip: {} });
@@ -39,7 +39,7 @@ test('the old host of a moved node stops, and serves again once it is the only o
       () => old.lines.join('\n'),
     );
     assert.is(moved.engine.unreadyReason, undefined);
-    await old.logged(/Keep this database/);
+    await old.logged(/keep this database/);
     await moved.close();
     await old.close();
     await start('old', before);

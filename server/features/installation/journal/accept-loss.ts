@@ -11,7 +11,7 @@ export async function acceptLoss(values: OptionValues, context: Context): Promis
   const server = await findServer(values, context);
   const loss = await callRoute(server, 'GET /admin/data-loss', {}, 'missing');
   if (loss.missing.length === 0) {
-    report(values, context, loss, () => 'nothing is missing');
+    report(values, context, loss, () => 'nothing is missing on this node');
     return EXIT.ok;
   }
   show(values, context, loss, ({ missing, reapplied = [] }) => {

@@ -35,6 +35,7 @@ import { SCHEMA } from '../../../../core/modules.ts';
 import {
   completeUntilMs,
   condense,
+  endsBefore,
   type Timeline,
 } from '../../../../core/runtime/journal-timeline.ts';
 import { formatSecond } from '../../../../io/printable.ts';
@@ -114,10 +115,8 @@ export async function findLoss(
   const accepted = stored?.isAccepted ? stored : undefined;
   const { stamp, isMixed } = await readStamp(database);
   const hasGoneBack = wasInUse || isMixed || !hasReached(stamp, last);
-  const known = joinVectors(
-    await vectorIn(database, storedVector),
-    accepted?.writes ?? EMPTY_VECTOR,
-  );
+  const vector = await vectorIn(database, storedVector);
+  const known = joinVectors(vector, accepted?.writes ?? EMPTY_VECTOR);
   const writes = hasGoneBack ? entriesAhead(written, known) : EMPTY_VECTOR;
   const isUnverifiable = (wasInUse || isMixed) && writes.size === 0;
   const open = lost.filter(({ id }) => !accepted?.records.some((each) => each.id === id));
@@ -126,15 +125,18 @@ export async function findLoss(
   const isKnown = earlier && coversAll(earlier.writes, writes) && !isUnverifiable;
   const fromMs = earlier ? earlier.fromMs : stamp?.atMs;
   const toMs = isKnown ? earlier.toMs : wasInUse ? Date.now() : last?.atMs;
-  return {
+  // An older copy of the journal cannot tell what was lost after it.
+  const isOutdated = stamp?.saved !== undefined && endsBefore(timeline, stamp.saved);
+  const loss = {
     fromMs: fromMs !== undefined && toMs !== undefined && fromMs <= toMs ? fromMs : undefined,
     toMs,
     writes: joinVectors(writes, earlier?.writes ?? EMPTY_VECTOR),
-    timeline: earlier?.timeline ?? condense(timeline),
+    timeline: earlier?.timeline ?? condense(isOutdated ? [] : timeline),
     isUnverifiable: isUnverifiable || earlier?.isUnverifiable === true,
     records,
     reapplied: earlier?.reapplied ?? {},
   };
+  return narrowed(loss, vector);
 }
 
 /** The loss that is stored, unless it was accepted, or peers, imports or expiry have made up for it. */
@@ -151,12 +153,14 @@ async function remainderOf(
   const writes = entriesAhead(stored.writes, vector);
   const records = await stillLost(stored.records, database);
   const isOver = writes.size === 0 && records.length === 0 && !stored.isUnverifiable;
-  if (isOver) return undefined;
-  const untilMs = stored.isUnverifiable
-    ? undefined
-    : completeUntilMs(stored.timeline ?? [], vector);
-  const fromMs = untilMs !== undefined && untilMs > (stored.fromMs ?? 0) ? untilMs : stored.fromMs;
-  return { ...stored, fromMs, writes, records };
+  return isOver ? undefined : narrowed({ ...stored, writes, records }, vector);
+}
+
+/** Moves the start of the period past the writes that the database has. */
+function narrowed(loss: Loss, vector: VersionVector): Loss {
+  const { fromMs = 0, timeline = [], isUnverifiable } = loss;
+  const untilMs = completeUntilMs(timeline, vector) ?? 0;
+  return untilMs > fromMs && !isUnverifiable ? { ...loss, fromMs: untilMs } : loss;
 }
 
 /** The loss as it was found. */
