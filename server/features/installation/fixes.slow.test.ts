@@ -72,7 +72,8 @@ for (const add of ['--apply', '--discard']) {
     await followFix(node, 'journal-replaced', 'akamu node accept-loss');
     await shell(node, 'akamu revoke host.crt');
     await restore(node);
-    await followFix(node, 'journal-held', 'akamu journal held', { add });
+    const next = () => shell(node, 'akamu node accept-loss');
+    await followFix(node, 'journal-held', 'akamu journal held', { add, next });
   });
 }
 

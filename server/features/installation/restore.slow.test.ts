@@ -116,7 +116,7 @@ test('a restore without the vote file says that the issuance log stalls, and wha
   assert.not.match(output, 'log-votes');
   assert.match(
     output,
-    /^the backup was made on 20.*\nwarning: this host has no journal.*cert import/,
+    /^the backup was made on 20.*\nit is a backup of .*\nwarning: this host has no journal.*cert import/,
   );
 });
 

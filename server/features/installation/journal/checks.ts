@@ -67,8 +67,10 @@ export const JOURNAL_CHECK: Check = check({
     });
     await within(COMPARE_MS, Promise.all([held.refresh(node), settled]));
     const withdrawals = held.journals.flatMap((each) => each.withdrawals ?? []);
-    if (withdrawals.length > 0) return [heldFinding(context, withdrawals)];
-    const [loss, open] = [await journal.loss(), await journal.asideFiles()];
+    const loss = await journal.loss();
+    const open = await journal.asideFiles();
+    if (withdrawals.length > 0)
+      return [heldFinding(context, withdrawals, loss !== undefined || open.length > 0)];
     if (loss !== undefined) return [lossFinding(context, loss, open)];
     if (open.length > 0) return [replacedFinding(context, open)];
     return held.journals.every((each) => each.withdrawals !== undefined) ? [] : 'unknown';
@@ -78,6 +80,7 @@ export const JOURNAL_CHECK: Check = check({
 function heldFinding(
   { self }: CheckContext,
   withdrawals: readonly Withdrawal[],
+  hasLoss: boolean,
 ): Finding<'journal-held'> {
   const effect = withdrawals.some(({ noun }) => noun === 'revocation')
     ? ', and held revocations are on no CRL'
@@ -86,7 +89,7 @@ function heldFinding(
     code: 'journal-held',
     message: `Node ${self.name} holds ${summarize(withdrawals)} from a journal that may not be its own${effect}`,
     ...listDetails(withdrawalLines(withdrawals), MAX_DETAILS),
-    fix: 'review the list on that node, then add --apply or --discard',
+    fix: `${hasLoss ? 'data was lost too, but first ' : ''}review the list on that node, then add --apply or --discard`,
     command: 'akamu journal held',
   };
 }

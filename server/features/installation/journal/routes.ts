@@ -53,7 +53,8 @@ export const DATA_LOSS_ROUTES = [
     run: async ({ caller, server: { journal, audit, unreadyReason } }) => {
       // Peers may still fill the gap, and the audit entry might not be stored.
       if (unreadyReason() !== undefined) return undefined;
-      const [loss, shown] = [await journal.loss(), await shownLoss(journal)];
+      const loss = await journal.loss();
+      const shown = await shownLoss(journal);
       if (shown.missing.length > 0) {
         await journal.acceptLoss();
         const lost = loss ? describeLoss(loss) : shown.missing[0]!;
