@@ -1,16 +1,18 @@
 // The files that a command writes or relies on must be on disk when it returns.
 
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { SCHEMA } from '../../../core/modules.ts';
 import { createNodeDirectory, createNodeFile } from '../../../io/files/ownership.ts';
 import { readPassphrase } from '../../../io/files/passphrase.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { unsyncedAfter } from '../../../io/testing/unsynced.ts';
 import { writeNewFile } from '../../cli/new-file.ts';
 import { runCommand } from '../../cli/testing/command.ts';
-import { createCas, enter, put } from '../../cli/testing/node-directory.ts';
+import { configAt, createCas, enter, put } from '../../cli/testing/node-directory.ts';
+import { openStore } from '../../node/store.ts';
 
 const before = process.cwd();
 test.before.each(() => enter(tempDir()));
@@ -50,6 +52,20 @@ test("the operator's password is on disk by the time the first key is encrypted"
     return runCommand(['ca', 'encrypt'], { print: () => void steps.push(unsynced()) });
   });
   assert.equal(steps.slice(0, 2), [[], []]);
+});
+
+test('a restore syncs the files that the operator has just put in place', async () => {
+  put({ 'akamu.toml': '' });
+  createCas();
+  const store = await openStore(SCHEMA, configAt().database, { mustExist: false });
+  await store.close();
+  assert.is((await runCommand(['backup', 'backup'])).code, 0);
+  const key = readFileSync('data/ca/key.pem', 'utf8');
+  const unsynced = await unsyncedAfter('data/ca', async () => {
+    put({ 'data/ca/key.pem': `${key}\n` });
+    assert.is((await runCommand(['restore', 'backup', '--force'])).code, 0);
+  });
+  assert.equal(unsynced, []);
 });
 
 test('a PIN is synced again only if it has changed', async () => {

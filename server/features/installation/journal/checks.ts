@@ -57,22 +57,23 @@ export const JOURNAL_CHECK: Check = check({
   run: async (context) => {
     const { journal, config, engine, node } = context;
     const { held } = journal;
-    const asides = await journal.asideFiles();
+    const hadAsides = (await journal.asideFiles()).length > 0;
     if (node === 'stopped') return 'unknown';
-    if (held.journals.length + asides.length === 0 && !(await journal.loss())) return [];
+    const hadLoss = hadAsides || (await journal.loss()) !== undefined;
+    if (!hadLoss && held.journals.length === 0) return [];
     // The first sync usually brings it all back.
     if (config.gossip !== undefined && engine.unreadyReason !== undefined) return 'unknown';
-    const settled = fetchReports(node).then(async (reports) => {
-      for (const report of reports) await journal.settleWith(report);
-    });
-    await within(COMPARE_MS, Promise.all([held.refresh(node), settled]));
+    const settle = async (): Promise<void> => {
+      for (const report of await fetchReports(node)) await journal.settleWith(report);
+    };
+    await within(COMPARE_MS, Promise.all([held.refresh(node), hadLoss && settle()]));
     const withdrawals = held.journals.flatMap((each) => each.withdrawals ?? []);
     const loss = await journal.loss();
-    const open = await journal.asideFiles();
+    const asides = await journal.asideFiles();
     if (withdrawals.length > 0)
-      return [heldFinding(context, withdrawals, loss !== undefined || open.length > 0)];
-    if (loss !== undefined) return [lossFinding(context, loss, open)];
-    if (open.length > 0) return [replacedFinding(context, open)];
+      return [heldFinding(context, withdrawals, loss !== undefined || asides.length > 0)];
+    if (loss !== undefined) return [lossFinding(context, loss, asides)];
+    if (asides.length > 0) return [replacedFinding(context, asides)];
     return held.journals.every((each) => each.withdrawals !== undefined) ? [] : 'unknown';
   },
 });
