@@ -29,7 +29,7 @@ export const MISSING_GOSSIP_CHECK: Check = check({
         code: 'gossip-missing',
         message: `Node ${self.name} belongs to a cluster but runs without [gossip], so it misses the other nodes' accounts and revocations`,
         details: [`other nodes: ${others.sort().join(', ')}`],
-        fix: 'if this is a rehearsal copy, do nothing: a copy must never get [gossip]. Otherwise put the section back, and restart the node. If the other nodes are permanently gone, restart with an empty [gossip] section, and then remove them with akamu node remove',
+        fix: 'if this is a rehearsal copy, do nothing: a copy must never get [gossip]. Otherwise put the section back, and restart the node. If the other nodes are permanently gone, restart with an empty [gossip] section, and then remove the nodes that akamu cluster status lists as unreachable',
       },
     ];
   },
