@@ -74,8 +74,11 @@ async function assertSyncAfterRestart(a: TappedNode, b: TappedNode): Promise<voi
   const sealed = watch('sync');
   await b.restart();
   const calls = [...sealed, ...watch('fast')];
-  await untilSynced(a, b);
-  await a.until('sync on both channels', () => calls.every((hasPassed) => hasPassed()));
+  // A sealed sync may carry a write before its fast call does, so one write may not be enough.
+  await a.until('sync on both channels', async () => {
+    await untilSynced(a, b);
+    return calls.every((hasPassed) => hasPassed());
+  });
 }
 
 test('an old copy is kept out, and does not disturb its original', () =>
