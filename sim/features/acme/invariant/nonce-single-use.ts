@@ -35,6 +35,8 @@ interface Issued {
   /** How many were issued before it. */
   readonly number: number;
   readonly monoMs: number;
+  /** A peer has forwarded a request with it. The network may deliver that request again. */
+  wasRelayed?: true;
 }
 
 /** Cluster-wide nonce state. */
@@ -90,9 +92,11 @@ function judge(
     const { nonce } = metadataOf(input.web);
     if (nonce !== undefined) {
       const isSpent = input.via?.isSpent === true;
-      book.open.set(input.request, { nonce, issued: book.fresh.get(nonce), isSpent });
-      const isFirst = input.via === undefined;
-      if (isFirst) nonces.used.set(nonce, (nonces.used.get(nonce) ?? 0) + 1);
+      const issued = book.fresh.get(nonce);
+      book.open.set(input.request, { nonce, issued, isSpent });
+      if (input.via === undefined || issued?.wasRelayed)
+        nonces.used.set(nonce, (nonces.used.get(nonce) ?? 0) + 1);
+      else if (issued !== undefined) issued.wasRelayed = true;
     }
   }
   if (input.kind === 'abandon') book.open.delete(input.request);
