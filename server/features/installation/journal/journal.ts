@@ -260,9 +260,8 @@ export class Journal implements Fallible {
     }
     const asides = await this.asideFiles();
     // No peer can supply the journal's volume.
-    for (const aside of this.#mayLackVolume
-      ? []
-      : asides.filter((each) => isCovered(each, report))) {
+    if (this.#mayLackVolume) return;
+    for (const aside of asides.filter((each) => isCovered(each, report))) {
       await dismissAside(aside);
       this.#log.info('node', 'a peer has made up for the journal', { reason: aside.reason });
     }

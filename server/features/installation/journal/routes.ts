@@ -6,7 +6,7 @@ import { done } from '../../../../core/runtime/result.ts';
 import { route } from '../../../api/route.ts';
 import * as s from '../../../api/schema.ts';
 import type { Journal } from './journal.ts';
-import { asideLine, describeLoss, lossLines, unlessStopped } from './loss.ts';
+import { asideLine, describeLoss, type Loss, lossLines, unlessStopped } from './loss.ts';
 
 declare module '../../../api/route.ts' {
   interface RouteLists {
@@ -41,7 +41,11 @@ export const DATA_LOSS_ROUTES = [
     returns: DATA_LOSS,
     warning: async ({ journal: { held } }) =>
       held.journals.some(({ withdrawals }) => withdrawals?.length) ? HOLDS_WITHDRAWALS : undefined,
-    run: ({ server }) => shownLoss(server.journal).then(done, unlessStopped),
+    run: ({ server: { journal } }) =>
+      journal
+        .loss()
+        .then((loss) => shownLoss(journal, loss))
+        .then(done, unlessStopped),
   }),
   route({
     method: 'POST',
@@ -54,7 +58,7 @@ export const DATA_LOSS_ROUTES = [
       // Peers may still fill the gap, and the audit entry might not be stored.
       if (unreadyReason() !== undefined) return undefined;
       const loss = await journal.loss();
-      const shown = await shownLoss(journal);
+      const shown = await shownLoss(journal, loss);
       if (shown.missing.length > 0) {
         await journal.acceptLoss();
         const lost = loss ? describeLoss(loss) : shown.missing[0]!;
@@ -65,8 +69,7 @@ export const DATA_LOSS_ROUTES = [
   }),
 ];
 
-async function shownLoss(journal: Journal) {
-  const loss = await journal.loss();
+async function shownLoss(journal: Journal, loss: Loss | undefined) {
   const { fromMs = null, toMs = null, reapplied = {} } = loss ?? {};
   const missing = [
     ...(loss ? lossLines(loss) : []),
