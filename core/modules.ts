@@ -6,8 +6,8 @@ import { acme } from './features/acme/module.ts';
 import { auditLog } from './features/audit/module.ts';
 import { ca } from './features/ca/module.ts';
 import { cluster } from './features/cluster/module.ts';
-import { installation } from './features/installation/module.ts';
 import { issuanceLog } from './features/issuance-log/module.ts';
+import { journal } from './features/journal/module.ts';
 import { notifications } from './features/notifications/module.ts';
 import { oidc } from './features/oidc/module.ts';
 import { operators } from './features/operators/module.ts';
@@ -31,7 +31,7 @@ const MODULES = [
   cluster,
   retention,
   oidc,
-  installation,
+  journal,
   shutdown,
 ] as const;
 

@@ -7,6 +7,7 @@ import { caFeature } from './features/ca/feature.ts';
 import { clusterFeature } from './features/cluster/feature.ts';
 import { installationFeature } from './features/installation/feature.ts';
 import { issuanceLogFeature } from './features/issuance-log/feature.ts';
+import { journalFeature } from './features/journal/feature.ts';
 import { notificationsFeature } from './features/notifications/feature.ts';
 import { oidcFeature } from './features/oidc/feature.ts';
 import { operatorsFeature } from './features/operators/feature.ts';
@@ -25,6 +26,7 @@ export const FEATURES: readonly Feature[] = [
   verificationFeature,
   clusterFeature,
   retentionFeature,
+  journalFeature,
   installationFeature,
   overviewFeature,
   notificationsFeature,

@@ -36,8 +36,8 @@ import { loneStrictNode } from './features/cluster/dead-end.ts';
 import { CLUSTER } from './features/cluster/feature.ts';
 import { planConfirmations, planRotations } from './features/cluster/operations.ts';
 import type { Feature } from './features/feature.ts';
-import { INSTALLATION } from './features/installation/feature.ts';
 import { ISSUANCE_LOG } from './features/issuance-log/feature.ts';
+import { JOURNAL } from './features/journal/feature.ts';
 import { NOTIFICATIONS } from './features/notifications/feature.ts';
 import { OIDC } from './features/oidc/feature.ts';
 import { planOidc } from './features/oidc/people.ts';
@@ -71,7 +71,7 @@ export const FEATURES: readonly Feature[] = [
   RETENTION,
   NOTIFICATIONS,
   OIDC,
-  INSTALLATION,
+  JOURNAL,
 ];
 
 /** If several checkers object to one event, the first in this list is reported first. */

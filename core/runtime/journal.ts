@@ -2,7 +2,7 @@
 // goes in, and how it is merged back into a database before the node boots. Each kind of record has
 // its own rule (core/crdt/journal-rule.ts).
 // Invariant: a replay only adds what the database lacks, under an origin that has never written.
-// Never here: the file, or when to replay (server/features/installation/journal).
+// Never here: the file, or when to replay (server/features/journal).
 
 import type { KeyedHash } from '../crdt/digest.ts';
 import type { JournalRule, Reapplied } from '../crdt/journal-rule.ts';

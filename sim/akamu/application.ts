@@ -2,7 +2,7 @@
 
 import { effectHandlers } from '../../core/effects.ts';
 import { Rotation } from '../../core/features/cluster/key-rotator.ts';
-import { heldPolicy } from '../../core/features/installation/held.ts';
+import { heldPolicy } from '../../core/features/journal/held.ts';
 import { nonceIssuerId } from '../../core/gossip/members/descriptor.ts';
 import { SCHEMA } from '../../core/modules.ts';
 import { Node } from '../../core/node.ts';
@@ -18,11 +18,11 @@ import { hasCaChanges } from '../features/ca/files.ts';
 import { watchCa, withCaKeys } from '../features/ca/watch.ts';
 import { rotationPorts } from '../features/cluster/ports.ts';
 import { followSecret } from '../features/cluster/rekey.ts';
-import { settleHeld } from '../features/installation/held.ts';
-import { rehearse } from '../features/installation/rehearsal.ts';
 import { signLog } from '../features/issuance-log/key.ts';
 import { LOG_LIES } from '../features/issuance-log/lies.ts';
 import { withLog, withVoteFile } from '../features/issuance-log/policy.ts';
+import { settleHeld } from '../features/journal/held.ts';
+import { rehearse } from '../features/journal/rehearsal.ts';
 import { oldExpiries, retentionOf } from '../features/retention/plan.ts';
 import { crlPort } from '../features/revocation/build-crl.ts';
 import { FEATURE_LIMITS } from '../options/limits.ts';

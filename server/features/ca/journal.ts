@@ -1,6 +1,6 @@
 // Where a node's journal is and which CAs it is for, and what it says of those CAs. Commands that run
 // while the node is stopped apply that, as the next start will.
-// Never here: writing or replaying it (server/features/installation/journal).
+// Never here: writing or replaying it (server/features/journal).
 
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';

@@ -1,5 +1,5 @@
 // Reads the marker, the file in which earlier releases remembered what a restore must not undo. The
-// first journal is filled from it (server/features/installation/journal/marker.ts).
+// first journal is filled from it (server/features/journal/marker.ts).
 // Invariant: its files are never changed, because a saved CRL can be the only copy of a revocation.
 
 import { hash } from 'node:crypto';

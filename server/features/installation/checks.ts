@@ -3,16 +3,9 @@
 import type { Check } from '../../health/check.ts';
 import { BACKUP_CHECKS } from './backup-checks.ts';
 import { CONFIG_WARNINGS_CHECK } from './config-warnings.ts';
-import { JOURNAL_CHECK } from './journal/checks.ts';
 import { readableSecretCheck } from './readable-secrets.ts';
 import { UNAPPLIED_CONFIG_CHECK } from './unapplied-config.ts';
 
 export function installationChecks(): readonly Check[] {
-  return [
-    ...BACKUP_CHECKS,
-    JOURNAL_CHECK,
-    readableSecretCheck(),
-    UNAPPLIED_CONFIG_CHECK,
-    CONFIG_WARNINGS_CHECK,
-  ];
+  return [...BACKUP_CHECKS, readableSecretCheck(), UNAPPLIED_CONFIG_CHECK, CONFIG_WARNINGS_CHECK];
 }

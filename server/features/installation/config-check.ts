@@ -67,7 +67,7 @@ export async function checkOn(
   const server = installed ? serviceUser(installed) : dataOwner(config);
   await checkNamedFiles(loaded, report, Date.now(), server);
   if (report.errors.length > 0) return refuse(locate(report.errors), context, asJson);
-  const { journalWarnings } = await import('./journal/volume-check.ts');
+  const { journalWarnings } = await import('./volume-check.ts');
   report.warnings.push(...(await journalWarnings(config, service)));
   const { suggestRetention } = await import('../retention/suggestion.ts');
   const suggestions = await suggestRetention(loaded);

@@ -7,9 +7,9 @@ import { groupBy } from '../../api/find.ts';
 import { type Check, check } from '../../health/check.ts';
 import type { OperatorView } from '../../node/engine.ts';
 import { plainSecretWarnings } from './ca-check.ts';
-import { unitWarnings } from './journal/volume-check.ts';
 import { InstalledService } from './systemd/installed-service.ts';
 import { thisSystem } from './systemd/system.ts';
+import { unitWarnings } from './volume-check.ts';
 
 export const CONFIG_WARNINGS_CHECK: Check = check({
   finds: {

@@ -9,10 +9,6 @@ export const installationFeature: Feature = {
   checks: async () => (await import('./checks.ts')).installationChecks(),
   commands: INSTALLATION_COMMANDS,
   metrics: BACKUP_METRICS,
-  routes: async () => [
-    ...(await import('./routes.ts')).CONFIG_ROUTES,
-    ...(await import('./journal/routes.ts')).DATA_LOSS_ROUTES,
-    ...(await import('./journal/held-routes.ts')).HELD_ROUTES,
-  ],
+  routes: async () => (await import('./routes.ts')).CONFIG_ROUTES,
   pages: async () => (await import('./page.ts')).SETTINGS_PAGES,
 };

@@ -20,9 +20,9 @@ import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
 import { readConfig } from '../../config/read.ts';
 import { peek } from '../ca/stored.ts';
 import { logRestoreWarnings } from '../issuance-log/files.ts';
+import { type JournalPreview, previewStart } from '../journal/preview.ts';
 import { checkKeys } from './backup-keys.ts';
 import { type BackupSource, readSource } from './backup-source.ts';
-import { type JournalPreview, previewStart } from './journal/preview.ts';
 import { missingFiles, type SavedFiles, unsealFiles } from './node-files.ts';
 import { isCredential, type System, servicePaths } from './systemd/system.ts';
 

@@ -5,7 +5,7 @@
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
-import { summarize, withdrawalLines } from '../../../core/features/installation/withdrawals.ts';
+import { summarize, withdrawalLines } from '../../../core/features/journal/withdrawals.ts';
 import {
   distinctExplanations,
   type Explained,
@@ -53,9 +53,9 @@ import { ownUrl } from '../../config/peer-address.ts';
 import { thisMachine } from '../../host/machine.ts';
 import { expectJournal } from '../../node/journal/stamped-store.ts';
 import { databaseLocation } from '../../node/store.ts';
+import { describeLoss, lossLines } from '../journal/loss.ts';
 import { passphraseOption } from './backup.ts';
 import { emptyStore } from './backup-file.ts';
-import { describeLoss, lossLines } from './journal/loss.ts';
 import { noteRestoredBackup } from './last-backup.ts';
 import {
   allFiles,

@@ -1,6 +1,6 @@
 // The reference model for the commands that manage and authenticate operators, written from
 // docs/guide/operators.md.
-// Misses: operators that a replay of the journal has locked (installation/invariant/withdrawals.ts).
+// Misses: operators that a replay of the journal has locked (journal/invariant/withdrawals.ts).
 
 import { registerMember } from '../../../core/crdt/fields.ts';
 import type { StoredRecord } from '../../../core/crdt/record.ts';

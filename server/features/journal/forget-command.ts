@@ -1,0 +1,132 @@
+// `akamu journal forget`: lists what the next start would reapply from the journal, and has it forget
+// that instead (forgetting.ts). It is for the operator who has restored a backup to undo a thief's work.
+// Invariant: it holds the database's lock, so the node is stopped, and it changes no journal itself.
+
+import { isSelected } from '../../../core/features/journal/forgetting.ts';
+import { summarize, withdrawalLines } from '../../../core/features/journal/withdrawals.ts';
+import type { Explained } from '../../../core/lib/explanation.ts';
+import { pluralize } from '../../../core/lib/time.ts';
+import { SCHEMA } from '../../../core/modules.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import type { Store } from '../../../io/store/store.ts';
+import {
+  type Context,
+  EXIT,
+  type ExitCode,
+  type OptionValues,
+  systemUser,
+  textOption,
+} from '../../cli/command.ts';
+import {
+  confirm,
+  note,
+  requireConfig,
+  requireLocalNode,
+  show,
+  warn,
+} from '../../cli/server-command.ts';
+import { stampText } from '../../node/journal/lines.ts';
+import { openStopped } from '../../node/store.ts';
+import { parseSelection, resolveSelection } from './forget-selection.ts';
+import {
+  planForgetting,
+  readRequest,
+  readRestored,
+  removeRequest,
+  saveRequest,
+} from './forgetting.ts';
+import { findJournals, readHeld, readHistory } from './history.ts';
+import { readLoss } from './loss.ts';
+import { previewHeld } from './preview.ts';
+
+const QUESTION =
+  'The certificates, keys and tokens marked "forget" will be valid again. Forget this? Type yes to confirm: ';
+const TOO_LATE = 'restore the backup again, and run this command before you start the node';
+const AFTERWARDS = 'then replace any stolen token, and repeat your own changes';
+const PEERS_REMEMBER =
+  'other nodes still have these changes, and will send them back unless you restore and forget there too';
+const DISCARD =
+  'start it, list them with akamu journal held, repeat those that must stay, and discard the rest';
+const REPLACES = 'this replaces the earlier run of akamu journal forget, and its options';
+
+export async function forgetWithdrawals(values: OptionValues, context: Context): Promise<ExitCode> {
+  requireLocalNode(values, context);
+  const typed = parseSelection(values);
+  const { config } = requireConfig(
+    await context.schema(),
+    textOption(values, 'config'),
+    'database',
+  );
+  const store = await openStopped(SCHEMA, config.database, `stop it, ${TOO_LATE}`);
+  try {
+    const report = (warning: Explained): void => warn(context, warning);
+    const journals = await findJournals(config, store, report);
+    const history = await readHistory(config, store, report, journals);
+    const restored = await readRestored(history?.entries ?? new Map(), store);
+    if (restored.pending.length === 0) await refuseIfReplayed(store);
+    const doubtful = journals ? await readHeld(config, store, report, journals) : [];
+    const held = await previewHeld(doubtful, restored.pending, store);
+    if (held.length > 0) {
+      const message = {
+        problem: `the node will hold ${summarize(held)}, which this command cannot forget`,
+        fix: DISCARD,
+      };
+      if (restored.pending.length === 0) throw new OperatorError(message);
+      warn(context, message);
+    }
+    const selection = resolveSelection(typed, restored);
+    const { forgotten, kept, lost } = await planForgetting(restored, selection, store);
+    const plan = { forgotten: withdrawalLines(forgotten), kept: withdrawalLines(kept) };
+    show(values, context, plan, formatPlan);
+    const staying = lost.filter((each) => !isSelected(selection, each));
+    if (staying.length > 0) note(context, explainKept(staying.length));
+    const isReplacing = !values.has('dry-run') && (await readRequest(store))?.isDone === false;
+    if (isReplacing) warn(context, REPLACES);
+    if (history === undefined || forgotten.length === 0) {
+      if (isReplacing) await removeRequest(store);
+      const reason = history
+        ? `the next start would reapply nothing${kept.length > 0 ? ' else' : ''}`
+        : 'this host has no journal that applies to the database';
+      if (!values.has('json')) note(context, `nothing to forget: ${reason}`);
+      return EXIT.ok;
+    }
+    if (config.gossip !== undefined) warn(context, PEERS_REMEMBER);
+    const withdrawals = summarize(forgotten);
+    if (values.has('dry-run')) {
+      context.stderr(`would forget ${withdrawals}; nothing was changed\n`);
+      return EXIT.ok;
+    }
+    const otherwise = isReplacing ? 'the earlier run still applies' : 'nothing was forgotten';
+    if (!(await confirm(values, context, QUESTION, otherwise))) return EXIT.failure;
+    const run = { withdrawals, user: systemUser(context), time: new Date().toISOString() };
+    await saveRequest(store, {
+      ...run,
+      ...selection,
+      stamp: stampText(history.stamp),
+      isDone: false,
+    });
+    note(context, `the next start will forget ${withdrawals}; ${AFTERWARDS}`);
+    return EXIT.ok;
+  } finally {
+    await store.close();
+  }
+}
+
+function formatPlan({ forgotten, kept }: Record<'forgotten' | 'kept', readonly string[]>): string {
+  const lines = [
+    ...forgotten.map((each) => `forget ${each}`),
+    ...kept.map((each) => `keep ${each}`),
+  ];
+  return lines.map((line) => `${line}\n`).join('');
+}
+
+function explainKept(count: number): string {
+  const fix =
+    'if the thief revoked any of yours, select those with --serial, or --since and --until';
+  return `${pluralize(count, 'certificate')} missing from the database will stay revoked; ${fix}`;
+}
+
+async function refuseIfReplayed(store: Store): Promise<void> {
+  if (Object.keys((await readLoss(store))?.reapplied ?? {}).length === 0) return;
+  throw new OperatorError({ problem: 'the node has already replayed its journal', fix: TOO_LATE });
+}

@@ -1,0 +1,41 @@
+// What a node tells its peers about its journal, so that a loss ends once the cluster has made up for it,
+// or an operator has accepted it on any node. It is sent with the shared settings.
+// Invariant: a peer counts only while this node has all of its data. One that reports nothing, such as
+// an earlier release, ends nothing.
+
+import { object, type TypeOf, time } from '../../../core/crdt/shape.ts';
+import { coversAll, vectorFromJson } from '../../../core/crdt/version-vector.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import type { AsideFile } from '../../node/journal/directory.ts';
+import { unboundedList } from '../../node/journal/lines.ts';
+import { isVectorJson, type Loss } from './loss.ts';
+
+const isReport = object({
+  /** When the node was running, and the time before it last accepted a loss. */
+  periods: unboundedList(object({ fromMs: time, toMs: time })),
+  /** The lost writes that it no longer reports. */
+  accepted: isVectorJson,
+});
+export type PeerReport = TypeOf<typeof isReport>;
+
+const hasReport = object({ journal: isReport });
+
+export async function fetchReports(node: OperatorSide): Promise<readonly PeerReport[]> {
+  const status = node.cluster && (await node.command({ kind: 'status' }));
+  const members = status?.ok ? status.value.members : [];
+  const synced = members.filter(({ reachable, lagEvents }) => reachable && lagEvents?.here === 0);
+  // A peer that does not respond has a finding of its own.
+  const fetched = synced.map(({ url }) => node.cluster!.fetchSettings(url).catch(() => undefined));
+  return (await Promise.all(fetched)).filter(hasReport).map(({ journal }) => journal);
+}
+
+export function wasAccepted(loss: Loss, { accepted }: PeerReport): boolean {
+  const isOnlyWrites = loss.records.length === 0 && !loss.isUnverifiable;
+  return isOnlyWrites && coversAll(vectorFromJson(accepted)!, loss.writes);
+}
+
+/** Whether the peer has whatever a missing or damaged journal had, or an operator has given up on it. */
+export function isCovered({ reason, sinceMs }: AsideFile, { periods }: PeerReport): boolean {
+  if (reason === 'foreign' || sinceMs === undefined) return false;
+  return periods.some(({ fromMs, toMs }) => fromMs <= sinceMs && sinceMs <= toMs);
+}

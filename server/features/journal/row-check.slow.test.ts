@@ -1,0 +1,296 @@
+// A server in this process whose database loses or reverts single rows, while its stamps stay.
+
+import { appendFileSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
+import { until } from '../../../tools/rig/until.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import type { Member } from '../../testing/member.ts';
+import { withMembers } from '../../testing/members.ts';
+import { MAX_BYTES_AT_START } from './row-check.ts';
+import { crlOf, issue, onHost, post, revoke, withLaterRevocation } from './testing/host.ts';
+
+const KEEP = 'CREATE TABLE kept AS SELECT * FROM records';
+const lose = (kind: string) => `DELETE FROM records WHERE kind = '${kind}'`;
+const revert = (kind: string) => `REPLACE INTO records SELECT * FROM kept WHERE kind = '${kind}'`;
+
+async function issueRevoked(member: Member): Promise<string> {
+  const serial = await issue(member);
+  await revoke(member, serial);
+  return serial;
+}
+
+function coreOf(member: Member) {
+  const view = member.engine.operator();
+  assert.ok(view !== 'stopped');
+  return view;
+}
+
+async function assertRevoked(member: Member, serial: string): Promise<void> {
+  assert.equal(await crlOf(member), [serial]);
+}
+
+async function statusWith(member: Member, token?: string): Promise<number> {
+  const headers = token === undefined ? {} : { Authorization: `Bearer ${token}` };
+  return (await fetch(`${member.url}/admin/config`, { headers })).status;
+}
+
+/** Waits for the scrub. */
+async function problems({ engine, health }: Member): Promise<string> {
+  await until(
+    () => engine.running?.node.context.replica.scrub === null,
+    () => 'the scrub never ended',
+  );
+  await health.refresh();
+  const found = health.findings.filter(({ code }) => ['data-loss', 'task-failing'].includes(code));
+  return found.flatMap(({ message, details = [] }) => [message, ...details]).join('\n');
+}
+
+async function assertHealthy(member: Member): Promise<void> {
+  await member.checkRows();
+  assert.is(await problems(member), '');
+  assert.not.match(member.lines.join('\n'), /missing or corrupted|restarting/);
+}
+
+async function repairWhileRunning(member: Member): Promise<void> {
+  await member.checkRows();
+  await member.logged(/recovered/);
+  await member.ready();
+}
+
+for (const [how, damage] of Object.entries({ lost: lose, reverted: revert })) {
+  for (const isRunning of [false, true]) {
+    test(
+      `a revocation stays in force if its row is ${how} on a ${isRunning ? 'running' : 'stopped'} node`,
+      onHost(async (start, host) => {
+        let member = await start('a');
+        const serial = await issue(member);
+        host.sql(KEEP);
+        await revoke(member, serial);
+        if (!isRunning) await member.close();
+        host.sql(damage('certificate'));
+        if (isRunning) {
+          // The node caches a CRL without the entry.
+          await (await fetch(`${member.acmeUrl}/ca/crl`)).arrayBuffer();
+          await repairWhileRunning(member);
+        } else member = await start('a');
+        await assertRevoked(member, serial);
+        assert.match(await problems(member), /lost some rows\n.*journal: 1 revocation/);
+        await post(member, '/admin/data-loss/accept');
+        await member.close();
+        await assertHealthy(await start('a'));
+      }),
+    );
+  }
+}
+
+test(
+  'a large journal is checked after the start, and then not again until that is due',
+  onHost(async (start, host) => {
+    const first = await start('a');
+    const serial = await issueRevoked(first);
+    await first.close();
+    const { journal } = host;
+    const [line] = /^.*"certificate".*\n/m.exec(readFileSync(journal, 'utf8'))!;
+    appendFileSync(journal, line.repeat(Math.ceil(MAX_BYTES_AT_START / line.length)));
+    host.sql(lose('certificate'));
+    const second = await start('a');
+    assert.not.match(second.lines.join('\n'), 'repairing from the journal');
+    await second.checkRows();
+    await second.logged(/recovered/);
+    await second.ready();
+    await assertRevoked(second, serial);
+    host.sql(lose('revoked-serial'));
+    await second.checkRows();
+    assert.is(second.engine.unreadyReason, undefined);
+  }),
+);
+
+for (const server of [POSTGRES, MARIADB]) {
+  suiteOn(server, 'lost rows', (test) => {
+    test('an intact database is left alone, and a lost revocation is repaired', async () => {
+      const database = await server.create();
+      try {
+        await withMembers(async (start) => {
+          const first = await start('a', { databaseUrl: database.url });
+          const serial = await issueRevoked(first);
+          await first.close();
+          const member = await start('a', { databaseUrl: database.url });
+          await assertHealthy(member);
+          await database.sql(lose('certificate'));
+          await repairWhileRunning(member);
+          await assertRevoked(member, serial);
+        });
+      } finally {
+        await database.dispose();
+      }
+    });
+  });
+}
+
+test(
+  'a cluster node repairs a revocation while its peer is down, and fetches the certificate later',
+  onHost(async (start, host) => {
+    const peer = await start('b', { gossip: {} });
+    const gossip = { peers: [peer.url] };
+    const first = await start('a', { gossip });
+    const id = await issueRevoked(first);
+    const load = async (member: Member, kind: string) =>
+      (await coreOf(member).records.load([{ kind, id }]))[0];
+    const untilStored = (member: Member) =>
+      until(
+        async () => (await load(member, 'certificate'))?.fields['status'] === 'revoked',
+        () => member.lines.join('\n'),
+      );
+    await untilStored(peer);
+    await Promise.all([first.close(), peer.close()]);
+    host.sql(lose('certificate'));
+    const second = await start('a', { gossip, port: first.port, waitUntilReady: false });
+    assert.ok(await load(second, 'revoked-serial'));
+    await start('b', { gossip: {}, port: peer.port });
+    await untilStored(second);
+    await second.ready();
+    await assertRevoked(second, id);
+    assert.is(await problems(second), '');
+  }),
+);
+
+test(
+  'a reverted account stays deactivated, and a replaced token stays invalid',
+  onHost(async (start, host) => {
+    const member = await start('a');
+    const client = new AcmeClient();
+    await client.register(member);
+    const created = await post(member, '/admin/operators', {
+      name: 'jane',
+      role: 'administrator',
+    });
+    const { token } = (await created.json()) as { token: string };
+    assert.is(await statusWith(member, token), 200);
+    host.sql(KEEP);
+    await client.post(member, client.kid, { status: 'deactivated' });
+    await post(member, '/admin/operators/jane/token');
+    host.sql(`${revert('account')}; ${revert('operator')}`);
+    await repairWhileRunning(member);
+    assert.match(JSON.stringify((await client.post(member, client.kid, {})).body), /deactivated/);
+    assert.is(await statusWith(member, token), 401);
+  }),
+);
+
+test(
+  'losing every trace of the operators does not open the admin listener',
+  onHost(async (start, host) => {
+    const first = await start('a');
+    await post(first, '/admin/operators', { name: 'jane', role: 'administrator' });
+    await first.close();
+    host.sql(
+      `${lose('operator')}; ${lose('operator.seen')}; DELETE FROM meta WHERE key LIKE 'manifest/%'`,
+    );
+    assert.is(await statusWith(await start('a')), 401);
+  }),
+);
+
+test(
+  'a lost certificate is reported across restarts, until a backup is restored',
+  onHost(async (start, host) => {
+    const first = await start('a');
+    await issue(first);
+    await first.close();
+    await host.backUp();
+    host.sql(lose('certificate'));
+    for (let round = 0; round < 2; round++) {
+      const member = await start('a');
+      assert.match(await problems(member), /lost some rows/);
+      await member.close();
+    }
+    host.restore();
+    await assertHealthy(await start('a'));
+  }),
+);
+
+test(
+  'a row that is not JSON is reported, and the node keeps serving',
+  onHost(async (start, host) => {
+    const first = await start('a');
+    await issue(first);
+    await first.close();
+    host.sql("UPDATE records SET fields = '{' WHERE kind = 'order'");
+    const second = await start('a');
+    assert.match(await problems(second), /lost some rows/);
+    await issue(second);
+    assert.not.match(second.lines.join('\n'), /restarting/);
+  }),
+);
+
+test(
+  'a replay, and switching gossip on and off, lose no rows',
+  onHost(async (start, host) => {
+    const first = await start('a');
+    await post(first, '/admin/operators', { name: 'jane', role: 'administrator' });
+    await host.backUp();
+    await issueRevoked(first);
+    await post(first, '/admin/operators/jane/token');
+    await first.close();
+    host.restore();
+    const restored = await start('a');
+    await post(restored, '/admin/data-loss/accept');
+    await assertHealthy(restored);
+    await restored.close();
+    for (const gossip of [{}, undefined, undefined]) {
+      const member = await start('a', { gossip });
+      await issueRevoked(member);
+      await assertHealthy(member);
+      await member.close();
+    }
+  }),
+);
+
+test(
+  'a database that goes back under a writing node is one loss, not two',
+  onHost(async (start, host) => {
+    const member = await start('a');
+    host.sql(KEEP);
+    await issue(member);
+    // Only the rows go back, as if a later write had stored the digest again.
+    host.sql(
+      `BEGIN; DELETE FROM records; INSERT INTO records SELECT * FROM kept; ${lose('journal.stamp')}; COMMIT`,
+    );
+    await member.logged(/recovered/);
+    await member.ready();
+    assert.match(await problems(member), 'has lost changes made');
+    assert.not.match(await problems(member), 'rows');
+  }),
+);
+
+test(
+  'a replay does not hide the rows that a backup had already lost',
+  onHost(async (start, host) => {
+    const serial = await withLaterRevocation(start, host);
+    host.restore();
+    host.sql(lose('order'));
+    const member = await start('a');
+    await assertRevoked(member, serial);
+    assert.match(await problems(member), 'rows');
+    await post(member, '/admin/data-loss/accept');
+    await member.close();
+    await assertHealthy(await start('a'));
+  }),
+);
+
+for (const hasSecret of [true, false]) {
+  test(
+    `a replay ${hasSecret ? 'with' : 'without'} the secret's file finds no lost rows in an intact backup`,
+    onHost(async (start, host) => {
+      const serial = await withLaterRevocation(start, host);
+      host.restore();
+      if (!hasSecret) rmSync(join(host.folder, 'cluster-secret.pem'));
+      const member = await start('a');
+      await assertRevoked(member, serial);
+      assert.not.match(await problems(member), 'rows');
+    }),
+  );
+}
+
+test.run();
