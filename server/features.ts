@@ -3,6 +3,7 @@
 import type { Feature } from './feature.ts';
 import { acmeFeature } from './features/acme/feature.ts';
 import { auditFeature } from './features/audit/feature.ts';
+import { backupFeature } from './features/backup/feature.ts';
 import { caFeature } from './features/ca/feature.ts';
 import { clusterFeature } from './features/cluster/feature.ts';
 import { installationFeature } from './features/installation/feature.ts';
@@ -28,6 +29,7 @@ export const FEATURES: readonly Feature[] = [
   retentionFeature,
   journalFeature,
   installationFeature,
+  backupFeature,
   overviewFeature,
   notificationsFeature,
   oidcFeature,

@@ -8,7 +8,7 @@ import type { Config } from '../../config/config.ts';
 import { readLineage } from '../../node/journal/lineage.ts';
 import type { Stamp } from '../../node/journal/lines.ts';
 import { readStamp } from '../../node/journal/stamped-store.ts';
-import { recordsIn } from './backup-keys.ts';
+import { recordsIn } from './keys.ts';
 import { hasNotedBackup } from './last-backup.ts';
 
 export interface BackupSource {

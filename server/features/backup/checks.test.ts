@@ -13,7 +13,7 @@ import { codesOf } from '../../testing/checks.ts';
 import { configOf } from '../../testing/member.ts';
 import { withMembers } from '../../testing/members.ts';
 import { clusterSecretFile } from '../ca/settings/cas.ts';
-import { BACKUP_CHECKS } from './backup-checks.ts';
+import { BACKUP_CHECKS } from './checks.ts';
 import { noteRestoredBackup, saveBackupTime } from './last-backup.ts';
 import type { RestorePlan } from './restore-plan.ts';
 

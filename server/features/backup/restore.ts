@@ -53,6 +53,11 @@ import { ownUrl } from '../../config/peer-address.ts';
 import { thisMachine } from '../../host/machine.ts';
 import { expectJournal } from '../../node/journal/stamped-store.ts';
 import { databaseLocation } from '../../node/store.ts';
+import { installOn } from '../installation/service.ts';
+import { planServiceAccess } from '../installation/service-access.ts';
+import { InstalledService } from '../installation/systemd/installed-service.ts';
+import { createUser } from '../installation/systemd/service.ts';
+import { type System, servicePaths, thisSystem } from '../installation/systemd/system.ts';
 import { describeLoss, lossLines } from '../journal/loss.ts';
 import { passphraseOption } from './backup.ts';
 import { emptyStore } from './backup-file.ts';
@@ -66,11 +71,6 @@ import {
 } from './node-files.ts';
 import { planRestore, type RestorePlan, readTarget, type Target } from './restore-plan.ts';
 import { resolvePermissions } from './saved-permissions.ts';
-import { installOn } from './service.ts';
-import { planServiceAccess } from './service-access.ts';
-import { InstalledService } from './systemd/installed-service.ts';
-import { createUser } from './systemd/service.ts';
-import { type System, servicePaths, thisSystem } from './systemd/system.ts';
 
 const WHAT_RETURNS =
   'whatever was withdrawn after the backup works again, such as revoked certificates and CA keys, ' +

@@ -29,9 +29,9 @@ import { awaitStore, openStore } from '../../node/store.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { loadConfig, readConfig } from '../../testing/config.ts';
 import { receives, withMembers } from '../../testing/members.ts';
+import { thisSystem } from '../installation/systemd/system.ts';
 import { backUp } from './backup-file.ts';
 import { sealFiles } from './node-files.ts';
-import { thisSystem } from './systemd/system.ts';
 
 /** Restores a member from a backup; `databaseOf` names the database before and after. */
 async function drill(databaseOf: (directory: string, use: string) => string): Promise<void> {

@@ -24,9 +24,9 @@ import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
 import { openStore } from '../../node/store.ts';
 import { auditPendingExports } from '../ca/key-export.ts';
+import { thisSystem } from '../installation/systemd/system.ts';
 import { backUp } from './backup-file.ts';
 import { resolvePermissions, savePermissions } from './saved-permissions.ts';
-import { thisSystem } from './systemd/system.ts';
 
 const PASSPHRASE = 'correct horse';
 const OPTIONS = ['--ca-files', '../passphrase'];

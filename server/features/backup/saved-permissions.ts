@@ -5,7 +5,7 @@ import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readIfPresent } from '../../../io/files/durable-files.ts';
 import type { FormerPermissions } from '../../../io/files/ownership.ts';
-import type { System } from './systemd/system.ts';
+import type { System } from '../installation/systemd/system.ts';
 
 export type SavedPermissions = readonly {
   readonly path: string;

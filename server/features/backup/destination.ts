@@ -16,7 +16,7 @@ import { fileSettings } from '../../config/file-settings.ts';
 import { databaseLocation } from '../../node/store.ts';
 import { isJournalSetting } from '../ca/settings/cas.ts';
 import { hasLostData, type Loss } from '../journal/loss.ts';
-import { caKeyIdsIn } from './backup-keys.ts';
+import { caKeyIdsIn } from './keys.ts';
 
 /** Returns the path to write to: that of its target, if `file` is a symbolic link. */
 export function resolveDestination(config: Config, file: string, isForced: boolean): string {

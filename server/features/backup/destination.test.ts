@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { unprivileged } from '../../../io/testing/unprivileged.ts';
 import { readConfig } from '../../testing/config.ts';
-import { resolveDestination } from './backup-destination.ts';
+import { resolveDestination } from './destination.ts';
 
 test('missing permissions are explained before the backup starts', async () => {
   const read = readConfig('', 'akamu.toml');

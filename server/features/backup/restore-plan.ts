@@ -19,12 +19,12 @@ import type { Config, Schema } from '../../config/config.ts';
 import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
 import { readConfig } from '../../config/read.ts';
 import { peek } from '../ca/stored.ts';
+import { isCredential, type System, servicePaths } from '../installation/systemd/system.ts';
 import { logRestoreWarnings } from '../issuance-log/files.ts';
 import { type JournalPreview, previewStart } from '../journal/preview.ts';
-import { checkKeys } from './backup-keys.ts';
-import { type BackupSource, readSource } from './backup-source.ts';
+import { checkKeys } from './keys.ts';
 import { missingFiles, type SavedFiles, unsealFiles } from './node-files.ts';
-import { isCredential, type System, servicePaths } from './systemd/system.ts';
+import { type BackupSource, readSource } from './source.ts';
 
 /** The config file that says where everything goes. */
 export interface Target {

@@ -22,9 +22,9 @@ import {
 } from '../ca/authority/files/cluster-secret-file.ts';
 import { pendingExportsFile } from '../ca/key-export.ts';
 import { clusterSecretFile, isJournalSetting } from '../ca/settings/cas.ts';
+import { isCredential, type System, servicePaths } from '../installation/systemd/system.ts';
 import { logKeyFile } from '../issuance-log/settings.ts';
 import { type SavedPermissions, savePermissions } from './saved-permissions.ts';
-import { isCredential, type System, servicePaths } from './systemd/system.ts';
 
 /** RFC 7914: 128 MiB and some tenths of a second for each guess. */
 const SCRYPT = { N: 131_072, r: 8, p: 1, maxmem: 268_435_456 } as const;

@@ -1,0 +1,12 @@
+// Adds backups and restores to the server.
+
+import type { Feature } from '../../feature.ts';
+import { BACKUP_COMMANDS } from './commands.ts';
+import { BACKUP_METRICS } from './metric-table.ts';
+
+export const backupFeature: Feature = {
+  name: 'backup',
+  checks: async () => (await import('./checks.ts')).BACKUP_CHECKS,
+  commands: BACKUP_COMMANDS,
+  metrics: BACKUP_METRICS,
+};
