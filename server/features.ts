@@ -13,6 +13,7 @@ import { notificationsFeature } from './features/notifications/feature.ts';
 import { oidcFeature } from './features/oidc/feature.ts';
 import { operatorsFeature } from './features/operators/feature.ts';
 import { overviewFeature } from './features/overview/feature.ts';
+import { ownTlsFeature } from './features/own-tls/feature.ts';
 import { retentionFeature } from './features/retention/feature.ts';
 import { revocationFeature } from './features/revocation/feature.ts';
 import { verificationFeature } from './features/verification/feature.ts';
@@ -23,6 +24,7 @@ export const FEATURES: readonly Feature[] = [
   caFeature,
   issuanceLogFeature,
   acmeFeature,
+  ownTlsFeature,
   revocationFeature,
   verificationFeature,
   clusterFeature,

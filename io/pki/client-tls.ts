@@ -1,5 +1,5 @@
 // The trust store for outgoing TLS connections, and the type through which clients receive it.
-// Never here: which CAs and client certificate a running node adds (server/features/acme/own-certificates/outbound-tls.ts).
+// Never here: which CAs and client certificate a running node adds (server/features/own-tls/outbound-tls.ts).
 
 import { readFileSync } from 'node:fs';
 import {

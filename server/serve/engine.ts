@@ -29,10 +29,6 @@ import { Handover } from '../../io/peer/handover.ts';
 import { PeerLog, writeLogEffect } from '../../io/peer/peer-log.ts';
 import type { Batch } from '../../io/store/store.ts';
 import { Driver, type Ports, type Watch } from '../driver.ts';
-import {
-  type OwnCertificate,
-  OwnCertificateQueue,
-} from '../features/acme/own-certificates/own-certificate.ts';
 import type { Validator } from '../features/acme/validate/validator.ts';
 import {
   type Authorities,
@@ -57,6 +53,7 @@ import { SecretRotation } from '../features/cluster/secret-rotation.ts';
 import { awaitStart, saveStartBudget } from '../features/cluster/start-budget.ts';
 import { LogReader } from '../features/issuance-log/log-reader.ts';
 import { LogSigner } from '../features/issuance-log/log-signer.ts';
+import { type OwnCertificate, OwnCertificateQueue } from '../features/own-tls/own-certificate.ts';
 import { buildRevocationList } from '../features/revocation/crl-source.ts';
 import { RefusedCrls } from '../features/revocation/refused-crls.ts';
 import type { Engine, OperatorView, RequestHandler } from '../node/engine.ts';

@@ -32,7 +32,6 @@ import {
 } from '../features/acme/attestation.ts';
 import { createMailTransport } from '../features/acme/mail.ts';
 import { ClientOutcomes } from '../features/acme/outcomes/outcomes.ts';
-import { OutboundTls } from '../features/acme/own-certificates/outbound-tls.ts';
 import { buildPolicy } from '../features/acme/policy.ts';
 import { Backfill } from '../features/acme/queries/backfill.ts';
 import { hasIssued } from '../features/acme/queries/issued.ts';
@@ -70,6 +69,7 @@ import { LogUpkeep } from '../features/issuance-log/upkeep.ts';
 import { Journal } from '../features/journal/journal.ts';
 import { withHeld } from '../features/journal/policy.ts';
 import { rowCheckTask } from '../features/journal/row-check.ts';
+import { OutboundTls } from '../features/own-tls/outbound-tls.ts';
 import { isWithdrawn } from '../features/revocation/own-revocation.ts';
 import { RevocationCache } from '../features/revocation/revocation-cache.ts';
 import { FEATURES } from '../features.ts';

@@ -201,7 +201,7 @@ export const RULES: readonly Rule[] = [
       'package',
       'io/',
       'server/http/',
-      'server/features/acme/own-certificates/',
+      'server/features/own-tls/',
       'server/features/acme/validate/',
       '.ci/version-',
     ],

@@ -16,7 +16,7 @@ test('one file emits the issue effect, and it asks the gate', () => {
   assert.equal(filesWith(/(?<!readonly )kind: 'issue'/), ['core/features/acme/issuance/issue.ts']);
   assert.equal(filesWith(/(?<![.\w]|function )gate\(/), [
     'core/features/acme/issuance/issue.ts',
-    'server/features/acme/own-certificates/own-certificate.ts',
+    'server/features/own-tls/own-certificate.ts',
   ]);
 });
 

@@ -11,7 +11,6 @@ export const acmeFeature: Feature = {
     (await import('./checks/client-auth.ts')).clientAuthCheck(),
     (await import('./checks/clients.ts')).CLIENT_CHECK,
     (await import('./checks/failures.ts')).FAILURE_CHECK,
-    (await import('./checks/listener.ts')).LISTENER_CHECK,
     (await import('./checks/untrusted.ts')).untrustedCheck(),
   ],
   commands: ACME_COMMANDS,

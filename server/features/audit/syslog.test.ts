@@ -15,8 +15,8 @@ import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { TlsIdentity } from '../../http/tls.ts';
-import { issueToServer } from '../acme/own-certificates/own-certificate.ts';
 import { openCa } from '../ca/authority/testing/open-ca.ts';
+import { issueToServer } from '../own-tls/own-certificate.ts';
 import type { PositionedLine } from './feed.ts';
 import { encodeFrame, Syslog } from './syslog.ts';
 

@@ -14,12 +14,12 @@ import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { openStore } from '../../node/store.ts';
 import { ServerNode } from '../../serve/node.ts';
 import { readConfig } from '../../testing/config.ts';
-import { identitySource } from '../acme/own-certificates/server-identity.ts';
 import type { LaterFile } from '../ca/authority/files/create.ts';
 import { renewalFiles, rootListFile } from '../ca/authority/testing/ceremony.ts';
 import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { plainConfig } from '../ca/plain-config.ts';
 import { readStoredCas } from '../ca/stored.ts';
+import { identitySource } from '../own-tls/server-identity.ts';
 
 const directory = tempDir();
 

@@ -14,12 +14,12 @@ import { configAt, createCas, enter, filesIn, put } from '../../cli/testing/node
 import { openStore } from '../../node/store.ts';
 import { SCHEMA } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
-import { issueToServer } from '../acme/own-certificates/own-certificate.ts';
 import { hasIssued } from '../acme/queries/issued.ts';
 import { openAuthorities, rememberAuthorities } from '../ca/authorities.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
 import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { plainConfig } from '../ca/plain-config.ts';
+import { issueToServer } from '../own-tls/own-certificate.ts';
 import { checkOn } from './config-check.ts';
 
 const UNIT = readFileSync(new URL('../../../../deploy/akamu.service', import.meta.url), 'utf8');

@@ -13,7 +13,7 @@ import { StoreError } from '../../../io/store/store.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { Member } from '../../testing/member.ts';
 import { type Start, withMembers } from '../../testing/members.ts';
-import { issueToServer } from '../acme/own-certificates/own-certificate.ts';
+import { issueToServer } from '../own-tls/own-certificate.ts';
 
 interface Site {
   /** It does not call the webhook until it gets `settings`. */

@@ -10,7 +10,7 @@ import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Config } from '../../config/config.ts';
 import { readConfig } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
-import { operatorIssuer } from '../acme/own-certificates/operator-certificate.ts';
+import { operatorIssuer } from '../own-tls/operator-certificate.ts';
 import { welcomeFirstOperator } from './first-operator.ts';
 
 let directory = '';

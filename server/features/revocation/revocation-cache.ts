@@ -19,7 +19,7 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Failure, Fallible } from '../../../io/failure.ts';
 import type { Batch, Store } from '../../../io/store/store.ts';
 import { within } from '../../../io/timeout.ts';
-import type { Revocations } from '../acme/own-certificates/outbound-tls.ts';
+import type { Revocations } from '../own-tls/outbound-tls.ts';
 
 type Database = Pick<Store, 'select'>;
 

@@ -20,8 +20,8 @@ import { ListenerTls } from '../../../http/tls.ts';
 import { readConfig } from '../../../testing/config.ts';
 import type { OpenedCa } from '../../ca/authority/ca.ts';
 import { openCa } from '../../ca/authority/testing/open-ca.ts';
-import { issueToOperator } from '../own-certificates/operator-certificate.ts';
-import { identitySource } from '../own-certificates/server-identity.ts';
+import { issueToOperator } from '../../own-tls/operator-certificate.ts';
+import { identitySource } from '../../own-tls/server-identity.ts';
 import { admitClients, clientTrust } from './client-certificates.ts';
 
 const directory = tempDir();

@@ -12,7 +12,6 @@ import type { SettingTable, Values } from '../../../config/setting/setting.ts';
 import { type Violation, violation } from '../../../config/violation.ts';
 import { CHALLENGE_SECTIONS, emailErrors, emailWarnings } from './challenges.ts';
 import { lostHeaderErrors } from './lost-headers.ts';
-import { completeOutbound, OUTBOUND_SECTIONS, outboundErrors } from './outbound.ts';
 import { imposedProfileErrors, POLICY_SECTIONS } from './policy.ts';
 import { CAA_CHECKS } from './restrictions.ts';
 import { RUST_SETTINGS } from './rust.ts';
@@ -289,13 +288,11 @@ declare module '../../../config/config.ts' {
 
 export const settings: Settings = {
   groups: [
-    { order: 35, keys: OUTBOUND_SECTIONS },
     { order: 60, keys: { ...POLICY_SECTIONS, ...CHALLENGE_SECTIONS } },
     { section: 'server', order: 10, keys: REQUESTS },
     { section: 'server', order: 30, keys: PROTOCOL },
   ],
-  complete: completeOutbound,
-  errors: [outboundErrors, eabKeyErrors, issuerNameErrors, imposedProfileErrors, emailErrors],
+  errors: [eabKeyErrors, issuerNameErrors, imposedProfileErrors, emailErrors],
   warnings: [networkWarnings, emailWarnings],
   reloadErrors: lostHeaderErrors,
   rustSettings: RUST_SETTINGS,

@@ -11,7 +11,7 @@ import { skipIf } from '../../../../../core/testing/skip.ts';
 import { tempDir } from '../../../../../io/testing/temp-dir.ts';
 import { type CertifyOptions, OpensslPki } from '../../../../../tools/rig/openssl-pki.ts';
 import { NO_OPENSSL } from '../../../../../tools/rig/requirements.ts';
-import { issueToServer } from '../../../acme/own-certificates/own-certificate.ts';
+import { issueToServer } from '../../../own-tls/own-certificate.ts';
 import type { OpenedCa } from '../ca.ts';
 import type { AuthorityConfig } from '../config.ts';
 import { leafOf } from '../testing/leaf.ts';

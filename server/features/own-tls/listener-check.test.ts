@@ -2,11 +2,11 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { DAY_MS } from '../../../../core/lib/time.ts';
-import { AcmeClient } from '../../../testing/acme-client.ts';
-import { codesOf } from '../../../testing/checks.ts';
-import { withMembers } from '../../../testing/members.ts';
-import { LISTENER_CHECK } from './listener.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
+import { AcmeClient } from '../../testing/acme-client.ts';
+import { codesOf } from '../../testing/checks.ts';
+import { withMembers } from '../../testing/members.ts';
+import { LISTENER_CHECK } from './listener-check.ts';
 
 test('a certificate that is for another host, about to expire or without its intermediate is reported', () =>
   withMembers(async (start) => {

@@ -2,24 +2,24 @@
 // Invariant: its key never leaves the memory of this process.
 
 import { randomBytes } from 'node:crypto';
-import { gate, type OwnApplication } from '../../../../core/features/acme/issuance/gate.ts';
-import type { OwnCertificateCommand } from '../../../../core/features/acme/issuance/own-certificate.ts';
-import { toBase64Url } from '../../../../core/lib/bytes.ts';
-import { withContext } from '../../../../core/lib/explanation.ts';
-import { type Identifier, sortIdentifiers } from '../../../../core/lib/names/identifier.ts';
-import { CLOCK_GRACE_MS, DAY_MS } from '../../../../core/lib/time.ts';
-import { OperatorError } from '../../../../io/operator-error.ts';
-import { toPem } from '../../../../io/pki/pem.ts';
-import { signCertificate } from '../../../../io/pki/x509/certificate.ts';
-import { basicConstraintsLeaf } from '../../../../io/pki/x509/extensions.ts';
-import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
-import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
-import { encodeName } from '../../../../io/pki/x509/name.ts';
-import type { TlsIdentity } from '../../../http/tls.ts';
-import type { OperatorSide } from '../../../node/engine.ts';
-import { hostOf } from '../../ca/addresses.ts';
-import type { CertificateAuthority } from '../../ca/authority/ca.ts';
-import { floorToSecond, positiveSerial } from '../../ca/authority/profile.ts';
+import { gate, type OwnApplication } from '../../../core/features/acme/issuance/gate.ts';
+import type { OwnCertificateCommand } from '../../../core/features/acme/issuance/own-certificate.ts';
+import { toBase64Url } from '../../../core/lib/bytes.ts';
+import { withContext } from '../../../core/lib/explanation.ts';
+import { type Identifier, sortIdentifiers } from '../../../core/lib/names/identifier.ts';
+import { CLOCK_GRACE_MS, DAY_MS } from '../../../core/lib/time.ts';
+import { OperatorError } from '../../../io/operator-error.ts';
+import { toPem } from '../../../io/pki/pem.ts';
+import { signCertificate } from '../../../io/pki/x509/certificate.ts';
+import { basicConstraintsLeaf } from '../../../io/pki/x509/extensions.ts';
+import { generateCaKey } from '../../../io/pki/x509/keys.ts';
+import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
+import { encodeName } from '../../../io/pki/x509/name.ts';
+import type { TlsIdentity } from '../../http/tls.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import { hostOf } from '../ca/addresses.ts';
+import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import { floorToSecond, positiveSerial } from '../ca/authority/profile.ts';
 
 const LIFETIME_MS = 30 * DAY_MS;
 

@@ -10,42 +10,42 @@ import {
   type PeerCertificate,
   type SecureContext,
 } from 'node:tls';
-import { withSuccessors } from '../../../../core/features/ca/rollover.ts';
-import { ExplainedError } from '../../../../core/lib/explanation.ts';
-import type { Failure } from '../../../../io/failure.ts';
-import type { Log } from '../../../../io/log.ts';
-import { describeError } from '../../../../io/operator-error.ts';
-import { type ClientTls, trustingContext } from '../../../../io/pki/client-tls.ts';
-import { tlsDistrust, tlsTrust } from '../../../../io/pki/trust-anchors.ts';
-import type { Config } from '../../../config/config.ts';
+import { withSuccessors } from '../../../core/features/ca/rollover.ts';
+import { ExplainedError } from '../../../core/lib/explanation.ts';
+import type { Failure } from '../../../io/failure.ts';
+import type { Log } from '../../../io/log.ts';
+import { describeError } from '../../../io/operator-error.ts';
+import { type ClientTls, trustingContext } from '../../../io/pki/client-tls.ts';
+import { tlsDistrust, tlsTrust } from '../../../io/pki/trust-anchors.ts';
+import type { Config } from '../../config/config.ts';
 import {
   fromFiles,
   type IdentitySource,
   RENEWAL_FIX,
   type TlsIdentity,
   type Withdrawn,
-} from '../../../http/tls.ts';
-import type { CertificateAuthority, OpenedCa } from '../../ca/authority/ca.ts';
-import { isOwnLeaf, isRevokedBy, revokedChainError, revokedIssuers } from '../../ca/distrust.ts';
-import type { Destination } from '../settings/outbound.ts';
+} from '../../http/tls.ts';
+import type { CertificateAuthority, OpenedCa } from '../ca/authority/ca.ts';
+import { isOwnLeaf, isRevokedBy, revokedChainError, revokedIssuers } from '../ca/distrust.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';
+import type { Destination } from './settings.ts';
 
 export type TlsFor = (destination: Destination) => ClientTls;
 
-declare module '../../../node/jobs.ts' {
+declare module '../../node/jobs.ts' {
   interface JobContext {
     readonly tlsFor: TlsFor;
   }
 }
 
-declare module '../../../api/route.ts' {
+declare module '../../api/route.ts' {
   interface ServerSide {
     readonly tlsFor: TlsFor;
   }
 }
 
-declare module '../../../health/check.ts' {
+declare module '../../health/check.ts' {
   interface CheckContext {
     readonly tlsFor: TlsFor;
   }

@@ -1,10 +1,10 @@
 // The check of the certificate that the ACME listener presents.
 
-import { check } from '../../../health/check.ts';
-import { certificateWarnings } from '../../../http/tls.ts';
-import { serverChainWarnings } from '../../ca/server-chain.ts';
+import { check } from '../../health/check.ts';
+import { certificateWarnings } from '../../http/tls.ts';
+import { serverChainWarnings } from '../ca/server-chain.ts';
 
-declare module '../../../health/check.ts' {
+declare module '../../health/check.ts' {
   interface CheckContext {
     /** In PEM. Undefined without TLS. */
     readonly listenerCertificate?: string | undefined;

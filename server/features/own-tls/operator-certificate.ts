@@ -3,25 +3,25 @@
 // certificate, so it can be revoked.
 
 import { hash, randomBytes } from 'node:crypto';
-import { CLOCK_GRACE_MS, DAY_MS } from '../../../../core/lib/time.ts';
-import { toPem } from '../../../../io/pki/pem.ts';
-import { signCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { CLOCK_GRACE_MS, DAY_MS } from '../../../core/lib/time.ts';
+import { toPem } from '../../../io/pki/pem.ts';
+import { signCertificate } from '../../../io/pki/x509/certificate.ts';
 import {
   authorityKeyIdentifier,
   basicConstraintsLeaf,
   extKeyUsage,
   keyUsage,
   subjectKeyIdentifier,
-} from '../../../../io/pki/x509/extensions.ts';
-import { keyIdOf } from '../../../../io/pki/x509/issuer.ts';
-import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
-import { encodeName, MAX_NAME_PART } from '../../../../io/pki/x509/name.ts';
-import type { TlsIdentity } from '../../../http/tls.ts';
-import type { CertificateAuthority } from '../../ca/authority/ca.ts';
-import { serialText } from '../../ca/authority/leaves/issue.ts';
-import { policyClaims } from '../../ca/authority/leaves/leaf-policy.ts';
-import { floorToSecond, positiveSerial } from '../../ca/authority/profile.ts';
-import type { FirstOperatorOptions } from '../../operators/first-operator.ts';
+} from '../../../io/pki/x509/extensions.ts';
+import { keyIdOf } from '../../../io/pki/x509/issuer.ts';
+import { generateCaKey } from '../../../io/pki/x509/keys.ts';
+import { encodeName, MAX_NAME_PART } from '../../../io/pki/x509/name.ts';
+import type { TlsIdentity } from '../../http/tls.ts';
+import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import { serialText } from '../ca/authority/leaves/issue.ts';
+import { policyClaims } from '../ca/authority/leaves/leaf-policy.ts';
+import { floorToSecond, positiveSerial } from '../ca/authority/profile.ts';
+import type { FirstOperatorOptions } from '../operators/first-operator.ts';
 import { latestExpiry, type OwnCertificate, requireApproval } from './own-certificate.ts';
 
 const LIFETIME_MS = 365 * DAY_MS;

@@ -1,9 +1,9 @@
 // The [outbound] section: the client certificate for connections to other servers.
 
-import type { Config } from '../../../config/config.ts';
-import type { SettingTable, Values } from '../../../config/setting/setting.ts';
-import { requiredTogether, type Violation } from '../../../config/violation.ts';
-import { LOG_DESTINATION } from '../../issuance-log/settings.ts';
+import type { Config, Settings } from '../../config/config.ts';
+import type { SettingTable, Values } from '../../config/setting/setting.ts';
+import { requiredTogether, type Violation } from '../../config/violation.ts';
+import { LOG_DESTINATION } from '../issuance-log/settings.ts';
 
 /** The kinds of server that a node connects to over TLS. */
 const DESTINATIONS = ['smtp', 'webhook', 'syslog', LOG_DESTINATION, 'peers', 'oidc'] as const;
@@ -39,7 +39,7 @@ const OUTBOUND = {
   },
 } satisfies SettingTable;
 
-export const OUTBOUND_SECTIONS = {
+const OUTBOUND_SECTIONS = {
   outbound: {
     type: 'section',
     doc:
@@ -49,11 +49,17 @@ export const OUTBOUND_SECTIONS = {
   },
 } satisfies SettingTable;
 
-declare module '../../../config/config.ts' {
+declare module '../../config/config.ts' {
   interface Config extends Values<typeof OUTBOUND_SECTIONS> {}
 }
 
-export function completeOutbound(config: Config): Config {
+export const settings: Settings = {
+  groups: [{ order: 35, keys: OUTBOUND_SECTIONS }],
+  complete: completeOutbound,
+  errors: [outboundErrors],
+};
+
+function completeOutbound(config: Config): Config {
   const { outbound } = config;
   // RFC 5425 §4.2.1 expects a syslog sender to have a certificate.
   const clientCertFor = outbound.certFile === undefined ? (['syslog'] as const) : DESTINATIONS;
@@ -63,6 +69,6 @@ export function completeOutbound(config: Config): Config {
   };
 }
 
-export function outboundErrors({ outbound: { certFile, keyFile } }: Config): readonly Violation[] {
+function outboundErrors({ outbound: { certFile, keyFile } }: Config): readonly Violation[] {
   return requiredTogether(['outbound'], 'cert_file', certFile, 'key_file', keyFile);
 }

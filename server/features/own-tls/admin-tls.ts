@@ -4,16 +4,16 @@
 
 import type { Server, ServerOptions } from 'node:https';
 import { createServer, type Server as TlsServer } from 'node:tls';
-import { constraintViolation } from '../../../../core/lib/names/name-constraints.ts';
-import type { Failure } from '../../../../io/failure.ts';
-import type { Log } from '../../../../io/log.ts';
-import { describeError } from '../../../../io/operator-error.ts';
-import type { Config } from '../../../config/config.ts';
-import { HTTP_LIMITS } from '../../../http/server.ts';
-import { ListenerTls, type Withdrawn } from '../../../http/tls.ts';
-import { hostOf } from '../../ca/addresses.ts';
-import type { CertificateAuthority } from '../../ca/authority/ca.ts';
-import { NO_RESUMPTION } from '../../ca/distrust.ts';
+import { constraintViolation } from '../../../core/lib/names/name-constraints.ts';
+import type { Failure } from '../../../io/failure.ts';
+import type { Log } from '../../../io/log.ts';
+import { describeError } from '../../../io/operator-error.ts';
+import type { Config } from '../../config/config.ts';
+import { HTTP_LIMITS } from '../../http/server.ts';
+import { ListenerTls, type Withdrawn } from '../../http/tls.ts';
+import { hostOf } from '../ca/addresses.ts';
+import type { CertificateAuthority } from '../ca/authority/ca.ts';
+import { NO_RESUMPTION } from '../ca/distrust.ts';
 import type { OwnCertificate } from './own-certificate.ts';
 import { identitySource } from './server-identity.ts';
 
