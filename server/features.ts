@@ -5,6 +5,7 @@ import { acmeFeature } from './features/acme/feature.ts';
 import { auditFeature } from './features/audit/feature.ts';
 import { backupFeature } from './features/backup/feature.ts';
 import { caFeature } from './features/ca/feature.ts';
+import { clientHealthFeature } from './features/client-health/feature.ts';
 import { clusterFeature } from './features/cluster/feature.ts';
 import { installationFeature } from './features/installation/feature.ts';
 import { issuanceLogFeature } from './features/issuance-log/feature.ts';
@@ -25,6 +26,7 @@ export const FEATURES: readonly Feature[] = [
   issuanceLogFeature,
   acmeFeature,
   ownTlsFeature,
+  clientHealthFeature,
   revocationFeature,
   verificationFeature,
   clusterFeature,

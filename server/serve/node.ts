@@ -31,7 +31,6 @@ import {
   loadAttestation,
 } from '../features/acme/attestation.ts';
 import { createMailTransport } from '../features/acme/mail.ts';
-import { ClientOutcomes } from '../features/acme/outcomes/outcomes.ts';
 import { buildPolicy } from '../features/acme/policy.ts';
 import { Backfill } from '../features/acme/queries/backfill.ts';
 import { hasIssued } from '../features/acme/queries/issued.ts';
@@ -57,6 +56,7 @@ import { localCopies, saveCopies, shareCopies } from '../features/ca/key-copies.
 import { shareCrls } from '../features/ca/parent-crls.ts';
 import { warnOfProfiles } from '../features/ca/profiles.ts';
 import { CaWatch } from '../features/ca/watch.ts';
+import { ClientOutcomes } from '../features/client-health/outcomes/outcomes.ts';
 import type { ClusterOptions } from '../features/cluster/join.ts';
 import { FirstNodeMarker } from '../features/cluster/mark/first-node.ts';
 import { logWithNodeNames } from '../features/cluster/node-names.ts';

@@ -9,8 +9,6 @@ export const acmeFeature: Feature = {
   checks: async () => [
     (await import('./checks/certificates.ts')).certificateCheck(),
     (await import('./checks/client-auth.ts')).clientAuthCheck(),
-    (await import('./checks/clients.ts')).CLIENT_CHECK,
-    (await import('./checks/failures.ts')).FAILURE_CHECK,
     (await import('./checks/untrusted.ts')).untrustedCheck(),
   ],
   commands: ACME_COMMANDS,

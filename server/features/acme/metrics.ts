@@ -1,28 +1,10 @@
-// Counts ACME requests, validations and certificates.
+// Counts ACME validations and certificates.
 
 import type { AttemptedType } from '../../../core/features/acme/contract/validation.ts';
 import type { AcmeEventKind } from '../../../core/features/acme/events.ts';
 import { AUTHORIZATION } from '../../../core/features/acme/records/kinds.ts';
 import type { Effect, Input } from '../../../core/modules.ts';
-import type { Log } from '../../../io/log.ts';
 import type { Metrics } from '../../../io/metrics.ts';
-import type { Exchange } from './outcomes/exchange.ts';
-
-/** Counts a request, and logs why it was rejected, because some clients do not show the error. */
-export function countRequest(
-  metrics: Metrics,
-  log: Log,
-  exchange: Exchange,
-  seconds: number,
-): void {
-  const { route, status, target, error } = exchange;
-  metrics.increment('akamu_http_requests_total', { route, status: String(status) });
-  metrics.observe('akamu_http_request_seconds', seconds);
-  if (!error?.problem) return;
-  const { problem, detail } = error;
-  metrics.increment('akamu_acme_problems_total', { type: problem });
-  log.debug('acme', 'request rejected', { path: target, problem, detail });
-}
 
 /** `cause` is the input that led to the effect. */
 export function countAcmeEffect(metrics: Metrics, effect: Effect, cause: Input | undefined): void {

@@ -4,12 +4,12 @@
 
 import { formatSecond } from '../../../../io/printable.ts';
 import { check, type Finding } from '../../../health/check.ts';
+import { describeProblem } from '../../acme/queries/problems.ts';
 import { hasOrder, type Stall } from '../outcomes/attempts.ts';
 import { clientHistory } from '../outcomes/history.ts';
 import type { FailingService } from '../outcomes/requests.ts';
 import { type FailingRun, mostCommon } from '../outcomes/tally.ts';
 import type { FailingValidations } from '../outcomes/validations.ts';
-import { describeProblem } from '../queries/problems.ts';
 import { fixFor } from './fixes.ts';
 
 type Code = 'requests-failing' | 'validations-failing';

@@ -4,9 +4,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { codesOf, runChecks } from '../../../testing/checks.ts';
-import { MAX_KEPT } from '../http/refused-clients.ts';
+import { certificateOf, HOUR, NOW, onEachDatabase } from '../../acme/queries/testing/databases.ts';
 import { CONFIG, fixture } from '../outcomes/testing/fixture.ts';
-import { certificateOf, HOUR, NOW, onEachDatabase } from '../queries/testing/databases.ts';
+import { MAX_KEPT } from '../refused-clients.ts';
 import { CLIENT_CHECK } from './clients.ts';
 
 function refusingNode() {

@@ -3,13 +3,13 @@
 // Invariant: whatever clients send, memory and the rate of audit entries are bounded, and anonymous
 // requests cannot use up the entries of orders that policy has denied.
 
-import { clientEvent, defineEvents, type Report } from '../../../../core/lib/event.ts';
-import type { Sender } from '../../../../core/lib/sender.ts';
-import { DAY_MS } from '../../../../core/lib/time.ts';
-import { type LogRate, RateLimitedLog } from '../../../../io/peer/rate-limited-log.ts';
-import type { Stop } from '../outcomes/attempts.ts';
-import { type Client, type Exchange, UNKNOWN_ACCOUNT } from '../outcomes/exchange.ts';
-import { shorten } from '../outcomes/tally.ts';
+import { clientEvent, defineEvents, type Report } from '../../../core/lib/event.ts';
+import type { Sender } from '../../../core/lib/sender.ts';
+import { DAY_MS } from '../../../core/lib/time.ts';
+import { type LogRate, RateLimitedLog } from '../../../io/peer/rate-limited-log.ts';
+import type { Stop } from './outcomes/attempts.ts';
+import { type Client, type Exchange, UNKNOWN_ACCOUNT } from './outcomes/exchange.ts';
+import { shorten } from './outcomes/tally.ts';
 
 export interface RefusedRequest extends Sender, Pick<Stop, 'step' | 'cause' | 'atMs'> {
   readonly route: string;

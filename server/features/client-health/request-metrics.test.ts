@@ -6,9 +6,9 @@ import { createLog } from '../../../io/log.ts';
 import { createMetrics } from '../../../io/metrics.ts';
 import type { ObservedRequest } from '../../http/server.ts';
 import { ALL_METRICS } from '../../metrics.ts';
-import { countRequest } from './metrics.ts';
 import { readExchange } from './outcomes/exchange.ts';
 import { CONFIG } from './outcomes/testing/fixture.ts';
+import { countRequest } from './request-metrics.ts';
 
 function loggedFor(level: 'info' | 'debug', status: number, body: WebResponse['body']): string {
   let text = '';

@@ -7,10 +7,10 @@ import type { Reader } from '../../../../io/store/reader.ts';
 import { groupBy } from '../../../api/find.ts';
 import { check } from '../../../health/check.ts';
 import { listDetails } from '../../../health/details.ts';
-import { MAX_KEPT, type RefusedRequest } from '../http/refused-clients.ts';
 import { UNKNOWN_ACCOUNT } from '../outcomes/exchange.ts';
 import { clientHistory } from '../outcomes/history.ts';
 import { mostCommon } from '../outcomes/tally.ts';
+import { MAX_KEPT, type RefusedRequest } from '../refused-clients.ts';
 import { fixFor } from './fixes.ts';
 
 /** Clients choose this text, and it goes into mail and chat. */

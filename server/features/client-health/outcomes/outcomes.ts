@@ -16,8 +16,8 @@ import {
 } from '../../../../core/features/acme/records/records.ts';
 import type { Report } from '../../../../core/lib/event.ts';
 import type { Config } from '../../../config/config.ts';
-import { RefusedClients } from '../http/refused-clients.ts';
-import { parseFailure } from '../queries/problems.ts';
+import { parseFailure } from '../../acme/queries/problems.ts';
+import { RefusedClients } from '../refused-clients.ts';
 import { Attempts, type Caller, type Step, type Stop } from './attempts.ts';
 import type { Exchange } from './exchange.ts';
 import { RequestOutcomes } from './requests.ts';
