@@ -5,6 +5,7 @@ import { acmeFeature } from './features/acme/feature.ts';
 import { auditFeature } from './features/audit/feature.ts';
 import { backupFeature } from './features/backup/feature.ts';
 import { caFeature } from './features/ca/feature.ts';
+import { certificatesFeature } from './features/certificates/feature.ts';
 import { clientHealthFeature } from './features/client-health/feature.ts';
 import { clusterFeature } from './features/cluster/feature.ts';
 import { installationFeature } from './features/installation/feature.ts';
@@ -26,6 +27,7 @@ export const FEATURES: readonly Feature[] = [
   issuanceLogFeature,
   acmeFeature,
   ownTlsFeature,
+  certificatesFeature,
   clientHealthFeature,
   revocationFeature,
   verificationFeature,

@@ -7,7 +7,7 @@ import * as fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
-import { certificateQuery } from '../features/acme/console/certificates.ts';
+import { certificateQuery } from '../features/certificates/console/certificates.ts';
 import { clusterPage, clusterSummary } from '../features/cluster/console/page.ts';
 import type { MemberStatus } from '../features/cluster/schemas.ts';
 import { NODE_A, PEER_B } from '../features/cluster/testing/status.ts';

@@ -32,9 +32,6 @@ import {
 } from '../features/acme/attestation.ts';
 import { createMailTransport } from '../features/acme/mail.ts';
 import { buildPolicy } from '../features/acme/policy.ts';
-import { Backfill } from '../features/acme/queries/backfill.ts';
-import { hasIssued } from '../features/acme/queries/issued.ts';
-import { StatisticsService } from '../features/acme/queries/statistics.ts';
 import { unenforceableProfiles } from '../features/acme/settings/policy.ts';
 import { createValidator, type Validator } from '../features/acme/validate/validator.ts';
 import { AuditLog } from '../features/audit/audit-log.ts';
@@ -56,6 +53,9 @@ import { localCopies, saveCopies, shareCopies } from '../features/ca/key-copies.
 import { shareCrls } from '../features/ca/parent-crls.ts';
 import { warnOfProfiles } from '../features/ca/profiles.ts';
 import { CaWatch } from '../features/ca/watch.ts';
+import { Backfill } from '../features/certificates/queries/backfill.ts';
+import { hasIssued } from '../features/certificates/queries/issued.ts';
+import { StatisticsService } from '../features/certificates/queries/statistics.ts';
 import { ClientOutcomes } from '../features/client-health/outcomes/outcomes.ts';
 import type { ClusterOptions } from '../features/cluster/join.ts';
 import { FirstNodeMarker } from '../features/cluster/mark/first-node.ts';

@@ -9,15 +9,15 @@ import { MAX_ITEMS, type Position, parseCursor } from '../../server/api/find.ts'
 import {
   type CertificateSearch,
   findCertificates,
-} from '../../server/features/acme/queries/certificates.ts';
-import { countAll } from '../../server/features/acme/queries/statistics.ts';
+} from '../../server/features/certificates/queries/certificates.ts';
+import { countAll } from '../../server/features/certificates/queries/statistics.ts';
 import {
   certificateOf,
   createOn,
   NOW,
   open,
   type Sample,
-} from '../../server/features/acme/queries/testing/databases.ts';
+} from '../../server/features/certificates/queries/testing/databases.ts';
 import {
   type Cursor,
   recalledAfter,

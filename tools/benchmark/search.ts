@@ -7,7 +7,7 @@ import {
   createOn,
   type Database,
   open,
-} from '../../server/features/acme/queries/testing/databases.ts';
+} from '../../server/features/certificates/queries/testing/databases.ts';
 import { addCertificates, DAILY_TASKS, searchTask, type Task } from '../database/history.ts';
 import type { SearchBenchOptions } from './options.ts';
 import { figure, table } from './report.ts';

@@ -129,7 +129,7 @@ export const RULES: readonly Rule[] = [
     paths: [
       'docs/topics/vpn.md',
       'core/features/acme/issuance/',
-      'server/features/acme/cli/',
+      'server/features/certificates/cli/',
       'server/features/acme/settings/',
       'server/features/ca/authority/leaves/',
       'server/features/installation/takeover/',
@@ -153,7 +153,12 @@ export const RULES: readonly Rule[] = [
     stages: ['verifiers'],
   },
   {
-    paths: ['server/features/acme/cli/files/', 'io/files/replace', 'io/files/links', '.ci/renewal'],
+    paths: [
+      'server/features/certificates/manual/files/',
+      'io/files/replace',
+      'io/files/links',
+      '.ci/renewal',
+    ],
     stages: ['renewal'],
   },
   {

@@ -18,7 +18,7 @@ import {
   type Cases,
   type Database,
   onEachDatabase,
-} from '../../server/features/acme/queries/testing/databases.ts';
+} from '../../server/features/certificates/queries/testing/databases.ts';
 import { openSession } from '../../server/node/store.ts';
 import { NO_PROC } from '../rig/requirements.ts';
 import { addCertificates, DAILY_TASKS, type Task } from './history.ts';

@@ -10,10 +10,13 @@ import type { Store } from '../../io/store/store.ts';
 import {
   type CertificateSearch,
   findCertificates,
-} from '../../server/features/acme/queries/certificates.ts';
-import { countAll } from '../../server/features/acme/queries/statistics.ts';
-import { type Database, NOW } from '../../server/features/acme/queries/testing/databases.ts';
-import { findUnrenewed } from '../../server/features/acme/queries/unrenewed.ts';
+} from '../../server/features/certificates/queries/certificates.ts';
+import { countAll } from '../../server/features/certificates/queries/statistics.ts';
+import {
+  type Database,
+  NOW,
+} from '../../server/features/certificates/queries/testing/databases.ts';
+import { findUnrenewed } from '../../server/features/certificates/queries/unrenewed.ts';
 import { recalledAfter } from '../../server/features/revocation/queries.ts';
 import { readRevocations } from '../../server/features/revocation/revocation-cache.ts';
 

@@ -11,7 +11,7 @@ import { type Position, parseCursor } from '../../api/find.ts';
 import { openReader, openStore } from '../../node/store.ts';
 import { databaseConfig } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
-import { onEachDatabase } from '../acme/queries/testing/databases.ts';
+import { onEachDatabase } from '../certificates/queries/testing/databases.ts';
 import { type AuditLine, findAudit, findHeadless, loadHeads } from './queries.ts';
 
 const directory = tempDir();

@@ -6,7 +6,7 @@ import { SERVER } from '../../../core/features/acme/records/server-account.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { type Check, check } from '../../health/check.ts';
-import { findCertificates } from '../acme/queries/certificates.ts';
+import { findCertificates } from '../certificates/queries/certificates.ts';
 import { areKeysBackedUp, recentBackups } from './last-backup.ts';
 
 /** Backups that are at most this far apart are taken for a schedule: a weekly one still is. */

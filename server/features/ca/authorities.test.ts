@@ -14,7 +14,7 @@ import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Config } from '../../config/config.ts';
 import { openStore } from '../../node/store.ts';
 import { readConfig } from '../../testing/config.ts';
-import { hasIssued } from '../acme/queries/issued.ts';
+import { hasIssued } from '../certificates/queries/issued.ts';
 import {
   openAuthorities,
   rebuildAuthorities,

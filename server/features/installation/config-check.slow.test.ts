@@ -14,11 +14,11 @@ import { configAt, createCas, enter, filesIn, put } from '../../cli/testing/node
 import { openStore } from '../../node/store.ts';
 import { SCHEMA } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
-import { hasIssued } from '../acme/queries/issued.ts';
 import { openAuthorities, rememberAuthorities } from '../ca/authorities.ts';
 import type { OpenedCa } from '../ca/authority/ca.ts';
 import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { plainConfig } from '../ca/plain-config.ts';
+import { hasIssued } from '../certificates/queries/issued.ts';
 import { issueToServer } from '../own-tls/own-certificate.ts';
 import { checkOn } from './config-check.ts';
 

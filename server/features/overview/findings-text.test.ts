@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { listDetails } from '../../health/details.ts';
-import { countedAt } from '../acme/cli/statistics.ts';
+import { countedAt } from '../certificates/cli/statistics.ts';
 import { findingsCard } from './findings-card.ts';
 import { coverageText, detailLines } from './findings-text.ts';
 import type { ShownFinding } from './schemas.ts';

@@ -1,6 +1,6 @@
 // The first page: findings, the cluster, upcoming expiries, issuance and failures.
 // Invariant: a figure that is a link leads to what it counts.
-// Never here: counting (server/features/acme/queries/statistics.ts).
+// Never here: counting (server/features/certificates/queries/statistics.ts).
 
 import { formatDate, formatSecond } from '../../../io/printable.ts';
 import { capitalized, number } from '../../console/format.ts';
@@ -10,10 +10,10 @@ import { type ConsolePage, consolePage } from '../../console/page.ts';
 import { UI } from '../../console/paths.ts';
 import { barPlot } from '../../console/plots.ts';
 import { empty, renderTable } from '../../console/tables.ts';
-import { MISSED_DAYS } from '../acme/queries/states.ts';
-import type { Statistics, Week } from '../acme/queries/statistics.ts';
 import type { CaList } from '../ca/api/authorities.ts';
 import { caExpiries } from '../ca/pages.ts';
+import { MISSED_DAYS } from '../certificates/queries/states.ts';
+import type { Statistics, Week } from '../certificates/queries/statistics.ts';
 import { clusterSummary } from '../cluster/console/page.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
 import { findingsCard } from './findings-card.ts';

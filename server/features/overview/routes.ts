@@ -6,8 +6,8 @@ import { type Caller, route } from '../../api/route.ts';
 import { found } from '../../api/search.ts';
 import { UI } from '../../console/paths.ts';
 import type { OpenFinding } from '../../health/monitor.ts';
-import { STATISTICS } from '../acme/api/schemas/statistics.ts';
 import { issuerStandings } from '../ca/issuers.ts';
+import { STATISTICS } from '../certificates/api/schemas/statistics.ts';
 import { FINDINGS, type ShownFinding } from './schemas.ts';
 
 declare module '../../api/route.ts' {

@@ -8,9 +8,9 @@ import { AdminFailure, type AdminServer, callAdmin, callRoute } from '../../cli/
 import { type Context, EXIT, type ExitCode, type OptionValues } from '../../cli/command.ts';
 import { formatDetails } from '../../cli/search-results.ts';
 import { findServer, show } from '../../cli/server-command.ts';
-import { countedAt } from '../acme/cli/statistics.ts';
 import { expiryText } from '../ca/cli/show.ts';
 import type { CaDetails } from '../ca/queries.ts';
+import { countedAt } from '../certificates/cli/statistics.ts';
 import { clusterProblemText } from '../cluster/cli/status.ts';
 import { type Health, healthOf } from '../cluster/console/health.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';

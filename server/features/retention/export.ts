@@ -16,8 +16,8 @@ import { writeNewFile } from '../../cli/new-file.ts';
 import { withProgress } from '../../cli/progress.ts';
 import { fetchPages, formatTimestamp } from '../../cli/search-results.ts';
 import { findServer, report, warn } from '../../cli/server-command.ts';
-import { queryOf } from '../acme/cli/certificates.ts';
-import { checkFilters, fetchFirst, isIssuedBy, type Query } from '../acme/cli/filters.ts';
+import { queryOf } from '../certificates/cli/certificates.ts';
+import { checkFilters, fetchFirst, isIssuedBy, type Query } from '../certificates/cli/filters.ts';
 
 export async function exportToFile(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'FILE')!;

@@ -4,7 +4,7 @@ import { lazy } from '../../cli/command.ts';
 import { JSON_OPTION, SERVER_OPTIONS, YES } from '../../cli/options.ts';
 import { SUGGESTED_RETENTION_DAYS } from '../../config/starter.ts';
 import type { Feature } from '../../feature.ts';
-import { LIST_FILTERS } from '../acme/commands.ts';
+import { LIST_FILTERS } from '../certificates/commands.ts';
 import { RETENTION_METRICS } from './metrics.ts';
 
 export const retentionFeature: Feature = {

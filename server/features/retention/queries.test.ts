@@ -1,5 +1,10 @@
 import * as assert from 'uvu/assert';
-import { certificateOf, HOUR, NOW, onEachDatabase } from '../acme/queries/testing/databases.ts';
+import {
+  certificateOf,
+  HOUR,
+  NOW,
+  onEachDatabase,
+} from '../certificates/queries/testing/databases.ts';
 import { countPrunable, isWorthPruning } from './queries.ts';
 
 let seq = 0;

@@ -5,8 +5,8 @@ import { TERMS } from '../../../core/features/acme/records/search-terms.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { SUGGESTED_RETENTION_DAYS } from '../../config/starter.ts';
-import type { Total } from '../acme/queries/certificate-total.ts';
 import { beganAfter } from '../audit/queries.ts';
+import type { Total } from '../certificates/queries/certificate-total.ts';
 
 const MAX_COUNTED = 1_000_000;
 /** About 25 MB of history is never worth mentioning, and about 250 MB always is. */

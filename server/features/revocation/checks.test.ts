@@ -10,7 +10,7 @@ import {
   HOUR,
   NOW,
   onEachDatabase,
-} from '../acme/queries/testing/databases.ts';
+} from '../certificates/queries/testing/databases.ts';
 import { recallCheck } from './checks.ts';
 
 const check = recallCheck();

@@ -3,7 +3,7 @@
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { type Command, lazy, type Option } from '../../cli/command.ts';
 import { DRY_RUN, JSON_OPTION, SERVER_OPTIONS, YES } from '../../cli/options.ts';
-import { CERTIFICATE_FILTERS } from '../acme/commands.ts';
+import { CERTIFICATE_FILTERS } from '../certificates/commands.ts';
 
 const REASON: Option = {
   name: 'reason',

@@ -7,7 +7,7 @@ import { type Html, html } from '../../console/html.ts';
 import { type ConsolePage, consolePage } from '../../console/page.ts';
 import { UI } from '../../console/paths.ts';
 import { type Column, empty, renderTable } from '../../console/tables.ts';
-import type { RecallProgress } from '../acme/queries/states.ts';
+import type { RecallProgress } from '../certificates/queries/states.ts';
 import type { RecallItem } from './queries.ts';
 
 export const RECALL_PAGES: readonly ConsolePage[] = [

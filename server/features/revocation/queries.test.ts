@@ -2,15 +2,15 @@
 
 import * as assert from 'uvu/assert';
 import type { Reader } from '../../../io/store/reader.ts';
-import { countCertificates } from '../acme/queries/certificate-total.ts';
-import { RECALL_PROGRESS } from '../acme/queries/states.ts';
+import { countCertificates } from '../certificates/queries/certificate-total.ts';
+import { RECALL_PROGRESS } from '../certificates/queries/states.ts';
 import {
   certificateOf,
   counting,
   NOW,
   onEachDatabase,
   type Sample,
-} from '../acme/queries/testing/databases.ts';
+} from '../certificates/queries/testing/databases.ts';
 import {
   type Cursor,
   findRecalls,

@@ -27,9 +27,9 @@ import type { Reader } from '../../../io/store/reader.ts';
 import { groupBy, loadRecords, oneOf, paddedChunks } from '../../api/find.ts';
 import type { Infer } from '../../api/schema.ts';
 import { type ChangeSource, QueryCache } from '../../node/query-cache.ts';
-import { REPLACED, REVOKED, WAITING } from '../acme/queries/certificates.ts';
-import { allWithTerms, queryHits } from '../acme/queries/hits.ts';
-import { resolveTerms } from '../acme/queries/patterns.ts';
+import { REPLACED, REVOKED, WAITING } from '../certificates/queries/certificates.ts';
+import { allWithTerms, queryHits } from '../certificates/queries/hits.ts';
+import { resolveTerms } from '../certificates/queries/patterns.ts';
 import type { RECALLS } from './schemas.ts';
 
 export type RecallItem = Infer<typeof RECALLS>['items'][number];

@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Selection } from '../../../core/crdt/columns.ts';
 import type { StoredRecord } from '../../../core/crdt/record.ts';
-import { certificateOf, HOUR, NOW } from '../acme/queries/testing/databases.ts';
+import { certificateOf, HOUR, NOW } from '../certificates/queries/testing/databases.ts';
 import { RevocationCache } from './revocation-cache.ts';
 
 const SAMPLE = { names: ['a'], from: -1, to: 1 };

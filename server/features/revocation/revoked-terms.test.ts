@@ -3,7 +3,7 @@ import { CrlScan } from '../../../core/features/revocation/crl-entries.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { openStore } from '../../node/store.ts';
 import { databaseConfig } from '../../testing/config.ts';
-import { certificateOf, NOW, onEachDatabase } from '../acme/queries/testing/databases.ts';
+import { certificateOf, NOW, onEachDatabase } from '../certificates/queries/testing/databases.ts';
 
 onEachDatabase('revoked terms', {
   'a CRL is complete even if the search index was damaged': async ({ url, store, write, exec }) => {

@@ -1,7 +1,7 @@
 // Response schemas for recalls.
 
 import * as s from '../../api/schema.ts';
-import { REASON_CODE } from '../acme/api/schemas/certificates.ts';
+import { REASON_CODE } from '../certificates/api/schemas/certificates.ts';
 
 const IS_ENDING = s.optional(
   s.flag('True while an ended recall is still being cleared from its certificates.'),

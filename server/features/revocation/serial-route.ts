@@ -4,9 +4,9 @@
 import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
 import { route } from '../../api/route.ts';
 import { optionalFlag } from '../../api/shape.ts';
-import { REVOCATION_BODY, revocationResponse } from '../acme/api/certificates.ts';
-import { REVOKED_CERTIFICATE } from '../acme/api/schemas/certificates.ts';
 import type { Authorities } from '../ca/issuers.ts';
+import { REVOCATION_BODY, revocationResponse } from '../certificates/api/certificates.ts';
+import { REVOKED_CERTIFICATE } from '../certificates/api/schemas/certificates.ts';
 import { knownIssuers, ownCertificates } from './import/issuers.ts';
 
 declare module '../../api/route.ts' {

@@ -11,8 +11,8 @@ import { unlessMalformed } from '../../../io/pki/x509/refusal.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { findDistinctTerms } from '../../../io/store/sql/distinct-terms.ts';
 import { all, groupBy, loadRecords } from '../../api/find.ts';
-import { filtersOf } from '../acme/queries/certificates.ts';
-import { termPattern } from '../acme/queries/patterns.ts';
+import { filtersOf } from '../certificates/queries/certificates.ts';
+import { termPattern } from '../certificates/queries/patterns.ts';
 
 /** Of a group's valid or its revoked certificates, the one that expires last. */
 export interface Sample {

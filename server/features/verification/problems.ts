@@ -5,8 +5,8 @@
 import { type IssuerStanding, standingOf } from '../../../core/features/ca/standing.ts';
 import { DAY_MS, pluralize } from '../../../core/lib/time.ts';
 import type { Reader } from '../../../io/store/reader.ts';
-import { countCertificates, type Total } from '../acme/queries/certificate-total.ts';
-import type { CertificateSearch } from '../acme/queries/certificates.ts';
+import { countCertificates, type Total } from '../certificates/queries/certificate-total.ts';
+import type { CertificateSearch } from '../certificates/queries/certificates.ts';
 import type { Sample } from './groups.ts';
 import type { Diagnosis, Expiry, Success, Verdict, VerificationFailure } from './verify.ts';
 

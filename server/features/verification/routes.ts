@@ -11,10 +11,10 @@ import { within } from '../../../io/timeout.ts';
 import { route } from '../../api/route.ts';
 import { BadRequest, optionalText } from '../../api/shape.ts';
 import { warningMembers } from '../../http/explanation.ts';
-import { countUntrusted } from '../acme/queries/untrusted.ts';
 import { CA_IMPACT } from '../ca/api/schemas.ts';
 import { forecast } from '../ca/forecast.ts';
 import { type Authorities, issuerStandings } from '../ca/issuers.ts';
+import { countUntrusted } from '../certificates/queries/untrusted.ts';
 import { explainBreakage, previewBreakage, uncheckable } from './preview.ts';
 
 declare module '../../api/route.ts' {

@@ -52,7 +52,6 @@ import { parseCommandLine } from '../../../server/cli/command-line.ts';
 import { COMMANDS } from '../../../server/commands.ts';
 import { parseTable } from '../../../server/config/edit.ts';
 import { indexToml } from '../../../server/config/locate.ts';
-import { isLike } from '../../../server/features/acme/queries/patterns.ts';
 import { ResponseReader } from '../../../server/features/acme/validate/http-response.ts';
 import {
   challengeTarget,
@@ -66,6 +65,7 @@ import { parseChainRecord } from '../../../server/features/ca/authority/history/
 import { parseReason } from '../../../server/features/ca/cli/reason.ts';
 import { decodeOwner } from '../../../server/features/ca/stored-format.ts';
 import { readRequest } from '../../../server/features/ca/subordinates/request.ts';
+import { isLike } from '../../../server/features/certificates/queries/patterns.ts';
 import { readCheckpoint } from '../../../server/features/issuance-log/checkpoint.ts';
 import { readNote } from '../../../server/features/issuance-log/note.ts';
 import { readTilePath } from '../../../server/features/issuance-log/resources.ts';

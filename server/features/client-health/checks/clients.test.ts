@@ -4,7 +4,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { codesOf, runChecks } from '../../../testing/checks.ts';
-import { certificateOf, HOUR, NOW, onEachDatabase } from '../../acme/queries/testing/databases.ts';
+import {
+  certificateOf,
+  HOUR,
+  NOW,
+  onEachDatabase,
+} from '../../certificates/queries/testing/databases.ts';
 import { CONFIG, fixture } from '../outcomes/testing/fixture.ts';
 import { MAX_KEPT } from '../refused-clients.ts';
 import { CLIENT_CHECK } from './clients.ts';

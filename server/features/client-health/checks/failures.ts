@@ -4,7 +4,7 @@
 
 import { formatSecond } from '../../../../io/printable.ts';
 import { check, type Finding } from '../../../health/check.ts';
-import { describeProblem } from '../../acme/queries/problems.ts';
+import { describeProblem } from '../../certificates/queries/problems.ts';
 import { hasOrder, type Stall } from '../outcomes/attempts.ts';
 import { clientHistory } from '../outcomes/history.ts';
 import type { FailingService } from '../outcomes/requests.ts';

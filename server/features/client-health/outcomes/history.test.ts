@@ -1,7 +1,7 @@
 // What each database says about earlier clients.
 
 import * as assert from 'uvu/assert';
-import { certificateOf, onEachDatabase } from '../../acme/queries/testing/databases.ts';
+import { certificateOf, onEachDatabase } from '../../certificates/queries/testing/databases.ts';
 import { clientHistory } from './history.ts';
 
 const SAMPLE = { names: ['a.test'], from: 0, to: 9 };

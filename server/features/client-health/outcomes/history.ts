@@ -8,7 +8,7 @@ import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { loadRecords } from '../../../api/find.ts';
 import { isTrustedProxy } from '../../../http/client-address.ts';
-import { termPattern } from '../../acme/queries/patterns.ts';
+import { termPattern } from '../../certificates/queries/patterns.ts';
 import type { History } from './attempts.ts';
 
 const MAX_CERTIFICATES = 100;

@@ -16,7 +16,7 @@ import {
 } from '../../../../core/features/acme/records/records.ts';
 import type { Report } from '../../../../core/lib/event.ts';
 import type { Config } from '../../../config/config.ts';
-import { parseFailure } from '../../acme/queries/problems.ts';
+import { parseFailure } from '../../certificates/queries/problems.ts';
 import { RefusedClients } from '../refused-clients.ts';
 import { Attempts, type Caller, type Step, type Stop } from './attempts.ts';
 import type { Exchange } from './exchange.ts';

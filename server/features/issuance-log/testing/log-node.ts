@@ -24,7 +24,7 @@ import { createRouter } from '../../../api/router.ts';
 import { readQuery } from '../../../api/shape.ts';
 import { send } from '../../../http/server.ts';
 import { ROUTES } from '../../../routes.ts';
-import { certificateSource } from '../../acme/queries/issued.ts';
+import { certificateSource } from '../../certificates/queries/issued.ts';
 import { entryOf } from '../certificate-proof.ts';
 import { withLog } from '../route.ts';
 import { ServedLog } from './served-log.ts';

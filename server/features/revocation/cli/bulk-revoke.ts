@@ -20,10 +20,10 @@ import {
 } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
 import { confirm, findServer, printError, show } from '../../../cli/server-command.ts';
-import { fetchLive, queryOf } from '../../acme/cli/certificates.ts';
-import { checkFilters, warnAboutFilters } from '../../acme/cli/filters.ts';
-import type { CertificateItem } from '../../acme/queries/certificates.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
+import { fetchLive, queryOf } from '../../certificates/cli/certificates.ts';
+import { checkFilters, warnAboutFilters } from '../../certificates/cli/filters.ts';
+import type { CertificateItem } from '../../certificates/queries/certificates.ts';
 import { revokeCertificate } from './revoke.ts';
 import { warnOfLostFiles } from './revoke-serial.ts';
 import { PREVIEW, previewSelection } from './selection.ts';

@@ -21,9 +21,9 @@ import {
 } from '../../../cli/command.ts';
 import { formatTimestamp, showFound } from '../../../cli/search-results.ts';
 import { confirm, findServer, show } from '../../../cli/server-command.ts';
-import { fetchLive, queryOf } from '../../acme/cli/certificates.ts';
-import { checkFilters } from '../../acme/cli/filters.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
+import { fetchLive, queryOf } from '../../certificates/cli/certificates.ts';
+import { checkFilters } from '../../certificates/cli/filters.ts';
 import type { RecallItem } from '../queries.ts';
 import { previewSelection } from './selection.ts';
 

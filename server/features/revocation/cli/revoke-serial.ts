@@ -16,9 +16,9 @@ import {
 } from '../../../cli/command.ts';
 import { fetchFound } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
-import { isIssuedBy, type Query } from '../../acme/cli/filters.ts';
-import { mayMeanFile } from '../../acme/cli/serial.ts';
 import { fetchCas } from '../../ca/cli/exposed-keys.ts';
+import { isIssuedBy, type Query } from '../../certificates/cli/filters.ts';
+import { mayMeanFile } from '../../certificates/cli/serial.ts';
 import { PREVIEW } from './selection.ts';
 
 export async function revokeWithoutCertificate(

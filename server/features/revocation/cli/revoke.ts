@@ -14,10 +14,10 @@ import {
   UsageError,
 } from '../../../cli/command.ts';
 import { alreadySuffix, findServer, report } from '../../../cli/server-command.ts';
-import { exactNameOption, fetchFirst } from '../../acme/cli/filters.ts';
-import { refuseUnknown, resolveTarget } from '../../acme/cli/serial.ts';
-import { shownNames } from '../../acme/queries/names.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
+import { exactNameOption, fetchFirst } from '../../certificates/cli/filters.ts';
+import { refuseUnknown, resolveTarget } from '../../certificates/cli/serial.ts';
+import { shownNames } from '../../certificates/queries/names.ts';
 import { ensureStored } from '../import/certificate-file.ts';
 import { lostFileAdvice, revokeWithoutCertificate } from './revoke-serial.ts';
 import { fetchSameHolder, sameHolderText } from './same-holder.ts';

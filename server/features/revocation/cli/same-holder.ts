@@ -7,8 +7,8 @@ import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-cl
 import type { Context } from '../../../cli/command.ts';
 import { formatTimestamp } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
-import { exactNameOption } from '../../acme/cli/filters.ts';
-import type { SameHolder } from '../../acme/queries/same-holder.ts';
+import { exactNameOption } from '../../certificates/cli/filters.ts';
+import type { SameHolder } from '../../certificates/queries/same-holder.ts';
 
 export async function fetchSameHolder(
   server: AdminServer,

@@ -13,7 +13,7 @@ import type { Context } from '../../../cli/command.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import { Member } from '../../../testing/member.ts';
-import type { CertificateItem } from '../../acme/queries/certificates.ts';
+import type { CertificateItem } from '../../certificates/queries/certificates.ts';
 import { PREVIEW, previewSelection } from './selection.ts';
 
 const COMMANDS = ['cert revoke --yes', 'recall start --yes'];

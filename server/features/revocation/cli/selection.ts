@@ -8,15 +8,15 @@ import type { AdminServer } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
 import { table } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
-import { fetchLive, rowOf, TITLES } from '../../acme/cli/certificates.ts';
+import { fetchLive, rowOf, TITLES } from '../../certificates/cli/certificates.ts';
 import {
   AS_SHARED_NAME,
   exactNameOption,
   ifSupported,
   type Query,
-} from '../../acme/cli/filters.ts';
-import type { CertificateItem } from '../../acme/queries/certificates.ts';
-import { findName } from '../../acme/queries/exact-name.ts';
+} from '../../certificates/cli/filters.ts';
+import type { CertificateItem } from '../../certificates/queries/certificates.ts';
+import { findName } from '../../certificates/queries/exact-name.ts';
 
 export const PREVIEW = 20;
 /** The most certificates that a warning counts. */

@@ -9,6 +9,7 @@ import { subjectAltName } from '../../../../io/pki/x509/extensions.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { encodeName } from '../../../../io/pki/x509/name.ts';
 import { runChecks } from '../../../testing/checks.ts';
+import type { Authorities } from '../../ca/issuers.ts';
 import {
   certificateOf,
   counting,
@@ -16,8 +17,7 @@ import {
   HOUR,
   NOW,
   onEachDatabase,
-} from '../../acme/queries/testing/databases.ts';
-import type { Authorities } from '../../ca/issuers.ts';
+} from '../../certificates/queries/testing/databases.ts';
 import { coverageCheck } from './check.ts';
 import { ImportChecksum } from './checksum.ts';
 import { CoverageSearch } from './queries.ts';

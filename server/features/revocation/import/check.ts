@@ -3,8 +3,8 @@
 import { IMPORT_EVIDENCE } from '../../../../core/features/revocation/evidence.ts';
 import { type Check, check } from '../../../health/check.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
-import { brokenIssuers } from '../../acme/queries/untrusted.ts';
 import { issuerStandings } from '../../ca/issuers.ts';
+import { brokenIssuers } from '../../certificates/queries/untrusted.ts';
 import type { ImportChecksum } from './checksum.ts';
 import { addCoverage, type IssuerCoverage, uncoveredText } from './coverage-counts.ts';
 import { knownIssuers } from './issuers.ts';

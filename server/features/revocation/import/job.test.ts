@@ -1,7 +1,11 @@
 import * as assert from 'uvu/assert';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import type { OperatorSide } from '../../../node/engine.ts';
-import { certificateOf, counting, onEachDatabase } from '../../acme/queries/testing/databases.ts';
+import {
+  certificateOf,
+  counting,
+  onEachDatabase,
+} from '../../certificates/queries/testing/databases.ts';
 import { RevocationCache } from '../revocation-cache.ts';
 import { importedRevocationsTask } from './job.ts';
 

@@ -25,10 +25,10 @@ import {
 } from '../../../api/find.ts';
 import type { Paging } from '../../../api/search.ts';
 import { type ChangeSource, QueryCache } from '../../../node/query-cache.ts';
-import { findPositions } from '../../acme/queries/certificates.ts';
-import { shownNames } from '../../acme/queries/names.ts';
-import { namedAs } from '../../acme/queries/renewals.ts';
 import { type Authorities, issuerStandings } from '../../ca/issuers.ts';
+import { findPositions } from '../../certificates/queries/certificates.ts';
+import { shownNames } from '../../certificates/queries/names.ts';
+import { namedAs } from '../../certificates/queries/renewals.ts';
 import { GAP_TEXTS } from './coverage-counts.ts';
 import { certificateFacts } from './facts.ts';
 import { knownIssuers } from './issuers.ts';

@@ -26,8 +26,8 @@ import {
 import type { Paging } from '../../../api/search.ts';
 import { type Check, check } from '../../../health/check.ts';
 import { QueryCache } from '../../../node/query-cache.ts';
-import { findName } from '../../acme/queries/exact-name.ts';
 import type { Authorities } from '../../ca/issuers.ts';
+import { findName } from '../../certificates/queries/exact-name.ts';
 import type { ImportChecksum } from './checksum.ts';
 import { lineProblem } from './contract.ts';
 import { subjectNames } from './index-file.ts';

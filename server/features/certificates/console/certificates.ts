@@ -27,11 +27,11 @@ import { type Column, hrefWith, renderResults } from '../../../console/tables.ts
 import type { CaList } from '../../ca/api/authorities.ts';
 import type { CertificateList } from '../api/certificate-list.ts';
 import { withoutBlankNames } from '../api/name-filters.ts';
+import { manualDialogs } from '../manual/dialogs.ts';
 import { MAX_EXPORTED } from '../queries/certificate-export.ts';
 import type { CertificateItem } from '../queries/certificates.ts';
 import { shownNames } from '../queries/names.ts';
 import { CERTIFICATE_STATE_FILTERS, MISSED_DAYS, RECALL_PROGRESS } from '../queries/states.ts';
-import { manualDialogs } from './manual.ts';
 import { renderRequester } from './requester.ts';
 
 const COLUMNS: readonly Column[] = [

@@ -20,7 +20,7 @@ import { warn, warnIfGiven } from '../../../../cli/server-command.ts';
 import type { Config } from '../../../../config/config.ts';
 import { toPkcs12 } from '../../../ca/authority/leaves/key-bundle.ts';
 import type { KeyFormat } from '../../../ca/authority/leaves/key-formats.ts';
-import type { Signed } from '../../api/schemas/manual.ts';
+import type { Signed } from '../schemas.ts';
 import { possibleKeysOf } from './contents.ts';
 import { defaultKeyPath, type KeyOptions } from './options.ts';
 

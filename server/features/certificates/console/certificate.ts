@@ -20,11 +20,11 @@ import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
 import { type Detail, renderDetails } from '../../../console/tables.ts';
 import type { CaList } from '../../ca/api/authorities.ts';
+import { renewalDialogs } from '../manual/dialogs.ts';
 import type { CertificateDetails } from '../queries/certificates.ts';
 import { shownNames } from '../queries/names.ts';
 import type { SameHolder } from '../queries/same-holder.ts';
 import { statusBadge } from './certificates.ts';
-import { renewalDialogs } from './manual.ts';
 import { clientRows, eabKeyRow, renderRequester } from './requester.ts';
 import { renderSameHolder, renderSharedName, sameHolderSentence } from './same-holder.ts';
 

@@ -1,7 +1,7 @@
 // Response schemas for manual issuance.
 
-import { DIFFERENCE_KINDS } from '../../../../../io/pki/x509/compare.ts';
-import * as s from '../../../../api/schema.ts';
+import { DIFFERENCE_KINDS } from '../../../../io/pki/x509/compare.ts';
+import * as s from '../../../api/schema.ts';
 
 export type Previewed = s.Infer<typeof PREVIEWED_CERTIFICATE>;
 export type Signed = s.Infer<typeof SIGNED_CERTIFICATE>;

@@ -9,7 +9,7 @@ import { certificateQuery, certificatesPage } from './certificates.ts';
 import { keysPage } from './eab-keys.ts';
 import { orderPage, ordersPage } from './orders.ts';
 
-export const ACME_PAGES: readonly ConsolePage[] = [
+export const CERTIFICATE_PAGES: readonly ConsolePage[] = [
   consolePage({
     path: '/certificates',
     title: 'Certificates',

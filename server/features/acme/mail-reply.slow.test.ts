@@ -8,11 +8,11 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { tempDir } from '../../../../io/testing/temp-dir.ts';
-import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
-import { Member } from '../../../testing/member.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { type CommandRun, runCommand } from '../../cli/testing/command.ts';
+import { Member } from '../../testing/member.ts';
 
-const PROGRAM = fileURLToPath(new URL('../../../main.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../../main.js', import.meta.url));
 const MAIL = 'From: alice@example.com\nSubject: Re: ACME: x\n\nhello\n';
 const directory = tempDir();
 let member: Member;

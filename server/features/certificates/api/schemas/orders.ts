@@ -1,4 +1,4 @@
-// Response schemas for orders, their authorizations, and email challenge replies.
+// Response schemas for orders and their authorizations.
 
 import * as s from '../../../../api/schema.ts';
 import { ORDER_STATES } from '../../queries/states.ts';
@@ -43,9 +43,4 @@ export const ORDER_PAGE = s.page(s.object('Order', 'An ACME order.', ORDER));
 export const ORDER_DETAILS = s.object('OrderDetails', 'An ACME order.', {
   ...ORDER,
   authorizations: s.list(AUTHORIZATION_ITEM, 'One authorization per identifier.'),
-});
-
-export const MAIL_REPLY_RESULT = s.object('MailReplyResult', 'The email was processed.', {
-  proven: s.flag('True if the email address is now validated.'),
-  detail: s.text('Explanation of the result.'),
 });

@@ -8,9 +8,9 @@ import { printableData } from '../../../../io/printable.ts';
 import type { Context, OptionValues } from '../../../cli/command.ts';
 import { formatDetails, formatTimestamp } from '../../../cli/search-results.ts';
 import { note, warn, warnIfGiven } from '../../../cli/server-command.ts';
-import type { Previewed } from '../api/schemas/manual.ts';
 import { shownNames } from '../queries/names.ts';
 import { type Output, writesTo } from './files/output.ts';
+import type { Previewed } from './schemas.ts';
 
 export type Files = readonly (readonly [what: string, path: string | undefined])[];
 

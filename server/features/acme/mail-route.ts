@@ -1,13 +1,13 @@
 // The route to which mail servers submit replies to challenge emails (RFC 8823). Invariant: nothing
 // in an email is trusted unverified. Never here: verification (server/features/acme/validate/mail-reply.ts).
 
-import { done, refusal } from '../../../../core/runtime/result.ts';
-import { route } from '../../../api/route.ts';
-import { BadRequest } from '../../../api/shape.ts';
-import type { AnswerReading } from '../validate/mail-reply.ts';
-import { MAIL_REPLY_RESULT } from './schemas/orders.ts';
+import { done, refusal } from '../../../core/runtime/result.ts';
+import { route } from '../../api/route.ts';
+import * as s from '../../api/schema.ts';
+import { BadRequest } from '../../api/shape.ts';
+import type { AnswerReading } from './validate/mail-reply.ts';
 
-declare module '../../../api/route.ts' {
+declare module '../../api/route.ts' {
   interface ServerSide {
     /** Parses and verifies a reply to a challenge email. */
     readonly readMailAnswer: (mail: Uint8Array) => Promise<AnswerReading>;
@@ -18,7 +18,12 @@ declare module '../../../api/route.ts' {
 const MAX_MAIL = 1024 * 1024;
 const MAX_BASE64 = 4 * Math.ceil(MAX_MAIL / 3);
 
-declare module '../../../api/route.ts' {
+const MAIL_REPLY_RESULT = s.object('MailReplyResult', 'The email was processed.', {
+  proven: s.flag('True if the email address is now validated.'),
+  detail: s.text('Explanation of the result.'),
+});
+
+declare module '../../api/route.ts' {
   interface RouteLists {
     mail: typeof MAIL_ROUTES;
   }

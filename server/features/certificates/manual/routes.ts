@@ -19,14 +19,10 @@ import { policyFor } from '../../ca/authority/leaves/leaf-policy.ts';
 import { describeLeaf, type LeafContents } from '../../ca/authority/leaves/manual-leaf.ts';
 import { planLeaf } from '../../ca/authority/profile.ts';
 import { type Authorities, findAuthority } from '../../ca/issuers.ts';
-import { type ManualBody, type Signing, signingFor } from './manual-request.ts';
 import { renewalChanges, staysWithCa } from './renewal-changes.ts';
-import type { Signed } from './schemas/manual.ts';
-import {
-  CREATED_CERTIFICATE,
-  PREVIEWED_CERTIFICATE,
-  SIGNED_CERTIFICATE,
-} from './schemas/manual.ts';
+import { type ManualBody, type Signing, signingFor } from './request.ts';
+import type { Signed } from './schemas.ts';
+import { CREATED_CERTIFICATE, PREVIEWED_CERTIFICATE, SIGNED_CERTIFICATE } from './schemas.ts';
 
 type Described<T> = Omit<T, 'commonName' | 'subjectFrom' | 'terms'> &
   LeafContents &

@@ -11,8 +11,8 @@ import { isSignedBy } from '../../../../io/pki/x509/signed-by.ts';
 import type { LeafPolicy } from '../../ca/authority/leaves/leaf-policy.ts';
 import type { LeafContents } from '../../ca/authority/leaves/manual-leaf.ts';
 import type { Authorities } from '../../ca/issuers.ts';
-import type { Renewed } from './manual-request.ts';
-import type { Previewed } from './schemas/manual.ts';
+import type { Renewed } from './request.ts';
+import type { Previewed } from './schemas.ts';
 
 /** These change with the CA's key, as they do for ACME clients. */
 const ISSUER_FIELDS = ['issuer', 'crlDistributionPoints', 'authorityInfoAccess'];

@@ -22,7 +22,7 @@ import type { RouteRequest } from '../../../api/route.ts';
 import { BadRequest } from '../../../api/shape.ts';
 import { chooseNames, isMeantAsCommonName } from '../../ca/authority/leaves/manual-names.ts';
 import { renewedNames } from '../../ca/authority/leaves/renewed-names.ts';
-import { splitNames } from './name-list.ts';
+import { splitNames } from '../api/name-list.ts';
 
 export interface ManualBody
   extends Pick<ManualCommand, 'commonName' | 'profile' | 'ca' | 'days' | 'renews'> {

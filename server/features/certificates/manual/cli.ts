@@ -30,6 +30,7 @@ import { readPassphraseFile } from '../../../cli/passphrase-file.ts';
 import { findServer, show, warn, warnIfGiven } from '../../../cli/server-command.ts';
 import { keyTypeIn, newKey, passwordError } from '../../ca/authority/leaves/key-bundle.ts';
 import { splitNames } from '../api/name-list.ts';
+import { certificateNamedBy } from '../cli/serial.ts';
 import { csrRenewalOutput, renewalOutput, requireOwnPkcs12 } from './files/in-place.ts';
 import { fileNameFor, keyOptionsOf } from './files/options.ts';
 import {
@@ -40,8 +41,7 @@ import {
   pkcs12Output,
   save,
 } from './files/output.ts';
-import { type Files, type Predecessor, reportSurprises, summaryOf } from './manual-summary.ts';
-import { certificateNamedBy } from './serial.ts';
+import { type Files, type Predecessor, reportSurprises, summaryOf } from './summary.ts';
 
 /** A request without its CSR. */
 type Request = Omit<Api['POST /admin/certs/sign']['input'], 'csr'>;

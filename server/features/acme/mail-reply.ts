@@ -2,8 +2,8 @@
 // Invariant: the exit code says only whether the mail server should retry. An invalid reply is not
 // bounced, because the bounce would go to a sender address that may be forged.
 
-import { FileError, readFileBytes } from '../../../../io/files/operator-file.ts';
-import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
+import { FileError, readFileBytes } from '../../../io/files/operator-file.ts';
+import { AdminFailure, callRoute } from '../../cli/admin-client.ts';
 import {
   type Context,
   EXIT,
@@ -11,9 +11,9 @@ import {
   InvalidConfig,
   type OptionValues,
   textOption,
-} from '../../../cli/command.ts';
-import { reportFailure } from '../../../cli/run.ts';
-import { findServer, show } from '../../../cli/server-command.ts';
+} from '../../cli/command.ts';
+import { reportFailure } from '../../cli/run.ts';
+import { findServer, show } from '../../cli/server-command.ts';
 
 /** EX_TEMPFAIL of sysexits.h: Postfix, Exim and others keep the mail, and run this again. */
 const LATER = 75;

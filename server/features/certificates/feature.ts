@@ -1,0 +1,21 @@
+// Adds manual issuance, and the management of certificates, accounts, orders and EAB keys, to the server.
+
+import type { Feature } from '../../feature.ts';
+import { CERTIFICATE_COMMANDS } from './commands.ts';
+
+export const certificatesFeature: Feature = {
+  name: 'certificates',
+  checks: async () => [
+    (await import('./checks/certificates.ts')).certificateCheck(),
+    (await import('./checks/client-auth.ts')).clientAuthCheck(),
+    (await import('./checks/untrusted.ts')).untrustedCheck(),
+  ],
+  commands: CERTIFICATE_COMMANDS,
+  routes: async () => [
+    ...(await import('./api/certificates.ts')).CERTIFICATE_ROUTES,
+    ...(await import('./manual/routes.ts')).MANUAL_ROUTES,
+    ...(await import('./api/accounts.ts')).ACCOUNT_ROUTES,
+    ...(await import('./api/orders.ts')).ORDER_ROUTES,
+  ],
+  pages: async () => (await import('./console/pages.ts')).CERTIFICATE_PAGES,
+};
