@@ -13,7 +13,7 @@ export const revocationFeature: Feature = {
   commands: REVOCATION_COMMANDS,
   settings: async () => (await import('./settings.ts')).settings,
   routes: async () => [
-    ...(await import('./serial-route.ts')).SERIAL_ROUTES,
+    ...(await import('./revoke-routes.ts')).REVOKE_ROUTES,
     ...(await import('./routes.ts')).RECALL_ROUTES,
     ...(await import('./import/routes.ts')).IMPORT_ROUTES,
   ],

@@ -1,7 +1,25 @@
-// Response schemas for recalls.
+// Response schemas for revocations and recalls.
 
 import * as s from '../../api/schema.ts';
-import { REASON_CODE } from '../certificates/api/schemas/certificates.ts';
+import { CERTIFICATE_MEMBERS } from '../certificates/api/schemas/certificates.ts';
+
+const REASON_CODE = s.integer('Revocation reason code (RFC 5280 §5.3.1).');
+
+export const REVOKED_CERTIFICATE = s.object('RevokedCertificate', 'The certificate is revoked.', {
+  serial: CERTIFICATE_MEMBERS.serial,
+  names: CERTIFICATE_MEMBERS.names,
+  commonNames: CERTIFICATE_MEMBERS.commonNames,
+  isCa: CERTIFICATE_MEMBERS.isCa,
+  status: s.choice(['revoked'], 'Certificate state.'),
+  reason: REASON_CODE,
+  revokedMs: CERTIFICATE_MEMBERS.revokedMs,
+  withoutCertificate: s.optional(
+    s.flag(
+      'True if the certificate is not stored. `names` then has its subject in index.txt, if any.',
+    ),
+  ),
+  changed: s.flag('False if the certificate was already revoked and nothing changed.'),
+});
 
 const IS_ENDING = s.optional(
   s.flag('True while an ended recall is still being cleared from its certificates.'),

@@ -1,49 +1,26 @@
-// Admin routes to search and revoke certificates. Invariant: the core validates each command.
+// Admin routes to search and show certificates. Invariant: they are read-only.
 
-import type { MissingCrl } from '../../../../core/features/acme/certificates/missing-crl.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
-import { done, type Refusal, refusal } from '../../../../core/runtime/result.ts';
+import type { Refusal } from '../../../../core/runtime/result.ts';
 import { loadRecords } from '../../../api/find.ts';
 import { OutOfScope, route } from '../../../api/route.ts';
 import { found, notFound, PAGING, parsePaging, parseTimeParameter } from '../../../api/search.ts';
 import { BadRequest } from '../../../api/shape.ts';
-import type { OperatorSide } from '../../../node/engine.ts';
 import { findAuthority, issuerStandings } from '../../ca/issuers.ts';
 import { showCertificate } from '../queries/certificates.ts';
 import { addressFilter } from '../queries/clients.ts';
 import { SharedHitCache } from '../queries/hit-cache.ts';
-import { namedAs } from '../queries/renewals.ts';
 import { withRequester } from '../queries/requesters.ts';
 import { findSameHolder } from '../queries/same-holder.ts';
 import { LIST_OPTIONS, listCertificates } from './certificate-list.ts';
 import { withCoverageGaps } from './coverage-gaps.ts';
 import { refuseBlankNames } from './name-filters.ts';
 import { CERTIFICATE_QUERY } from './parameters.ts';
-import {
-  CERTIFICATE_DETAILS,
-  CERTIFICATE_LIST,
-  REVOKED_CERTIFICATE,
-  SAME_HOLDER,
-} from './schemas/certificates.ts';
+import { CERTIFICATE_DETAILS, CERTIFICATE_LIST, SAME_HOLDER } from './schemas/certificates.ts';
 
 const UNKNOWN = 'certificate not found';
-const MISSING = ['not_found', 'peers_unreachable'];
 const SERIAL = /^[0-9a-f]{1,40}$/;
-
-export const REVOCATION_BODY = {
-  serial: {
-    type: 'text',
-    example: '0a1b',
-    doc: 'The full serial number, in lowercase hex.',
-  },
-  reason: {
-    type: 'integer',
-    optional: true,
-    example: 1,
-    doc: 'Revocation reason code from RFC 5280 §5.3.1 (default: 0, unspecified).',
-  },
-} as const;
 
 declare module '../../../api/route.ts' {
   interface RouteLists {
@@ -140,49 +117,10 @@ export const CERTIFICATE_ROUTES = [
       return found(lookup, UNKNOWN);
     },
   }),
-  route({
-    method: 'POST',
-    path: '/admin/revoke',
-    minRole: 'ca_ra',
-    isByCa: true,
-    description: 'Revoke a certificate.',
-    returns: REVOKED_CERTIFICATE,
-    body: REVOCATION_BODY,
-    run: async ({ caller: { cas }, node, server, body }) => {
-      const answer = await node.command({ kind: 'revoke', ...body, ...(cas && { cas }) });
-      if (cas !== undefined && answer?.ok === false && MISSING.includes(answer.code)) {
-        const lookup = showCertificate(server.reader, body.serial, Date.now(), cas);
-        requireScope(cas, await lookup.catch(() => undefined), answer);
-      }
-      return answer?.ok ? revocationResponse(node, answer.value) : answer;
-    },
-  }),
 ];
 
-/** Adds the names to a stored revocation. One that no CRL lists is an error. */
-export async function revocationResponse(
-  { records }: OperatorSide,
-  revoked: {
-    readonly serial: string;
-    readonly withoutCertificate?: boolean;
-    readonly missingCrl?: MissingCrl;
-  },
-) {
-  if (revoked.missingCrl !== undefined) {
-    const { cause, fix } = revoked.missingCrl;
-    const error = `the revocation is stored, but no CRL lists it, because ${cause}`;
-    return refusal('not_published', error, fix);
-  }
-  // A stored certificate with this serial number would be another CA's.
-  if (revoked.withoutCertificate) return done(revoked);
-  const key = { kind: CERTIFICATE.name, id: revoked.serial };
-  // The revocation stands even if the names cannot be read.
-  const [record] = await records.load([key]).catch(() => []);
-  return done({ ...revoked, ...(record && namedAs(record)) });
-}
-
 /** Throws `answer` if the certificate's CA is not one of the caller's `cas`. */
-function requireScope<T extends { readonly ca: string }>(
+export function requireScope<T extends { readonly ca: string }>(
   cas: readonly string[] | undefined,
   shown: T | undefined,
   answer: Refusal,

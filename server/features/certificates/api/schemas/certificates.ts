@@ -1,11 +1,11 @@
-// Response schemas for certificates and their revocation.
+// Response schemas for certificates.
 
 import * as s from '../../../../api/schema.ts';
 import { X509_MEMBERS } from '../../../ca/api/x509-schemas.ts';
 import { CERTIFICATE_STATES } from '../../queries/states.ts';
 import { CLIENT, REQUESTER } from './accounts.ts';
 
-const CERTIFICATE = {
+export const CERTIFICATE_MEMBERS = {
   serial: s.text('Serial number, in lowercase hex.'),
   names: s.texts('SANs.'),
   commonNames: s.optional(s.texts('Common names in the subject of an imported certificate.')),
@@ -47,7 +47,7 @@ export const TOTAL = s.object('Total', 'Number of matches on all pages. Only wit
 });
 
 export const CERTIFICATE_ITEM = s.object('Certificate', 'A certificate.', {
-  ...CERTIFICATE,
+  ...CERTIFICATE_MEMBERS,
   matchedName: s.optional(
     s.nullable(
       s.text('In a search by name, the whole name that it equals.'),
@@ -74,7 +74,7 @@ export const CERTIFICATE_LIST = [
 ] as const;
 
 export const CERTIFICATE_DETAILS = s.object('CertificateDetails', 'A certificate.', {
-  ...CERTIFICATE,
+  ...CERTIFICATE_MEMBERS,
   ...CONTENTS,
   x509: s.nullable(
     s.object('X509', 'The contents of a certificate.', X509_MEMBERS),
@@ -85,8 +85,8 @@ export const CERTIFICATE_DETAILS = s.object('CertificateDetails', 'A certificate
 export const SAME_HOLDER = s.object('SameHolder', "The holder's other valid certificates.", {
   items: s.list(
     s.object('OtherCertificate', 'A certificate that is neither expired nor revoked.', {
-      serial: CERTIFICATE.serial,
-      notAfterMs: CERTIFICATE.notAfterMs,
+      serial: CERTIFICATE_MEMBERS.serial,
+      notAfterMs: CERTIFICATE_MEMBERS.notAfterMs,
       isNewer: s.flag('True if it was issued after the certificate in the request.'),
     }),
     'Oldest first.',
@@ -97,22 +97,4 @@ export const SAME_HOLDER = s.object('SameHolder', "The holder's other valid cert
       'The common name, if a valid certificate that is not listed has that name too. Only for imported and manual certificates.',
     ),
   ),
-});
-
-export const REASON_CODE = s.integer('Revocation reason code (RFC 5280 §5.3.1).');
-
-export const REVOKED_CERTIFICATE = s.object('RevokedCertificate', 'The certificate is revoked.', {
-  serial: CERTIFICATE.serial,
-  names: CERTIFICATE.names,
-  commonNames: CERTIFICATE.commonNames,
-  isCa: CERTIFICATE.isCa,
-  status: s.choice(['revoked'], 'Certificate state.'),
-  reason: REASON_CODE,
-  revokedMs: CERTIFICATE.revokedMs,
-  withoutCertificate: s.optional(
-    s.flag(
-      'True if the certificate is not stored. `names` then has its subject in index.txt, if any.',
-    ),
-  ),
-  changed: s.flag('False if the certificate was already revoked and nothing changed.'),
 });

@@ -1,0 +1,111 @@
+// Admin routes that revoke one certificate, even if it is not stored.
+// Never here: validating the commands (core/features/revocation).
+
+import type { MissingCrl } from '../../../core/features/acme/certificates/missing-crl.ts';
+import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
+import { done, refusal } from '../../../core/runtime/result.ts';
+import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
+import { route } from '../../api/route.ts';
+import { optionalFlag } from '../../api/shape.ts';
+import type { OperatorSide } from '../../node/engine.ts';
+import type { Authorities } from '../ca/issuers.ts';
+import { requireScope } from '../certificates/api/certificates.ts';
+import { showCertificate } from '../certificates/queries/certificates.ts';
+import { namedAs } from '../certificates/queries/renewals.ts';
+import { knownIssuers, ownCertificates } from './import/issuers.ts';
+import { REVOKED_CERTIFICATE } from './schemas.ts';
+
+const MISSING = ['not_found', 'peers_unreachable'];
+
+const REVOCATION_BODY = {
+  serial: {
+    type: 'text',
+    example: '0a1b',
+    doc: 'The full serial number, in lowercase hex.',
+  },
+  reason: {
+    type: 'integer',
+    optional: true,
+    example: 1,
+    doc: 'Revocation reason code from RFC 5280 §5.3.1 (default: 0, unspecified).',
+  },
+} as const;
+
+declare module '../../api/route.ts' {
+  interface RouteLists {
+    revoke: typeof REVOKE_ROUTES;
+  }
+}
+
+export const REVOKE_ROUTES = [
+  route({
+    method: 'POST',
+    path: '/admin/revoke',
+    minRole: 'ca_ra',
+    isByCa: true,
+    description: 'Revoke a certificate.',
+    returns: REVOKED_CERTIFICATE,
+    body: REVOCATION_BODY,
+    run: async ({ caller: { cas }, node, server, body }) => {
+      const answer = await node.command({ kind: 'revoke', ...body, ...(cas && { cas }) });
+      if (cas !== undefined && answer?.ok === false && MISSING.includes(answer.code)) {
+        const lookup = showCertificate(server.reader, body.serial, Date.now(), cas);
+        requireScope(cas, await lookup.catch(() => undefined), answer);
+      }
+      return answer?.ok ? revocationResponse(node, answer.value) : answer;
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/admin/revoke-serial',
+    minRole: 'administrator',
+    tokenless: 'never',
+    description: 'Revoke by CA and serial number, even if the certificate is not stored.',
+    returns: REVOKED_CERTIFICATE,
+    body: {
+      ca: { type: 'text', example: 'default', doc: 'ID of the CA that issued the certificate.' },
+      ...REVOCATION_BODY,
+      force: optionalFlag(true, 'Revoke even if the serial number looks like a mistake.'),
+    },
+    run: async ({ node, server, body }) => {
+      const caCertificates = caCertificatesOf(server.authorities);
+      const result = await node.command({ kind: 'revoke-serial', ...body, caCertificates });
+      return result?.ok ? revocationResponse(node, result.value) : result;
+    },
+  }),
+];
+
+/** Adds the names to a stored revocation. One that no CRL lists is an error. */
+async function revocationResponse(
+  { records }: OperatorSide,
+  revoked: {
+    readonly serial: string;
+    readonly withoutCertificate?: boolean;
+    readonly missingCrl?: MissingCrl;
+  },
+) {
+  if (revoked.missingCrl !== undefined) {
+    const { cause, fix } = revoked.missingCrl;
+    const error = `the revocation is stored, but no CRL lists it, because ${cause}`;
+    return refusal('not_published', error, fix);
+  }
+  // A stored certificate with this serial number would be another CA's.
+  if (revoked.withoutCertificate) return done(revoked);
+  const key = { kind: CERTIFICATE.name, id: revoked.serial };
+  // The revocation stands even if the names cannot be read.
+  const [record] = await records.load([key]).catch(() => []);
+  return done({ ...revoked, ...(record && namedAs(record)) });
+}
+
+function caCertificatesOf(authorities: Authorities) {
+  const issuers = knownIssuers(authorities);
+  const subordinates = [...authorities.values()]
+    .flatMap(({ history }) => history?.subordinates ?? [])
+    .map(({ certificate }) => certificate);
+  return [...ownCertificates(authorities), ...subordinates].map((certificate) => {
+    const signer = issuers.find(({ certificates }) =>
+      certificates.some((each) => isSignedBy(certificate, each)),
+    );
+    return { serial: certificate.serial, ...(signer && { issuer: signer.id }) };
+  });
+}
