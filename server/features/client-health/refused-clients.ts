@@ -1,5 +1,5 @@
 // Keeps track of the ACME clients that this node has turned away: who, from where and why. They go to
-// the audit log, and the latest stay in memory for the findings (../checks/clients.ts).
+// the audit log, and the latest stay in memory for the findings (checks/clients.ts).
 // Invariant: whatever clients send, memory and the rate of audit entries are bounded, and anonymous
 // requests cannot use up the entries of orders that policy has denied.
 

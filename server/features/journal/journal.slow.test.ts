@@ -1,5 +1,5 @@
 // The journal of a server in this process: damaged and unwritable files, databases that go back while
-// it runs, and peers that fill the gap. ../recovery.slow.test.ts has the commands.
+// it runs, and peers that fill the gap. ../backup/recovery.slow.test.ts has the commands.
 
 import { execFileSync } from 'node:child_process';
 import {
