@@ -1,3 +1,4 @@
+import { mock } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -110,6 +111,25 @@ for (const [name, operation] of Object.entries(OPERATIONS)) {
     await store.close();
   });
 }
+
+test('an idle node writes one stamp an hour, to its database and to its journal', async () => {
+  mock.timers.enable({ apis: ['setInterval'] });
+  try {
+    const { store, database, recorder } = await open();
+    const first = recorder.stamp!.count;
+    const added: number[] = [];
+    for (const minutes of [59, 1, 60]) {
+      mock.timers.tick(minutes * 60_000);
+      await settle();
+      added.push(recorder.stamp!.count - first);
+    }
+    assert.equal(added, [0, 1, 2]);
+    assert.is((await readStamp(database)).stamp!.count, recorder.stamp!.count);
+    await store.close();
+  } finally {
+    mock.timers.reset();
+  }
+});
 
 test('a stalled withdrawal holds up no earlier request', async () => {
   const { store, recorder } = await open();
