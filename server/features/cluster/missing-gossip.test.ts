@@ -27,6 +27,13 @@ test('a member without [gossip] names the other nodes, even if it was removed', 
   }
 });
 
+test('it is named by its own URL, because all members share base_url', async () => {
+  const records = [member('self'), member('b')];
+  const node = { id: 'self', records: { select: async () => records as never } };
+  const [finding] = await runChecks([MISSING_GOSSIP_CHECK], { node, config: {} });
+  assert.match(finding!.message, 'Node http://self belongs to a cluster');
+});
+
 test('removed and replaced nodes do not count, nor does a former identity', async () => {
   const gone = [
     member('removed', { status: 'removed' }),
