@@ -483,7 +483,7 @@ export class ServerNode {
     const url = advertisedUrl(config, hostname());
     const settings = async () => ({
       ...sharedSettings(this.live.current),
-      journal: await this.journal.peerReport(),
+      journal: await this.journal.losses.peerReport(),
     });
     return { config: gossip, url, tls: this.#outbound.to('peers'), log, metrics, settings };
   }

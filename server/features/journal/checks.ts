@@ -56,20 +56,20 @@ export const JOURNAL_CHECK: Check = check({
   },
   run: async (context) => {
     const { journal, config, engine, node } = context;
-    const { held } = journal;
-    const hadAsides = (await journal.asideFiles()).length > 0;
+    const { held, losses } = journal;
+    const hadAsides = (await losses.asideFiles()).length > 0;
     if (node === 'stopped') return 'unknown';
-    const hadLoss = hadAsides || (await journal.loss()) !== undefined;
+    const hadLoss = hadAsides || (await losses.current()) !== undefined;
     if (!hadLoss && held.journals.length === 0) return [];
     // The first sync usually brings it all back.
     if (config.gossip !== undefined && engine.unreadyReason !== undefined) return 'unknown';
     const settle = async (): Promise<void> => {
-      for (const report of await fetchReports(node)) await journal.settleWith(report);
+      for (const report of await fetchReports(node)) await losses.settleWith(report);
     };
     await within(COMPARE_MS, Promise.all([held.refresh(node), hadLoss && settle()]));
     const withdrawals = held.journals.flatMap((each) => each.withdrawals ?? []);
-    const loss = await journal.loss();
-    const asides = await journal.asideFiles();
+    const loss = await losses.current();
+    const asides = await losses.asideFiles();
     if (withdrawals.length > 0)
       return [heldFinding(context, withdrawals, loss !== undefined || asides.length > 0)];
     if (loss !== undefined) return [lossFinding(context, loss, asides)];

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { storedVector } from '../../../core/crdt/replica.ts';
-import { coversAll, EMPTY_VECTOR, vectorToJson } from '../../../core/crdt/version-vector.ts';
+import { coversAll, EMPTY_VECTOR } from '../../../core/crdt/version-vector.ts';
 import { journalEvent } from '../../../core/features/journal/events.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import type { Report } from '../../../core/lib/event.ts';
@@ -14,7 +14,6 @@ import type { Explanation } from '../../../core/lib/explanation.ts';
 import { explainError } from '../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { afterRelease, isPredecessor } from '../../../core/runtime/journal-ancestry.ts';
-import { uptimes } from '../../../core/runtime/journal-timeline.ts';
 import type { Failure, Fallible } from '../../../io/failure.ts';
 import { volumeOf } from '../../../io/files/volume.ts';
 import type { Log } from '../../../io/log.ts';
@@ -22,12 +21,7 @@ import { type Store, StoreError } from '../../../io/store/store.ts';
 import type { ServerSide } from '../../api/route.ts';
 import type { Config } from '../../config/config.ts';
 import type { Engine } from '../../node/engine.ts';
-import {
-  type AsideFile,
-  asideFilesOf,
-  dismissAside,
-  tidyDirectory,
-} from '../../node/journal/directory.ts';
+import { tidyDirectory } from '../../node/journal/directory.ts';
 import { unreadable } from '../../node/journal/failures.ts';
 import { lineageRecord } from '../../node/journal/lineage.ts';
 import { hasReached } from '../../node/journal/lines.ts';
@@ -38,19 +32,8 @@ import { journalLocation } from '../ca/journal.ts';
 import { catchUp, headerFor, type Opened } from './catch-up.ts';
 import { auditForgetting } from './forgetting.ts';
 import { type HeldJournal, HeldJournals, type Outcome } from './held.ts';
-import {
-  describeLoss,
-  excuseWrites,
-  type Loss,
-  NO_LOSS,
-  readLoss,
-  saveLoss,
-  storedLoss,
-  unlessStopped,
-  vectorIn,
-} from './loss.ts';
-import { acceptLostRows, withLostRows } from './lost-rows.ts';
-import { isCovered, type PeerReport, wasAccepted } from './peer-report.ts';
+import { excuseWrites, vectorIn } from './loss.ts';
+import { LossTracker } from './loss-tracker.ts';
 import { recoverWithoutJournal } from './recovery.ts';
 import { RowCheck } from './row-check.ts';
 
@@ -84,6 +67,7 @@ export class Journal implements Fallible {
     release: (journal, outcome) => this.#release(journal, outcome),
   });
   readonly rows: RowCheck;
+  readonly losses: LossTracker;
   readonly #config: Config;
   readonly #log: Log;
   /** Undefined if the database is in memory. */
@@ -92,15 +76,19 @@ export class Journal implements Fallible {
   #opened: Opened | undefined;
   #writer: JournalWriter | undefined;
   #readError: string | undefined;
-  /** The node may be writing to an empty mount point. */
-  #mayLackVolume = false;
-  #mayHaveLoss = false;
 
   constructor(config: Config, log: Log) {
     this.#config = config;
     this.#log = log;
     this.rows = new RowCheck(config.gossip === undefined, log);
     this.#location = journalLocation(config);
+    this.losses = new LossTracker({
+      journal: this,
+      file: this.#location && ownFile(this.#location),
+      hasOwnVolume: this.#hasOwnVolume,
+      writer: () => this.#writer,
+      log,
+    });
   }
 
   get failures(): readonly Failure[] {
@@ -114,18 +102,9 @@ export class Journal implements Fallible {
 
   /** For the operator who has just changed something. */
   get writeWarning(): Explanation | undefined {
-    if (this.failures.length === 0 && !this.#mayLackVolume) return undefined;
+    if (this.failures.length === 0 && !this.losses.mayLackVolume) return undefined;
     return {
       problem: 'this node cannot use its journal, so a restore could undo this change',
-      fix: 'see akamu status',
-    };
-  }
-
-  /** For the operator who has just searched the database. */
-  async searchWarning(): Promise<Explanation | undefined> {
-    if ((await this.loss().catch(unlessStopped)) === undefined) return undefined;
-    return {
-      problem: "this result may be incomplete, because the node's database has lost data",
       fix: 'see akamu status',
     };
   }
@@ -148,8 +127,7 @@ export class Journal implements Fallible {
       await recoverWithoutJournal(this.#config, store, this.#writer?.memory.entries);
     }
     this.#store = store;
-    const loss = await storedLoss(store);
-    this.#mayHaveLoss = loss !== undefined && !loss.isAccepted;
+    await this.losses.open(store);
     return store;
   }
 
@@ -170,7 +148,7 @@ export class Journal implements Fallible {
     const { journals } = opened;
     const { seen, isMissing, missingSinceMs } = journals;
     const hasOwnVolume = this.#hasOwnVolume;
-    this.#mayLackVolume = hasOwnVolume && isMissing;
+    this.losses.mayLackVolume = hasOwnVolume && isMissing;
     const options = {
       schema: SCHEMA,
       path: ownFile(location),
@@ -208,71 +186,11 @@ export class Journal implements Fallible {
     await this.#tidy(() => tidyDirectory(location, journals));
   }
 
-  /** What the database has lost and not regained. Rejects with a StoreError. */
-  async loss(): Promise<Loss | undefined> {
-    const store = this.#store;
-    if (store === undefined) return undefined;
-    const loss = this.#mayHaveLoss ? await readLoss(store) : undefined;
-    // Otherwise a record that is deleted later would look lost again.
-    if (this.#mayHaveLoss && loss === undefined) await this.#endLoss();
-    return withLostRows(loss, store);
-  }
-
   /** Whether the running node's database has lost a withdrawal. Rejects with a StoreError. */
   async needsRepair(): Promise<boolean> {
     // A file that could not be rewritten may still have entries that were forgotten.
     if (this.#writer === undefined || this.failures.length > 0) return false;
     return await this.rows.needsRepair(this.#store!, ownFile(this.#location!));
-  }
-
-  /** Stops reporting the loss and the aside files. Whatever was put back in force stays so. */
-  async acceptLoss(): Promise<void> {
-    await acceptLostRows(this.#store!);
-    const asides = await this.asideFiles();
-    // Another CA's journal says nothing about this cluster's past.
-    const isOwnLoss = this.#mayHaveLoss || asides.some(({ reason }) => reason !== 'foreign');
-    await this.#endLoss(isOwnLoss ? { acceptedMs: Date.now() } : {});
-    for (const aside of asides) await dismissAside(aside);
-    this.#mayLackVolume = false;
-  }
-
-  /** A node whose own journal is in doubt vouches for no period. Rejects with a StoreError. */
-  async peerReport(): Promise<PeerReport> {
-    const {
-      isAccepted,
-      writes,
-      acceptedMs = 0,
-    } = (this.#store && (await storedLoss(this.#store))) ?? NO_LOSS;
-    const isIntact = (await this.asideFiles()).length + this.failures.length === 0;
-    const running = uptimes(this.#writer?.memory.timeline ?? [], Date.now());
-    return {
-      periods: isIntact ? [{ fromMs: 0, toMs: acceptedMs }, ...running] : [],
-      accepted: vectorToJson(isAccepted ? writes : EMPTY_VECTOR),
-    };
-  }
-
-  /** Stops reporting what this peer has supplied, or an operator has accepted there. */
-  async settleWith(report: PeerReport): Promise<void> {
-    const loss = await readLoss(this.#store!);
-    if (loss && wasAccepted(loss, report)) {
-      await this.#endLoss();
-      this.#log.info('node', 'the loss was accepted on a peer', { lost: describeLoss(loss) });
-    }
-    const asides = await this.asideFiles();
-    // No peer can supply the journal's volume.
-    if (this.#mayLackVolume) return;
-    for (const aside of asides.filter((each) => isCovered(each, report))) {
-      await dismissAside(aside);
-      this.#log.info('node', 'a peer has made up for the journal', { reason: aside.reason });
-    }
-  }
-
-  async #endLoss(changes: Pick<Loss, 'acceptedMs'> = {}): Promise<void> {
-    const store = this.#store!;
-    const stored = (await storedLoss(store)) ?? NO_LOSS;
-    await saveLoss(store, { ...stored, ...changes, timeline: [], isAccepted: true });
-    await this.#writer?.amend({ lost: [] }, await vectorIn(store));
-    this.#mayHaveLoss = false;
   }
 
   /** Audits a run of `akamu journal forget`, once the journal has forgotten. Call it when ready. */
@@ -282,20 +200,6 @@ export class Journal implements Fallible {
   ): Promise<void> {
     if (this.#store && this.failures.length === 0)
       await auditForgetting(this.#store, engine, audit);
-  }
-
-  /** The files that say that the journal was missing, damaged or another CA's. */
-  async asideFiles(): Promise<readonly AsideFile[]> {
-    if (this.#location === undefined || this.failures.length > 0) return [];
-    await this.probe();
-    if (this.failures.length > 0) return [];
-    const files = await asideFilesOf(ownFile(this.#location)).catch(async (error: unknown) => {
-      // A volume that hangs may have passed the first test from the kernel's cache.
-      await this.probe();
-      return this.failures.length > 0 ? [] : Promise.reject(error);
-    });
-    this.#mayLackVolume = this.#hasOwnVolume && files.some(({ reason }) => reason === 'missing');
-    return files;
   }
 
   async close(): Promise<void> {

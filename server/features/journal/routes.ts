@@ -57,10 +57,10 @@ export const DATA_LOSS_ROUTES = [
     run: async ({ caller, server: { journal, audit, unreadyReason } }) => {
       // Peers may still fill the gap, and the audit entry might not be stored.
       if (unreadyReason() !== undefined) return undefined;
-      const loss = await journal.loss();
+      const loss = await journal.losses.current();
       const shown = await shownLoss(journal, loss);
       if (shown.missing.length > 0) {
-        await journal.acceptLoss();
+        await journal.losses.accept();
         const lost = loss ? describeLoss(loss) : shown.missing[0]!;
         audit.report(journalEvent({ kind: 'loss-accepted', lost, by: caller.name }));
       }
@@ -69,11 +69,8 @@ export const DATA_LOSS_ROUTES = [
   }),
 ];
 
-async function shownLoss(journal: Journal, loss: Loss | undefined) {
+async function shownLoss({ losses }: Journal, loss: Loss | undefined) {
   const { fromMs = null, toMs = null, reapplied = {} } = loss ?? {};
-  const missing = [
-    ...(loss ? lossLines(loss) : []),
-    ...(await journal.asideFiles()).map(asideLine),
-  ];
+  const missing = [...(loss ? lossLines(loss) : []), ...(await losses.asideFiles()).map(asideLine)];
   return { missing, fromMs, toMs, reapplied: countTexts(reapplied) };
 }

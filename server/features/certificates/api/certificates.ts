@@ -34,7 +34,7 @@ export const CERTIFICATE_ROUTES = [
     path: '/admin/certs',
     minRole: 'auditor',
     isByCa: true,
-    warning: ({ journal }) => journal.searchWarning(),
+    warning: ({ journal }) => journal.losses.searchWarning(),
     description: 'Search certificates, latest expiry first.',
     returns: CERTIFICATE_LIST,
     query: { ...CERTIFICATE_QUERY, ...PAGING, ...LIST_OPTIONS },

@@ -1,0 +1,137 @@
+// What a running node reports as lost, from its database or with its journal, until peers make up for
+// it or an operator accepts it.
+
+import { EMPTY_VECTOR, vectorToJson } from '../../../core/crdt/version-vector.ts';
+import type { Explanation } from '../../../core/lib/explanation.ts';
+import { uptimes } from '../../../core/runtime/journal-timeline.ts';
+import type { Fallible } from '../../../io/failure.ts';
+import type { Log } from '../../../io/log.ts';
+import type { Store } from '../../../io/store/store.ts';
+import { type AsideFile, asideFilesOf, dismissAside } from '../../node/journal/directory.ts';
+import type { JournalWriter } from '../../node/journal/writer.ts';
+import {
+  describeLoss,
+  type Loss,
+  NO_LOSS,
+  readLoss,
+  saveLoss,
+  storedLoss,
+  unlessStopped,
+  vectorIn,
+} from './loss.ts';
+import { acceptLostRows, withLostRows } from './lost-rows.ts';
+import { isCovered, type PeerReport, wasAccepted } from './peer-report.ts';
+
+interface Parts {
+  readonly journal: Required<Fallible>;
+  /** The node's own journal file. Undefined if the database is in memory. */
+  readonly file: string | undefined;
+  readonly hasOwnVolume: boolean;
+  readonly writer: () => JournalWriter | undefined;
+  readonly log: Log;
+}
+
+export class LossTracker {
+  /** The node may be writing to an empty mount point. */
+  mayLackVolume = false;
+  readonly #parts: Parts;
+  #store: Store | undefined;
+  #mayHaveLoss = false;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  /** Call with each new connection, once it has caught up with the journal. */
+  async open(store: Store): Promise<void> {
+    this.#store = store;
+    const loss = await storedLoss(store);
+    this.#mayHaveLoss = loss !== undefined && !loss.isAccepted;
+  }
+
+  /** What the database has lost and not regained. Rejects with a StoreError. */
+  async current(): Promise<Loss | undefined> {
+    const store = this.#store;
+    if (store === undefined) return undefined;
+    const loss = this.#mayHaveLoss ? await readLoss(store) : undefined;
+    // Otherwise a record that is deleted later would look lost again.
+    if (this.#mayHaveLoss && loss === undefined) await this.#end();
+    return withLostRows(loss, store);
+  }
+
+  /** For the operator who has just searched the database. */
+  async searchWarning(): Promise<Explanation | undefined> {
+    if ((await this.current().catch(unlessStopped)) === undefined) return undefined;
+    return {
+      problem: "this result may be incomplete, because the node's database has lost data",
+      fix: 'see akamu status',
+    };
+  }
+
+  /** The files that say that the journal was missing, damaged or another CA's. */
+  async asideFiles(): Promise<readonly AsideFile[]> {
+    const { journal, file, hasOwnVolume } = this.#parts;
+    if (file === undefined || journal.failures.length > 0) return [];
+    await journal.probe();
+    if (journal.failures.length > 0) return [];
+    const files = await asideFilesOf(file).catch(async (error: unknown) => {
+      // A volume that hangs may have passed the first test from the kernel's cache.
+      await journal.probe();
+      return journal.failures.length > 0 ? [] : Promise.reject(error);
+    });
+    this.mayLackVolume = hasOwnVolume && files.some(({ reason }) => reason === 'missing');
+    return files;
+  }
+
+  /** Stops reporting the loss and the aside files. Whatever was put back in force stays so. */
+  async accept(): Promise<void> {
+    await acceptLostRows(this.#store!);
+    const asides = await this.asideFiles();
+    // Another CA's journal says nothing about this cluster's past.
+    const isOwnLoss = this.#mayHaveLoss || asides.some(({ reason }) => reason !== 'foreign');
+    await this.#end(isOwnLoss ? { acceptedMs: Date.now() } : {});
+    for (const aside of asides) await dismissAside(aside);
+    this.mayLackVolume = false;
+  }
+
+  /** A node whose own journal is in doubt vouches for no period. Rejects with a StoreError. */
+  async peerReport(): Promise<PeerReport> {
+    const {
+      isAccepted,
+      writes,
+      acceptedMs = 0,
+    } = (this.#store && (await storedLoss(this.#store))) ?? NO_LOSS;
+    const { journal, writer } = this.#parts;
+    const isIntact = (await this.asideFiles()).length + journal.failures.length === 0;
+    const running = uptimes(writer()?.memory.timeline ?? [], Date.now());
+    return {
+      periods: isIntact ? [{ fromMs: 0, toMs: acceptedMs }, ...running] : [],
+      accepted: vectorToJson(isAccepted ? writes : EMPTY_VECTOR),
+    };
+  }
+
+  /** Stops reporting what this peer has supplied, or an operator has accepted there. */
+  async settleWith(report: PeerReport): Promise<void> {
+    const { log } = this.#parts;
+    const loss = await readLoss(this.#store!);
+    if (loss && wasAccepted(loss, report)) {
+      await this.#end();
+      log.info('node', 'the loss was accepted on a peer', { lost: describeLoss(loss) });
+    }
+    const asides = await this.asideFiles();
+    // No peer can supply the journal's volume.
+    if (this.mayLackVolume) return;
+    for (const aside of asides.filter((each) => isCovered(each, report))) {
+      await dismissAside(aside);
+      log.info('node', 'a peer has made up for the journal', { reason: aside.reason });
+    }
+  }
+
+  async #end(changes: Pick<Loss, 'acceptedMs'> = {}): Promise<void> {
+    const store = this.#store!;
+    const stored = (await storedLoss(store)) ?? NO_LOSS;
+    await saveLoss(store, { ...stored, ...changes, timeline: [], isAccepted: true });
+    await this.#parts.writer()?.amend({ lost: [] }, await vectorIn(store));
+    this.#mayHaveLoss = false;
+  }
+}
