@@ -42,8 +42,8 @@ export const DATA_LOSS_ROUTES = [
     warning: async ({ journal: { held } }) =>
       held.journals.some(({ withdrawals }) => withdrawals?.length) ? HOLDS_WITHDRAWALS : undefined,
     run: ({ server: { journal } }) =>
-      journal
-        .loss()
+      journal.losses
+        .current()
         .then((loss) => shownLoss(journal, loss))
         .then(done, unlessStopped),
   }),
