@@ -6,7 +6,7 @@ import { sorted } from '../plan/plan.ts';
 import { run } from '../run.ts';
 import { observedBy, record, stamp, status } from '../testing/history.ts';
 import { defaultPlan, workloadOf } from '../workloads.ts';
-import { Divergence } from './divergence.ts';
+import { Divergence, firstAgreementUs } from './divergence.ts';
 
 test('a missing or stale record differs, but another dot or a purged tombstone does not', () => {
   const divergence = new Divergence();
@@ -37,6 +37,16 @@ test('a partition diverges and heals, a destroyed node is left out, and the run 
   assert.ok(count[atUs.findLastIndex((us) => us < 8 * SECOND)]! > 0);
   assert.is(count.at(-1), 0);
   assert.equal(result, run(plan, workloadOf(plan)));
+});
+
+test('the nodes converge when they first agree after the faults, however briefly', () => {
+  const series = { atUs: [0, 10, 50, 51, 90, 95], count: [0, 8, 0, 1, 0, 2] };
+  const faultsEndUs = [5, 10, 49, 50, 51, 94, 95];
+  assert.equal(
+    faultsEndUs.map((us) => firstAgreementUs(series, us)),
+    [0, 50, 50, 50, 90, 90, undefined],
+  );
+  assert.is(firstAgreementUs({ atUs: [0], count: [0] }, 5), 0);
 });
 
 test.run();

@@ -51,6 +51,14 @@ export class Divergence {
   }
 }
 
+/**
+ * The start of the first period without a difference that lasts beyond `afterUs`. Later writes do
+ * not move it, although each differs until it has replicated. Undefined if there is no such period.
+ */
+export function firstAgreementUs({ atUs, count }: Series, afterUs: number): number | undefined {
+  return atUs.find((_, at) => count[at] === 0 && (atUs[at + 1] ?? Infinity) > afterUs);
+}
+
 /** Each node collects garbage on its own schedule, so garbage is no difference. */
 function differs({ kind, id }: RecordKey, disks: readonly DiskView[], world: WorldView): boolean {
   const { schema, ledger, options, nowUs } = world;

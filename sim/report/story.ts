@@ -13,7 +13,7 @@ import type { Diagram } from '../trace/diagram.ts';
 import { failuresOf } from '../trace/failure.ts';
 import type { TraceSink } from '../trace/recorder.ts';
 import type { WorldView } from '../world/world.ts';
-import { Divergence } from './divergence.ts';
+import { Divergence, firstAgreementUs } from './divergence.ts';
 import { countText, listRow, numberText, row } from './layout.ts';
 import { Replication } from './replication.ts';
 import { Tally } from './tally.ts';
@@ -124,11 +124,11 @@ export class Story {
     if (isCutShort || result.verdict !== 'pass')
       return `the run stopped ${time} after the faults ended`;
     if (result.deadEnd !== undefined) return `not required: ${result.deadEnd}`;
-    return `${this.#convergence(this.#healedUs, result)}; all work finished in ${time}`;
+    return `${this.#convergence(this.#healedUs)}; all work finished in ${time}`;
   }
 
-  #convergence(healedUs: number, { virtualUs }: Result): string {
-    const atUs = this.#timeline.convergedUs(virtualUs, this.divergence.series);
+  #convergence(healedUs: number): string {
+    const atUs = firstAgreementUs(this.divergence.series, healedUs);
     if (atUs === undefined) return 'some records still differ';
     if (atUs < healedUs) return 'converged before the faults ended';
     return `converged ${roughDuration(atUs - healedUs)} after the faults ended`;

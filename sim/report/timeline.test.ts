@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../core/modules.ts';
-import { MS, SECOND } from '../lib/clock.ts';
+import { SECOND } from '../lib/clock.ts';
 import { planOf } from '../options/resolve.ts';
 import { OPTION_NAMES } from '../options/table.ts';
 import { planFaults } from '../plan/faults.ts';
@@ -66,18 +66,6 @@ test('seconds of outage and recovery stay visible after a day of faults', () => 
       'Diverged  ............................................|.....█████|██▁▁........|0',
     ],
   );
-});
-
-test('the nodes have converged where the bars end, despite later writes in flight', () => {
-  const convergedMs = (atMs: number[], count: number[]) => {
-    const atUs = started(2).convergedUs(68 * SECOND, { atUs: atMs.map((ms) => ms * MS), count });
-    return atUs && atUs / MS;
-  };
-  assert.is(convergedMs([0, 1000, 5500, 9100, 9200], [0, 8, 0, 1, 0]), 5500);
-  assert.is(convergedMs([0, 1000, 5500, 9100, 12_000], [0, 8, 0, 1, 0]), 12_000);
-  assert.is(convergedMs([0, 1100, 1200], [0, 8, 0]), 1200);
-  assert.is(convergedMs([0], [0]), 0);
-  assert.is(convergedMs([0, 1000], [0, 1]), undefined);
 });
 
 test('a node that has not joined yet is not drawn as down', () => {

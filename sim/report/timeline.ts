@@ -1,6 +1,7 @@
 // Draws a run as text: a lane of faults for each node and for the network, a row of the records that
 // differ between nodes, and a legend. Nodes share a lane if there are too many, and where faults
 // share a cell the rarest kind is shown, so that it is not hidden by a common one.
+// Invariant: only the drawing depends on the cells. Every figure comes from the run itself.
 
 import { type Decision, endUs, type Fault } from '../plan/plan.ts';
 import type { Series } from '../trace/diagram.ts';
@@ -92,10 +93,10 @@ export class Timeline {
 
   /** The row of `divergence` ends with its last count. */
   lines(untilUs: number, divergence: Series, failure?: FailurePoint): readonly string[] {
-    const axis = this.#axis(untilUs, divergence);
-    const samples = samplesOf(divergence, axis);
-    const peak = Math.max(...samples);
-    const bars = samples.map(
+    const lastCount = numberText(divergence.count.at(-1)!);
+    const axis = new TimeAxis(this.#phases, untilUs, TEXT_WIDTH - lastCount.length);
+    const peak = divergence.count.reduce((a, b) => Math.max(a, b));
+    const bars = samplesOf(divergence, peak, axis).map(
       (count) => BARS[count && Math.ceil((count / peak) * (BARS.length - 1))]!,
     );
     const perLane = Math.ceil(this.#nodes / MAX_LANES);
@@ -111,22 +112,10 @@ export class Timeline {
       'Faults'.padEnd(LABEL_WIDTH) + axis.heading,
       ...lanes,
       '  network'.padEnd(LABEL_WIDTH) + network,
-      'Diverged'.padEnd(LABEL_WIDTH) + axis.line(bars) + lastCountText(divergence),
+      'Diverged'.padEnd(LABEL_WIDTH) + axis.line(bars) + lastCount,
       ...row('', `records that differ between nodes (peak: ${numberText(peak)})`),
       ...this.#legend(failure !== undefined),
     ];
-  }
-
-  /** When the count fell to zero after the last bar of its row. Undefined if it never did. */
-  convergedUs(untilUs: number, divergence: Series): number | undefined {
-    const axis = this.#axis(untilUs, divergence);
-    const lastBar = samplesOf(divergence, axis).findLastIndex((count) => count > 0);
-    const lastDrawn = divergence.atUs.findLastIndex((atUs) => axis.cellOf(atUs) <= lastBar);
-    return divergence.atUs.find((_, index) => index >= lastDrawn && divergence.count[index] === 0);
-  }
-
-  #axis(untilUs: number, divergence: Series): TimeAxis {
-    return new TimeAxis(this.#phases, untilUs, TEXT_WIDTH - lastCountText(divergence).length);
   }
 
   /** A join is drawn when the node starts, which needs no decision once the faults have ended. */
@@ -216,18 +205,13 @@ export class Timeline {
   }
 }
 
-function lastCountText({ count }: Series): string {
-  return numberText(count.at(-1)!);
-}
-
 /**
  * The count at the end of each cell, or the peak of the run. With the highest count of each cell,
  * writes that take milliseconds to replicate would hide that the nodes have converged.
  */
-function samplesOf({ atUs, count }: Series, axis: TimeAxis): readonly number[] {
+function samplesOf({ atUs, count }: Series, peak: number, axis: TimeAxis): readonly number[] {
   const samples = Array<number>(axis.cells);
   for (const [at, fromUs] of atUs.entries()) samples.fill(count[at]!, axis.cellOf(fromUs));
-  const peak = count.reduce((a, b) => Math.max(a, b));
   samples[axis.cellOf(atUs[count.indexOf(peak)]!)] = peak;
   return samples;
 }
