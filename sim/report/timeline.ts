@@ -9,7 +9,7 @@ import type { Observation } from '../world/observation.ts';
 import { countText, LABEL_WIDTH, listRow, numberText, row, TEXT_WIDTH } from './layout.ts';
 import { type LaterPhase, TimeAxis } from './time-axis.ts';
 
-type Kind = Fault['kind'] | 'stop' | 'remove';
+type Kind = Fault['kind'] | 'stop' | 'remove' | 'upgrade';
 
 const KINDS: { readonly [K in Kind]: readonly [symbol: string, one: string, many?: string] } = {
   crash: ['X', 'crash', 'crashes'],
@@ -23,6 +23,7 @@ const KINDS: { readonly [K in Kind]: readonly [symbol: string, one: string, many
   damage: ['d', 'lost record'],
   clone: ['K', 'clone'],
   reload: ['c', 'reload'],
+  upgrade: ['U', 'upgrade'],
   join: ['J', 'join'],
   remove: ['Q', 'removal'],
   return: ['B', 'return'],
@@ -86,9 +87,9 @@ export class Timeline {
     if (seen.kind === 'phase' && seen.phase === 'liveness') this.#heal('recovery', atUs);
     if (seen.kind === 'crash' || seen.kind === 'stop') this.#down(seen.node, atUs);
     if (seen.kind === 'stop') this.#add('stop', seen.node, atUs);
-    if (seen.kind === 'mark' && seen.name.startsWith('a node was removed')) {
-      this.#add('remove', seen.node, atUs);
-    }
+    if (seen.kind !== 'mark') return;
+    if (seen.name.startsWith('a node was removed')) this.#add('remove', seen.node, atUs);
+    if (seen.name === 'a node was upgraded') this.#add('upgrade', seen.node, atUs);
   }
 
   /** The row of `divergence` ends with its last count. */
@@ -198,10 +199,9 @@ export class Timeline {
       .filter(([, , spans]) => spans.length > 0)
       .map(([symbol, name]) => `${symbol} ${name}`);
     if (hasFailure) states.push(`${FAILED} failure`);
-    return [
-      ...listRow('Legend', counts.length === 0 ? ['no faults injected'] : counts, '  '),
-      ...listRow('', states, '  '),
-    ];
+    return [counts, states]
+      .filter((items) => items.length > 0)
+      .flatMap((items, index) => listRow(index === 0 ? 'Legend' : '', items, '  '));
   }
 }
 
