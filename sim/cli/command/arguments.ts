@@ -28,6 +28,8 @@ const VALUED = {
 } as const;
 /** More threads than this would only waste memory. */
 const MAX_JOBS = 256;
+/** A seed that picks the CA's workload, so that its replay command needs no `--workload`. */
+export const DEFAULT_SEED = 42;
 const BARE = [
   'check',
   'trace',
@@ -100,6 +102,11 @@ export function readArguments(argv: readonly string[]): Arguments | Explanation 
 /** The flags that select this workload and these options again. */
 export function flagsText({ workload, overrides }: Arguments): string {
   return `${workload === 'any' ? '' : ` --workload ${workload}`}${overridesText(overrides)}`;
+}
+
+/** The seed of a single run. */
+export function seedOf({ seed }: Arguments['values']): number {
+  return Number(seed ?? DEFAULT_SEED);
 }
 
 /** The number of threads; 1 by default. */

@@ -2,7 +2,7 @@
 
 import { shellWord } from '../../../io/printable.ts';
 import { commandRow } from '../../report/layout.ts';
-import { flagsText } from './arguments.ts';
+import { flagsText, seedOf } from './arguments.ts';
 import { unusedName } from './output-file.ts';
 import type { Session } from './session.ts';
 
@@ -50,7 +50,7 @@ export function swarmCommand(session: Session, from: number, count: number): rea
 
 function sameRun(session: Session): readonly string[] {
   const { values, flags } = session.arguments;
-  if (values.replay === undefined) return seedCommand(session, Number(values.seed ?? 1));
+  if (values.replay === undefined) return seedCommand(session, seedOf(values));
   return [...replayFile(session.called, values.replay), ...(flags.has('undo') ? ['--undo'] : [])];
 }
 

@@ -4,11 +4,12 @@ import { columns, definitions } from '../../../server/cli/layout.ts';
 import { LIMIT_NAMES, LIMIT_OPTIONS } from '../../options/limits.ts';
 import { OPTION_NAMES, optionSpec } from '../../options/table.ts';
 import { flagOf, type OptionName } from '../../plan/options.ts';
+import { DEFAULT_SEED } from './arguments.ts';
 
 const COMMON_FLAGS = [
   [
     '--seed 42 --nodes 5',
-    'Run one simulation. The same seed and options always give the same run.',
+    `Run one simulation. The same seed and options always give the same run. Default seed: ${DEFAULT_SEED}.`,
   ],
   ['--seeds 200 [--from 1]', 'Run 200 consecutive seeds.'],
   ['--hunt [--minutes 10]', 'Search fresh seeds on all cores.'],

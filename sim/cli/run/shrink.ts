@@ -11,6 +11,7 @@ import { outcomeOf } from '../../scenario/run.ts';
 import { type Shrunk, shrink, shrunkScenario, shrunkText } from '../../scenario/shrink.ts';
 import type { Attempt, PlanResult, ShrinkOptions } from '../../scenario/shrink-search.ts';
 import { defaultPlan } from '../../workloads.ts';
+import { seedOf } from '../command/arguments.ts';
 import { replayFile } from '../command/command-lines.ts';
 import { UsageError, writeOutput } from '../command/output-file.ts';
 import type { Command, Session } from '../command/session.ts';
@@ -22,7 +23,7 @@ const MAX_RUNS = 600;
 
 export const shrinkSeed: Command = (session) => {
   const { values, overrides, workload } = session.arguments;
-  const plan = defaultPlan(Number(values.seed ?? 1), overrides, workload);
+  const plan = defaultPlan(seedOf(values), overrides, workload);
   printOptions(session, plan);
   return shrinkPlan(session, plan);
 };

@@ -14,6 +14,7 @@ import { checkDeterminism } from '../../trace/compare.ts';
 import { quotedEvent } from '../../trace/failure.ts';
 import { timeText } from '../../trace/line.ts';
 import { defaultPlan } from '../../workloads.ts';
+import { seedOf } from '../command/arguments.ts';
 import { debugLines, replayLines } from '../command/command-lines.ts';
 import type { Command, Session } from '../command/session.ts';
 import { revisionText } from '../revision.ts';
@@ -26,7 +27,7 @@ export const NOT_DETERMINISTIC = 5;
 
 export const runOne: Command = (session) => {
   const { values, flags, overrides, workload } = session.arguments;
-  const plan = defaultPlan(Number(values.seed ?? 1), overrides, workload);
+  const plan = defaultPlan(seedOf(values), overrides, workload);
   printOptions(session, plan);
   if (!flags.has('plan')) return runAndReport(session, plan);
   for (const decision of plan.decisions) {

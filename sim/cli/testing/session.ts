@@ -32,7 +32,7 @@ export function reportOf(mutant: Mutant, ...args: readonly string[]): Printed {
     { ...mutant, options: { clients: 1, safetySecs: 8, ...mutant.options } },
     1,
   );
-  return printedBy(args, (session) => {
+  return printedBy(['--seed', '1', ...args], (session) => {
     return runAndReport(session, plan, (setup) => ({ result: runDefective(mutant, plan, setup) }));
   });
 }
