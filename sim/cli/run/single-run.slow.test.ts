@@ -34,13 +34,14 @@ function simulate(...args: readonly string[]): Printed {
   return printedBy(args, (session) => commandFor(session.arguments)(session));
 }
 
-function assertFits({ lines }: Printed, verdict: string): void {
+function assertFits({ lines, text }: Printed, verdict: string): void {
   assert.equal(
     lines.filter((line) => line.length > 80 && !line.startsWith(tmpdir())),
     [],
   );
   assert.match(lines.at(-2)!, /^trace hash [0-9a-f]{16}$/);
   assert.is(lines.at(-1), `verdict ${verdict}`);
+  assert.is(/^Result +FAILED: /m.test(text), verdict !== 'pass');
 }
 
 /** The words that a shell reads from a printed command. */

@@ -1,7 +1,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { run } from '../../run.ts';
+import { defaultPlan } from '../../workloads.ts';
 import { type Printed, printedBy } from '../testing/session.ts';
-import { runOne } from './single-run.ts';
+import { NOT_DETERMINISTIC, runAndReport, runOne } from './single-run.ts';
 
 function simulate(line: string): Printed {
   return printedBy(line.split(' '), runOne);
@@ -12,6 +14,27 @@ test('a run without a seed or a workload simulates the CA, and its replay comman
   assert.match(text, /^Cluster +\d CA nodes/m);
   assert.is(simulate(/^Replay +akamu sim (.*)$/m.exec(text)![1]!).text, text);
   assert.match(simulate('--seed 1 --max-events 1').text, /^Cluster +\d key-value nodes/m);
+});
+
+test('a failed run says so just above its trace hash and verdict', () => {
+  const { code, lines } = simulate(
+    '--workload kv --nodes 2 --safety-secs 1 --liveness-secs 1 --delay-us 900000',
+  );
+  assert.equal(
+    [code, lines.at(-3), lines.at(-1)],
+    [4, 'Result    FAILED: the cluster did not recover in time', 'verdict liveness'],
+  );
+});
+
+test('a run that is not deterministic has failed, although its verdict is pass', () => {
+  const plan = defaultPlan(1, { nodes: 1, clients: 0, safetySecs: 1 }, 'kv');
+  const { code, lines } = printedBy(['--check'], (session) =>
+    runAndReport(session, plan, (setup) => ({ result: { ...run(plan, setup), traceHash: '0' } })),
+  );
+  assert.equal(
+    [code, lines.at(-3), lines.at(-1)],
+    [NOT_DETERMINISTIC, 'Result    FAILED: the two runs differ', 'verdict pass'],
+  );
 });
 
 test.run();

@@ -1,7 +1,7 @@
 // Runs one seed and prints its story, followed by a report if it failed. The last two lines are
 // always the trace hash and the verdict. `--verbose` adds every option, count and probe.
 
-import { EXIT_CODES, type Result } from '../../check/verdict.ts';
+import { EXIT_CODES, type Result, type Verdict } from '../../check/verdict.ts';
 import { TRACERS } from '../../features.ts';
 import { SECOND } from '../../lib/clock.ts';
 import { optionsText } from '../../plan/options.ts';
@@ -24,6 +24,12 @@ import { type Execute, watch } from './watch.ts';
 
 /** Exit code when two runs of one plan differ. */
 export const NOT_DETERMINISTIC = 5;
+
+const FAILURE_REASONS: { readonly [V in Exclude<Verdict, 'pass'>]: string } = {
+  crash: 'the core threw an exception',
+  safety: 'an invariant was violated',
+  liveness: 'the cluster did not recover in time',
+};
 
 export const runOne: Command = (session) => {
   const { values, flags, overrides, workload } = session.arguments;
@@ -71,6 +77,7 @@ export function runAndReport(
   const closing = [
     ...(values.html === undefined ? [] : row('Diagram', `saved to ${values.html}`)),
     ...(flags.has('check') ? determinismLines(divergence) : []),
+    ...resultLines(result, divergence === undefined),
     ...notes,
     `trace hash ${result.traceHash}`,
     `verdict ${result.verdict}`,
@@ -120,6 +127,14 @@ function determinismLines(divergence: readonly string[] | undefined): readonly s
     ...row('Rerun', 'differs, so the run is not deterministic'),
     ...bulletRow('', divergence),
   ];
+}
+
+function resultLines({ verdict }: Result, isDeterministic: boolean): readonly string[] {
+  const reasons = [
+    ...(verdict === 'pass' ? [] : [FAILURE_REASONS[verdict]]),
+    ...(isDeterministic ? [] : ['the two runs differ']),
+  ];
+  return reasons.length === 0 ? [] : row('Result', `FAILED: ${reasons.join(', and ')}`);
 }
 
 function detailLines(result: Result, hostMs: number): readonly string[] {
