@@ -11,6 +11,11 @@ export function row(label: string, text: string): readonly string[] {
   return labelled(label, fill(text.split(/\s+/), ' ', TEXT_WIDTH));
 }
 
+/** Text without a label, wrapped between words. */
+export function paragraph(text: string): readonly string[] {
+  return fill(text.split(/\s+/), ' ', WIDTH);
+}
+
 /** A label and a list, wrapped between items. */
 export function listRow(label: string, items: readonly string[], gap = ', '): readonly string[] {
   const comma = gap.trimEnd();

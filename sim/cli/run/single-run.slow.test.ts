@@ -65,7 +65,7 @@ test('a run fits on one screen, and its replay command gives the same run', () =
   assert.equal(again.lines.slice(-2), printed.lines.slice(-2));
   assert.match(
     again.text,
-    /^seed=42 nodes=2 .*\ncheckers .* durability=\d+ .*\nallowances .*\ncounts .*\nmarks /,
+    /^seed=42 nodes=2 [\w=\s]+\ncheckers .* durability=\d+ .*\nallowances .*\ncounts .*\nmarks /,
   );
 });
 

@@ -1,5 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { optionsText } from '../../plan/options.ts';
 import { run } from '../../run.ts';
 import { defaultPlan } from '../../workloads.ts';
 import { type Printed, printedBy } from '../testing/session.ts';
@@ -35,6 +36,16 @@ test('a run that is not deterministic has failed, although its verdict is pass',
     [code, lines.at(-3), lines.at(-1)],
     [NOT_DETERMINISTIC, 'Result    FAILED: the two runs differ', 'verdict pass'],
   );
+});
+
+test('a trace opens with its column headings, and --verbose wraps the options above them', () => {
+  const flags = '--seed 42 --trace --max-events 1';
+  const heading = simulate(flags).lines[0]!;
+  assert.match(heading, /^ +number +time +who /);
+  const { lines } = simulate(`${flags} --verbose`);
+  const options = lines.slice(0, lines.indexOf(heading));
+  assert.is(options.join(' '), `seed=42 ${optionsText(defaultPlan(42).options)}`);
+  assert.ok(options.every((line) => line.length <= 80));
 });
 
 test.run();

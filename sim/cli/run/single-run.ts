@@ -8,7 +8,7 @@ import { optionsText } from '../../plan/options.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { describeDecision } from '../../plan/text.ts';
 import { failureLines } from '../../report/failure-report.ts';
-import { bulletRow, row } from '../../report/layout.ts';
+import { bulletRow, paragraph, row } from '../../report/layout.ts';
 import { run, type Setup } from '../../run.ts';
 import { checkDeterminism } from '../../trace/compare.ts';
 import { quotedEvent } from '../../trace/failure.ts';
@@ -43,11 +43,12 @@ export const runOne: Command = (session) => {
   return 0;
 };
 
-/** Prints every option on one line, in the modes whose output is long anyway. */
+/** Prints every option, with `--verbose` or `--plan`. */
 export function printOptions(session: Session, plan: Plan, prefix = ''): void {
   const { flags } = session.arguments;
-  if (!flags.has('verbose') && !flags.has('trace') && !flags.has('plan')) return;
-  session.print(`${prefix}seed=${plan.seed} ${optionsText(plan.options)}`);
+  if (!flags.has('verbose') && !flags.has('plan')) return;
+  const text = `${prefix}seed=${plan.seed} ${optionsText(plan.options)}`;
+  for (const line of paragraph(text)) session.print(line);
 }
 
 export function headline({ seed }: Plan): readonly string[] {

@@ -119,7 +119,7 @@ test('closing the output pipe early causes no error', () => {
   const command = `'${process.execPath}' '${join(HERE, '../main.js')}' --seed 42 --safety-secs 20 --trace`;
   const line = `{ ${command}; echo "code $?" >&2; } | head -1`;
   const { stdout, stderr } = spawnSync('sh', ['-c', line], { encoding: 'utf8' });
-  assert.match(stdout, /^seed=42 [^\n]*\n$/);
+  assert.match(stdout, /^ +number +time [^\n]*\n$/);
   assert.is(stderr, 'code 141\n');
 });
 
