@@ -98,6 +98,7 @@ test('a fault is a band over its lanes, and healing cuts it short', () => {
     {
       kind: 'partition',
       lanes: [0, 1],
+      sideB: [1],
       fromUs: 1000,
       toUs: 3000,
       label: 'partition n0 | n1 for 5ms',

@@ -80,6 +80,8 @@ export interface MessageColumns {
 export interface Band {
   readonly kind: Decision['kind'];
   readonly lanes: readonly number[];
+  /** Only in a partition: the lanes of its second side. The others are side A. */
+  readonly sideB?: readonly number[];
   readonly fromUs: number;
   readonly toUs: number;
   readonly label: string;
@@ -291,6 +293,7 @@ export class DiagramBuilder {
     this.#bands.push({
       kind: decision.kind,
       lanes: lanes.map((end) => this.#laneOfEndpoint(end)),
+      ...(decision.kind === 'partition' && { sideB: decision.to }),
       fromUs: atUs,
       toUs: Math.max(atUs, endUs(decision)),
       label: `${what} ${details}`,

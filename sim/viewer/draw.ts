@@ -4,7 +4,7 @@
 // never modifies the state.
 
 import type { Diagram } from '../trace/diagram.ts';
-import { arrowHead, type Colours, cross, fitText, hatch, symbol } from './shapes.ts';
+import { arrowHead, type Colours, cross, fitText, hatch, stripes, symbol } from './shapes.ts';
 import { BAND_COLOURS, type Item, messageEndUs, type State } from './state.ts';
 import { AXIS_PX, clockText, firstAt, GUTTER_PX, type Viewport } from './viewport.ts';
 
@@ -97,6 +97,7 @@ function drawBands(
 ): void {
   pen.font = '11px system-ui';
   pen.textAlign = 'left';
+  pen.lineJoin = 'round';
   for (const { lane, fromUs, toUs } of diagram.outages) {
     const left = view.x(fromUs);
     const right = view.x(toUs);
@@ -121,15 +122,26 @@ function drawBands(
       const row = view.rowPx(lane);
       const top = view.y(lane) - row * 0.42;
       pen.fillStyle = colour;
-      pen.globalAlpha = band.kind === 'crash' ? 0.1 : 0.17;
-      pen.fillRect(left, top, right - left, row * 0.84);
+      const side = band.sideB && (band.sideB.includes(lane) ? 'B' : 'A');
+      if (side === 'B') {
+        pen.globalAlpha = 0.3;
+        stripes(pen, left, top, right - left, row * 0.84);
+      } else {
+        pen.globalAlpha = band.kind === 'crash' ? 0.1 : 0.17;
+        pen.fillRect(left, top, right - left, row * 0.84);
+      }
       pen.globalAlpha = 0.9;
       pen.fillRect(left, top, right - left, 3);
       const from = Math.max(left, GUTTER_PX) + 4;
       const isFree = from > (taken.get(lane) ?? 0);
-      const text = fitText(pen, band.label, right - from - 4);
+      const label = side === undefined ? band.label : `side ${side} of ${band.label}`;
+      const text = fitText(pen, label, right - from - 4);
       if (isFree && text !== '') {
         pen.globalAlpha = 1;
+        // An outline keeps the label legible on stripes.
+        pen.strokeStyle = colours('surface');
+        pen.lineWidth = 3;
+        pen.strokeText(text, from, top + 15);
         pen.fillText(text, from, top + 15);
         taken.set(lane, from + pen.measureText(text).width + 8);
       }

@@ -187,7 +187,11 @@ export function showLegend({ diagram, hidden }: State, host: PanelHost): void {
       else hidden.add(name);
       host.redraw();
     });
-    label.append(box, sample(shape, colour), element('span', name));
+    const samples =
+      name === 'partition'
+        ? [sample(shape, colour), 'partition: side A', sample('stripes', colour), 'side B']
+        : [sample(shape, colour), name];
+    label.append(box, ...samples);
     const item = element('li');
     item.append(label);
     list.append(item);
@@ -242,6 +246,7 @@ const PATHS: { readonly [shape: string]: string } = {
   call: 'M11.5 2 H14.5 V12 H11.5 Z',
   reply: 'M11.5 2 H14.5 V12 H11.5 Z',
   band: 'M2 1 H24 V13 H2 Z',
+  stripes: 'M2 1 H24 V3 H2 Z M2 6 H24 V8 H2 Z M2 11 H24 V13 H2 Z',
 };
 const LINES: ReadonlySet<string> = new Set(['arrow', 'lost', 'crash', 'stop']);
 

@@ -1,4 +1,4 @@
-// Drawing primitives for the diagram: event symbols, arrowheads, crosses and hatching.
+// Drawing primitives for the diagram: event symbols, arrowheads, crosses, hatching and stripes.
 
 import { SHAPES } from './state.ts';
 import { GUTTER_PX } from './viewport.ts';
@@ -112,6 +112,17 @@ export function hatch(
   }
   pen.stroke();
   pen.restore();
+}
+
+/** Like `fillRect`, but in horizontal stripes, which differ from both messages and hatching. */
+export function stripes(
+  pen: CanvasRenderingContext2D,
+  left: number,
+  top: number,
+  width: number,
+  height: number,
+): void {
+  for (let y = Math.round(top); y + 3 <= top + height; y += 6) pen.fillRect(left, y, width, 3);
 }
 
 export function fitText(pen: CanvasRenderingContext2D, text: string, width: number): string {

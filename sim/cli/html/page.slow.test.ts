@@ -115,6 +115,23 @@ suiteInChromium('the diagram', (test, start) => {
     assert.match(caption, `${peak} at the peak, 0 at the end`);
   });
 
+  test('the two sides of a partition have different labels, and the legend has both', async () => {
+    const file = join(directory, 'partition.html');
+    const options = quiet({ nodes: 3, clients: 0, safetySecs: 4 });
+    const sides = { from: [1], to: [0, 2], bothWays: true };
+    const decisions = [{ kind: 'partition', atUs: SECOND, forUs: 2 * SECOND, ...sides }] as const;
+    printedBy(['--html', file], (session) =>
+      runAndReport(session, { seed: 1, options, decisions }),
+    );
+    await selectedIn(file);
+    assert.equal(
+      (await drawnTexts()).filter((text) => text.includes('partition')),
+      ['A', 'B', 'B'].map((side) => `side ${side} of partition n1 | n0 n2 for 2s`),
+    );
+    const legend = await browser.run<string>(`document.getElementById('legend').innerText`);
+    assert.match(legend, /partition: side A\s+side B/);
+  });
+
   test('the page opens with the event of the failure report selected', async () => {
     const file = join(directory, 'mutant.html');
     const mutant = MUTANTS.find(({ name }) => name === 'responds before its commit is durable')!;
