@@ -1,5 +1,5 @@
 // The issuance log models for exhaustive search. In each, two nodes hold the write slot at once.
-// Names must be unique.
+// Names must be unique. The stage `small-log` in .ci/run selects the first two by name.
 
 import { NOTHING_WRONG, type SmallLog } from './world.ts';
 
