@@ -2,8 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { ClusterPart } from './cluster.ts';
-import { renderCluster, summarizeCluster } from './cluster-report.ts';
+import { type ClusterPart, renderCluster, summarizeCluster } from './cluster-report.ts';
 
 function part(
   name: ClusterPart['name'],
@@ -24,19 +23,7 @@ function part(
 }
 
 const RESULT = {
-  options: {
-    command: 'cluster',
-    nodes: 3,
-    clients: 10,
-    seconds: 4,
-    rounds: 1,
-    warmupSeconds: 60,
-    before: undefined,
-    withLog: false,
-    withSticky: false,
-    asJson: false,
-    directory: undefined,
-  },
+  options: { nodes: 3, clients: 10, seconds: 4, rounds: 1 },
   isInMemory: false,
   parts: [part('one node', 100), part('cluster', 60)],
   ownNonceMs: [1, 1, 1],

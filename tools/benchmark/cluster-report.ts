@@ -1,7 +1,51 @@
 // Formats the results of the cluster benchmark. Pure.
 
-import type { ClusterPart, ClusterResult } from './cluster.ts';
+import type { LoadResult } from '../load/load.ts';
 import { figure, groupBy, median, percentile, table } from './report.ts';
+
+export interface ClusterPart {
+  readonly name:
+    | 'one node'
+    | 'one node, log'
+    | 'one node before'
+    | 'cluster'
+    | 'cluster, log'
+    | 'cluster, sticky'
+    | 'cluster before'
+    | '1 account, 16 orders';
+  readonly nodes: number;
+  readonly result: LoadResult;
+  readonly serverCpuMs: number;
+  readonly clientCpuMs: number;
+  readonly othersCpuMs: number;
+  /** The highest resident memory of any node since its start. */
+  readonly peakBytes: number;
+}
+
+export interface ClusterResult {
+  /** The options that the report shows. The JSON output has all of them. */
+  readonly options: {
+    readonly nodes: number;
+    readonly clients: number;
+    readonly seconds: number;
+    readonly rounds: number;
+  };
+  readonly isInMemory: boolean;
+  readonly parts: readonly ClusterPart[];
+  /** Sequential requests on an idle cluster. */
+  readonly ownNonceMs: readonly number[];
+  readonly foreignNonceMs: readonly number[];
+  /** For each write under load, the time from its response until every node had stored it. */
+  readonly replicationMs: readonly number[];
+  /** The time from the end of the load until all digests matched. */
+  readonly equalMs: number;
+  /** Samples of the time until the same number of new nodes, started together, were serving. */
+  readonly startMs: readonly number[];
+  /** Traffic between nodes per certificate, and the same for the checkout of `--before`. */
+  readonly peerBytes: number;
+  readonly peerBytesBefore?: number;
+  readonly failures: readonly string[];
+}
 
 export interface ClusterSummary {
   readonly name: ClusterPart['name'];

@@ -14,46 +14,40 @@ import { Connection, originOf } from '../rig/connection.ts';
 import { cpuMsOf, machineCpuMs, ownCpuMs, peakResidentBytesOf } from '../rig/process-usage.ts';
 import { SigningKey } from '../rig/signing-key.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
-import type { ClusterBenchOptions } from './options.ts';
+import type { Benchmark } from './benchmark.ts';
+import {
+  type ClusterPart,
+  type ClusterResult,
+  renderCluster,
+  summarizeCluster,
+} from './cluster-report.ts';
+import { BEFORE, DIRECTORY, integer, toggle, type Values } from './options.ts';
 import { measureVisibilityUnderLoad } from './visibility.ts';
 
-export interface ClusterPart {
-  readonly name:
-    | 'one node'
-    | 'one node, log'
-    | 'one node before'
-    | 'cluster'
-    | 'cluster, log'
-    | 'cluster, sticky'
-    | 'cluster before'
-    | '1 account, 16 orders';
-  readonly nodes: number;
-  readonly result: LoadResult;
-  readonly serverCpuMs: number;
-  readonly clientCpuMs: number;
-  readonly othersCpuMs: number;
-  /** The highest resident memory of any node since its start. */
-  readonly peakBytes: number;
-}
+const OPTIONS = {
+  nodes: integer('nodes', 3, [2, 16], 'nodes in the cluster'),
+  clients: integer('clients', 10, [1, 256], 'clients, with an account each'),
+  seconds: integer('seconds', 4, [1, 600], 'length of each measurement'),
+  rounds: integer('rounds', 3, [1, 100], 'interleaved rounds; medians are printed'),
+  /** Code is slow until the JIT has optimized it. */
+  warmupSeconds: integer('warmup-seconds', 60, [0, 600], 'unmeasured load per node'),
+  before: BEFORE,
+  withLog: toggle('log', false, 'also measure one node and a cluster with the issuance log'),
+  withSticky: toggle('sticky', false, 'also measure a cluster whose clients each use one node'),
+  directory: DIRECTORY,
+};
 
-export interface ClusterResult {
-  readonly options: ClusterBenchOptions;
-  readonly isInMemory: boolean;
-  readonly parts: readonly ClusterPart[];
-  /** Sequential requests on an idle cluster. */
-  readonly ownNonceMs: readonly number[];
-  readonly foreignNonceMs: readonly number[];
-  /** For each write under load, the time from its response until every node had stored it. */
-  readonly replicationMs: readonly number[];
-  /** The time from the end of the load until all digests matched. */
-  readonly equalMs: number;
-  /** Samples of the time until the same number of new nodes, started together, were serving. */
-  readonly startMs: readonly number[];
-  /** Traffic between nodes per certificate, and the same for the checkout of `--before`. */
-  readonly peerBytes: number;
-  readonly peerBytesBefore?: number;
-  readonly failures: readonly string[];
-}
+type ClusterOptions = Values<typeof OPTIONS>;
+
+export const clusterBenchmark: Benchmark<typeof OPTIONS, ClusterResult> = {
+  name: 'cluster',
+  summary: 'issuance over HTTPS on one node and on several, with a random node for each request',
+  options: OPTIONS,
+  run: runCluster,
+  render: renderCluster,
+  json: (result) => ({ ...result, summaries: summarizeCluster(result.parts) }),
+  hasFailed: ({ failures }) => failures.length > 0,
+};
 
 /** Nodes that are measured together. */
 interface Group {
@@ -73,8 +67,8 @@ const ONE_ACCOUNT_FLOWS = 64;
 /** Checkpoints are frequent, so that every round has its share of the log's work. */
 const LOG = '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"\ncheckpoint_interval_secs = 5\n';
 
-export async function runCluster(
-  options: ClusterBenchOptions,
+async function runCluster(
+  options: ClusterOptions,
   print: (line: string) => void,
 ): Promise<ClusterResult> {
   const testbed = await openTestbed(options.directory);
@@ -108,7 +102,7 @@ export async function runCluster(
 
 async function measureAll(
   testbed: Testbed,
-  options: ClusterBenchOptions,
+  options: ClusterOptions,
   groups: readonly Group[],
   cluster: readonly AkamuProcess[],
   print: (line: string) => void,

@@ -14,22 +14,46 @@ import { type Load, openClients, runFlows } from '../load/load.ts';
 import { AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
 import { childrenCpuMs, threadUsageOf } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
+import type { Benchmark } from './benchmark.ts';
+import { BEFORE, custom, DIRECTORY, integer, type Values } from './options.ts';
 import { figure, median, table } from './report.ts';
 
-export interface CpuBenchOptions {
-  readonly command: 'cpu';
-  readonly parts: readonly ('command' | 'start' | 'idle' | 'load')[];
-  readonly nodes: number;
-  /** How many generated records a single node starts with. */
-  readonly records: number;
-  readonly rounds: number;
-  readonly idleSeconds: number;
-  readonly flows: number;
-  /** Another built checkout, to compare with. */
-  readonly before: string | undefined;
-  readonly asJson: boolean;
-  readonly directory: string | undefined;
-}
+const PARTS = ['command', 'start', 'idle', 'load'] as const;
+
+const OPTIONS = {
+  parts: custom('only', PARTS.join(','), 'the parts to measure', parseParts),
+  nodes: integer('nodes', 1, [1, 16], 'more than one: a cluster, over plain HTTP'),
+  records: integer(
+    'records',
+    0,
+    [0, 10_000_000],
+    'records to fill a single node with; a certificate has three',
+  ),
+  rounds: integer('rounds', 7, [1, 100], 'rounds; medians are printed'),
+  idleSeconds: integer('seconds', 60, [1, 3600], 'length of the idle part'),
+  flows: integer(
+    'flows',
+    200,
+    [10, 100_000],
+    'certificates per round; a warm-up runs as many rounds first',
+  ),
+  before: BEFORE,
+  directory: DIRECTORY,
+};
+
+type CpuOptions = Values<typeof OPTIONS>;
+
+export const cpuBenchmark: Benchmark<typeof OPTIONS, readonly CpuRow[]> = {
+  name: 'cpu',
+  summary: 'CPU time of a command, a start, an idle minute and a certificate',
+  options: OPTIONS,
+  check({ nodes, records }) {
+    if (nodes > 1 && records > 0) throw new Error('--records needs --nodes 1');
+  },
+  run: runCpu,
+  render: renderCpu,
+  json: (rows, options) => ({ options, rows }),
+};
 
 export interface CpuRow {
   readonly name: string;
@@ -44,7 +68,7 @@ interface Build {
 }
 
 interface Run {
-  readonly options: CpuBenchOptions;
+  readonly options: CpuOptions;
   readonly testbed: Testbed;
   readonly builds: readonly Build[];
 }
@@ -62,8 +86,8 @@ const MEASURE = {
   load: measureLoad,
 };
 
-export async function runCpu(
-  options: CpuBenchOptions,
+async function runCpu(
+  options: CpuOptions,
   print: (line: string) => void,
 ): Promise<readonly CpuRow[]> {
   const testbed = await openTestbed(options.directory);
@@ -86,7 +110,7 @@ export async function runCpu(
   }
 }
 
-export function renderCpu(rows: readonly CpuRow[]): string {
+function renderCpu(rows: readonly CpuRow[]): string {
   const lines = rows.map(({ name, unit, values: [now = Number.NaN, before = Number.NaN] }) => [
     name,
     unit,
@@ -95,12 +119,16 @@ export function renderCpu(rows: readonly CpuRow[]): string {
   return `${table([[`Node.js ${process.versions.node}`, '', 'this build', 'before', 'ratio'], ...lines])}\n`;
 }
 
+/** The parts always run in the order of `PARTS`. */
+function parseParts(text: string | undefined): readonly (typeof PARTS)[number][] {
+  const names: readonly string[] = text?.split(',') ?? PARTS;
+  const parts = PARTS.filter((part) => names.includes(part));
+  if (parts.length === names.length) return parts;
+  throw new Error(`--only must list some of ${PARTS.join(',')}, not "${text}"`);
+}
+
 /** A single node is not started yet. */
-async function openBuild(
-  testbed: Testbed,
-  program: string,
-  { nodes: size, records }: CpuBenchOptions,
-) {
+async function openBuild(testbed: Testbed, program: string, { nodes: size, records }: CpuOptions) {
   if (size > 1) {
     const cluster = await startCluster(testbed, size, { program });
     return { program, nodes: cluster.nodes, close: () => cluster.close() };

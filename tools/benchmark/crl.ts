@@ -9,17 +9,26 @@ import { CsrPool } from '../load/csr-pool.ts';
 import { openClients, runFlows } from '../load/load.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
+import type { Benchmark } from './benchmark.ts';
+import { BEFORE, DIRECTORY, integer, integers, type Values } from './options.ts';
 import { figure, median, table } from './report.ts';
 
-export interface CrlBenchOptions {
-  readonly command: 'crl';
-  readonly entries: readonly number[];
-  readonly rounds: number;
-  /** Another built checkout, to compare with. */
-  readonly before: string | undefined;
-  readonly asJson: boolean;
-  readonly directory: string | undefined;
-}
+const OPTIONS = {
+  entries: integers('entries', [1_000, 10_000, 100_000], [1, 1_000_000], 'revoked certificates'),
+  rounds: integer('rounds', 3, [1, 100], 'rounds; medians are printed'),
+  before: BEFORE,
+  directory: DIRECTORY,
+};
+
+type CrlOptions = Values<typeof OPTIONS>;
+
+export const crlBenchmark: Benchmark<typeof OPTIONS, CrlResult> = {
+  name: 'crl',
+  summary: 'how long clients wait while a large CRL is built and sent',
+  options: OPTIONS,
+  run: runCrl,
+  render: renderCrl,
+};
 
 interface Round {
   readonly bytes: number;
@@ -32,7 +41,7 @@ interface Round {
 }
 
 export interface CrlResult {
-  readonly options: CrlBenchOptions;
+  readonly options: CrlOptions;
   /** Medians over the rounds. */
   readonly rows: readonly (Round & { readonly entries: number; readonly build: string })[];
 }
@@ -43,10 +52,7 @@ const MAX_ATTEMPTS = 10;
 const TIMEOUT_MS = 60_000;
 const PROBE_INTERVAL_MS = 2;
 
-export async function runCrl(
-  options: CrlBenchOptions,
-  print: (line: string) => void,
-): Promise<CrlResult> {
+async function runCrl(options: CrlOptions, print: (line: string) => void): Promise<CrlResult> {
   const testbed = await openTestbed(options.directory);
   const rows: CrlResult['rows'][number][] = [];
   const builds = options.before === undefined ? [undefined] : [options.before, undefined];
@@ -137,7 +143,7 @@ async function timedGet(url: string): Promise<{ readonly bytes: number; readonly
   }
 }
 
-export function renderCrl({ rows }: CrlResult): string {
+function renderCrl({ rows }: CrlResult): string {
   const titles = ['entries', 'build', 'KiB', 'CRL ms', 'longest stall ms', 'slowest order ms'];
   const lines = rows.map(({ entries, build, bytes, crlMs, stallMs, issuanceMs }) => {
     return [String(entries), build, ...[bytes / 1024, crlMs, stallMs, issuanceMs].map(figure)];

@@ -2,15 +2,13 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { RoundCost } from './gossip.ts';
-import { idleRatios, renderGossip } from './gossip-report.ts';
+import { idleRatios, type RoundCost, renderGossip } from './gossip-report.ts';
 
 function cost(held: number, changes: number, bytes: number, cpuMs: number): RoundCost {
   return { held, nodes: 3, changes, rounds: 10, bytes, messages: 2, cpuMs };
 }
 
 const RESULT = {
-  options: { command: 'gossip', isQuick: true, asJson: false, directory: undefined },
   isInMemory: false,
   rounds: [cost(1_000, 0, 500, 4), cost(1_000, 10, 900, 9), cost(100_000, 0, 1_000, 6)],
   visibility: [

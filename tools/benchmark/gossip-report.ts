@@ -1,8 +1,25 @@
 // Formats the results of the gossip benchmark. Pure.
 
-import type { GossipResult, RoundCost } from './gossip.ts';
 import { figure, percentile, table } from './report.ts';
 import type { Visibility } from './visibility.ts';
+
+export interface RoundCost {
+  readonly held: number;
+  readonly nodes: number;
+  readonly changes: number;
+  readonly rounds: number;
+  readonly bytes: number;
+  readonly messages: number;
+  /** Summed over both nodes and all threads. */
+  readonly cpuMs: number;
+}
+
+export interface GossipResult {
+  readonly isInMemory: boolean;
+  readonly rounds: readonly RoundCost[];
+  readonly visibility: readonly Visibility[];
+  readonly failures: readonly string[];
+}
 
 /**
  * For each cluster size, the cost of an idle round with the most records divided by its cost with

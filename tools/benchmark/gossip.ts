@@ -14,27 +14,27 @@ import { modelDatabase } from '../database/model-database.ts';
 import { type Models, populate } from '../database/population.ts';
 import { ownCpuMs } from '../rig/process-usage.ts';
 import { openTestbed } from '../rig/testbed.ts';
-import type { GossipBenchOptions } from './options.ts';
+import type { Benchmark } from './benchmark.ts';
+import { type GossipResult, type RoundCost, renderGossip } from './gossip-report.ts';
+import { DIRECTORY, toggle, type Values } from './options.ts';
 import { measureVisibility, type Visibility } from './visibility.ts';
 
-export interface RoundCost {
-  readonly held: number;
-  readonly nodes: number;
-  readonly changes: number;
-  readonly rounds: number;
-  readonly bytes: number;
-  readonly messages: number;
-  /** Summed over both nodes and all threads. */
-  readonly cpuMs: number;
-}
+const OPTIONS = {
+  isQuick: toggle('quick', false, 'fewer sizes, in less than a minute'),
+  directory: DIRECTORY,
+};
 
-export interface GossipResult {
-  readonly options: GossipBenchOptions;
-  readonly isInMemory: boolean;
-  readonly rounds: readonly RoundCost[];
-  readonly visibility: readonly Visibility[];
-  readonly failures: readonly string[];
-}
+type GossipOptions = Values<typeof OPTIONS>;
+
+export const gossipBenchmark: Benchmark<typeof OPTIONS, GossipResult> = {
+  name: 'gossip',
+  summary: 'the cost of a round by records, changes and nodes, and the replication latency',
+  options: OPTIONS,
+  run: runGossip,
+  render: renderGossip,
+  json: (result, options) => ({ options, ...result }),
+  hasFailed: ({ failures }) => failures.length > 0,
+};
 
 const HASH = keyedHash([1, 2, 3, 4], sha256);
 const WARMUP_ROUNDS = 40;
@@ -62,8 +62,8 @@ const QUICK: Scale = {
   writes: 40,
 };
 
-export async function runGossip(
-  options: GossipBenchOptions,
+async function runGossip(
+  options: GossipOptions,
   print: (line: string) => void,
 ): Promise<GossipResult> {
   const testbed = await openTestbed(options.directory);
@@ -81,7 +81,7 @@ export async function runGossip(
       visibility.push(...(await measureVisibility(testbed, nodes, scale.writes)));
     }
     const failures = visibility.flatMap((one) => one.failures);
-    return { options, isInMemory: testbed.isInMemory, rounds, visibility, failures };
+    return { isInMemory: testbed.isInMemory, rounds, visibility, failures };
   } finally {
     testbed.close();
   }

@@ -12,12 +12,38 @@ import { openClients } from '../load/load.ts';
 import type { AcmeClient } from '../rig/acme-client.ts';
 import type { AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
 import { untilEqual } from '../rig/cluster-status.ts';
+import { integerOption } from '../rig/command-line.ts';
 import { getText } from '../rig/connection.ts';
 import { cpuMsOf, residentBytesOf } from '../rig/process-usage.ts';
 import { ShiftedClock } from '../rig/shifted-clock.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
-import type { GrowthOptions } from './options.ts';
+import type { Benchmark } from './benchmark.ts';
+import { custom, DIRECTORY, integer, type Values } from './options.ts';
 import { figure, mebibytes, median, table } from './report.ts';
+
+const RETENTION_DAYS = '365';
+
+const OPTIONS = {
+  years: integer('years', 3, [1, 9], 'years to simulate'),
+  hosts: integer('hosts', 4, [1, 256], 'hosts that renew a 24-hour certificate every 16 hours'),
+  retentionDays: custom(
+    'retention',
+    RETENTION_DAYS,
+    'days to keep expired certificates, or "forever"',
+    parseRetention,
+  ),
+  directory: DIRECTORY,
+};
+
+type GrowthOptions = Values<typeof OPTIONS>;
+
+export const growthBenchmark: Benchmark<typeof OPTIONS, GrowthResult> = {
+  name: 'growth',
+  summary: "database size, memory, join time and the overview's latency over years of operation",
+  options: OPTIONS,
+  run: runGrowth,
+  render: renderGrowth,
+};
 
 interface Site {
   readonly testbed: Testbed;
@@ -41,7 +67,7 @@ const RENEWALS_PER_WEEK = 10.5;
 const WEEKS_PER_YEAR = 52;
 const OVERVIEW_SAMPLES = 15;
 
-export async function runGrowth(
+async function runGrowth(
   options: GrowthOptions,
   print: (line: string) => void,
 ): Promise<GrowthResult> {
@@ -87,7 +113,7 @@ export async function runGrowth(
   }
 }
 
-export function renderGrowth({ options, readings }: GrowthResult): string {
+function renderGrowth({ options, readings }: GrowthResult): string {
   const rows = readings.map((each) => [
     ...[each.year, each.issued, each.stored].map(String),
     ...[each.dataBytes, each.auditBytes, each.residentBytes].map(mebibytes),
@@ -103,6 +129,11 @@ audit: a ring, which stops growing at about 300,000 entries.
 join: from starting an empty node until its digest matches; CPU of both nodes.
 overview: the median of ${OVERVIEW_SAMPLES} requests for freshly counted statistics.
 `;
+}
+
+/** Undefined keeps certificates forever. */
+function parseRetention(text = RETENTION_DAYS): number | undefined {
+  return text === 'forever' ? undefined : integerOption('retention', text, 30, 3650);
 }
 
 async function confirmPruning(node: AkamuProcess): Promise<boolean> {

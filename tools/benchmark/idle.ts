@@ -15,18 +15,32 @@ import { AkamuProcess } from '../rig/akamu-process.ts';
 import { getText } from '../rig/connection.ts';
 import { cpuMsOf, residentBytesOf } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
+import type { Benchmark } from './benchmark.ts';
+import { BEFORE, DIRECTORY, integer, type Values } from './options.ts';
 import { figure, mebibytes, table } from './report.ts';
 
-export interface IdleBenchOptions {
-  readonly command: 'idle';
-  /** Certificates of each of the three kinds. */
-  readonly entries: number;
-  readonly seconds: number;
-  /** Another built checkout, to compare with. */
-  readonly before: string | undefined;
-  readonly asJson: boolean;
-  readonly directory: string | undefined;
-}
+const OPTIONS = {
+  entries: integer(
+    'entries',
+    100_000,
+    [100, 1_000_000],
+    'certificates of each kind: valid, revoked, and imported without a CRL',
+  ),
+  seconds: integer('seconds', 300, [1, 86_400], 'length of the measurement'),
+  before: BEFORE,
+  directory: DIRECTORY,
+};
+
+type IdleOptions = Values<typeof OPTIONS>;
+
+export const idleBenchmark: Benchmark<typeof OPTIONS, readonly IdleRow[]> = {
+  name: 'idle',
+  summary: 'an idle node with many certificates, relative to an empty one',
+  options: OPTIONS,
+  run: runIdle,
+  render: renderIdle,
+  json: (rows, options) => ({ options, rows }),
+};
 
 export interface IdleRow {
   readonly name: string;
@@ -44,8 +58,8 @@ const SETTLE_MS = 300_000;
 const FINDINGS = ['imports-uncovered', 'certificates-overdue'];
 
 /** The first row is that of the empty node. */
-export async function runIdle(
-  { entries, seconds, before, directory }: IdleBenchOptions,
+async function runIdle(
+  { entries, seconds, before, directory }: IdleOptions,
   print: (line: string) => void,
 ): Promise<readonly IdleRow[]> {
   const testbed = await openTestbed(directory);
@@ -82,7 +96,7 @@ export async function runIdle(
   }
 }
 
-export function renderIdle(rows: readonly IdleRow[]): string {
+function renderIdle(rows: readonly IdleRow[]): string {
   const lines = rows.map(({ name, cpuMsPerMinute, residentBytes }) => [
     name,
     figure(cpuMsPerMinute),

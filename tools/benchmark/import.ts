@@ -22,15 +22,25 @@ import { type AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
 import { untilSettled } from '../rig/cluster-status.ts';
 import { childrenCpuMs, cpuMsOf, peakResidentBytesOf } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
+import type { Benchmark } from './benchmark.ts';
+import { DIRECTORY, integer, type Values } from './options.ts';
 import { figure, table } from './report.ts';
 
-export interface ImportBenchOptions {
-  readonly command: 'import';
-  readonly records: number;
-  readonly nodes: number;
-  readonly asJson: boolean;
-  readonly directory: string | undefined;
-}
+const OPTIONS = {
+  records: integer('records', 100_000, [100, 10_000_000], 'certificates to import'),
+  nodes: integer('nodes', 3, [2, 16], 'nodes in the cluster'),
+  directory: DIRECTORY,
+};
+
+type ImportOptions = Values<typeof OPTIONS>;
+
+export const importBenchmark: Benchmark<typeof OPTIONS, ImportResult> = {
+  name: 'import',
+  summary: 'akamu cert import, while a client gets certificates',
+  options: OPTIONS,
+  run: runImport,
+  render: renderImport,
+};
 
 interface Usage {
   readonly name: string;
@@ -38,7 +48,7 @@ interface Usage {
   readonly peakBytes: number;
 }
 
-export interface ImportBenchResult {
+export interface ImportResult {
   readonly importMs: number;
   /** From the end of the command until all nodes agree. */
   readonly settleMs: number;
@@ -50,10 +60,10 @@ export interface ImportBenchResult {
 const ORDER_PAUSE_MS = 500;
 const SETTLE_MS = 600_000;
 
-export async function runImport(
-  options: ImportBenchOptions,
+async function runImport(
+  options: ImportOptions,
   print: (line: string) => void,
-): Promise<ImportBenchResult> {
+): Promise<ImportResult> {
   const testbed = await openTestbed(options.directory);
   try {
     const cluster = await startCluster(testbed, options.nodes);
@@ -71,7 +81,7 @@ export async function runImport(
   }
 }
 
-export function renderImport(result: ImportBenchResult): string {
+function renderImport(result: ImportResult): string {
   const { importMs, settleMs, orders, slowestOrderMs, processes } = result;
   const rows = processes.map(({ name, cpuMs, peakBytes }) => [
     name,
@@ -90,7 +100,7 @@ async function measure(
   nodes: readonly AkamuProcess[],
   bundle: string,
   count: number,
-): Promise<ImportBenchResult> {
+): Promise<ImportResult> {
   const node = nodes[0]!;
   const load = { name: 'import', workers: 1, accounts: 1 };
   const clients = await openClients(load, node.directoryUrl, testbed.responder.keyAuthorizations, [

@@ -2,10 +2,10 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { IssuanceResult } from './issuance.ts';
-import { failuresOf, renderIssuance, summarize } from './issuance-report.ts';
+import { failuresOf, type IssuanceResult, renderIssuance, summarize } from './issuance-report.ts';
 import type { Measured } from './measure.ts';
-import { type Options, parseOptions } from './options.ts';
+
+const OPTIONS = { budget: { seconds: 4 }, rounds: 3, isTls: true };
 
 const part = (changes: Partial<Measured>): Measured => ({
   server: 'akamu',
@@ -26,7 +26,7 @@ const part = (changes: Partial<Measured>): Measured => ({
 });
 
 const result = (changes: Partial<IssuanceResult>): IssuanceResult => ({
-  options: issuanceOptions(parseOptions(['issuance', '--peer', 'pebble'])),
+  options: OPTIONS,
   isInMemory: false,
   servers: ['akamu: 1'],
   parts: [part({})],
@@ -82,17 +82,12 @@ test('ratios above one favour our server', () => {
 });
 
 test('an in-memory database, a busy machine, few rounds and late requests are disclosed', () => {
-  const options = issuanceOptions(parseOptions(['issuance', '--rounds', '1']));
+  const options = { ...OPTIONS, rounds: 1 };
   const parts = [part({ othersPercent: 40 })];
   const text = renderIssuance(result({ isInMemory: true, lateRequests: 5, options, parts }));
   for (const warning of ['tmpfs', 'Others used', 'Fewer than three rounds', '5 CSRs']) {
     assert.match(text, warning);
   }
 });
-
-function issuanceOptions(options: Options): IssuanceResult['options'] {
-  if (options.command !== 'issuance') throw new Error('not issuance');
-  return options;
-}
 
 test.run();

@@ -1,10 +1,28 @@
 // Formats the results of the issuance benchmark, and explains how each figure was measured. Pure.
 // Invariant: every column is explained under the table, and failures cannot be overlooked.
 
-import type { IssuanceResult } from './issuance.ts';
+import type { Budget } from '../load/load.ts';
 import type { Measured } from './measure.ts';
 import type { Incident } from './participant.ts';
+import type { PendingCost } from './pending.ts';
 import { figure, groupBy, mebibytes, median, table } from './report.ts';
+
+export interface IssuanceResult {
+  /** The options that the report shows. The JSON output has all of them. */
+  readonly options: {
+    readonly budget: Budget;
+    readonly rounds: number;
+    readonly isTls: boolean;
+  };
+  readonly isInMemory: boolean;
+  readonly servers: readonly string[];
+  readonly parts: readonly Measured[];
+  readonly pending: readonly PendingCost[];
+  /** CSRs that the client had to generate during a measured part. */
+  readonly lateRequests: number;
+  readonly incidents: readonly Incident[];
+  readonly warmupFailures: readonly string[];
+}
 
 export interface Summary {
   readonly server: string;

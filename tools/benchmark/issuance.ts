@@ -4,27 +4,74 @@
 
 import { planAkamu } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
-import { type Load, openClients, runFlows } from '../load/load.ts';
+import { type Budget, type Load, openClients, runFlows } from '../load/load.ts';
 import { planPebble } from '../load/pebble.ts';
 import type { TargetPlan } from '../load/target.ts';
+import { integerOption } from '../rig/command-line.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
+import type { Benchmark } from './benchmark.ts';
+import { failuresOf, type IssuanceResult, renderIssuance, summarize } from './issuance-report.ts';
 import { type Measured, measure } from './measure.ts';
-import type { IssuanceOptions } from './options.ts';
-import { type Incident, Participant } from './participant.ts';
+import {
+  custom,
+  DIRECTORY,
+  integer,
+  integers,
+  type Option,
+  toggle,
+  type Values,
+} from './options.ts';
+import { Participant } from './participant.ts';
 import { measurePending, type PendingCost } from './pending.ts';
 import { figure } from './report.ts';
 
-export interface IssuanceResult {
-  readonly options: IssuanceOptions;
-  readonly isInMemory: boolean;
-  readonly servers: readonly string[];
-  readonly parts: readonly Measured[];
-  readonly pending: readonly PendingCost[];
-  /** CSRs that the client had to generate during a measured part. */
-  readonly lateRequests: number;
-  readonly incidents: readonly Incident[];
-  readonly warmupFailures: readonly string[];
-}
+const SECONDS = integer('seconds', 4, [1, 600], 'length of each measurement');
+const FLOWS = custom('flows', 'N', 'flows in each measurement, instead of --seconds', (text) => {
+  return text === undefined ? undefined : integerOption('flows', text, 1, 1_000_000);
+});
+const BUDGET: Option<Budget> = {
+  flags: [...SECONDS.flags, ...FLOWS.flags],
+  read(given) {
+    const flows = FLOWS.read(given);
+    if (flows === undefined) return { seconds: SECONDS.read(given) };
+    if ('seconds' in given) throw new Error('--flows and --seconds cannot be combined');
+    return { flows };
+  },
+};
+
+const OPTIONS = {
+  clients: integers('clients', [1, 10, 25], [1, 256], 'clients in each load, with an account each'),
+  budget: BUDGET,
+  rounds: integer('rounds', 3, [1, 100], 'interleaved rounds; medians are printed'),
+  warmupSeconds: integer('warmup-seconds', 10, [0, 60], 'unmeasured load on each server'),
+  withPeer: custom('peer', 'pebble', 'also measure Pebble, and print the ratios', (peer) => {
+    if (peer === undefined) return false;
+    if (peer === 'pebble') return true;
+    throw new Error(`--peer must be pebble, not "${peer}"`);
+  }),
+  peerOnly: toggle('peer-only', false, 'with --peer: do not measure Akamu'),
+  isTls: toggle('plain-http', true, 'run Akamu without TLS'),
+  directory: DIRECTORY,
+};
+
+type IssuanceOptions = Values<typeof OPTIONS>;
+
+export const issuanceBenchmark: Benchmark<typeof OPTIONS, IssuanceResult> = {
+  name: 'issuance',
+  summary: 'full ACME flows with real http-01, against a server process with a database file',
+  options: OPTIONS,
+  check({ withPeer, peerOnly }) {
+    if (peerOnly && !withPeer) throw new Error('--peer-only needs --peer');
+  },
+  run: runIssuance,
+  render: renderIssuance,
+  json: (result) => ({
+    ...result,
+    summaries: summarize(result.parts),
+    failures: failuresOf(result),
+  }),
+  hasFailed: (result) => failuresOf(result).length > 0,
+};
 
 interface Run {
   readonly options: IssuanceOptions;
@@ -42,7 +89,7 @@ const WARMUP: Load = { name: 'warm-up', workers: 10, accounts: 10 };
 const ONE_ACCOUNT: Load = { name: '1 account, 16 orders', workers: 16, accounts: 1 };
 
 /** Runs the whole benchmark; trouble with a server is in the result, not thrown. */
-export async function runIssuance(
+async function runIssuance(
   options: IssuanceOptions,
   print: (line: string) => void,
 ): Promise<IssuanceResult> {

@@ -1,8 +1,38 @@
 // Formats the results of the join benchmark. Pure.
 
 import type { LoadResult } from '../load/load.ts';
-import type { JoinResult } from './join.ts';
 import { figure, mebibytes, percentile, table } from './report.ts';
+
+export interface JoinResult {
+  /** The options that the report shows. The JSON output has all of them. */
+  readonly options: {
+    readonly nodes: number;
+    readonly clients: number;
+  };
+  readonly isInMemory: boolean;
+  /** Records the first node held when the new one was started. */
+  readonly records: number;
+  /** From the start of the new process. */
+  readonly listeningMs: number;
+  readonly readyMs: number;
+  readonly inSyncMs: number;
+  /** The time from the end of the load until both digests matched. */
+  readonly equalMs: number;
+  readonly bytes: number;
+  readonly server: Usage;
+  readonly joiner: Usage;
+  readonly clientCpuMs: number;
+  readonly othersCpuMs: number;
+  readonly before: LoadResult;
+  readonly during: LoadResult;
+  readonly failures: readonly string[];
+}
+
+interface Usage {
+  readonly beforeBytes: number;
+  readonly peakBytes: number;
+  readonly cpuMs: number;
+}
 
 /** The whole report as text. */
 export function renderJoin(result: JoinResult): string {
@@ -42,7 +72,7 @@ export function renderJoin(result: JoinResult): string {
   return `${[table(rows), loads, ...tmpfs, verdict].join('\n\n')}\n`;
 }
 
-function growth({ beforeBytes, peakBytes }: JoinResult['server']): string {
+function growth({ beforeBytes, peakBytes }: Usage): string {
   return mebibytes(peakBytes - beforeBytes);
 }
 

@@ -8,7 +8,7 @@ import { fillDatabase } from '../database/fill.ts';
 import { hashOf, issueOnce } from '../database/model-database.ts';
 import { createNode } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
-import { type LoadResult, openClients, runFlows } from '../load/load.ts';
+import { openClients, runFlows } from '../load/load.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
 import { statusOf, untilEqual } from '../rig/cluster-status.ts';
 import { Link } from '../rig/link.ts';
@@ -21,34 +21,30 @@ import {
   residentBytesOf,
 } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
-import type { JoinOptions } from './options.ts';
+import type { Benchmark } from './benchmark.ts';
+import { type JoinResult, renderJoin } from './join-report.ts';
+import { DIRECTORY, databaseServer, integer, type Values } from './options.ts';
 
-export interface JoinResult {
-  readonly options: JoinOptions;
-  readonly isInMemory: boolean;
-  /** Records the first node held when the new one was started. */
-  readonly records: number;
-  /** From the start of the new process. */
-  readonly listeningMs: number;
-  readonly readyMs: number;
-  readonly inSyncMs: number;
-  /** The time from the end of the load until both digests matched. */
-  readonly equalMs: number;
-  readonly bytes: number;
-  readonly server: Usage;
-  readonly joiner: Usage;
-  readonly clientCpuMs: number;
-  readonly othersCpuMs: number;
-  readonly before: LoadResult;
-  readonly during: LoadResult;
-  readonly failures: readonly string[];
-}
+const OPTIONS = {
+  nodes: integer('nodes', 1, [1, 8], 'nodes in the cluster before the join'),
+  records: integer('records', 1_000_000, [1_000, 100_000_000], 'records on each of those nodes'),
+  clients: integer('clients', 4, [1, 256], 'clients of the first node, with an account each'),
+  seconds: integer('seconds', 5, [1, 600], 'length of the baseline load, before the join'),
+  databaseUrl: databaseServer("the new node's database, which must be empty"),
+  maxSeconds: integer('max-seconds', 1800, [10, 86_400], 'time limit for the join'),
+  directory: DIRECTORY,
+};
 
-interface Usage {
-  readonly beforeBytes: number;
-  readonly peakBytes: number;
-  readonly cpuMs: number;
-}
+type JoinOptions = Values<typeof OPTIONS>;
+
+export const joinBenchmark: Benchmark<typeof OPTIONS, JoinResult> = {
+  name: 'join',
+  summary: 'an empty node joins a cluster with a large database, while clients get certificates',
+  options: OPTIONS,
+  run: runJoin,
+  render: renderJoin,
+  hasFailed: ({ failures }) => failures.length > 0,
+};
 
 const POLL_MS = 50;
 /** A node reads all reusable authorizations before it serves. */
@@ -57,10 +53,7 @@ const READY_MS = 600_000;
 const NEARLY = 2_000;
 const SEED = 1;
 
-export async function runJoin(
-  options: JoinOptions,
-  print: (line: string) => void,
-): Promise<JoinResult> {
+async function runJoin(options: JoinOptions, print: (line: string) => void): Promise<JoinResult> {
   const testbed = await openTestbed(options.directory);
   const first = await createNode(testbed, 'first');
   const joiner = await createNode(testbed, 'joiner', { databaseUrl: options.databaseUrl });

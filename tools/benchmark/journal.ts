@@ -12,18 +12,26 @@ import { createNode, programIn } from '../load/akamu.ts';
 import type { AkamuProcess } from '../rig/akamu-process.ts';
 import { cpuMsOf, peakResidentBytesOf } from '../rig/process-usage.ts';
 import { openTestbed } from '../rig/testbed.ts';
+import type { Benchmark } from './benchmark.ts';
+import { DIRECTORY, integer, path, type Values } from './options.ts';
 import { figure, median, table } from './report.ts';
 
-export interface JournalBenchOptions {
-  readonly command: 'journal';
-  readonly entries: number;
-  /** Of the ordinary start. Everything else runs once. */
-  readonly rounds: number;
-  /** Another built checkout, to compare the ordinary start with. */
-  readonly before: string | undefined;
-  readonly asJson: boolean;
-  readonly directory: string | undefined;
-}
+const OPTIONS = {
+  entries: integer('entries', 100_000, [1, 1_000_000], 'revoked certificates'),
+  rounds: integer('rounds', 5, [1, 100], 'rounds of the ordinary start; medians are printed'),
+  before: path('before', 'CHECKOUT', 'also measure the ordinary start of another built checkout'),
+  directory: DIRECTORY,
+};
+
+type JournalOptions = Values<typeof OPTIONS>;
+
+export const journalBenchmark: Benchmark<typeof OPTIONS, JournalResult> = {
+  name: 'journal',
+  summary: "the journal's size, and the time of a start and of a replay",
+  options: OPTIONS,
+  run: runJournal,
+  render: renderJournal,
+};
 
 /** All figures count from the launch of the process. */
 interface Start {
@@ -35,7 +43,7 @@ interface Start {
 }
 
 export interface JournalResult {
-  readonly options: JournalBenchOptions;
+  readonly options: JournalOptions;
   readonly bytes: number;
   readonly starts: readonly Start[];
 }
@@ -43,8 +51,8 @@ export interface JournalResult {
 const PROGRESS = 'replaying the journal';
 const TIMEOUT_MS = 600_000;
 
-export async function runJournal(
-  options: JournalBenchOptions,
+async function runJournal(
+  options: JournalOptions,
   print: (line: string) => void,
 ): Promise<JournalResult> {
   const { entries, rounds, before } = options;
@@ -85,7 +93,7 @@ export async function runJournal(
   }
 }
 
-export function renderJournal({ options, bytes, starts }: JournalResult): string {
+function renderJournal({ options, bytes, starts }: JournalResult): string {
   const titles = [`Node.js ${process.versions.node}`, 'ms', 'CPU ms', 'peak MiB', 'progress lines'];
   const lines = starts.map(({ name, ms, cpuMs, peakBytes, progressLines }) => {
     return [name, ...[ms, cpuMs, peakBytes / 2 ** 20].map(figure), String(progressLines)];

@@ -1,7 +1,29 @@
 // Formats the results of the issuance log benchmark. Pure.
 
-import type { LogReading, LogResult } from './log.ts';
 import { figure, mebibytes, table } from './report.ts';
+
+export interface LogReading {
+  /** Entries of the log. */
+  readonly entries: number;
+  /** CPU time of all threads per backfilled entry. */
+  readonly takenInUs: number;
+  /** The same per new certificate, including the write itself. */
+  readonly appendedUs: number;
+  /** From startup until the node knows which certificates the log lacks. */
+  readonly startUs: number;
+  /** An inclusion proof for an entry, in the subtree that it was appended with. */
+  readonly proofUs: number;
+  /** A consistency proof from an earlier size. */
+  readonly growthUs: number;
+  readonly tileUs: number;
+  /** JavaScript heap size when idle. */
+  readonly heapBytes: number;
+}
+
+export interface LogResult {
+  readonly isInMemory: boolean;
+  readonly readings: readonly LogReading[];
+}
 
 export function renderLog({ readings, isInMemory }: LogResult): string {
   const head = [

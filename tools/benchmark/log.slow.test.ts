@@ -3,13 +3,7 @@ import * as assert from 'uvu/assert';
 import { runLog } from './log.ts';
 
 test('the log takes in both the stored certificates and the new ones', async () => {
-  const options = {
-    command: 'log',
-    from: 1024,
-    to: 1100,
-    directory: undefined,
-    asJson: false,
-  } as const;
+  const options = { from: 1024, to: 1100, directory: undefined };
   const { readings } = await runLog(options, () => {}, { appends: 2, reads: 2 });
   const entries = readings.map((each) => each.entries);
   // The first entry is the null entry.

@@ -26,31 +26,27 @@ import { Driver } from '../../server/driver.ts';
 import { LogReader } from '../../server/features/issuance-log/log-reader.ts';
 import { storedProof } from '../../server/features/issuance-log/stored-proof.ts';
 import { growthProof } from '../../server/features/issuance-log/witness.ts';
-import type { LogBenchOptions } from './options.ts';
+import type { Benchmark } from './benchmark.ts';
+import { type LogReading, type LogResult, renderLog } from './log-report.ts';
+import { checkSizes, DIRECTORY, integer, type Values } from './options.ts';
 
-export interface LogReading {
-  /** Entries of the log. */
-  readonly entries: number;
-  /** CPU time of all threads per backfilled entry. */
-  readonly takenInUs: number;
-  /** The same per new certificate, including the write itself. */
-  readonly appendedUs: number;
-  /** From startup until the node knows which certificates the log lacks. */
-  readonly startUs: number;
-  /** An inclusion proof for an entry, in the subtree that it was appended with. */
-  readonly proofUs: number;
-  /** A consistency proof from an earlier size. */
-  readonly growthUs: number;
-  readonly tileUs: number;
-  /** JavaScript heap size when idle. */
-  readonly heapBytes: number;
-}
+const OPTIONS = {
+  from: integer('from', 10_000, [1_000, 1_000_000], 'entries in the short log'),
+  to: integer('to', 1_000_000, [1_000, 10_000_000], 'entries in the long log'),
+  directory: DIRECTORY,
+};
 
-export interface LogResult {
-  readonly options: LogBenchOptions;
-  readonly isInMemory: boolean;
-  readonly readings: readonly LogReading[];
-}
+type LogOptions = Values<typeof OPTIONS>;
+
+export const logBenchmark: Benchmark<typeof OPTIONS, LogResult> = {
+  name: 'log',
+  summary: 'the cost of a short issuance log and of a long one',
+  options: OPTIONS,
+  check: checkSizes,
+  run: runLog,
+  render: renderLog,
+  json: (result, options) => ({ options, ...result }),
+};
 
 /** How many operations are measured at each size. */
 interface Samples {
@@ -70,7 +66,7 @@ const PAGE = 5_000;
 const MAX_SILENCE_MS = 120_000;
 
 export async function runLog(
-  options: LogBenchOptions,
+  options: LogOptions,
   print: (line: string) => void,
   samples: Samples = SAMPLES,
 ): Promise<LogResult> {
@@ -85,7 +81,7 @@ export async function runLog(
       rmSync(directory, { recursive: true, force: true });
     }
   }
-  return { options, isInMemory: statfsSync(base).type === TMPFS_MAGIC, readings };
+  return { isInMemory: statfsSync(base).type === TMPFS_MAGIC, readings };
 }
 
 async function read(

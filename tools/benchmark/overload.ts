@@ -12,17 +12,33 @@ import type { AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
 import { getText } from '../rig/connection.ts';
 import { cpuMsOf } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
+import type { Benchmark } from './benchmark.ts';
+import { BEFORE, DIRECTORY, integer, type Values } from './options.ts';
 import { figure, percentile, table } from './report.ts';
 
-export interface OverloadBenchOptions {
-  readonly command: 'overload';
-  readonly clients: number;
-  readonly seconds: number;
-  /** Another built checkout, to compare with. */
-  readonly before: string | undefined;
-  readonly asJson: boolean;
-  readonly directory: string | undefined;
-}
+const OPTIONS = {
+  clients: integer(
+    'clients',
+    1000,
+    [1, 5000],
+    'clients that all start at once: in a burst, then sustained',
+  ),
+  seconds: integer('seconds', 60, [1, 600], 'length of the sustained load'),
+  before: BEFORE,
+  directory: DIRECTORY,
+};
+
+type OverloadOptions = Values<typeof OPTIONS>;
+
+export const overloadBenchmark: Benchmark<typeof OPTIONS, readonly OverloadRow[]> = {
+  name: 'overload',
+  summary: 'unconfirmed acknowledgements in a mass renewal on three nodes',
+  options: OPTIONS,
+  run: runOverload,
+  render: renderOverload,
+  json: (rows, options) => ({ options, rows }),
+  hasFailed: (rows) => rows.some(({ failures }) => failures.length > 0),
+};
 
 export interface OverloadRow {
   readonly build: 'this' | 'before';
@@ -53,8 +69,8 @@ const REGISTRATIONS_AT_ONCE = 50;
 const TIMEOUT_MS = 120_000;
 const ACKNOWLEDGEMENTS = 'akamu_gossip_acknowledgements_total';
 
-export async function runOverload(
-  options: OverloadBenchOptions,
+async function runOverload(
+  options: OverloadOptions,
   print: (line: string) => void,
 ): Promise<readonly OverloadRow[]> {
   const builds = new Map<OverloadRow['build'], Partial<AkamuOptions>>([['this', {}]]);
@@ -74,7 +90,7 @@ export async function runOverload(
   }
 }
 
-export function renderOverload(rows: readonly OverloadRow[]): string {
+function renderOverload(rows: readonly OverloadRow[]): string {
   const titles = [
     'load',
     'build',
@@ -101,7 +117,7 @@ export function renderOverload(rows: readonly OverloadRow[]): string {
 
 async function measure(
   testbed: Testbed,
-  options: OverloadBenchOptions,
+  options: OverloadOptions,
   name: OverloadRow['load'],
   each: Partial<AkamuOptions>,
 ): Promise<Omit<OverloadRow, 'build' | 'load'>> {
@@ -144,7 +160,7 @@ async function measure(
 
 /** Adds clients that share a few accounts, and have neither a connection nor a nonce yet. */
 async function prepareBurst(
-  { clients: count }: OverloadBenchOptions,
+  { clients: count }: OverloadOptions,
   opening: Opening,
   clients: AcmeClient[],
 ): Promise<Budget> {
@@ -162,7 +178,7 @@ async function prepareBurst(
 
 /** Adds clients that have just registered an account each. */
 async function prepareSustained(
-  { clients: count, seconds }: OverloadBenchOptions,
+  { clients: count, seconds }: OverloadOptions,
   opening: Opening,
   clients: AcmeClient[],
 ): Promise<Budget> {

@@ -23,11 +23,31 @@ import {
   recalledAfter,
   replacedAmong,
 } from '../../server/features/revocation/queries.ts';
-import type { RenewalsBenchOptions } from './options.ts';
+import type { Benchmark } from './benchmark.ts';
+import { checkSizes, databaseServer, integer, type Values } from './options.ts';
 import { figure, median, table } from './report.ts';
 
+const OPTIONS = {
+  from: integer('from', 1_000, [100, 100_000], 'certificates in the small database'),
+  to: integer('to', 10_000, [100, 100_000], 'certificates in the large database'),
+  rounds: integer('rounds', 3, [1, 100], 'rounds; medians are printed'),
+  databaseUrl: databaseServer('the database to search'),
+};
+
+type RenewalsOptions = Values<typeof OPTIONS>;
+
+export const renewalsBenchmark: Benchmark<typeof OPTIONS, RenewalsResult> = {
+  name: 'renewals',
+  summary: 'how searches and recalls scale with the certificates that share one name',
+  options: OPTIONS,
+  check: checkSizes,
+  run: runRenewals,
+  render: renderRenewals,
+  hasFailed: ({ failures }) => failures.length > 0,
+};
+
 export interface RenewalsResult {
-  readonly options: RenewalsBenchOptions;
+  readonly options: RenewalsOptions;
   readonly small: readonly Measured[];
   readonly large: readonly Measured[];
   readonly failures: readonly string[];
@@ -54,8 +74,8 @@ const TASKS: { readonly [what: string]: (reader: Reader) => Promise<number> } = 
   'recall: replaced': countReplaced,
 };
 
-export async function runRenewals(
-  options: RenewalsBenchOptions,
+async function runRenewals(
+  options: RenewalsOptions,
   print: (line: string) => void,
 ): Promise<RenewalsResult> {
   const small = await measureAll(options, options.from, print);
@@ -67,7 +87,7 @@ export async function runRenewals(
 }
 
 async function measureAll(
-  { databaseUrl, rounds }: RenewalsBenchOptions,
+  { databaseUrl, rounds }: RenewalsOptions,
   count: number,
   print: (line: string) => void,
 ): Promise<readonly Measured[]> {
@@ -143,7 +163,7 @@ async function countReplaced(reader: Reader): Promise<number> {
   return count;
 }
 
-export function renderRenewals({ options, small, large, failures }: RenewalsResult): string {
+function renderRenewals({ options, small, large, failures }: RenewalsResult): string {
   const { from, to } = options;
   const rows = small.map(({ what, found, ms }, at) => {
     const other = large[at]!;

@@ -14,19 +14,32 @@ import { untilEqual } from '../rig/cluster-status.ts';
 import { Link } from '../rig/link.ts';
 import { openTestbed } from '../rig/testbed.ts';
 import { until } from '../rig/until.ts';
+import type { Benchmark } from './benchmark.ts';
+import { DIRECTORY, integer, type Values } from './options.ts';
 import { figure, table } from './report.ts';
 
-export interface RepairBenchOptions {
-  readonly command: 'repair';
-  readonly records: number;
-  readonly lost: number;
-  readonly nodes: number;
-  readonly asJson: boolean;
-  readonly directory: string | undefined;
-}
+const OPTIONS = {
+  records: integer('records', 1_000_000, [1_000, 10_000_000], 'records on each node'),
+  lost: integer('lost', 1, [1, 2_500_000], 'certificates that one node loses'),
+  nodes: integer('nodes', 3, [2, 16], 'nodes in the cluster'),
+  directory: DIRECTORY,
+};
+
+type RepairOptions = Values<typeof OPTIONS>;
+
+export const repairBenchmark: Benchmark<typeof OPTIONS, RepairResult> = {
+  name: 'repair',
+  summary: 'time and traffic to recover lost rows',
+  options: OPTIONS,
+  check({ records, lost }) {
+    if (lost > records / 4) throw new Error('--lost must be at most a quarter of --records');
+  },
+  run: runRepair,
+  render: renderRepair,
+};
 
 export interface RepairResult {
-  readonly options: RepairBenchOptions;
+  readonly options: RepairOptions;
   readonly phases: readonly Phase[];
 }
 
@@ -40,8 +53,8 @@ const LIMIT_MS = 3_600_000;
 const POLL_MS = 250;
 const CERTIFICATES = "FROM records WHERE kind = 'certificate'";
 
-export async function runRepair(
-  options: RepairBenchOptions,
+async function runRepair(
+  options: RepairOptions,
   print: (line: string) => void,
 ): Promise<RepairResult> {
   const testbed = await openTestbed(options.directory);
@@ -128,7 +141,7 @@ function countRows({ databaseFile }: AkamuProcess, sql: string): number {
   }
 }
 
-export function renderRepair({ options: { lost, records, nodes }, phases }: RepairResult): string {
+function renderRepair({ options: { lost, records, nodes }, phases }: RepairResult): string {
   const titles = [`${lost} of ${records} records lost, ${nodes} nodes`, 'seconds', 'kB'];
   const rows = phases.map(({ what, seconds, bytes }) => [
     what,

@@ -9,11 +9,29 @@ import {
   open,
 } from '../../server/features/certificates/queries/testing/databases.ts';
 import { addCertificates, DAILY_TASKS, searchTask, type Task } from '../database/history.ts';
-import type { SearchBenchOptions } from './options.ts';
+import type { Benchmark } from './benchmark.ts';
+import { databaseServer, integer, type Values } from './options.ts';
 import { figure, table } from './report.ts';
 
+const OPTIONS = {
+  hosts: integer('hosts', 10_000, [10, 1_000_000], 'hosts that renew a 24-hour certificate daily'),
+  expired: integer('expired', 1_000_000, [1, 100_000_000], 'expired certificates to add'),
+  rounds: integer('rounds', 7, [1, 100], 'alternating rounds; the fastest is printed'),
+  databaseUrl: databaseServer('the database to search'),
+};
+
+type SearchOptions = Values<typeof OPTIONS>;
+
+export const searchBenchmark: Benchmark<typeof OPTIONS, SearchResult> = {
+  name: 'search',
+  summary: 'searches, statistics and periodic jobs, with and without a long history',
+  options: OPTIONS,
+  run: runSearch,
+  render: renderSearch,
+};
+
 export interface SearchResult {
-  readonly options: SearchBenchOptions;
+  readonly options: SearchOptions;
   readonly searches: readonly Measured[];
 }
 
@@ -28,8 +46,8 @@ const TASKS = { ...DAILY_TASKS, 'part of every name': searchTask({ name: 'exampl
 /** A CRL lists certificates for two days after they expire, so both databases have those. */
 const RECENT_DAYS = 3;
 
-export async function runSearch(
-  options: SearchBenchOptions,
+async function runSearch(
+  options: SearchOptions,
   print: (line: string) => void,
 ): Promise<SearchResult> {
   const { hosts, expired, databaseUrl, rounds } = options;
@@ -68,7 +86,7 @@ async function measure(
   return { found, fastestMs };
 }
 
-export function renderSearch({ options, searches }: SearchResult): string {
+function renderSearch({ options, searches }: SearchResult): string {
   const rows = searches.map(({ what, found, fastestMs: [before, after] }) => {
     return [what, found.join('; '), ...[before, after, after! / before!].map(figure)];
   });

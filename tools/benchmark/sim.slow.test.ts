@@ -4,7 +4,7 @@ import { MUTANTS } from '../../sim/mutants/all.ts';
 import { quiet } from '../../sim/options/table.ts';
 import { renderSim, runSim } from './sim.ts';
 
-const options = { command: 'sim', seeds: 1, rounds: 1, asJson: false } as const;
+const options = { seeds: 1, rounds: 1 };
 
 test('the report gives the median rate and every failure', () => {
   const rounds = [10_000, 20_000, 60_000].map((cpuMs) => ({ caught: 40, cpuMs }));

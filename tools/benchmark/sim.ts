@@ -11,8 +11,30 @@ import type { Options } from '../../sim/plan/options.ts';
 import { run } from '../../sim/run.ts';
 import { defaultPlan, workloadOf } from '../../sim/workloads.ts';
 import { ownCpuMs } from '../rig/process-usage.ts';
-import type { SimOptions } from './options.ts';
+import type { Benchmark } from './benchmark.ts';
+import { integer, type Values } from './options.ts';
 import { figure, median } from './report.ts';
+
+const OPTIONS = {
+  seeds: integer('seeds', 10, [1, 10_000], 'seeds to try per mutant, unless it declares more'),
+  rounds: integer(
+    'rounds',
+    3,
+    [1, 100],
+    'rounds, each with different seeds; the median is printed',
+  ),
+};
+
+type SimOptions = Values<typeof OPTIONS>;
+
+export const simBenchmark: Benchmark<typeof OPTIONS, SimResult> = {
+  name: 'sim',
+  summary: 'mutants (deliberate bugs) that the simulator catches per CPU-minute',
+  options: OPTIONS,
+  run: runSim,
+  render: renderSim,
+  hasFailed: ({ failures }) => failures.length > 0,
+};
 
 export interface SimRound {
   readonly caught: number;
