@@ -50,7 +50,7 @@ test('rounds of the same part are summarized by their median', () => {
 
 test('the cluster is compared with one node, and a foreign nonce with a local one', () => {
   const text = renderCluster(RESULT);
-  assert.match(text, /through 3 nodes: 60\.0 % of what one node gives/);
+  assert.match(text, /through 3 nodes: 60\.0 % of one node's throughput/);
   assert.match(text, /0\.50 ms more at the median/);
   assert.match(
     text,
@@ -67,7 +67,7 @@ test("the report has any round's highest memory, and the median replication dela
 
 test('clients that stay with one node are compared with those that do not', () => {
   const parts = [...RESULT.parts, { ...part('cluster, sticky', 60), serverCpuMs: 45 }];
-  assert.match(renderCluster({ ...RESULT, parts }), /one node it costs 0\.75 of the CPU time/);
+  assert.match(renderCluster({ ...RESULT, parts }), /sticky clients: 0\.75 of the CPU time/);
 });
 
 test('another build is compared by server cost per certificate', () => {
@@ -75,7 +75,7 @@ test('another build is compared by server cost per certificate', () => {
   const parts = [...RESULT.parts, { ...former, serverCpuMs: 2 * former.serverCpuMs }];
   assert.match(
     renderCluster({ ...RESULT, parts }),
-    /CPU time in the cluster: 0\.50 of what it was before/,
+    /CPU time in the cluster: 0\.50 times that of the other checkout/,
   );
 });
 

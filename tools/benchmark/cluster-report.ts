@@ -107,7 +107,9 @@ export function renderCluster(result: ClusterResult): string {
     ['Traffic between nodes', result.peerBytes, result.peerBytesBefore],
   ] as const;
   const changes = compared.flatMap(([what, after, before]) => {
-    return after && before ? `${what}: ${figure(after / before)} of what it was before.` : [];
+    return after && before
+      ? `${what}: ${figure(after / before)} times that of the other checkout.`
+      : [];
   });
   const usual = median(result.startMs);
   const slowest = Math.max(...result.startMs);
@@ -121,14 +123,12 @@ export function renderCluster(result: ClusterResult): string {
     return `With the issuance log, ${name}: ${figure(time)} of the time, ${figure(cost)} of the CPU time.`;
   });
   const lines = [
-    `Issuance through ${options.nodes} nodes: ${figure(share)} % of what one node gives.`,
+    `Issuance through ${options.nodes} nodes: ${figure(share)} % of one node's throughput.`,
     `Nodes exchange ${figure(result.peerBytes / 1000)} kB per certificate.`,
     ...changes,
-    ...(now && sticky
-      ? [`Where clients stay with one node it costs ${figure(sticky / now)} of the CPU time.`]
-      : []),
+    ...(now && sticky ? [`With sticky clients: ${figure(sticky / now)} of the CPU time.`] : []),
     ...withLog,
-    `The nonce of another node costs ${figure(foreign![0] - own![0])} ms more at the median ` +
+    `Another node's nonce costs ${figure(foreign![0] - own![0])} ms more at the median ` +
       `(own ${figure(own![0])}, foreign ${figure(foreign![0])}; ` +
       `p99 ${figure(own![1])}, ${figure(foreign![1])}).`,
     `Under load, a write reached every node in a median of ${figure(median(result.replicationMs))} ms.`,
@@ -137,7 +137,7 @@ export function renderCluster(result: ClusterResult): string {
       `(at most ${figure(slowest / 1000)}).`,
   ];
   const legend = `Medians over ${options.rounds} interleaved rounds of ${options.seconds} s, ${options.clients} clients, HTTPS. Unless sticky, every
-request goes to a node at random, so all but 1 in ${options.nodes} bring a nonce of another node. others: CPU time
+request goes to a random node, so all but 1 in ${options.nodes} carry another node's nonce. others: CPU time
 of everything but these servers and the client, as a share of all that was used.`;
   const list = failures.map((failure) => `\n  ${failure}`).join('');
   const verdict = failures.length === 0 ? 'No failures.' : `${failures.length} FAILURES${list}`;

@@ -130,7 +130,7 @@ async function measureRound(testbed: Testbed, node: AkamuProcess, name: string):
   return { bytes: crl.bytes, crlMs: crl.ms, stallMs, issuanceMs: Math.max(...run.latenciesMs) };
 }
 
-/** Retries after 503, which is the answer when a CRL takes more than ten seconds to build. */
+/** Retries after 503, which is the response when a CRL takes more than ten seconds to build. */
 async function timedGet(url: string): Promise<{ readonly bytes: number; readonly ms: number }> {
   const beganMs = performance.now();
   for (let attempt = 1; ; attempt++) {
@@ -138,7 +138,7 @@ async function timedGet(url: string): Promise<{ readonly bytes: number; readonly
     const { byteLength } = await response.arrayBuffer();
     if (response.ok) return { bytes: byteLength, ms: performance.now() - beganMs };
     if (response.status !== 503 || attempt === MAX_ATTEMPTS) {
-      throw new Error(`${url} answered ${response.status}`);
+      throw new Error(`${url} returned ${response.status}`);
     }
   }
 }

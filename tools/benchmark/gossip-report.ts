@@ -54,9 +54,9 @@ export function renderGossip(result: GossipResult): string {
   return `${blocks.join('\n\n')}\n`;
 }
 
-const LEGEND = `A round: one node calls one other until both have seen the same; real sealing and SQLite files,
+const LEGEND = `A round: one node syncs with another until both have the same records; real encryption and SQLite files,
 both nodes in one process, without HTTP. bytes: bodies both ways. CPU: both nodes, all threads.
-visible: from the answer to a client until the database of every node has the account; nodes are
+visible: from the response to a client until every node's database has the account; nodes are
 processes on this host. others: CPU time of everything else, as a share of all that was used.`;
 
 function roundTable(rounds: readonly RoundCost[]): string {
@@ -71,14 +71,14 @@ function roundTable(rounds: readonly RoundCost[]): string {
     changes === 0 ? '' : figure((1000 * cpuMs) / changes),
   ]);
   const head = [
-    'held',
+    'records',
     'nodes',
     'changes',
     'messages',
     'bytes',
-    'a change',
+    'bytes/change',
     'CPU ms',
-    'µs a change',
+    'µs/change',
   ];
   return table([head, ...rows]);
 }
@@ -90,7 +90,7 @@ function ratioLines(rounds: readonly RoundCost[]): string {
   const lines = idleRatios(rounds).map(({ nodes, bytes, cpu }) => {
     return `  ${nodes} nodes: ${figure(bytes)} times the bytes, ${figure(cpu)} times the CPU`;
   });
-  return [`An idle round with ${max} records held, against one with ${min}:`, ...lines].join('\n');
+  return [`An idle round with ${max} records, relative to one with ${min}:`, ...lines].join('\n');
 }
 
 function visibilityTable(visibility: readonly Visibility[]): string {
@@ -101,6 +101,6 @@ function visibilityTable(visibility: readonly Visibility[]): string {
     figure(rest.certsPerSecond),
     figure(rest.othersPercent),
   ]);
-  const head = ['visible, ms', 'writes', 'p50', 'p90', 'p99', 'most', 'certs/s', 'others %'];
+  const head = ['visible, ms', 'writes', 'p50', 'p90', 'p99', 'max', 'certs/s', 'others %'];
   return table([head, ...rows]);
 }

@@ -142,7 +142,7 @@ function legend({ options }: IssuanceResult): string {
     'peak RSS: VmHWM of the server and its children (shared files once), reset before each measured part.',
     'others: share of all cores that neither server nor client used, from /proc/stat, ' +
       'interrupts included; good to a few percent.',
-    'requests: JWS posts per certificate; 7 is the least: new-order, authorization, ' +
+    'requests: JWS posts per certificate; the minimum is 7: new-order, authorization, ' +
       'challenge, poll, finalize, poll, download.',
     'SQL reads: akamu_store_reads_total from /metrics, before and after, per certificate.',
     'badNonce, failures: sums over all rounds; a failed flow is not retried and yields no ' +
@@ -200,7 +200,9 @@ function warnings({ options, parts, isInMemory, lateRequests }: IssuanceResult):
       ? `Others used over ${NOISY_PERCENT} % of the machine in some parts: trust CPU, not certs/s.`
       : '',
     options.rounds < 3 ? 'Fewer than three rounds: do not quote these figures.' : '',
-    lateRequests > 0 ? `${lateRequests} CSRs were made inside measured parts (client CPU).` : '',
+    lateRequests > 0
+      ? `${lateRequests} CSRs were generated during measured parts (client CPU).`
+      : '',
   ];
   return lines.filter((line) => line !== '').join('\n');
 }

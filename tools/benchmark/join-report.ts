@@ -43,25 +43,25 @@ export function renderJoin(result: JoinResult): string {
   const verdict = failures.length === 0 ? 'No failures.' : `${failures.length} FAILURES${list}`;
   const cpuUs = (ms: number): string => figure((ms * 1000) / records);
   const rows = [
-    [`a new node joins ${options.nodes} with ${records} records`, '', ''],
+    [`a new node joins a cluster of ${options.nodes} with ${records} records`, '', ''],
     ['until it listens', 's', figure(result.listeningMs / 1000)],
     ['until it is ready', 's', figure(result.readyMs / 1000)],
     ['until it is in sync, under load', 's', figure(result.inSyncMs / 1000)],
     ['until digests are equal, after the load', 's', figure(result.equalMs / 1000)],
-    ['records a second, since it listens', '', figure(records / seconds)],
-    ['bytes on the wire a record', '', figure(result.bytes / records)],
+    ['records per second, once it listens', '', figure(records / seconds)],
+    ['bytes on the wire per record', '', figure(result.bytes / records)],
     ['RSS of the first node, before', 'MiB', mebibytes(result.server.beforeBytes)],
     ['RSS of the first node, growth to its peak', 'MiB', growth(result.server)],
     ['RSS of the new node, once it listens', 'MiB', mebibytes(result.joiner.beforeBytes)],
     ['RSS of the new node, growth to its peak', 'MiB', growth(result.joiner)],
-    ['CPU of the first node a record, load and all', 'µs', cpuUs(result.server.cpuMs)],
-    ['CPU of the new node a record', 'µs', cpuUs(result.joiner.cpuMs)],
+    ['CPU of the first node per record, including the load', 'µs', cpuUs(result.server.cpuMs)],
+    ['CPU of the new node per record', 'µs', cpuUs(result.joiner.cpuMs)],
     ['CPU of the load client', 's', figure(result.clientCpuMs / 1000)],
     ['CPU of everything else', 's', figure(result.othersCpuMs / 1000)],
   ];
   const loads = table([
     [`${options.clients} clients on the first node`, '', 'without', 'with the join'],
-    loadRow('certificates a second', '', result, ({ latenciesMs, elapsedMs }) => {
+    loadRow('certificates per second', '', result, ({ latenciesMs, elapsedMs }) => {
       return latenciesMs.length / (elapsedMs / 1000);
     }),
     ...[50, 99, 99.9, 100].map((p) =>

@@ -98,7 +98,7 @@ async function prepare(
   print(`${records} records written in ${((filledMs - startMs) / 1000).toFixed(1)} s`);
   await node.startListening();
   await node.untilReady(READY_MS);
-  print(`the first node was ready ${((performance.now() - filledMs) / 1000).toFixed(1)} s after`);
+  print(`the first node was ready ${((performance.now() - filledMs) / 1000).toFixed(1)} s later`);
 }
 
 async function measureJoin(

@@ -9,7 +9,7 @@ export interface LogReading {
   readonly takenInUs: number;
   /** The same per new certificate, including the write itself. */
   readonly appendedUs: number;
-  /** From startup until the node knows which certificates the log lacks. */
+  /** From startup until the node knows which certificates are missing from the log. */
   readonly startUs: number;
   /** An inclusion proof for an entry, in the subtree that it was appended with. */
   readonly proofUs: number;
@@ -28,11 +28,11 @@ export interface LogResult {
 export function renderLog({ readings, isInMemory }: LogResult): string {
   const head = [
     'entries',
-    'taken in µs',
-    'appended µs',
+    'backfill µs',
+    'append µs',
     'start ms',
-    'proof µs',
-    'growth µs',
+    'inclusion µs',
+    'consistency µs',
     'tile µs',
     'heap MiB',
   ];
@@ -47,11 +47,12 @@ export function renderLog({ readings, isInMemory }: LogResult): string {
 
 const TIMES = ['takenInUs', 'appendedUs', 'startUs', 'proofUs', 'growthUs', 'tileUs'] as const;
 
-const LEGEND = `taken in: CPU of all threads for an entry whose certificate was there before the log.
-appended: the same for a certificate written now, with writing it. start: until a node that was started
-again knows what the log lacks. proof: that an entry is in the log, as a certificate of the log's CA has
-it. growth: that the log has only grown since a size, as cosigners want it; this grows with the levels of
-the tree. Heap at rest, after a collection.`;
+const LEGEND = `backfill: CPU time of all threads per entry, for certificates that are older than the log.
+append: the same for a new certificate, including its write.
+start: from a restart until the node knows which certificates are missing from the log.
+inclusion: an inclusion proof, as in a certificate from the log's own CA.
+consistency: a consistency proof, as cosigners require. Its cost grows with the height of the tree.
+heap: when idle, after a garbage collection.`;
 
 /** The ratio of each figure at the larger size to its value at the smaller one. */
 function ratioLine([small, large]: readonly LogReading[]): string {

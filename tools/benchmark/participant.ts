@@ -60,7 +60,7 @@ export class Participant {
   #note(what: string, error: Error): Incident {
     const server = this.#target?.process;
     const last =
-      server?.isRunning === false ? `; the server has ended, saying:\n${server.logTail()}` : '';
+      server?.isRunning === false ? `; the server exited with this log:\n${server.logTail()}` : '';
     const incident = {
       server: this.plan.name,
       isPeer: this.plan.isPeer,
