@@ -8,6 +8,8 @@ import { filesUnder, ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
 
 const PAGES: readonly string[] = [
   'README.md',
+  '.github/CONTRIBUTING.md',
+  '.github/SECURITY.md',
   'scenarios/README.md',
   ...readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))

@@ -21,6 +21,8 @@ test('a package has the compiled program, the docs, the deployment files and the
     (path) => !PROGRAM.test(path) && !/^(?:docs|deploy|scenarios)\//.test(path),
   );
   assert.equal(others.sort(), [
+    '.github/CONTRIBUTING.md',
+    '.github/SECURITY.md',
     'LICENSE',
     'README.md',
     'akamu.example.toml',
@@ -87,6 +89,7 @@ test('the lock file tells npm not to compile better-sqlite3', () => {
 function packedPaths(): readonly string[] {
   const folder = tempDir();
   for (const name of [
+    '.github',
     'dist',
     'deploy',
     'docs',
