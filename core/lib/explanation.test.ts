@@ -18,8 +18,6 @@ test("an error's message joins its parts", () => {
     new ExplainedError(withDetails(LOST, 'a', 'b')).message,
     'it is lost; run: akamu status\na\nb',
   );
-  const sentences = { problem: 'it is lost', fix: 'Restore it', isFixSentence: true };
-  assert.is(new ExplainedError(sentences).message, 'it is lost. Restore it');
 });
 
 test('a wrapped error keeps its advice, and a foreign message is never split', () => {

@@ -21,8 +21,6 @@ export interface Explanation extends Advice {
   readonly problem: string;
   /** Further lines. Those that are indented are never wrapped. */
   readonly details?: readonly string[] | undefined;
-  /** In text, the fix starts a new sentence instead of following a semicolon. */
-  readonly isFixSentence?: boolean | undefined;
 }
 
 /** A string is a problem without a fix. */
@@ -34,16 +32,14 @@ export class ExplainedError extends Error implements Explanation {
   readonly fix: string | undefined;
   readonly command: string | undefined;
   readonly details: readonly string[] | undefined;
-  readonly isFixSentence: boolean | undefined;
 
   constructor(explanation: Explained, options?: ErrorOptions) {
     super(explanationText(explanation), options);
-    const { problem, fix, command, details, isFixSentence } = toExplanation(explanation);
+    const { problem, fix, command, details } = toExplanation(explanation);
     this.problem = problem;
     this.fix = fix;
     this.command = command;
     this.details = details;
-    this.isFixSentence = isFixSentence;
   }
 }
 
@@ -55,14 +51,8 @@ export function explainError(error: unknown): Explanation {
 /** Plain data with no other members. */
 export function toExplanation(source: Explained): Explanation {
   if (typeof source === 'string') return { problem: source };
-  const { problem, fix, command, details, isFixSentence } = source;
-  return {
-    problem,
-    ...(fix && { fix }),
-    ...(command && { command }),
-    ...(details && { details }),
-    ...(isFixSentence && { isFixSentence }),
-  };
+  const { problem, fix, command, details } = source;
+  return { problem, ...(fix && { fix }), ...(command && { command }), ...(details && { details }) };
 }
 
 /** Puts `context` and a colon before the problem, and keeps the advice. */
@@ -97,9 +87,8 @@ export function withDetails(source: Explained, ...lines: readonly string[]): Exp
 
 /** "PROBLEM; FIX: COMMAND" and then the details, for pipes, logs and JSON. */
 export function explanationText(source: Explained): string {
-  const { problem, details = [], isFixSentence, ...advice } = toExplanation(source);
-  const separator = isFixSentence ? '. ' : '; ';
-  return [advice.fix ? problem + separator + adviceText(advice) : problem, ...details].join('\n');
+  const { problem, details = [], ...advice } = toExplanation(source);
+  return [advice.fix ? `${problem}; ${adviceText(advice)}` : problem, ...details].join('\n');
 }
 
 export function adviceText({ fix = '', command }: Advice): string {

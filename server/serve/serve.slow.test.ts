@@ -220,7 +220,7 @@ test('a missing CA is not recreated for a database that was used with it', async
       output,
       /data\/ca\/key\.pem and data\/ca\/cert\.pem\) are missing, .* data\/akamu\.db /,
     );
-    assert.match(output, /Restore the CA files, or copy them from another node .*"\n$/);
+    assert.match(output, /restore the CA files, or copy them from another node .*"\n$/);
     assert.not.ok(existsSync(ca));
   });
 });

@@ -27,7 +27,7 @@ test('each corrupt metadata entry is reported with a remedy', () => {
       // A changed descriptor is detected at the latest when it is compared with the wrapped keys.
       assert.throws(
         () => readNodeKeys(broken, SECRET),
-        /node_keys: the database metadata entry "node-key\/.*Restore the data/,
+        /node_keys: the database metadata entry "node-key\/.*restore the data/,
       );
     }
   }
@@ -36,7 +36,7 @@ test('each corrupt metadata entry is reported with a remedy', () => {
 test('keys do not open under another cluster secret, and the error says so', () => {
   assert.throws(
     () => readNodeKeys(storedMetadata(), new Uint8Array(32)),
-    /node-key\/signing" .*encrypted with a different cluster secret\. .* keep this database/,
+    /node-key\/signing" .*encrypted with a different cluster secret; .* keep this database/,
   );
 });
 

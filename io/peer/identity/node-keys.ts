@@ -51,12 +51,10 @@ export class NodeKeyError extends OperatorError {
     super({
       problem: `node_keys: the database metadata entry "${name}" cannot be used: ${reason}`,
       fix:
-        'Restore the ' +
-        'database, or the cluster secret it was written with. Or delete the "node-key/…" rows from the ' +
-        'table meta to make this a new node, which replaces the old one. If this is a new node ' +
-        "that was started before you copied the cluster's CA files to it, keep this database, " +
-        'and point [database] url at a new one',
-      isFixSentence: true,
+        'restore the database, or the cluster secret it was written with. Or delete the ' +
+        '"node-key/…" rows from the table meta to make this a new node, which replaces the old ' +
+        "one. If this is a new node that was started before you copied the cluster's CA files to " +
+        'it, keep this database, and point [database] url at a new one',
     });
   }
 }

@@ -134,8 +134,7 @@ function refuseReplacedKey(
   throw new CaError({
     problem: `${certFile} has a new key, and ${obstacle}`,
     fix:
-      'Put the previous files back, ' +
+      'put the previous files back, ' +
       'add the new key to next_key_files, and install its certificate with akamu ca import',
-    isFixSentence: true,
   });
 }

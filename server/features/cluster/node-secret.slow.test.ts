@@ -192,7 +192,7 @@ test('without the secret, replaced files are refused with a remedy', async () =>
   const host = new Host('lost');
   await replaceFiles(host);
   host.remove('ca/cluster-secret.pem');
-  await host.refuses(/cluster secret is missing. Put the previous files back/);
+  await host.refuses(/cluster secret is missing; put the previous files back/);
 });
 
 test("a database refuses another secret, and a deleted CA's secret is not reused", async () => {

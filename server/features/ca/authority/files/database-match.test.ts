@@ -80,7 +80,7 @@ test('a CA whose files are gone is not recreated, and the error names them', () 
   const config = configure();
   const gone = `${config.keyFile} and ${config.certFile}\\) are missing, but the database my.db already knows`;
   refuses(config, open(configure()), new RegExp(gone));
-  refuses(config, open(configure()), /Restore the CA files, or copy them from another node/);
+  refuses(config, open(configure()), /restore the CA files, or copy them from another node/);
 });
 
 test("an issuing CA is not created under another CA's root", () => {

@@ -48,9 +48,8 @@ export function requireSame(
       `the CA in ${paths.cert} is not the CA that the database ${lineage.database} knows as ` +
       `"${id}": they share no key`,
     fix:
-      "Restore that CA's files, give this CA a different id, or " +
+      "restore that CA's files, give this CA a different id, or " +
       'keep this database and point [database] url at a new one',
-    isFixSentence: true,
   });
 }
 
@@ -67,10 +66,8 @@ export function requireUnused(
       `the files of CA "${id}" (${paths.key} and ${paths.cert}) are missing, but the database ` +
       `${lineage.database} already knows this CA`,
     fix:
-      'Restore the CA files, or copy them from ' +
-      'another node of the cluster. To start over with a new CA, keep this database, and point ' +
-      '[database] url at a new one',
-    isFixSentence: true,
+      'restore the CA files, or copy them from another node of the cluster. To start over with a ' +
+      'new CA, keep this database, and point [database] url at a new one',
   });
 }
 

@@ -64,9 +64,8 @@ function refusal(paths: CaPaths, reason: string): CaError {
       `${paths.cert} has a different key than this CA had before, and the CRL and OCSP responses ` +
       `of earlier certificates cannot be kept: ${reason}`,
     fix:
-      'Put the previous files back, and add ' +
-      'the new ones as a second [[ca]] with its own id and is_default = true. Retire the first ' +
-      'with require_profile = true. If the previous key is lost, give this CA a different id',
-    isFixSentence: true,
+      'put the previous files back, and add the new ones as a second [[ca]] with its own id and ' +
+      'is_default = true. Retire the first with require_profile = true. If the previous key is ' +
+      'lost, give this CA a different id',
   });
 }
