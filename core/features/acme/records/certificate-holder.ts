@@ -4,6 +4,7 @@
 
 import { fromUtf8, toHex } from '../../../lib/bytes.ts';
 import { MAX_IMPORTED_NAME } from '../../../lib/names/imported-names.ts';
+import { GENERAL_NAME } from '../../../lib/names/name-types.ts';
 import {
   certificateFields,
   children,
@@ -48,15 +49,8 @@ export const OID = {
   serverAuth: '2b06010505070301',
   clientAuth: '2b06010505070302',
 } as const;
-const TAG = {
-  boolean: 0x01,
-  universalString: 0x1c,
-  bmpString: 0x1e,
-  uri: 0x86,
-  otherName: 0xa0,
-} as const;
-/** rfc822Name, dNSName and iPAddress. */
-const ALT_NAME_TAGS = [0x81, 0x82, 0x87];
+const TAG = { boolean: 0x01, universalString: 0x1c, bmpString: 0x1e, otherName: 0xa0 } as const;
+const ALT_NAME_TAGS: readonly number[] = [GENERAL_NAME.email, GENERAL_NAME.dns, GENERAL_NAME.ip];
 
 export function holderOf(base64: string): Holder {
   const { subject, extensions } = certificateFields(base64);
@@ -68,7 +62,7 @@ export function holderOf(base64: string): Holder {
     commonNames: commonNamesIn(subject),
     principalNames: principalNamesIn(altNames),
     hasAltNames: altNames.some(({ tag }) => ALT_NAME_TAGS.includes(tag)),
-    hasUris: altNames.some(({ tag }) => tag === TAG.uri),
+    hasUris: altNames.some(({ tag }) => tag === GENERAL_NAME.uri),
     subject: comparableSubject(subject),
     otherNames: comparableOtherNames(altNames),
     isCa,
@@ -100,7 +94,8 @@ function comparableAttribute(attribute: Value): string {
 
 function comparableOtherNames(altNames: readonly Value[]): string {
   const isStoredWhole = ({ tag, content }: Value): boolean =>
-    ALT_NAME_TAGS.includes(tag) || (tag === TAG.uri && content.length <= MAX_IMPORTED_NAME);
+    ALT_NAME_TAGS.includes(tag) ||
+    (tag === GENERAL_NAME.uri && content.length <= MAX_IMPORTED_NAME);
   const comparable = (name: Value): string => {
     const [upn] = principalNamesIn([name]);
     return upn === undefined ? toHex(name.bytes) : JSON.stringify(foldCase(upn));

@@ -5,6 +5,7 @@
 
 import { fromUtf8 } from '../../../lib/bytes.ts';
 import { canonicalIp } from '../../../lib/names/ip-address.ts';
+import { GENERAL_NAME } from '../../../lib/names/name-types.ts';
 import { hostInCommonName } from '../../../lib/names/person.ts';
 import {
   certificateFields,
@@ -25,8 +26,7 @@ export interface WholeNames {
 /** Bounds the search terms of an imported certificate, which can have more names than an order. */
 const MAX_NAMES = 1_000;
 
-const TAG = { email: 0x81, dnsName: 0x82, uri: 0x86, ipAddress: 0x87 } as const;
-const TEXT_TAGS: readonly number[] = [TAG.email, TAG.dnsName, TAG.uri];
+const TEXT_TAGS: readonly number[] = [GENERAL_NAME.email, GENERAL_NAME.dns, GENERAL_NAME.uri];
 
 /** What precedes the case-sensitive part of a URI (RFC 3986 §6.2.2.1, RFC 8141 §3.1). */
 const URI_START = /^(?:urn:uuid:.*|urn:[\w-]+:|[a-z][a-z0-9+.-]{2,31}:(?:\/\/[^/?#]*)?)/i;
@@ -39,7 +39,7 @@ export function wholeNames(listed: readonly string[], der: string): WholeNames {
   const commonNames = commonNamesIn(attributes);
   const altNames = isCa ? [] : membersOf(extensions, OID.subjectAltName);
   const hasHost =
-    altNames.some(({ tag }) => tag === TAG.dnsName || tag === TAG.ipAddress) ||
+    altNames.some(({ tag }) => tag === GENERAL_NAME.dns || tag === GENERAL_NAME.ip) ||
     commonNames.own.some(hostInCommonName);
   const isPerson = isClientOnly || !(isCa || isServer || hasHost);
   const addresses = textsIn(attributes, OID.emailAddress);

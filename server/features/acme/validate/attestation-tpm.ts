@@ -5,6 +5,7 @@
 
 import { hash, type KeyObject, verify } from 'node:crypto';
 import { equalBytes } from '../../../../core/lib/bytes.ts';
+import { GENERAL_NAME } from '../../../../core/lib/names/name-types.ts';
 import { TAG } from '../../../../io/pki/der.ts';
 import { readChildren, readDer, readObjectIdentifier } from '../../../../io/pki/der-reader.ts';
 import type { Proof, Statement } from './attestation.ts';
@@ -16,7 +17,6 @@ const EXT_KEY_USAGE = '2.5.29.37';
 /** tcg-kp-AIKCertificate: the certificate's key signs only statements that its TPM generated. */
 const FOR_ATTESTATIONS = '2.23.133.8.3';
 const ALT_NAMES = '2.5.29.17';
-const URI = 0x86;
 /** The hashes of the COSE algorithms RS1, RS256, RS384 and RS512 (RFC 8812 §2). */
 const RSA_HASHES: ReadonlyMap<CborValue | undefined, string> = new Map([
   [-65535, 'sha1'],
@@ -87,6 +87,6 @@ function requireAttesting(usage: Uint8Array | undefined): void {
 function urisIn(names: Uint8Array | undefined): readonly string[] {
   if (names === undefined) return [];
   return readChildren(readDer(names, TAG.sequence, 'subjectAltName'), 'subjectAltName')
-    .filter(({ tag }) => tag === URI)
+    .filter(({ tag }) => tag === GENERAL_NAME.uri)
     .map(({ content }) => Buffer.from(content).toString('latin1'));
 }

@@ -8,6 +8,7 @@ import type { ValidationRequest } from '../../../../core/features/acme/contract/
 import { equalBytes, toHex } from '../../../../core/lib/bytes.ts';
 import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { ipToBytes } from '../../../../core/lib/names/ip-address.ts';
+import { GENERAL_NAME } from '../../../../core/lib/names/name-types.ts';
 import {
   type ChallengeCertificate,
   type GeneralName,
@@ -22,8 +23,6 @@ export interface TlsAlpn01Tools extends ProbeTools {
 }
 
 const PROTOCOL = 'acme-tls/1';
-const DNS_NAME = 0x82;
-const IP_ADDRESS = 0x87;
 const LISTED_NAMES = 3;
 
 /** Resolves if the client has proved control; otherwise rejects with a ProbeFailure. */
@@ -97,13 +96,13 @@ function flawOf(
 
 function isNameOf({ tag, value }: GeneralName, identifier: Identifier): boolean {
   if (identifier.type === 'ip') {
-    return tag === IP_ADDRESS && equalBytes(value, ipToBytes(identifier.value)!);
+    return tag === GENERAL_NAME.ip && equalBytes(value, ipToBytes(identifier.value)!);
   }
-  return (
-    tag === DNS_NAME && Buffer.from(value).toString('latin1').toLowerCase() === identifier.value
-  );
+  const name = Buffer.from(value).toString('latin1').toLowerCase();
+  return tag === GENERAL_NAME.dns && name === identifier.value;
 }
 
 function describeName({ tag, value }: GeneralName): string {
-  return tag === DNS_NAME ? quoted(value) : `type ${tag & 0x1f} ${toHex(value.subarray(0, 16))}`;
+  if (tag === GENERAL_NAME.dns) return quoted(value);
+  return `type ${tag & 0x1f} ${toHex(value.subarray(0, 16))}`;
 }
