@@ -17,7 +17,7 @@ import type { OpenedCa } from './authority/ca.ts';
 import { CaError } from './authority/config.ts';
 import { firstSecret, readSecretFile } from './authority/files/cluster-secret-file.ts';
 import type { CaFiles } from './authority/files/create.ts';
-import type { Lineage } from './authority/files/database-match.ts';
+import type { KnownCa } from './authority/files/database-match.ts';
 import { openCaFiles } from './authority/files/open.ts';
 import { copyOf } from './authority/history/replaced-key.ts';
 import { refuseSecondCa } from './existing-cluster.ts';
@@ -59,16 +59,16 @@ export async function openAuthorities(
   // Each CA is checked before the next one may be created.
   for (const ca of defaultFirst(config.ca)) {
     const keyIds = knownKeyIds(ca.id, local) ?? (await forgottenKeyIds(ca, store, hasIssued));
-    const lineage = keyIds && { database: databaseName(config.database), keyIds };
+    const knownCa = keyIds && { database: databaseName(config.database), keyIds };
     const nowMs = Date.now();
     refuseByClock(ca, nowMs);
-    const files = openCaFiles(plainConfig(config, ca), { nowMs, random, lineage });
+    const files = openCaFiles(plainConfig(config, ca), { nowMs, random, knownCa });
     onDisk.set(ca.id, files);
     secret ??= firstSecret(files.issuer.key);
     const authority = loadForStart(config, ca, onDisk, { ...stored, secret }, nowMs);
     logOpened(config, ca, authority, log);
     const hasCopy = sharedCopy(ca.id, stored.files) ?? local.keyCopy(ca.id);
-    if (!hasCopy) warnOfOtherKey(authority, lineage, log);
+    if (!hasCopy) warnOfOtherKey(authority, knownCa, log);
     authorities.set(ca.id, authority);
   }
   const source = { ...stored, secret: secret! };
@@ -194,9 +194,9 @@ export function fingerprint(pem: string): string {
 }
 
 /** Earlier releases kept no copy of the key, so files that change during the upgrade lose it. */
-function warnOfOtherKey({ id, keyIds }: OpenedCa, lineage: Lineage | undefined, log: Log): void {
+function warnOfOtherKey({ id, keyIds }: OpenedCa, knownCa: KnownCa | undefined, log: Log): void {
   const [own] = keyIds;
-  if (lineage === undefined || lineage.keyIds.size === 0 || lineage.keyIds.has(own!)) return;
+  if (knownCa === undefined || knownCa.keyIds.size === 0 || knownCa.keyIds.has(own!)) return;
   const message =
     'the CA has a new key: earlier EAB keys stop working, as do CRL and OCSP for earlier certificates';
   const fix = 'restore the previous files and the database, start once, then replace the files';

@@ -58,16 +58,16 @@ export function previewCa(
 ): OpenedCa | undefined {
   refuseSecondCa(config, ca, inputs.metadata);
   const keyIds = knownKeyIds(ca.id, decodeMetadata(inputs.metadata));
-  const lineage = keyIds && { database: databaseName(config.database), keyIds };
+  const knownCa = keyIds && { database: databaseName(config.database), keyIds };
   const files = onDisk.get(ca.id);
   if (files === undefined) {
     refuseByClock(ca, nowMs);
     const root = readCertFile('root certificate file', ca.rootCertFile)?.certificates[0];
-    requireUnused(lineage, ca.id, caPaths(ca), root);
+    requireUnused(knownCa, ca.id, caPaths(ca), root);
     if (!isTokenUri(ca.keyFile)) checkNewPassword(ca);
     return undefined;
   }
-  requireSame(lineage, ca.id, caPaths(ca), files);
+  requireSame(knownCa, ca.id, caPaths(ca), files);
   const hasLockedKeys = inputs.secret === undefined || ca.nextKeyFiles.some(isTokenUri);
   const standIns = () =>
     inputs.files.flatMap(readableCertificates).flatMap((each) => publicHalf(each) ?? []);

@@ -36,7 +36,7 @@ import {
   planRoot,
   positiveSerial,
 } from '../profile.ts';
-import { type Lineage, requireUnused } from './database-match.ts';
+import { type KnownCa, requireUnused } from './database-match.ts';
 import { checkIssuing, matchIssuer, openKey, readCertFile } from './read.ts';
 
 /** Injected dependencies, such as time and randomness. */
@@ -47,7 +47,7 @@ export interface CaContext {
   /** How long to wait for another process that is creating the same CA. Default 10 s. */
   readonly lockWaitMs?: number;
   /** If set, opening any other CA fails. */
-  readonly lineage?: Lineage | undefined;
+  readonly knownCa?: KnownCa | undefined;
 }
 
 /** An intermediate certificate, and its sealed key unless that is in a token. */
@@ -115,7 +115,7 @@ export function createCa(
   keyInToken?: Signer,
 ): CaFiles | undefined {
   const root = readCertFile('root certificate file', paths.rootCert)?.certificates[0];
-  requireUnused(caContext.lineage, config.id, paths, root);
+  requireUnused(caContext.knownCa, config.id, paths, root);
   if (paths.key === paths.cert) {
     throw new CaError({
       problem: `key_file and cert_file both point to ${paths.key}, which is missing`,

@@ -15,7 +15,7 @@ import type { CertificateAuthority } from '../ca.ts';
 import { type AuthorityConfig, CaError } from '../config.ts';
 import { planIntermediate, planRoot } from '../profile.ts';
 import { openCa } from '../testing/open-ca.ts';
-import type { Lineage } from './database-match.ts';
+import type { KnownCa } from './database-match.ts';
 
 type Issuer = AnyIssuer<CaKey>;
 
@@ -62,8 +62,8 @@ function issuingUnder(root: Issuer, key: CaKey = newKey()): Issuer {
 }
 
 function open(config: AuthorityConfig, used?: CertificateAuthority): CertificateAuthority {
-  const lineage: Lineage | undefined = used && { database: 'my.db', keyIds: used.keyIds };
-  return openCa(config, { nowMs: NOW_MS, random, lockWaitMs: 60, ...(lineage && { lineage }) });
+  const knownCa: KnownCa | undefined = used && { database: 'my.db', keyIds: used.keyIds };
+  return openCa(config, { nowMs: NOW_MS, random, lockWaitMs: 60, ...(knownCa && { knownCa }) });
 }
 
 function refuses(config: AuthorityConfig, used: CertificateAuthority, pattern: RegExp): void {
@@ -94,8 +94,8 @@ test("another CA's files are rejected, even if it has the same names", () => {
 });
 
 test('a CA known only from its certificates opens from its files, but is not recreated', () => {
-  const lineage = { database: 'my.db', keyIds: new Set<string>() };
-  const caContext = { nowMs: NOW_MS, random, lineage };
+  const knownCa = { database: 'my.db', keyIds: new Set<string>() };
+  const caContext = { nowMs: NOW_MS, random, knownCa };
   const config = configure();
   assert.throws(() => openCa(config, caContext), /are missing/);
   open(config);

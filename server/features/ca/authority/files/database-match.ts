@@ -18,7 +18,7 @@ import { attempt } from '../../../../../io/pki/x509/refusal.ts';
 import { CaError, type CaPaths } from '../config.ts';
 
 /** What a database records about the CA it was used with. */
-export interface Lineage {
+export interface KnownCa {
   /** The database's name in error messages. */
   readonly database: string;
   /** The result of `keyIdsOf`; empty if all we know is that a CA existed. */
@@ -37,15 +37,15 @@ export function keyIdsOf(chain: readonly Certificate[]): ReadonlySet<string> {
 
 /** Throws CaError if the chain belongs to a different CA. */
 export function requireSame(
-  lineage: Lineage | undefined,
+  knownCa: KnownCa | undefined,
   id: string,
   paths: CaPaths,
   { issuer, parents }: { readonly issuer: Issuer; readonly parents: readonly Certificate[] },
 ): void {
-  if (lineage === undefined || isSame(lineage, [issuer.certificate, ...parents])) return;
+  if (knownCa === undefined || isSame(knownCa, [issuer.certificate, ...parents])) return;
   throw new CaError({
     problem:
-      `the CA in ${paths.cert} is not the CA that the database ${lineage.database} knows as ` +
+      `the CA in ${paths.cert} is not the CA that the database ${knownCa.database} knows as ` +
       `"${id}": they share no key`,
     fix:
       "restore that CA's files, give this CA a different id, or " +
@@ -55,23 +55,23 @@ export function requireSame(
 
 /** Throws CaError if a CA existed before, unless the remaining root is that CA's. */
 export function requireUnused(
-  lineage: Lineage | undefined,
+  knownCa: KnownCa | undefined,
   id: string,
   paths: CaPaths,
   root: Certificate | undefined,
 ): void {
-  if (lineage === undefined || (root !== undefined && isSame(lineage, [root]))) return;
+  if (knownCa === undefined || (root !== undefined && isSame(knownCa, [root]))) return;
   throw new CaError({
     problem:
       `the files of CA "${id}" (${paths.key} and ${paths.cert}) are missing, but the database ` +
-      `${lineage.database} already knows this CA`,
+      `${knownCa.database} already knows this CA`,
     fix:
       'restore the CA files, or copy them from another node of the cluster. To start over with a ' +
       'new CA, keep this database, and point [database] url at a new one',
   });
 }
 
-function isSame({ keyIds }: Lineage, chain: readonly Certificate[]): boolean {
+function isSame({ keyIds }: KnownCa, chain: readonly Certificate[]): boolean {
   return keyIds.size === 0 || [...keyIdsOf(chain)].some((id) => keyIds.has(id));
 }
 

@@ -37,7 +37,7 @@ export function openCaFiles(config: AuthorityConfig, caContext: CaContext): CaFi
       return loadIfPresent(paths, caContext.nowMs) ?? createCa(config, paths, caContext);
     });
     if (files !== undefined) {
-      requireSame(caContext.lineage, config.id, paths, files);
+      requireSame(caContext.knownCa, config.id, paths, files);
       return files;
     }
     block(LOCK_POLL_MS);
