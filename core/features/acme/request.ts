@@ -208,7 +208,7 @@ export type WithPayload<C extends SignedCall> = C & {
 
 export type CallSignedBy<S extends Signer> = S extends 'account' ? AccountCall : SignedCall;
 
-export function isSignedBy<S extends Signer>(call: Call, signer: S): call is CallSignedBy<S> {
+export function hasSigner<S extends Signer>(call: Call, signer: S): call is CallSignedBy<S> {
   return call.signed !== undefined && (signer !== 'account' || call.signed.account !== undefined);
 }
 

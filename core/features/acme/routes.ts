@@ -47,7 +47,7 @@ import {
   type Call,
   type CallSignedBy,
   hasPayload,
-  isSignedBy,
+  hasSigner,
   type SignedRequest,
   type Signer,
   type Wait,
@@ -434,7 +434,7 @@ function signed<S extends Signer>(
   handler: (call: CallSignedBy<S>) => Outcome | Throttled,
 ): Route {
   const run: Route['run'] = (call) => {
-    assert(isSignedBy(call, signer), 'the request must be authenticated as its route requires');
+    assert(hasSigner(call, signer), 'the request must be authenticated as its route requires');
     return handler(call);
   };
   return {

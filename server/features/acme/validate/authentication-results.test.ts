@@ -2,12 +2,16 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { isSignedBy } from './authentication-results.ts';
+import { reportsDkimPass } from './authentication-results.ts';
 import { type Entity, readMail } from './mail-message.ts';
 
 function isSigned(...values: readonly string[]): boolean {
   const header = values.map((value) => `Authentication-Results: ${value}\r\n`).join('');
-  return isSignedBy(readMail(Buffer.from(`${header}\r\n`)) as Entity, 'MX.test', 'example.com');
+  return reportsDkimPass(
+    readMail(Buffer.from(`${header}\r\n`)) as Entity,
+    'MX.test',
+    'example.com',
+  );
 }
 
 test('§2.2: quotes and comments hide separators, so a sender cannot add a result', () => {

@@ -25,7 +25,7 @@ const HOST_METHODS = ['dmarc', 'spf'];
  * Whether `server` reports a valid DKIM signature by `domain` (RFC 8823 §3.2, item 9). A DMARC pass
  * is not enough: unsigned mail also passes if its host is allowed to send for the domain.
  */
-export function isSignedBy(mail: Entity, server: string, domain: string): boolean {
+export function reportsDkimPass(mail: Entity, server: string, domain: string): boolean {
   const fields = headerValues(mail, 'authentication-results').map(parseField);
   const own = fields.filter(({ authservId }) => authservId === server.toLowerCase());
   const { results = [] } = own.find((field) => !isAboutHost(field.results)) ?? {};

@@ -9,7 +9,7 @@ import { readIdentifier } from '../../../../core/lib/names/identifier.ts';
 import { domainOf } from '../../../../core/lib/names/mail-address.ts';
 import { trimEnd } from '../../../../core/lib/text.ts';
 import type { Resolver } from '../../../../io/dns/resolver.ts';
-import { isSignedBy } from './authentication-results.ts';
+import { reportsDkimPass } from './authentication-results.ts';
 import { verifyDkim } from './dkim.ts';
 import { messageIdOf } from './email-reply-00.ts';
 import { decodedWords, type Entity, headerValues, plainTexts, readMail } from './mail-message.ts';
@@ -102,7 +102,7 @@ async function authenticateSender(
   { trusted, resolver, nowMs }: ReplyCheckOptions,
 ): Promise<{ readonly reason: string; readonly mayPass?: true } | undefined> {
   if (trusted === undefined) return verifyDkim(mail, domain, resolver, nowMs);
-  if (isSignedBy(mail, trusted, domain)) return undefined;
+  if (reportsDkimPass(mail, trusted, domain)) return undefined;
   return { reason: `${trusted} does not report a valid DKIM signature from ${domain}` };
 }
 
