@@ -61,7 +61,7 @@ export function readOcspRequest(der: Uint8Array): Reading<OcspRequest> {
 function readTbs(content: Uint8Array): OcspRequest {
   const fields = new DerReader(content, 'the request');
   const version = fields.optional(contextTag(0, 'constructed'), 'its version');
-  if (version !== undefined) requireFirst(version);
+  if (version !== undefined) requireVersion1(version);
   fields.optional(contextTag(1, 'constructed'), 'the requestor name');
   const list = new DerReader(fields.next(TAG.sequence, 'its list').content, 'the list');
   const extensions = extensionsIn(fields, 2);
@@ -79,7 +79,7 @@ function readTbs(content: Uint8Array): OcspRequest {
 }
 
 /** The only version is v1, encoded as 0. */
-function requireFirst({ content }: DerValue): void {
+function requireVersion1({ content }: DerValue): void {
   const number = readSmallInteger(readDer(content, TAG.integer, 'the version'), 'the version');
   if (number !== 0) refuse('the request has an unknown version');
 }
