@@ -151,10 +151,10 @@ function write(tx: Transaction, certificate: Draft, command: RecallCommand): boo
   }
   const { recall, reason, explanationUrl, revokeMs, revokesReplaced } = command;
   const end = findEnd(tx, recall);
-  const isMore = before?.id === recall && !isEnded(before, end);
+  const isSameRecall = before?.id === recall && !isEnded(before, end);
   const endedMs = (end && NOTICE.read(end, 'over')) ?? 0;
-  const atMs = isMore ? before.atMs : Math.max(tx.now.wallMs, endedMs + 1);
-  const startedMs = isMore ? recallStartMs(before) : tx.now.wallMs;
+  const atMs = isSameRecall ? before.atMs : Math.max(tx.now.wallMs, endedMs + 1);
+  const startedMs = isSameRecall ? recallStartMs(before) : tx.now.wallMs;
   const next = {
     id: recall,
     atMs,
