@@ -71,7 +71,14 @@ test('senders are tracked independently', () => {
   const guard = new ReplayGuard();
   assert.ok(accepts(guard, 'a', 'x', 1));
   assert.ok(accepts(guard, 'b', 'x', 1));
+});
+
+test('forgetting a sender drops its numbers, and keeps those of other senders', () => {
+  const guard = new ReplayGuard();
+  for (const sender of ['a', 'b']) guard.accept(sender, 'x', 1);
+  assert.not(accepts(guard, 'a', 'x', 1));
   guard.forget('a');
+  assert.ok(accepts(guard, 'a', 'x', 1));
   assert.not(accepts(guard, 'b', 'x', 1));
 });
 
