@@ -15,9 +15,16 @@ import {
 } from '../../io/pki/credential-file.ts';
 import type { Config } from '../config/config.ts';
 import { fileSettings } from '../config/file-settings.ts';
-import type { Context, OptionValues } from './command.ts';
+import { type Context, type OptionValues, textOption } from './command.ts';
+import { warnIfGiven } from './server-command.ts';
 
 export const PKCS12_NAME = /\.(?:p12|pfx)$/i;
+
+/** The file that --out names. Undefined for standard output, where --force has no effect. */
+export function outputPath(values: OptionValues, context: Context): string | undefined {
+  if (!values.has('out')) warnIfGiven(values, context, ['force'], 'it needs --out');
+  return textOption(values, 'out');
+}
 
 /** A device that is given PEM in a file named `.der` or `.p12` rejects it without saying why. */
 export function requireFittingName(path: string): void {

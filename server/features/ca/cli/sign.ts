@@ -13,6 +13,7 @@ import { formatDate, quote } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../../cli/command.ts';
 import {
+  outputPath,
   requireFittingName,
   requireNotCaFile,
   requireNotKeyFile,
@@ -57,8 +58,7 @@ export async function signSubordinate(values: OptionValues, context: Context): P
     });
     throw new FileError(file, explanation.problem, explanation);
   }
-  const out = textOption(values, 'out');
-  if (out === undefined) warnIfGiven(values, context, ['force'], 'it needs --out');
+  const out = outputPath(values, context);
   const selected = await selectCa(values, context);
   if (out !== undefined) {
     requireFittingName(out);

@@ -25,9 +25,9 @@ import {
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
-import { PKCS12_NAME, requirePrinted } from '../../../cli/output-file.ts';
+import { outputPath, PKCS12_NAME, requirePrinted } from '../../../cli/output-file.ts';
 import { readPassphraseFile } from '../../../cli/passphrase-file.ts';
-import { findServer, show, warn, warnIfGiven } from '../../../cli/server-command.ts';
+import { findServer, show, warn } from '../../../cli/server-command.ts';
 import { keyTypeIn, newKey, passwordError } from '../../ca/authority/leaves/key-bundle.ts';
 import { splitNames } from '../api/name-list.ts';
 import { certificateNamedBy } from '../cli/serial.ts';
@@ -112,13 +112,12 @@ async function issueForCsr(
     throw new FileError(file, explanation.problem, explanation);
   }
   const body = { ...request, csr: toPem('CERTIFICATE REQUEST', der.value) };
-  const out = textOption(values, 'out');
+  const out = outputPath(values, context);
   const outputAt = (path: string) =>
     renewal ? csrRenewalOutput(path, renewal.old, der.value) : { certificate: chainFile(path) };
   const output = out === undefined ? undefined : outputAt(out);
   const server = renewal?.server ?? (await findServer(values, context));
   if (output) checkOutput(output, values, context, server);
-  else warnIfGiven(values, context, ['force'], 'it needs --out');
   if (values.has('dry-run')) return preview(values, context, server, body, output, renewal);
   const signed = await callRoute(server, 'POST /admin/certs/sign', body, 'chainPem');
   if (output) save(output, signed);
