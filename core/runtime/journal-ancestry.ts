@@ -3,6 +3,8 @@
 // Invariant: a journal that may be another history's is held for an operator, and never replayed.
 // Names decide only for a database that names no journal, and then only on a node without peers.
 
+import { assert } from '../lib/assert.ts';
+
 /** Who wrote a journal. The first three name its file. */
 export interface Owner {
   readonly host: string;
@@ -74,9 +76,9 @@ export interface Choice<J extends Candidate> {
 
 /** The journals of a database's history, and those that may be. */
 interface Found<J> {
-  readonly sure: readonly J[];
-  readonly doubtful: readonly J[];
-  /** The database's stamps that none of the sure ones includes. */
+  readonly accepted: readonly J[];
+  readonly possible: readonly J[];
+  /** The database's stamps that no accepted journal includes. */
   readonly missing: readonly Version[];
   readonly isBehind: boolean;
 }
@@ -105,32 +107,22 @@ export function chooseJournals<J extends Candidate>(
   lineage: Lineage,
   journals: readonly J[],
 ): Choice<J> {
+  const { owner: self, role } = node;
   const { named } = lineage;
-  const { sure, doubtful, missing, isBehind } = named
-    ? findByAncestry(node.owner, { ...lineage, named }, journals)
+  const { accepted, possible, missing, isBehind } = named
+    ? findByAncestry(self, { ...lineage, named }, journals)
     : findByName(node, journals);
   // Replaying a version that a successor includes would bring back what an operator has forgotten.
-  const replay = latestOf(sure);
-  const isHere = ({ owner = node.owner }: J): boolean => owner.database === node.owner.database;
-  const own = journals.filter(
-    (each) => each.place === 'own' || (each.place === 'moved' && isPredecessor(node.owner, each)),
-  );
-  const dismissed = union(
-    [...replay, ...own, ...doubtful.filter(isHere)].map((each) => each.dismissed),
-  );
-  const others = [...new Set([...doubtful, ...own])].filter(
-    (each) => !replay.some((other) => other === each || supersedes(other, each)),
-  );
-  // A rehearsal does not stand in for the journal that it has merged, because it may be discarded.
-  const unsettled = [...new Set([...latestOf(others), ...latestOf(others.filter(isHere))])].filter(
-    (each) => !dismissed.includes(versionText(each)),
-  );
-  const stillHeld = heldBy([...replay, ...unsettled], journals).filter(
-    (each) => !replay.includes(each),
-  );
-  const holdsRemovals = named === undefined && node.role === 'founder';
-  const hold = [...new Set([...unsettled, ...stillHeld, ...(holdsRemovals ? replay : [])])];
-  const continued = named && replay.find((each) => each.place === 'own' && isHere(each));
+  const replay = latestOf(accepted);
+  const { undecided, dismissed } = findUndecided(self, replay, possible, journals);
+  const holdsRemovals = named === undefined && role === 'founder';
+  const hold = union([undecided, holdsRemovals ? replay : []]);
+  const continued =
+    named && replay.find((each) => each.place === 'own' && hasSameDatabase(self, each));
+  const unused = journals.filter((each) => each !== continued && !hold.includes(each));
+  const obsolete = unused.filter((each) => isAbandoned(self, each, replay));
+  const isKept = (each: J | undefined): boolean => each === undefined || !obsolete.includes(each);
+  assert([continued, ...hold].every(isKept), 'a held or continued journal must be kept');
   const isMissing = named !== undefined && missing.includes(named);
   // After a crash, the database's stamp is ahead of the file's.
   const included = [...replay, ...(named && !isMissing ? [named] : [])];
@@ -139,6 +131,7 @@ export function chooseJournals<J extends Candidate>(
     included.filter(({ journal }) => journal !== continued?.journal).map(versionText),
   ]);
   const absent = union([...replay.map((each) => each.missing), idsOf(missing)]);
+  const isStillAbsent = (id: string): boolean => !idsOf(replay).includes(id);
   return {
     replay,
     holdsRemovals,
@@ -146,15 +139,8 @@ export function chooseJournals<J extends Candidate>(
     isBehind,
     isMissing,
     continued,
-    obsolete: journals
-      .filter((each) => each !== continued && isHere(each) && !hold.includes(each))
-      .filter((each) => isAbandoned(node.owner, each, replay)),
-    ancestry: {
-      merged,
-      missing: absent.filter((id) => !idsOf(replay).includes(id)),
-      held: idsOf(hold),
-      dismissed,
-    },
+    obsolete,
+    ancestry: { merged, missing: absent.filter(isStillAbsent), held: idsOf(hold), dismissed },
     // The node may never manage to write its new journal.
     earlier: [...missing, ...(continued ? [] : replay)]
       .slice(-MAX_EARLIER)
@@ -185,41 +171,40 @@ function findByAncestry<J extends Candidate>(
   { named, database, earlier }: Lineage & { readonly named: Version },
   journals: readonly J[],
 ): Found<J> {
-  const filesOf = ({ journal }: Version) =>
-    latestOf(journals.filter((each) => each.journal === journal));
+  const isNamedBy = (stamp: Version, each: J): boolean => each.journal === stamp.journal;
+  const filesOf = (stamp: Version) => latestOf(journals.filter((each) => isNamedBy(stamp, each)));
   const [file] = filesOf(named);
   const isCurrent = file?.boot === named.boot && file.count <= named.count;
   const source = database ?? file?.owner?.database;
   const locations = [self.database, source];
-  const local = journals.filter(({ owner }) => owner && locations.includes(owner.database));
+  const isLocal = ({ owner }: J) => owner !== undefined && locations.includes(owner.database);
   // If the node finds its own journal as it left it, a successor is more likely a rehearsal.
-  const trusted = isCurrent && file.place === 'own' ? [] : local;
-  const sure: J[] = [];
+  const trusted = isCurrent && file.place === 'own' ? [] : journals.filter(isLocal);
+  const accepted: J[] = [];
   const missing: Version[] = [];
   for (const stamp of [named, ...earlier]) {
-    if (sure.some((each) => includes(each, stamp))) continue;
+    if (accepted.some((each) => includes(each, stamp))) continue;
     const found = [...filesOf(stamp), ...successorsOf(stamp, trusted, filesOf(stamp))];
     if (found.length === 0) missing.push(stamp);
-    sure.push(...found);
+    accepted.push(...found);
   }
   // The database has moved twice, or a rehearsal has used this node's settings. Its own journal may
   // have forgotten some of these entries, so it is held in their place.
-  const own = journals.find((each) => each.place === 'own' && !local.includes(each));
+  const own = journals.find((each) => each.place === 'own' && !isLocal(each));
   const isReplaced = (each: J): boolean =>
     own !== undefined && source !== self.database && supersedes(own, each);
-  const line = idsOf([named, ...sure]);
-  const isRelated = (each: J): boolean =>
+  const line = idsOf([named, ...accepted]);
+  const isRelativeOrNamesake = (each: J): boolean =>
+    isNamesake(self, each) ||
     line.some((id) => countIn(each, id) >= 0 || [...each.missing, ...each.held].includes(id));
-  const isBehind =
-    !isCurrent || source !== self.database || sure.some(({ journal }) => journal !== named.journal);
   // A test restore has its own database and settings, and must not disturb a node that is current.
-  const isDoubtful = (each: J): boolean =>
-    isBehind
-      ? isNamesake(self, each) || isRelated(each)
-      : (local.includes(each) || hasSameSettings(self, each)) && follows(each, named);
+  const looksLikeRehearsal = (each: J): boolean =>
+    (isLocal(each) || hasSameSettings(self, each)) && follows(each, named);
+  const isBehind =
+    !isCurrent || source !== self.database || accepted.some((each) => !isNamedBy(named, each));
   return {
-    sure: [...new Set(sure)].filter((each) => !isReplaced(each)),
-    doubtful: journals.filter(isDoubtful),
+    accepted: [...new Set(accepted)].filter((each) => !isReplaced(each)),
+    possible: journals.filter(isBehind ? isRelativeOrNamesake : looksLikeRehearsal),
     missing,
     isBehind,
   };
@@ -235,19 +220,47 @@ function findByName<J extends Candidate>(
   );
   const picked = latestOf(closest.length > 0 ? closest : namesakes);
   const held = heldBy(picked, journals);
-  const isSure = (each: J): boolean => {
+  const isTrustedByName = (each: J): boolean => {
     if (role === 'member' || each.place === 'moved' || held.includes(each)) return false;
     if (picked.some(({ dismissed }) => dismissed.includes(versionText(each)))) return false;
     // A founder's peers may share its directory, and will receive whatever it replays.
     return role === 'single' || (each.owner?.host === self.host && each.missing.length === 0);
   };
-  return { sure: picked.filter(isSure), doubtful: namesakes, missing: [], isBehind: false };
+  const accepted = picked.filter(isTrustedByName);
+  return { accepted, possible: namesakes, missing: [], isBehind: false };
+}
+
+/** The journals that may be of this history, but are neither replayed nor dismissed. */
+function findUndecided<J extends Candidate>(
+  self: Owner,
+  replay: readonly J[],
+  possible: readonly J[],
+  journals: readonly J[],
+) {
+  const here = (list: readonly J[]) => list.filter((each) => hasSameDatabase(self, each));
+  const own = journals.filter(
+    (each) => each.place === 'own' || (each.place === 'moved' && isPredecessor(self, each)),
+  );
+  const dismissed = union([...replay, ...own, ...here(possible)].map((each) => each.dismissed));
+  const unmerged = union([possible, own]).filter(
+    (each) => !replay.some((other) => other === each || supersedes(other, each)),
+  );
+  // A rehearsal does not stand in for the journal that it has merged, because it may be discarded.
+  const latest = union([latestOf(unmerged), latestOf(here(unmerged))]);
+  const open = latest.filter((each) => !dismissed.includes(versionText(each)));
+  const inherited = heldBy([...replay, ...open], journals).filter((each) => !replay.includes(each));
+  return { undecided: union([open, inherited]), dismissed };
 }
 
 /** Whether a journal may be this node's, to judge by names alone. */
 export function isNamesake(self: Owner, journal: Candidate): boolean {
   const { config, address } = journal.owner ?? self;
   return config === self.config || address === self.address || isPredecessor(self, journal);
+}
+
+/** Also true of a journal whose header is damaged. */
+function hasSameDatabase(self: Owner, { owner = self }: Candidate): boolean {
+  return owner.database === self.database;
 }
 
 function hasSameSettings(self: Owner, { owner }: Candidate): boolean {
@@ -292,6 +305,7 @@ function isFork(journal: Candidate, others: readonly Candidate[]): boolean {
  * seen from a rehearsal, unless the node has since changed its host name again.
  */
 function isAbandoned(self: Owner, journal: Candidate, replay: readonly Candidate[]): boolean {
+  if (!hasSameDatabase(self, journal)) return false;
   // An equal copy may be the same file, seen through a link.
   const later = replay.filter((each) => versionText(each) !== versionText(journal));
   const successors = later.filter((each) => supersedes(each, journal));
@@ -339,6 +353,6 @@ function idsOf(versions: readonly Version[]): readonly string[] {
   return union([versions.map(({ journal }) => journal)]);
 }
 
-function union(lists: readonly (readonly string[])[]): readonly string[] {
+function union<T>(lists: readonly (readonly T[])[]): readonly T[] {
   return [...new Set(lists.flat())];
 }
