@@ -88,6 +88,28 @@ test('only an imported certificate is renewed from another account, and never by
   assert.not(isRenewedBy(imported(WEB), holder('server')(WEB)));
 });
 
+test('every cell of the table in the file header holds', () => {
+  const sample = { mailbox: 'desk@a.test', unit: 'Sales' };
+  const cell = (old: HolderIdentity, account: string, isLegacy = false): string => {
+    const renews = (change: IssuedSample, by = account) =>
+      isRenewedBy(old, holder(by)({ ...sample, isLegacy, ...change }));
+    assert.not(renews({ mailbox: 'other@a.test' }));
+    if (!renews({})) return 'cannot';
+    const needsAccount = account === 'ann' && !renews({}, 'bob');
+    const needsHolder = !renews({ unit: 'Support' });
+    return [needsAccount && 'account', needsHolder && 'holder'].filter(Boolean).join() || 'names';
+  };
+  const row = (old: HolderIdentity): string[] => [
+    ...['ann', 'manual', 'imported'].map((account) => cell(old, account)),
+    ...['ann', 'manual'].map((account) => cell(old, account, true)),
+  ];
+  for (const old of [sample, { ...sample, isLegacy: true }]) {
+    assert.equal(row(acme(old)), ['account', 'cannot', 'cannot', 'account', 'cannot']);
+    assert.equal(row(manual(old)), ['cannot', 'holder', 'cannot', 'cannot', 'names']);
+    assert.equal(row(imported(old)), ['holder', 'holder', 'holder', 'names', 'names']);
+  }
+});
+
 test('an imported CA is renewed only with its own key', () => {
   const ca = { cn: 'Lab CA', isCa: true };
   assert.not(isRenewedBy(imported(ca), imported({ ...ca, key: 'other' })));

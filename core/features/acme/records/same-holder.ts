@@ -1,6 +1,11 @@
 // Decides who holds a certificate, and so which certificates can renew it. The holder of an ACME
 // certificate is its account and its names. For an imported or manual one, it is the names and the
 // subject, unless the common name is one of the DNS or IP SANs.
+// What a successor (column) needs besides the same names to renew a certificate (row):
+//   |          | ACME         | manual      | imported    | ACME before 0.7 | manual before 0.7 |
+//   | ACME     | same account | cannot      | cannot      | same account    | cannot            |
+//   | manual   | cannot       | same holder | cannot      | cannot          | nothing else      |
+//   | imported | same holder  | same holder | same holder | nothing else    | nothing else      |
 // To avoid comparing every pair, the rule takes the form of keys: a certificate can be renewed by one
 // that offers a key that it accepts.
 // Invariant: when in doubt, holders differ. A needless warning is better than a silent expiry.
