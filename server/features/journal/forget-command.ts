@@ -2,9 +2,8 @@
 // that instead (forgetting.ts). It is for the operator who has restored a backup to undo a thief's work.
 // Invariant: it holds the database's lock, so the node is stopped, and it changes no journal itself.
 
-import { isSelected } from '../../../core/features/journal/forgetting.ts';
+import { isSelected, type LostSelection } from '../../../core/features/journal/forgetting.ts';
 import { summarize, withdrawalLines } from '../../../core/features/journal/withdrawals.ts';
-import type { Explained } from '../../../core/lib/explanation.ts';
 import { pluralize } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
@@ -25,8 +24,10 @@ import {
   show,
   warn,
 } from '../../cli/server-command.ts';
+import type { Config } from '../../config/config.ts';
 import { stampText } from '../../node/journal/lines.ts';
 import { openStopped } from '../../node/store.ts';
+import type { Warn } from '../ca/marker.ts';
 import { parseSelection, resolveSelection } from './forget-selection.ts';
 import {
   planForgetting,
@@ -52,33 +53,14 @@ const REPLACES = 'this replaces the earlier run of akamu journal forget, and its
 export async function forgetWithdrawals(values: OptionValues, context: Context): Promise<ExitCode> {
   requireLocalNode(values, context);
   const typed = parseSelection(values);
-  const { config } = requireConfig(
-    await context.schema(),
-    textOption(values, 'config'),
-    'database',
-  );
+  const file = textOption(values, 'config');
+  const { config } = requireConfig(await context.schema(), file, 'database');
   const store = await openStopped(SCHEMA, config.database, `stop it, ${TOO_LATE}`);
   try {
-    const report = (warning: Explained): void => warn(context, warning);
-    const journals = await findJournals(config, store, report);
-    const history = await readHistory(config, store, report, journals);
-    const restored = await readRestored(history?.entries ?? new Map(), store);
-    if (restored.pending.length === 0) await refuseIfReplayed(store);
-    const doubtful = journals ? await readHeld(config, store, report, journals) : [];
-    const held = await previewHeld(doubtful, restored.pending, store);
-    if (held.length > 0) {
-      const message = {
-        problem: `the node will hold ${summarize(held)}, which this command cannot forget`,
-        fix: DISCARD,
-      };
-      if (restored.pending.length === 0) throw new OperatorError(message);
-      warn(context, message);
-    }
-    const selection = resolveSelection(typed, restored);
-    const { forgotten, kept, lost } = await planForgetting(restored, selection, store);
-    const plan = { forgotten: withdrawalLines(forgotten), kept: withdrawalLines(kept) };
-    show(values, context, plan, formatPlan);
-    const staying = lost.filter((each) => !isSelected(selection, each));
+    const plan = await makePlan(config, store, typed, (warning) => warn(context, warning));
+    const { history, selection, forgotten, kept, staying } = plan;
+    const lines = { forgotten: withdrawalLines(forgotten), kept: withdrawalLines(kept) };
+    show(values, context, lines, formatPlan);
     if (staying.length > 0) note(context, explainKept(staying.length));
     const isReplacing = !values.has('dry-run') && (await readRequest(store))?.isDone === false;
     if (isReplacing) warn(context, REPLACES);
@@ -99,12 +81,8 @@ export async function forgetWithdrawals(values: OptionValues, context: Context):
     const otherwise = isReplacing ? 'the earlier run still applies' : 'nothing was forgotten';
     if (!(await confirm(values, context, QUESTION, otherwise))) return EXIT.failure;
     const run = { withdrawals, user: systemUser(context), time: new Date().toISOString() };
-    await saveRequest(store, {
-      ...run,
-      ...selection,
-      stamp: stampText(history.stamp),
-      isDone: false,
-    });
+    const stamp = stampText(history.stamp);
+    await saveRequest(store, { ...run, ...selection, stamp, isDone: false });
     note(context, `the next start will forget ${withdrawals}; ${AFTERWARDS}`);
     return EXIT.ok;
   } finally {
@@ -112,12 +90,29 @@ export async function forgetWithdrawals(values: OptionValues, context: Context):
   }
 }
 
+/** Changes nothing. Throws if every withdrawal has been replayed already, or will be held. */
+async function makePlan(config: Config, store: Store, typed: LostSelection, report: Warn) {
+  const journals = await findJournals(config, store, report);
+  const history = await readHistory(config, store, report, journals);
+  const restored = await readRestored(history?.entries ?? new Map(), store);
+  if (restored.pending.length === 0) await refuseIfReplayed(store);
+  const doubtful = journals ? await readHeld(config, store, report, journals) : [];
+  const held = await previewHeld(doubtful, restored.pending, store);
+  if (held.length > 0) {
+    const problem = `the node will hold ${summarize(held)}, which this command cannot forget`;
+    if (restored.pending.length === 0) throw new OperatorError({ problem, fix: DISCARD });
+    report({ problem, fix: DISCARD });
+  }
+  const selection = resolveSelection(typed, restored);
+  const { forgotten, kept, lost } = await planForgetting(restored, selection, store);
+  const staying = lost.filter((each) => !isSelected(selection, each));
+  return { history, selection, forgotten, kept, staying };
+}
+
 function formatPlan({ forgotten, kept }: Record<'forgotten' | 'kept', readonly string[]>): string {
-  const lines = [
-    ...forgotten.map((each) => `forget ${each}`),
-    ...kept.map((each) => `keep ${each}`),
-  ];
-  return lines.map((line) => `${line}\n`).join('');
+  const toForget = forgotten.map((each) => `forget ${each}\n`);
+  const toKeep = kept.map((each) => `keep ${each}\n`);
+  return [...toForget, ...toKeep].join('');
 }
 
 function explainKept(count: number): string {
