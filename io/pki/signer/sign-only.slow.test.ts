@@ -67,9 +67,16 @@ function suite(): void {
     put({ 'akamu.toml': `${admin}\n[[ca]]\nkey_file = "${keyFile}"\n${more}` });
   };
 
+  /** Creates a CA with the token's key, but no cluster secret yet. */
+  const createCa = async (): Promise<void> => {
+    configure(token.signOnlyUri('issuing'));
+    assert.is((await runCommand(['ca', 'token', '--new-ca'])).code, 0);
+  };
+
+  test.before(() => token.generate('issuing', '01'));
+  test.before.each(() => enter(tempDir()));
+
   test('a key that other tools generated starts a CA only on request', async () => {
-    enter(join(directory, 'new'));
-    token.generate('issuing', '01');
     configure(token.signOnlyUri('issuing'));
     assert.throws(createCas, /akamu ca token --new-ca/);
     assert.is((await runCommand(['ca', 'token', '--new-ca'])).code, 0);
@@ -77,15 +84,16 @@ function suite(): void {
   });
 
   test("a node does not start without saving its secret, or with another CA's", async () => {
+    await createCa();
     configure(token.signOnlyUri('issuing'), '[server]\ncluster_secret_file = "akamu.toml/secret"');
     assert.match(await failure(start()), 'cannot save the new cluster secret');
     configure(token.signOnlyUri('issuing'));
     writeSecretFile(SECRET, { secret: ClusterSecret.of(randomBytes(32)), caKeyIds: [] });
     assert.match(await failure(start()), 'the cluster secret of a different CA');
-    rmSync(SECRET);
   });
 
   test('a node of an existing cluster generates neither a secret nor a CA', async () => {
+    await createCa();
     const advertised = `advertise_url = "http://127.0.0.1:${await freeStablePort()}"`;
     const gossip = `[gossip]\nexisting_cluster = true\n${advertised}`;
     configure(token.signOnlyUri('issuing'), gossip);
@@ -94,10 +102,10 @@ function suite(): void {
     configure(token.signOnlyUri('issuing'), `cert_file = "lost/cert.pem"\n${gossip}`);
     assert.match(await failure(start()), 'does not create CA');
     assert.match((await runCommand(['ca', 'token', '--new-ca'])).err, 'does not create CA');
-    configure(token.signOnlyUri('issuing'));
   });
 
   test('serial numbers stay the same on another node, and after a rekey', async () => {
+    await createCa();
     const { secret, serials } = await start();
     secret.save(secret.current.rotate(randomBytes(32)));
     // Another spelling reopens the key, as another process would.
@@ -109,6 +117,8 @@ function suite(): void {
 
   test('`config check` warns until a password encrypts the secret', async () => {
     const check = async () => JSON.stringify(await runCommand(['config', 'check']));
+    await createCa();
+    await start();
     assert.match(await check(), 'is not encrypted');
     put({ password: 'a password of this node' });
     configure(token.signOnlyUri('issuing'), 'key_password_file = "password"');
@@ -120,7 +130,6 @@ function suite(): void {
   test('a key moves from a file only if its serial numbers stay the same', async () => {
     const [file, uri] = ['data/ca/key.pem', token.signOnlyUri('moved')];
     const move = () => runCommand(['ca', 'token', '--import', file]);
-    enter(join(directory, 'moved'));
     configure(file);
     const { serials } = await start();
     token.put('moved', file);
@@ -138,7 +147,6 @@ function suite(): void {
   });
 
   test('a next key gives the same serial numbers from a file and from the token', () => {
-    enter(join(directory, 'next'));
     configure('data/ca/key.pem');
     const ca = plainConfig(configAt(), configAt().ca[0]!);
     const caContext = { nowMs: Date.now(), random: randomBytes };
@@ -167,11 +175,12 @@ function suite(): void {
     const events = (): string => readFileSync(file, 'utf8').trim();
     const connect = (object: string) =>
       tokenAt(token.signOnlyUri(`${object};manufacturer=SoftHSM%20project`));
+    token.generate('second', '02');
     process.env['TEST_MODULE_LOG'] = file;
     assert.is(connect('issuing').keepSecret('first', 'AAAA'), null);
-    assert.is(connect('next').storesSecrets(), false);
+    assert.is(connect('second').storesSecrets(), false);
     assert.is(events(), 'login');
-    assert.is(connect('next').keepSecret('second', 'AAAA'), null);
+    assert.is(connect('second').keepSecret('second', 'AAAA'), null);
     assert.is(events(), 'login login close');
     rmSync(file);
     assert.match(await failure(connect('absent').call('ping')), 'no longer in the token');
