@@ -192,7 +192,7 @@ function indexAuthorizations(tx: Transaction, page: Page): Page | undefined {
   const reusable = reusableOf(tx.node);
   const valid = { kind: 'authorization', state: 'valid', expiresAfterMs: page.nowMs };
   const index = (rows: readonly StoredRecord[]): void => {
-    for (const row of rows) reusable.write(row, tx.now.wallMs);
+    for (const row of rows) reusable.write(tx.peek(row) ?? row, tx.now.wallMs);
   };
   const next = forPage(tx, page, valid, index, ACME_LIMITS.indexPage);
   if (next === undefined) reusable.markLoaded(page.nowMs);
