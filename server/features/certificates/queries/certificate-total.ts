@@ -1,8 +1,9 @@
 // Counts the certificates that a search matches, up to a cap.
 // Invariant: with `cas`, neither the count nor whether it is capped depends on other CAs.
 
+import { TERMS } from '../../../../core/features/acme/records/search-terms.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
-import { all, loadRecords } from '../../../api/find.ts';
+import { all, hasTerm, loadRecords } from '../../../api/find.ts';
 import type { Infer } from '../../../api/schema.ts';
 import type { TOTAL } from '../api/schemas/certificates.ts';
 import {
@@ -23,6 +24,8 @@ export interface Caps {
 }
 
 const CAPS: Caps = { indexed: 10_000, read: 1_000 };
+/** The back-fill may add terms to a certificate that has just been pruned. */
+const IS_STORED = { sql: hasTerm('?'), values: [TERMS.ends] };
 
 /** The search's `after` and `limit` do not affect the result. */
 export async function countCertificates(
@@ -37,17 +40,14 @@ export async function countCertificates(
     (search.exactName ?? ca ?? userAgent ?? recall ?? issuedAfterMs ?? issuedBeforeMs) !==
       undefined;
   if (!needsRecords && cas === undefined && notRenewed !== true && renewal === undefined) {
-    const { sql, values } = all(await filtersOf(reader, search, nowMs));
+    const { sql, values } = all([...(await filtersOf(reader, search, nowMs)), IS_STORED]);
     const counting = `SELECT count(*) FROM
       (SELECT DISTINCT t.at_ms, t.id FROM search_terms t WHERE ${sql} LIMIT ?) found`;
     const count = Number((await reader.rows(counting, [...values, caps.indexed + 1]))[0]?.[0]);
     return { count: Math.min(count, caps.indexed), isCapped: count > caps.indexed };
   }
-  const positions = await findPositions(
-    reader,
-    { ...search, after: undefined, limit: caps.read },
-    nowMs,
-  );
+  const firstPage = { ...search, after: undefined, limit: caps.read };
+  const positions = await findPositions(reader, firstPage, nowMs);
   const ids = positions.slice(0, caps.read).map(({ id }) => id);
   const isCapped = positions.length > caps.read;
   if (!needsRecords) return { count: ids.length, isCapped };
