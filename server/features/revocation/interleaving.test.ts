@@ -9,7 +9,12 @@ import type { Reader } from '../../../io/store/reader.ts';
 import { readSqliteInProcess } from '../../../io/store/testing/in-process-reader.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import type { ClusterTask } from '../../node/jobs.ts';
-import { counting, createSqlite, type Database, open } from '../acme/queries/testing/databases.ts';
+import {
+  counting,
+  createSqlite,
+  type Database,
+  open,
+} from '../certificates/queries/testing/databases.ts';
 import { importedRevocationsTask } from './import/job.ts';
 import { recallTask } from './recall-job.ts';
 
