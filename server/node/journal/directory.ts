@@ -66,7 +66,10 @@ export async function tidyDirectory(location: Location, sources: Sources): Promi
     const path = heldPath(location, source);
     if (path !== source.file) await volumeOf(path).rename(source.file, path);
   }
+  // A held journal may have just replaced an obsolete copy of itself.
+  const held = sources.hold.map((source) => heldPath(location, source));
   for (const { file, place, journal } of sources.obsolete) {
-    await volumeOf(file).remove(place === 'own' ? movedPath(file, journal) : file);
+    const path = place === 'own' ? movedPath(file, journal) : file;
+    if (!held.includes(path)) await volumeOf(path).remove(path);
   }
 }
