@@ -205,6 +205,7 @@ export const RULES: readonly Rule[] = [
       'server/serve/',
       'server/features/acme/welcome/',
       'server/features/installation/',
+      'server/features/journal/',
       '.ci/first-start',
     ],
     stages: ['first'],

@@ -1,4 +1,4 @@
-// The commands for certificates, accounts, orders, EAB keys and statistics.
+// The commands for certificates, accounts, orders and EAB keys.
 
 import { KEY_TYPES } from '../../../io/pki/x509/key-type.ts';
 import { type Command, lazy, type Option } from '../../cli/command.ts';
@@ -276,12 +276,5 @@ export const CERTIFICATE_COMMANDS: readonly Command[] = [
     argument: { name: 'KID', doc: 'Key ID, as shown by `akamu eab list`.' },
     options: [...SERVER_OPTIONS, JSON_OPTION],
     run: lazy(async () => (await import('./cli/accounts.ts')).revokeKey),
-  },
-  {
-    words: ['stats'],
-    summary: 'Show expiry, issuance and failure statistics.',
-    details: ['Times are in UTC. Revoked certificates are not counted as expiring.'],
-    options: [...SERVER_OPTIONS, JSON_OPTION],
-    run: lazy(async () => (await import('./cli/statistics.ts')).showStatistics),
   },
 ];

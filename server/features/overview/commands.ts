@@ -1,4 +1,4 @@
-// The command that summarizes the health of the server.
+// The commands that summarize the health and the activity of the server.
 
 import { type Command, lazy } from '../../cli/command.ts';
 import { JSON_OPTION, SERVER_OPTIONS } from '../../cli/options.ts';
@@ -13,5 +13,12 @@ export const OVERVIEW_COMMANDS: readonly Command[] = [
     ],
     options: [...SERVER_OPTIONS, JSON_OPTION],
     run: lazy(async () => (await import('./status.ts')).showServerStatus),
+  },
+  {
+    words: ['stats'],
+    summary: 'Show expiry, issuance and failure statistics.',
+    details: ['Times are in UTC. Revoked certificates are not counted as expiring.'],
+    options: [...SERVER_OPTIONS, JSON_OPTION],
+    run: lazy(async () => (await import('./stats.ts')).showStatistics),
   },
 ];

@@ -3,10 +3,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { listDetails } from '../../health/details.ts';
-import { countedAt } from '../certificates/cli/statistics.ts';
 import { findingsCard } from './findings-card.ts';
 import { coverageText, detailLines } from './findings-text.ts';
 import type { ShownFinding } from './schemas.ts';
+import { countedAt } from './stats.ts';
 
 const NOON = Date.UTC(2027, 0, 31, 12);
 

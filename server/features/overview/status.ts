@@ -10,12 +10,12 @@ import { formatDetails } from '../../cli/search-results.ts';
 import { findServer, show } from '../../cli/server-command.ts';
 import { expiryText } from '../ca/cli/show.ts';
 import type { CaDetails } from '../ca/queries.ts';
-import { countedAt } from '../certificates/cli/statistics.ts';
 import { clusterProblemText } from '../cluster/cli/status.ts';
 import { type Health, healthOf } from '../cluster/console/health.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
 import { coverageText, findingText, summarize } from './findings-text.ts';
 import type { FindingList, ShownFinding } from './schemas.ts';
+import { countedAt } from './stats.ts';
 
 /** What --json prints. */
 export interface ServerStatus {

@@ -1,13 +1,13 @@
-// `akamu stats`: the running server's statistics. Never here: counting (../queries/statistics.ts).
+// `akamu stats`: the running server's statistics. Never here: counting (../certificates/queries/statistics.ts).
 
-import { pluralize } from '../../../../core/lib/time.ts';
-import { formatDate, formatSecond } from '../../../../io/printable.ts';
-import { callRoute } from '../../../cli/admin-client.ts';
-import type { Context, OptionValues } from '../../../cli/command.ts';
-import { columns } from '../../../cli/layout.ts';
-import { findServer, show } from '../../../cli/server-command.ts';
-import { MISSED_DAYS } from '../queries/states.ts';
-import type { Statistics } from '../queries/statistics.ts';
+import { pluralize } from '../../../core/lib/time.ts';
+import { formatDate, formatSecond } from '../../../io/printable.ts';
+import { callRoute } from '../../cli/admin-client.ts';
+import type { Context, OptionValues } from '../../cli/command.ts';
+import { columns } from '../../cli/layout.ts';
+import { findServer, show } from '../../cli/server-command.ts';
+import { MISSED_DAYS } from '../certificates/queries/states.ts';
+import type { Statistics } from '../certificates/queries/statistics.ts';
 
 const BAR = 30;
 /** A later time may come from a server whose clock is ahead. */
