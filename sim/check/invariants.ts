@@ -68,7 +68,7 @@ export const SYMPTOMS = {
   'a record is reported missing only after fresh answers from all reachable members':
     '{node} could tell a client that {record} does not exist, while a peer has it.',
   'a command finds a record missing only after fresh answers from all members':
-    '{node} could drop an email reply or a revocation, while a peer has {record}.',
+    '{node} could refuse a command as if {record} did not exist, while a peer has it.',
   'an acknowledged write is on two disks':
     'Losing {node} would lose a write that a client was told had succeeded.',
   'no node shows an earlier status than another has acknowledged':

@@ -106,7 +106,7 @@ test('thousands of faults on 32 nodes over nine days fit, and a rare one stays v
   inject(timeline, { kind: 'empty', atUs: 0, node: 31, downUs: SECOND });
   for (const decision of decisions) inject(timeline, decision);
   const lines = timeline.lines(safetySecs * SECOND, IN_SYNC);
-  assert.ok(lines.length <= 14 && lines.every((line) => line.length <= 80), lines.join('\n'));
+  assert.ok(lines.length <= 22 && lines.every((line) => line.length <= 80), lines.join('\n'));
   assert.match(lines[0]!, /\|4d12h +9d\|$/);
   assert.match(lines.join('\n'), /^ {2}n\d\d-n31 EX/m);
 });

@@ -40,7 +40,7 @@ const NOT_JOINED = '-';
 const FAILED = '!';
 const BARS = '.▁▂▃▄▅▆▇█';
 const NETWORK = -1;
-const MAX_LANES = 8;
+const MAX_LANES = 16;
 
 interface Span {
   readonly lane: number;

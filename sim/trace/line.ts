@@ -39,11 +39,12 @@ export const TRACE_LEGEND: readonly string[] = [
   line('number', 'time', 'who', 'kind', 'what', 'details'),
   '# time    virtual time since the start, as h:mm:ss and microseconds',
   '# who     n0 is node 0, c0 is client 0; empty for the whole cluster',
-  '# start   a process starts from its disk    stop  it exited    crash  a fault killed it',
+  '# start   a process starts from its disk    stop  it exited    crash  it died',
   '# step    the core handled an input; the details are its effects, in order',
   '# durable a commit is on disk      visible  an effect was performed',
-  '# sent, delivered, dropped  a message, by number    call, reply  a request as its client sees it',
-  '# fault   a fault starts or ends    disk  the disk was replaced    mark  a probe was reached',
+  '# sent, delivered, dropped  a message, by number   disk  the disk was replaced',
+  '# call, reply  a request as its client sees it     mark  a probe was reached',
+  '# fault   a fault starts or ends',
   '# replayed  the journal was merged into a restored or emptied disk',
 ];
 

@@ -79,6 +79,7 @@ export function helpText(called: string, listsAll: boolean): string {
     ...(listsAll ? limitLines() : []),
     'Exit codes: 0 pass, 1 usage error, 2 crash, 3 safety failure,',
     '4 liveness failure, 5 nondeterminism, 130 or 143 interrupted.',
+    'With --replay, 0 means that the run ended as the scenario expects.',
   ].join('\n');
 }
 

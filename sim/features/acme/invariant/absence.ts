@@ -32,7 +32,7 @@ export function absence(): Checker {
           return Math.max(answered, memberSince) < arrived && !isDisplaced(peer, world);
         });
         if (skipped === undefined) return undefined;
-        const what = `gives up on ${missing}, but ${skipped.peer} has not fully answered a sync request sent since`;
+        const what = `gives up on ${missing}, but ${skipped.peer} has not fully answered a sync request sent after the command`;
         return recordFinding(world, INVARIANT, node, missing, what);
       },
     };
