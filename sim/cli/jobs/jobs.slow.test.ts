@@ -21,13 +21,16 @@ interface Printed {
   readonly lines: readonly string[];
 }
 
-/** Without the line that says how long it took. */
+/** Without the time that it took, or the revision, for which git can time out on a busy machine. */
 function simulate(...args: string[]): Printed {
   const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, ...args], {
     encoding: 'utf8',
   });
   assert.is(stderr, '');
-  const lines = stdout.split('\n').filter((line) => !/ in \d+\.\d s(:|$)/.test(line));
+  const lines = stdout
+    .replace(/, (commit|version) \S+/, '')
+    .split('\n')
+    .filter((line) => !/ in \d+\.\d s(:|$)/.test(line));
   return { code: status, lines };
 }
 
