@@ -2,7 +2,8 @@
 // Invariant: a description takes no kind, field or message from the current code, so a change to
 // one meets the old rules in the simulator. release.slow.test.ts compares it with the compiled release.
 
-import { type Kind, type KindSpec, kind } from '../../core/crdt/kind.ts';
+import { type Field, type Kind, type KindSpec, kind } from '../../core/crdt/kind.ts';
+import type { Shape } from '../../core/crdt/shape.ts';
 import type { ChallengeType } from '../../core/features/acme/contract/validation.ts';
 import type { Policy } from '../../core/features/acme/policy.ts';
 import type { WireRelease } from '../world/types.ts';
@@ -31,6 +32,17 @@ export type FieldChanges = { readonly [kind: string]: Kind['fields'] };
 
 export function withFields({ kinds }: AkamuRelease, changes: FieldChanges): readonly Kind[] {
   return kinds.map((old) => ({ ...old, fields: { ...old.fields, ...changes[old.name] } }));
+}
+
+/** A register of an earlier release, whose value must also have the `added` shape. */
+export function extended(
+  { kinds }: AkamuRelease,
+  kindName: string,
+  fieldName: string,
+  added: Shape<unknown>,
+): Field {
+  const old = kinds.find(({ name }) => name === kindName)!.fields[fieldName]!;
+  return { ...old, shape: (value): value is unknown => old.shape!(value) && added(value) };
 }
 
 /** Peers cannot see a journal, so a release that has one keeps it by the current rules. */

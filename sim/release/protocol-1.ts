@@ -1,9 +1,15 @@
 // Release 0.3, as what it added to 0.2: commit aaf30c9, protocol 1. The sources are core/object,
 // core/modules.ts and core/gossip/protocol.ts of that commit.
 
-import { type Field, field } from '../../core/crdt/kind.ts';
-import { count, list, object, optional, type Shape, text, time } from '../../core/crdt/shape.ts';
-import { type AkamuRelease, type FieldChanges, releasedKind, withFields } from './description.ts';
+import { field } from '../../core/crdt/kind.ts';
+import { count, list, object, optional, text, time } from '../../core/crdt/shape.ts';
+import {
+  type AkamuRelease,
+  extended,
+  type FieldChanges,
+  releasedKind,
+  withFields,
+} from './description.ts';
 import { hash } from './format-2.ts';
 import { FORMAT_6 } from './format-6.ts';
 
@@ -13,27 +19,34 @@ const optionalText = optional(text);
 const CHANGED_FIELDS: FieldChanges = {
   account: {
     eab: extended(
+      FORMAT_6,
       'account',
       'eab',
       object({ grants: optional(list(text)), profile: optionalText }),
     ),
   },
   order: {
-    made: extended('order', 'made', object({ grantedBy: optionalText })),
-    csr: extended('order', 'csr', object({ spkiHash: optional(hash), keyType: optionalText })),
+    made: extended(FORMAT_6, 'order', 'made', object({ grantedBy: optionalText })),
+    csr: extended(
+      FORMAT_6,
+      'order',
+      'csr',
+      object({ spkiHash: optional(hash), keyType: optionalText }),
+    ),
   },
   authorization: {
-    made: extended('authorization', 'made', object({ grantedBy: optionalText })),
+    made: extended(FORMAT_6, 'authorization', 'made', object({ grantedBy: optionalText })),
     failed: set,
   },
   certificate: {
     made: extended(
+      FORMAT_6,
       'certificate',
       'made',
       object({ operator: optionalText, profile: optionalText }),
     ),
   },
-  audit: { page: extended('audit', 'page', object({ page: count, first: count })) },
+  audit: { page: extended(FORMAT_6, 'audit', 'page', object({ page: count, first: count })) },
   eab: { replacement: last(text), listed: set },
   node: { announcement: opaque() },
   operator: { rank: opaque(text), cas: opaque(text) },
@@ -60,9 +73,3 @@ export const PROTOCOL_1: AkamuRelease = {
   settings: [...FORMAT_6.settings, 'fingerprints'],
   exempt: {},
 };
-
-/** A register of 0.2 whose value must also have the `added` shape. */
-function extended(kindName: string, fieldName: string, added: Shape<unknown>): Field {
-  const old = FORMAT_6.kinds.find(({ name }) => name === kindName)!.fields[fieldName]!;
-  return { ...old, shape: (value): value is unknown => old.shape!(value) && added(value) };
-}
