@@ -6,6 +6,7 @@
 import { type Checker, type Finding, type Observed, on } from '../check/checker.ts';
 import { nodeFinding } from '../check/explanation.ts';
 import { MS, SECOND } from '../lib/clock.ts';
+import { hasBehaviour } from '../world/release.ts';
 import type { WorldView } from '../world/world.ts';
 
 const ONE_STOPS = 'exactly one of two copies of a node stops';
@@ -86,7 +87,7 @@ function judgeYield(
   const at = processes[node]!;
   at.hasYielded = true;
   const isCalled = at.callers?.every((peer) => processes.includes(peer) && peer.callees.has(at));
-  const hasOlder = world.nodes.some(({ release }) => release !== undefined);
+  const hasOlder = world.nodes.some((each) => !hasBehaviour(each, 'presence'));
   if (!isCalled || world.excused('earlier-release', hasOlder)) return undefined;
   return nodeFinding(world, STAYS, node, 'has yielded, although all its peers were calling it');
 }

@@ -325,9 +325,10 @@ export const RUN_OPTIONS = {
   olderRelease: {
     default: 1,
     min: 1,
-    max: 7,
+    max: 8,
+    // Not 8 while 0.8 has the current protocol.
     swarm: [1, 7, 4, 3, 5, 2, 6],
-    about: 'Their release, from 1 for 0.1 to 7 for 0.7.',
+    about: 'Their release, from 1 for 0.1 to 8 for 0.8.',
   },
   upgradeSecs: {
     default: 0,

@@ -7,6 +7,7 @@ import { PROTOCOL_1 } from './protocol-1.ts';
 import { PROTOCOL_2 } from './protocol-2.ts';
 import { PROTOCOL_3 } from './protocol-3.ts';
 import { PROTOCOL_4 } from './protocol-4.ts';
+import { PROTOCOL_5 } from './protocol-5.ts';
 import { RELEASE_0_7 } from './release-0-7.ts';
 
 /** The values of the option `olderRelease` count from 1. */
@@ -18,4 +19,5 @@ export const RELEASES: readonly AkamuRelease[] = [
   PROTOCOL_3,
   PROTOCOL_4,
   RELEASE_0_7,
+  PROTOCOL_5,
 ];

@@ -340,9 +340,9 @@ export class Machine implements NodeView, Platform {
     return application.inEffect?.(policy, this, options) ?? policy;
   }
 
-  /** A release without a journal leaves the files alone, and no earlier release changes hosts. */
+  /** A release without a journal leaves the files alone. */
   #openJournal(): Journal | undefined {
-    const { disk, index: node, release } = this;
+    const { disk, index: node } = this;
     const env = this.#env;
     const move = this.#move;
     this.#move = undefined;
@@ -351,7 +351,7 @@ export class Machine implements NodeView, Platform {
     const steps = env.build.replaySteps ?? REPLAY_STEPS;
     const choose = hasBehaviour(this, 'journal-ancestry') ? chooseJournals : chooseByName;
     const start = { role: roleOf(node, env), boot: `${node}-${this.boot}`, choose };
-    if (move && !release && this.#host.move(move, disk, start))
+    if (move && hasBehaviour(this, 'host-moves') && this.#host.move(move, disk, start))
       env.mark(`a node started on a ${move.change} host`, node);
     const journal = this.#host.open(disk, start);
     if (journal.toReplay.length > 0) {

@@ -5,7 +5,7 @@
 import { isJsonObject, type Json } from '../../core/lib/json.ts';
 import { isReversePoll } from '../../core/runtime/host/reverse-sync.ts';
 import type { Content, PeerContent } from './message.ts';
-import { hasFeature } from './release.ts';
+import { hasBehaviour, hasFeature } from './release.ts';
 import type { Members, Release } from './types.ts';
 
 /** Whether a node makes and answers this kind of call. The current code knows them all. */
@@ -56,6 +56,7 @@ function mapParts(
   switch (content.kind) {
     case 'introduce':
     case 'introduction':
+      if (hasBehaviour({ release }, 'presence')) return content;
       return { ...content, hello: { ...content.hello, presence: undefined } };
     case 'ask':
       if (isReversePoll(content.ask) && hasFeature({ release }, 'reverse-syncs'))

@@ -26,6 +26,7 @@ import type { Environment } from './environment.ts';
 import { type Message, overTheWire } from './message.ts';
 import type { NodeKeys } from './node-keys.ts';
 import { Peers } from './peers.ts';
+import { hasBehaviour } from './release.ts';
 import { type Hardware, Storage } from './storage.ts';
 import { processOf } from './transport.ts';
 import type { Command, Effect, Input, Release, SimApp } from './types.ts';
@@ -245,7 +246,8 @@ export class Process {
   }
 
   get #listensOnlyWhenReady(): boolean {
-    return this.#env.options.listenOnlyWhenReady === 1 && this.#machine.release === undefined;
+    const isSet = this.#env.options.listenOnlyWhenReady === 1;
+    return isSet && hasBehaviour(this.#machine, 'listen-only-when-ready');
   }
 
   /** Why the node cannot sign. The server checks periodically; here it is only when that matters. */

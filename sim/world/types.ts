@@ -67,7 +67,14 @@ export interface WireRelease {
   readonly exempt: { readonly [checker: string]: string };
 }
 
-export type Behaviour = 'journal-ancestry' | 'single-node-digest' | 'txt-answers';
+export type Behaviour =
+  | 'eab-listings'
+  | 'host-moves'
+  | 'journal-ancestry'
+  | 'listen-only-when-ready'
+  | 'presence'
+  | 'single-node-digest'
+  | 'txt-answers';
 
 export type SimApp = Of<'app', PlainApp>;
 export type Command = Of<'command', { readonly kind: string }>;

@@ -15,6 +15,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.5', commit: '2d32f56352715d2bbd651e097f39fba5ce5be40a' },
   { version: '0.6', commit: 'a4f75a7bff6521c6166a0b5e6fe2b10700c6ba83' },
   { version: '0.7', commit: '79d49ca66835a2fe218a37929317ab6b9d9b0e12' },
+  { version: '0.8', commit: 'd074994125405a7b9b319eb564400c32224dd5dd' },
 ];
 
 const SHORT_COMMIT_LENGTH = 7;

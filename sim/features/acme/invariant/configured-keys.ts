@@ -3,6 +3,7 @@
 // secret, or that stays disabled after it was put back. answers.ts trusts these records.
 
 import { type Checker, on } from '../../../check/checker.ts';
+import { hasBehaviour } from '../../../world/release.ts';
 import type { Wait } from '../../../world/wait.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { fingerprintOf, isRetired, listedSecrets } from '../model/eab.ts';
@@ -22,8 +23,8 @@ export function configuredKeys(): Checker {
 }
 
 function unpublishedKey(node: NodeView, world: WorldView): Wait | undefined {
-  const { id, index, policy, disk, release, isReady } = node;
-  if (!isReady || release !== undefined) return undefined;
+  const { id, index, policy, disk, isReady } = node;
+  if (!isReady || !hasBehaviour(node, 'eab-listings')) return undefined;
   world.judged();
   const outdated = [...policy.eabKeys.keys(), TEAM_KID].find((kid) => {
     const key = disk.get('eab', kid);

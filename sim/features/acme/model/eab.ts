@@ -8,6 +8,7 @@ import { EAB } from '../../../../core/features/acme/records/kinds.ts';
 import { toBase64Url } from '../../../../core/lib/bytes.ts';
 import { difference } from '../../../check/difference.ts';
 import { readField } from '../../../check/read-field.ts';
+import { hasBehaviour } from '../../../world/release.ts';
 import type { Scene } from '../../outcome.ts';
 import type { Binding } from '../client/exchange-metadata.ts';
 import type { SimCrypto } from '../crypto.ts';
@@ -51,7 +52,7 @@ export function wrongListing(
   kid: string,
   { world, node, policy, after }: Scene,
 ): string | undefined {
-  if (node.release !== undefined) return undefined;
+  if (!hasBehaviour(node, 'eab-listings')) return undefined;
   const key = after('eab', kid);
   const stored = readField(EAB, key, 'replacement') ?? readField(EAB, key, 'secret');
   return difference(
