@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { errorCode } from '../../core/lib/errors.ts';
+import { ignoreUnsyncableDirectory } from './sync.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 
@@ -52,7 +53,7 @@ export const LOCAL_CALLS: FileCalls = {
       path = dirname(path);
       await withFile(LOCAL_CALLS, path, 'r', LOCAL_CALLS.sync).catch((error) => {
         // A directory that is writable but unreadable cannot be synced.
-        if (errorCode(error) !== 'EACCES') throw error;
+        if (errorCode(error) !== 'EACCES') ignoreUnsyncableDirectory(error);
       });
     }
   },

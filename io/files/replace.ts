@@ -48,6 +48,8 @@ interface Staged extends Replacement {
 }
 
 const PROGRAM_TIMEOUT_MS = 10_000;
+/** How file systems with fixed modes, such as network shares, refuse chmod. */
+const FIXED_MODE_ERRORS: readonly string[] = ['EPERM', 'EACCES', 'ENOTSUP', 'ENOSYS', 'EINVAL'];
 
 /** Throws FileError. */
 export function replaceFiles(...files: readonly Replacement[]): void {
@@ -81,18 +83,31 @@ export function requireRenamable(path: string, target: string): void {
     throw new FileError(path, 'is a mount point', 'mount its directory instead');
 }
 
-/** For a secret that is too large for memory, which the caller writes and then renames to `path`. */
+/**
+ * For a secret that is too large for memory, which the caller writes and then renames to `path`.
+ * Throws FileError if it would give any user more access than the file that it replaces.
+ */
 export function inheritPermissions(temporary: string, path: string): void {
   const old = openExisting(path, path);
   if (old === undefined) return;
   let handle: number | undefined;
   try {
     handle = openSync(temporary, constants.O_RDWR | constants.O_NOFOLLOW);
-    copyPermissions(old, handle, path, {
-      path,
-      becomesPrivate: isPublic(fstatSync(old)),
-      mayTakeOver: true,
-    });
+    const before = fstatSync(old);
+    const file = { path, becomesPrivate: isPublic(before), mayTakeOver: true };
+    const mode = copyAttributes(old, handle, path, file);
+    // A different group gets only the access that everyone had.
+    const group = fstatSync(handle).gid === before.gid ? before.mode : before.mode << 3;
+    const allowed = 0o700 | (group & 0o070) | (before.mode & 0o007);
+    try {
+      setMode(handle, mode & allowed);
+    } catch (error) {
+      if (!FIXED_MODE_ERRORS.includes(errorCode(error) ?? '')) throw error;
+    }
+    if ((fstatSync(handle).mode & 0o777 & ~allowed) === 0) return;
+    const problem =
+      'would be open to more users than before, because its file system has fixed modes';
+    throw new FileError(path, problem, 'mount it with a stricter mode, or choose another path');
   } finally {
     for (const each of [old, handle]) if (each !== undefined) closeSync(each);
   }
@@ -107,7 +122,7 @@ function stage(file: Replacement): Staged {
   let handle: number | undefined;
   try {
     handle = openSync(temporary, 'wx', old === undefined && !becomesPrivate ? 0o644 : 0o600);
-    if (old !== undefined) copyPermissions(old, handle, target, file);
+    if (old !== undefined) setMode(handle, copyAttributes(old, handle, target, file));
     const before = old === undefined ? undefined : readOpenFile(path, old);
     const isEncoded = typeof content === 'string' && before !== undefined;
     writeFileSync(handle, isEncoded ? encodeLike(before, content) : content);
@@ -129,12 +144,13 @@ function openExisting(path: string, target: string): number | undefined {
   return openSync(target, constants.O_NOFOLLOW | constants.O_NONBLOCK);
 }
 
-function copyPermissions(
+/** Copies the owner and the ACL, and returns the mode that goes with them. */
+function copyAttributes(
   from: number,
   to: number,
   target: string,
   file: Omit<Replacement, 'content'>,
-): void {
+): number {
   const { mode, uid, gid } = fstatSync(from);
   requireNotPlanted(target, uid);
   try {
@@ -153,9 +169,12 @@ function copyPermissions(
     throw new FileError(file.path, 'has an ACL that cannot be copied', fix);
   }
   // With an ACL, the group's bits are its mask, which may allow more than the group had.
-  const wanted = file.becomesPrivate || losesAcl ? 0o600 : mode & 0o777;
-  // Some file systems, such as FAT, have one mode for all files, and reject a change.
-  if ((fstatSync(to).mode & 0o7777) !== wanted) fchmodSync(to, wanted);
+  return file.becomesPrivate || losesAcl ? 0o600 : mode & 0o777;
+}
+
+/** Some file systems, such as FAT, have one mode for all files, and reject a change. */
+function setMode(handle: number, mode: number): void {
+  if ((fstatSync(handle).mode & 0o7777) !== mode) fchmodSync(handle, mode);
 }
 
 /** Node.js cannot read an ACL or a SELinux label. GNU cp can, and any other rejects these options. */

@@ -8,8 +8,17 @@ import { FileError } from './operator-file.ts';
 
 /** Makes the renames in a directory durable, and the directory itself, which may be new. */
 export function syncDirectory(path: string): void {
-  syncInode(path);
+  try {
+    syncInode(path);
+  } catch (error) {
+    ignoreUnsyncableDirectory(error);
+  }
   ifSupported(path, () => syncParents(realpathSync.native(path)));
+}
+
+/** Throws the error, unless it is from a file system that cannot sync directories, as on some shares. */
+export function ignoreUnsyncableDirectory(error: unknown): void {
+  if (errorCode(error) !== 'EINVAL') throw error;
 }
 
 /**

@@ -15,6 +15,7 @@ import {
   withFile,
   writeDurably,
 } from '../../../io/files/file-calls.ts';
+import { ignoreUnsyncableDirectory } from '../../../io/files/sync.ts';
 import { volumeOf } from '../../../io/files/volume.ts';
 import { entryLine } from './lines.ts';
 
@@ -145,7 +146,7 @@ export class JournalFile {
   }
 
   #syncDirectory(volume: FileCalls): Promise<void> {
-    return withFile(volume, dirname(this.path), 'r', volume.sync);
+    return withFile(volume, dirname(this.path), 'r', volume.sync).catch(ignoreUnsyncableDirectory);
   }
 
   #requireSize(bytes: number): number {
