@@ -45,6 +45,11 @@ export function shellOperand(text: string): string {
   return `${text.startsWith('-') ? '-- ' : ''}${shellWord(text)}`;
 }
 
+/** An option with its value, which must not be taken for another option. */
+export function shellOption(name: string, value: string): string {
+  return `--${name}${value.startsWith('-') ? '=' : ' '}${shellWord(value)}`;
+}
+
 /** The length of a whole list. If `isCapped`, it may be longer. */
 export interface ListTotal {
   readonly count: number;

@@ -5,17 +5,20 @@ import type { MissingCrl } from '../../../core/features/acme/certificates/missin
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { done, refusal } from '../../../core/runtime/result.ts';
 import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
-import { route } from '../../api/route.ts';
+import { within } from '../../../io/timeout.ts';
+import { type RouteRequest, route } from '../../api/route.ts';
 import { optionalFlag } from '../../api/shape.ts';
-import type { OperatorSide } from '../../node/engine.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { requireScope } from '../certificates/api/certificates.ts';
 import { showCertificate } from '../certificates/queries/certificates.ts';
 import { namedAs } from '../certificates/queries/renewals.ts';
+import { findSameKey } from '../certificates/queries/same-key.ts';
 import { knownIssuers, ownCertificates } from './import/issuers.ts';
 import { REVOKED_CERTIFICATE } from './schemas.ts';
 
 const MISSING = ['not_found', 'peers_unreachable'];
+/** How long a search may delay the response to a revocation. */
+const SEARCH_MS = 2_000;
 
 const REVOCATION_BODY = {
   serial: {
@@ -46,13 +49,15 @@ export const REVOKE_ROUTES = [
     description: 'Revoke a certificate.',
     returns: REVOKED_CERTIFICATE,
     body: REVOCATION_BODY,
-    run: async ({ caller: { cas }, node, server, body }) => {
+    run: async (request) => {
+      const { caller, node, server, body } = request;
+      const { cas } = caller;
       const answer = await node.command({ kind: 'revoke', ...body, ...(cas && { cas }) });
       if (cas !== undefined && answer?.ok === false && MISSING.includes(answer.code)) {
         const lookup = showCertificate(server.reader, body.serial, Date.now(), cas);
         requireScope(cas, await lookup.catch(() => undefined), answer);
       }
-      return answer?.ok ? revocationResponse(node, answer.value) : answer;
+      return answer?.ok ? revocationResponse(request, answer.value) : answer;
     },
   }),
   route({
@@ -67,17 +72,18 @@ export const REVOKE_ROUTES = [
       ...REVOCATION_BODY,
       force: optionalFlag(true, 'Revoke even if the serial number looks like a mistake.'),
     },
-    run: async ({ node, server, body }) => {
+    run: async (request) => {
+      const { node, server, body } = request;
       const caCertificates = caCertificatesOf(server.authorities);
       const result = await node.command({ kind: 'revoke-serial', ...body, caCertificates });
-      return result?.ok ? revocationResponse(node, result.value) : result;
+      return result?.ok ? revocationResponse(request, result.value) : result;
     },
   }),
 ];
 
-/** Adds the names to a stored revocation. One that no CRL lists is an error. */
+/** Adds the names and `sameKey` to a stored revocation. One that no CRL lists is an error. */
 async function revocationResponse(
-  { records }: OperatorSide,
+  { node, server, caller }: Pick<RouteRequest, 'node' | 'server' | 'caller'>,
   revoked: {
     readonly serial: string;
     readonly withoutCertificate?: boolean;
@@ -92,9 +98,12 @@ async function revocationResponse(
   // A stored certificate with this serial number would be another CA's.
   if (revoked.withoutCertificate) return done(revoked);
   const key = { kind: CERTIFICATE.name, id: revoked.serial };
-  // The revocation stands even if the names cannot be read.
-  const [record] = await records.load([key]).catch(() => []);
-  return done({ ...revoked, ...(record && namedAs(record)) });
+  // The revocation stands even if these cannot be read.
+  const [record] = await node.records.load([key]).catch(() => []);
+  if (record === undefined) return done(revoked);
+  const search = findSameKey(server.reader, record, Date.now(), caller.cas);
+  const sameKey = await within(SEARCH_MS, search).catch(() => undefined);
+  return done({ ...revoked, ...namedAs(record), ...(sameKey && { sameKey }) });
 }
 
 function caCertificatesOf(authorities: Authorities) {

@@ -1,7 +1,7 @@
 // Response schemas for revocations and recalls.
 
 import * as s from '../../api/schema.ts';
-import { CERTIFICATE_MEMBERS } from '../certificates/api/schemas/certificates.ts';
+import { CERTIFICATE_MEMBERS, SAME_KEY } from '../certificates/api/schemas/certificates.ts';
 
 const REASON_CODE = s.integer('Revocation reason code (RFC 5280 §5.3.1).');
 
@@ -19,6 +19,7 @@ export const REVOKED_CERTIFICATE = s.object('RevokedCertificate', 'The certifica
     ),
   ),
   changed: s.flag('False if the certificate was already revoked and nothing changed.'),
+  sameKey: s.optional(SAME_KEY),
 });
 
 const IS_ENDING = s.optional(

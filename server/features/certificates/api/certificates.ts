@@ -13,6 +13,7 @@ import { addressFilter } from '../queries/clients.ts';
 import { SharedHitCache } from '../queries/hit-cache.ts';
 import { withRequester } from '../queries/requesters.ts';
 import { findSameHolder } from '../queries/same-holder.ts';
+import { findSameKey } from '../queries/same-key.ts';
 import { LIST_OPTIONS, listCertificates } from './certificate-list.ts';
 import { withCoverageGaps } from './coverage-gaps.ts';
 import { refuseBlankNames } from './name-filters.ts';
@@ -105,14 +106,17 @@ export const CERTIFICATE_ROUTES = [
     path: '/admin/certs/{serial}/same-holder',
     minRole: 'auditor',
     isByCa: true,
-    description: "List the other valid certificates of a certificate's holder.",
+    description: "List the other valid certificates of a certificate's holder or compromised key.",
     returns: SAME_HOLDER,
     run: async ({ caller: { cas }, params: { serial }, server: { reader } }) => {
-      const lookup = loadRecords(reader, CERTIFICATE.name, [serial]).then((records) => {
+      const lookup = loadRecords(reader, CERTIFICATE.name, [serial]).then(async (records) => {
         const record = records.get(serial);
         const spec =
           record && requireScope(cas, CERTIFICATE.read(record, 'made'), notFound(UNKNOWN));
-        return spec && findSameHolder(reader, record, Date.now(), cas);
+        if (!spec) return undefined;
+        const sameKey = await findSameKey(reader, record, Date.now(), cas);
+        const sameHolder = await findSameHolder(reader, record, Date.now(), cas);
+        return { ...sameHolder, ...(sameKey && { sameKey }) };
       });
       return found(lookup, UNKNOWN);
     },

@@ -3,7 +3,7 @@
 
 import type { Explanation } from '../../../../core/lib/explanation.ts';
 import { isWithin } from '../../../../core/lib/role.ts';
-import { printable, quote, shellWord } from '../../../../io/printable.ts';
+import { printable, quote, shellOption } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, UsageError } from '../../../cli/command.ts';
@@ -111,7 +111,7 @@ export const AS_SHARED_NAME =
 
 /** The option with its value, to paste into a shell. */
 export function exactNameOption(name: string): string {
-  return `--exact-name${name.startsWith('-') ? '=' : ' '}${shellWord(printable(name))}`;
+  return shellOption('exact-name', printable(name));
 }
 
 /** Undefined if a stored certificate has this name, even a revoked or an expired one. */

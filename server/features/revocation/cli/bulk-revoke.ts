@@ -26,12 +26,11 @@ import { checkFilters, warnAboutFilters } from '../../certificates/cli/filters.t
 import type { CertificateItem } from '../../certificates/queries/certificates.ts';
 import { revokeCertificate } from './revoke.ts';
 import { warnOfLostFiles } from './revoke-serial.ts';
-import { PREVIEW, previewSelection } from './selection.ts';
+import { warnOfSameKeys } from './same-key.ts';
+import { MAX_REVOKED, PREVIEW, previewSelection } from './selection.ts';
 
 type Failure = { readonly serial: string; readonly error: AdminFailure };
 
-/** Revoking more than this calls for a decision about the CA itself. */
-const MAX_REVOKED = 10_000;
 const AT_ONCE = 8;
 
 /** Revokes the given certificate, or all matching ones after a preview and confirmation. */
@@ -126,6 +125,12 @@ async function revokeFound(
     })),
   };
   if (values.has('json')) show(values, context, result, () => '');
+  await warnOfSameKeys(
+    server,
+    context,
+    [...revoked, ...unlisted.map(({ serial }) => serial)],
+    reason,
+  );
   return result.failed.length === 0;
 }
 

@@ -25,6 +25,7 @@ import { parseReason } from '../../ca/cli/reason.ts';
 import { fetchLive, queryOf } from '../../certificates/cli/certificates.ts';
 import { checkFilters } from '../../certificates/cli/filters.ts';
 import type { RecallItem } from '../queries.ts';
+import { warnOfSameKeys } from './same-key.ts';
 import { previewSelection } from './selection.ts';
 
 type Unlisted = Api['POST /admin/recalls/{recall}']['response']['unlisted'];
@@ -79,6 +80,7 @@ export async function startRecall(values: OptionValues, context: Context): Promi
     `${pluralize(recalled, 'certificate')} recalled as ${name}; track progress with: akamu recall list\n`,
   );
   if (values.has('json')) show(values, context, { recall: name, recalled, unlisted }, () => '');
+  await warnOfSameKeys(server, context, serials, reason);
   if (unlisted === undefined) return EXIT.ok;
   const { count, cause, fix } = unlisted;
   throw new AdminFailure({

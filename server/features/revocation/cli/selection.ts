@@ -19,6 +19,8 @@ import type { CertificateItem } from '../../certificates/queries/certificates.ts
 import { findName } from '../../certificates/queries/exact-name.ts';
 
 export const PREVIEW = 20;
+/** Revoking more than this calls for a decision about the CA itself. */
+export const MAX_REVOKED = 10_000;
 /** The most certificates that a warning counts. */
 const MAX_MISSED = 1_000;
 
@@ -31,17 +33,10 @@ export async function previewSelection(
   if (items.length > 0) printSelected(context, query, items);
   const selected = new Set(items.map(({ serial }) => serial));
   const warnOfMissed = async (search: Query, description: string, fix: string): Promise<void> => {
-    const found = await ifSupported(fetchLive(server, search, MAX_MISSED));
-    if (found === undefined) return;
-    const missed = printableData(found.items.filter(({ serial }) => !selected.has(serial)));
-    if (missed.length === 0) return;
-    const count = `${found.next === null ? '' : 'at least '}${pluralize(missed.length, 'valid certificate')}`;
-    const rows = truncateList(table(missed.map(rowOf)), PREVIEW).map((row) => `  ${row}`);
-    warn(context, {
-      problem: `not selected: ${count} ${description}`,
-      fix,
-      details: rows,
-    });
+    const missed = await ifSupported(findMissed(server, search, selected));
+    if (missed === undefined) return;
+    const problem = `not selected: ${missed.count} ${description}`;
+    warn(context, { problem, fix, details: missed.rows });
   };
   const { name, exactName } = query;
   if (name !== undefined) {
@@ -58,6 +53,21 @@ export async function previewSelection(
   if (items.length === 0) {
     await warnOfMissed({ exactName }, 'with this name', 'check the other filters');
   }
+}
+
+/** The valid matches that are not selected, for a warning. Undefined if there are none. */
+export async function findMissed(
+  server: AdminServer,
+  search: Query,
+  selected: ReadonlySet<string>,
+): Promise<{ readonly count: string; readonly rows: readonly string[] } | undefined> {
+  const { items, next } = await fetchLive(server, search, selected.size + MAX_MISSED);
+  const missed = printableData(items.filter(({ serial }) => !selected.has(serial)));
+  if (missed.length === 0) return undefined;
+  return {
+    count: `${next === null ? '' : 'at least '}${pluralize(missed.length, 'valid certificate')}`,
+    rows: truncateList(table(missed.map(rowOf)), PREVIEW).map((row) => `  ${row}`),
+  };
 }
 
 /** Subordinate CAs come first, as they matter most, and then partial matches. */

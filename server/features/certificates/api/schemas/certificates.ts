@@ -82,6 +82,16 @@ export const CERTIFICATE_DETAILS = s.object('CertificateDetails', 'A certificate
   ),
 });
 
+export const SAME_KEY = s.object(
+  'SameKey',
+  'For a certificate that was revoked for `keyCompromise`, the valid ones with its key, if any.',
+  {
+    items: s.list(CERTIFICATE_ITEM, 'Latest expiry first.'),
+    isCapped: s.flag('True if there are more than those listed.'),
+    command: s.text('The command that revokes them all.'),
+  },
+);
+
 export const SAME_HOLDER = s.object('SameHolder', "The holder's other valid certificates.", {
   items: s.list(
     s.object('OtherCertificate', 'A certificate that is neither expired nor revoked.', {
@@ -97,4 +107,5 @@ export const SAME_HOLDER = s.object('SameHolder', "The holder's other valid cert
       'The common name, if a valid certificate that is not listed has that name too. Only for imported and manual certificates.',
     ),
   ),
+  sameKey: s.optional(SAME_KEY),
 });

@@ -1,0 +1,22 @@
+// The part of a certificate's page that lists the valid certificates with its compromised key.
+
+import { shortSerial } from '../../../../core/lib/serial.ts';
+import { pluralize } from '../../../../core/lib/time.ts';
+import { renderCommand } from '../../../console/controls.ts';
+import { dateTime, namesText } from '../../../console/format.ts';
+import { type Html, html } from '../../../console/html.ts';
+import { UI } from '../../../console/paths.ts';
+import { renderTable } from '../../../console/tables.ts';
+import { shownNames } from '../queries/names.ts';
+import type { SameKey } from '../queries/same-key.ts';
+
+export function renderSameKey({ items, isCapped, command }: SameKey): Html {
+  const count = `${isCapped ? 'over ' : ''}${pluralize(items.length, 'valid certificate')}`;
+  const rows = items.map((item) => [
+    html`<a class="mono" href="${UI}/certificates/${item.serial}">${shortSerial(item.serial)}</a>`,
+    namesText(shownNames(item)),
+    dateTime(item.notAfterMs),
+  ]);
+  return html`<p class="notice"><b>The compromised key is also in ${count}.</b> <span class="detail">Revoke all certificates with this key: ${renderCommand(command)}</span></p>
+${renderTable(['Serial', ['Names', 'wrap'], ['Expires', 'wrap']], rows)}`;
+}
