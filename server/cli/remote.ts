@@ -7,7 +7,8 @@ import { readTextFile } from '../../io/files/operator-file.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { isLoopbackHost, ownAddresses } from '../../io/own-addresses.ts';
 import { readTlsTrust } from '../../io/pki/trust-anchors.ts';
-import { type Context, type OptionValues, textOption } from './command.ts';
+import { type Context, type Invocation, type OptionValues, textOption } from './command.ts';
+import { SERVER_OPTIONS } from './options.ts';
 
 export interface Remote {
   /** Absent for the local node. */
@@ -36,6 +37,12 @@ export function readRemoteOptions(values: OptionValues, env: Context['env']): Re
     ...(token !== undefined && { token: token.trim() }),
     ...(root !== undefined && { root: readTlsTrust(root) }),
   };
+}
+
+/** Whether --server or AKAMU_SERVER selects the command's node, so that no config file does. */
+export function callsNodeByUrl({ command, values, context }: Invocation): boolean {
+  const hasUrl = values.has('server') || context.env['AKAMU_SERVER'] !== undefined;
+  return hasUrl && SERVER_OPTIONS.every((option) => command.options.includes(option));
 }
 
 /**

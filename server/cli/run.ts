@@ -24,7 +24,8 @@ import {
 import { type CommandLine, findCommand, parseCommandLine } from './command-line.ts';
 import { helpText, usageOf } from './help.ts';
 import { painter } from './layout.ts';
-import { SERVER_CONFIG, SERVER_OPTIONS } from './options.ts';
+import { SERVER_CONFIG } from './options.ts';
+import { callsNodeByUrl } from './remote.ts';
 import { warnIfGiven } from './server-command.ts';
 
 /** These look like regular files when the shell redirects to one. */
@@ -93,9 +94,9 @@ async function runCommand(
 }
 
 /** Call it before `findNode`, which fills in --config. */
-function warnOfUnusedConfig({ command, values, context }: Invocation): void {
-  if (!SERVER_OPTIONS.every((option) => command.options.includes(option))) return;
-  if (!values.has('server') && context.env['AKAMU_SERVER'] === undefined) return;
+function warnOfUnusedConfig(invocation: Invocation): void {
+  if (!callsNodeByUrl(invocation)) return;
+  const { values, context } = invocation;
   const source = values.has('server') ? '--server' : 'AKAMU_SERVER';
   warnIfGiven(values, context, ['config'], `${source} selects the node`);
 }

@@ -114,10 +114,7 @@ export async function openSession(command: CaCommand): Promise<CaSession> {
   const { config, ca, caContext } = command;
   const files = loadIfPresent(caPaths(ca), caContext.nowMs);
   if (files === undefined) {
-    throw new CaError({
-      problem: `no CA found in ${ca.certFile}`,
-      fix: 'start the server once to create it',
-    });
+    throw new CaError({ problem: `no CA found in ${ca.certFile}`, ...config.startAdvice });
   }
   const running = await fetchDatabase(command);
   const secret = hostSecret(config) ?? firstSecret(files.issuer.key);

@@ -6,12 +6,13 @@ import { OperatorError } from '../../../../io/operator-error.ts';
 import { printable } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
-import { requireConfig } from '../../../cli/server-command.ts';
+import { localServer, requireConfig } from '../../../cli/server-command.ts';
 import { settingLine } from '../../../config/edit.ts';
 import { markFile, missingSettings, readClusterFile } from '../mark/config-file.ts';
 
 export async function markMember(values: OptionValues, context: Context): Promise<void> {
-  const { config } = requireConfig(await context.schema(), textOption(values, 'config'), 'none');
+  const loaded = requireConfig(await context.schema(), textOption(values, 'config'), 'none');
+  const { config } = loaded;
   const file = readClusterFile(config);
   if (file === undefined) {
     throw new OperatorError({
@@ -23,7 +24,7 @@ export async function markMember(values: OptionValues, context: Context): Promis
     context.stderr(`${config.sourceFile} already has existing_cluster and peers\n`);
     return;
   }
-  const server = { ...config, hostProof: context.hostProof };
+  const server = localServer(loaded, context);
   const status = await callRoute(server, 'GET /admin/gossip/status', {}, 'members');
   if (!status.ready) {
     throw new OperatorError({

@@ -8,7 +8,7 @@ import { readTextFile } from '../../../../io/files/operator-file.ts';
 import { readDescriptor } from '../../../../io/peer/identity/descriptor.ts';
 import { NODE_ID } from '../../../../io/peer/identity/node-id.ts';
 import { printable, quote } from '../../../../io/printable.ts';
-import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
+import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { findServer, show, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
@@ -28,7 +28,7 @@ export async function showIdentity(values: OptionValues, context: Context): Prom
   const config = await findServer(values, context);
   const descriptor = await callRoute(config, 'GET /admin/gossip/identity', {}).catch((error) => {
     if (!(error instanceof AdminFailure && error.isDown)) throw error;
-    return storedDescriptor(withDatabaseSecrets(config, values));
+    return storedDescriptor({ ...config, ...withDatabaseSecrets(config, values) });
   });
   show(values, context, descriptor, pageOf);
 }
@@ -95,7 +95,7 @@ function withDatabaseSecrets(config: Config, values: OptionValues): Config {
   );
 }
 
-async function storedDescriptor({ database, gossip }: Config): Promise<unknown> {
+async function storedDescriptor({ database, gossip, startAdvice }: AdminServer): Promise<unknown> {
   let text: string | undefined;
   // Imported lazily: database drivers take half of the startup time.
   const { openStore } = await import('../../../node/store.ts');
@@ -113,8 +113,8 @@ async function storedDescriptor({ database, gossip }: Config): Promise<unknown> 
   if (text !== undefined) return JSON.parse(text);
   throw new AdminFailure(
     gossip === undefined
-      ? 'this node has no keys: add a [gossip] section and start it once with: akamu serve'
-      : 'this node has no keys yet: start it once with: akamu serve',
+      ? { problem: 'this node has no keys', fix: 'add a [gossip] section, and start it once' }
+      : { problem: 'this node has no keys yet', ...startAdvice },
   );
 }
 
