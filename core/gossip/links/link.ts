@@ -188,16 +188,14 @@ export class Link {
     return this.#contactMonoMs >= monoMs - LIMITS.liveTurns * rotationMs;
   }
 
-  /** The direction in which calls fail while those in the other direction work. */
+  /**
+   * The direction in which calls fail, while syncs work over those in the other direction. Calls from a
+   * peer that answers no sync do not count, because they may bring nothing.
+   */
   blocked(monoMs: number, rotationMs: number): Blocked | undefined {
-    if (this.isUp()) {
-      if (this.#history.isOutgoingReversed) return 'outgoing';
-      return this.#history.isIncomingReversed ? 'incoming' : undefined;
-    }
-    if (this.#health !== 'down' && this.#health !== 'suspect') return undefined;
-    // A node that shuts down also makes its last calls after it has stopped listening.
-    const keepsCalling = this.#contactMonoMs > this.#outage!.sinceMonoMs + LIMITS.directSyncMs;
-    return keepsCalling && this.isLive(monoMs, rotationMs) ? 'outgoing' : undefined;
+    if (!this.isUp() || !this.isLive(monoMs, rotationMs)) return undefined;
+    if (this.#history.isOutgoingReversed) return 'outgoing';
+    return this.#history.isIncomingReversed ? 'incoming' : undefined;
   }
 
   /** Whether this request is no longer the one in flight. False for a removal notice. */

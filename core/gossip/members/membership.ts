@@ -63,6 +63,7 @@ export type MembershipView = Pick<
   | 'successorOf'
   | 'unidentified'
   | 'unknownUrls'
+  | 'nodeAt'
   | 'urlOf'
   | 'urlsOf'
   | 'aliasesOf'
@@ -208,6 +209,11 @@ export class Membership {
   get isPassive(): boolean {
     // With discovery, the members that are still to be loaded count as configured.
     return this.#urls.size === 0 && (this.#isLoaded || !this.#hasDiscovery);
+  }
+
+  /** The node that last responded at a configured URL. It may be this one. */
+  nodeAt(url: string): string | undefined {
+    return this.#urls.nodeAt(url);
   }
 
   /** Where to call a member: at the configured URL where it answers, or else its most likely one. */

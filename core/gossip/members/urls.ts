@@ -74,6 +74,11 @@ export class Urls {
     return this.#entries.has(url);
   }
 
+  /** The node that responds at a URL, or last responded there. */
+  nodeAt(url: string): string | undefined {
+    return nodeAt(this.#entries.get(url) ?? UNKNOWN);
+  }
+
   /** The URL at which a node responds now. */
   confirmedUrlOf(node: string): string | undefined {
     return this.#where((entry) => entry.state === 'confirmed' && entry.node === node)[0];
@@ -96,7 +101,7 @@ export class Urls {
 
   /** `isIncoming`: the node called us, and only claims to be at this URL. */
   noteHandshake(url: string, node: string, isIncoming: boolean): void {
-    const expected = nodeAt(this.#entries.get(url) ?? UNKNOWN) ?? node;
+    const expected = this.nodeAt(url) ?? node;
     this.#step(url, isIncoming && expected !== node ? 'conflict' : 'handshake', node);
   }
 

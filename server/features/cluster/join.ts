@@ -67,6 +67,8 @@ export interface ClusterSide {
   readonly fetchSettings: (url: string) => Promise<unknown>;
   /** The shared settings that differ, with their values. It may call the peers that differ. */
   readonly describeDrift: (config: Config) => Promise<readonly SettingDrift[]>;
+  /** The URLs in `peers` that may stand for several nodes, but have led only to this one. */
+  readonly findSharedNames: (config: Config) => Promise<readonly string[]>;
   /** Rotates the node's KEM key. Resolves to undefined if the node stopped first. */
   readonly rotate: (by?: string) => Promise<Result | undefined>;
 }

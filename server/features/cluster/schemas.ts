@@ -116,6 +116,9 @@ export const CLUSTER_STATUS = s.object('ClusterStatus', 'The cluster as seen fro
     s.map(s.texts('URLs that it does not advertise.'), 'Where other nodes reach each node, by ID.'),
   ),
   strangers: s.texts('Configured peer URLs that match no member and have not responded.'),
+  sharedNames: s.addedLater(
+    s.texts('Configured peer URLs that have several addresses, but have led only to this node.'),
+  ),
   removed: s.texts('IDs of removed nodes.'),
   replaced: s.addedLater(
     s.map(s.text('ID of its successor.'), 'Nodes that were rebuilt under a new ID, by old ID.'),

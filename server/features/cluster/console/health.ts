@@ -18,6 +18,7 @@ export type ProblemCode =
   | 'not-ready'
   | 'node-unreachable'
   | 'peer-never-reached'
+  | 'peer-name-shared'
   | 'one-way-link'
   | 'secret-outdated'
   | 'data-differs'
@@ -69,6 +70,11 @@ export const DRIFT_FIX =
 export const REMOVED_FIX: NextStep = {
   fix: 'to bring it back with its data, stop it and run',
   command: 'akamu node rejoin',
+};
+
+export const SHARED_NAME_FIX: NextStep = {
+  fix: "list each node's own address in [gossip] peers, instead of a name that nodes share, then run",
+  command: 'akamu reload',
 };
 
 const NO_SOURCE = {
@@ -143,7 +149,8 @@ function ownState(status: ClusterStatus): NodeState {
   if (ready && hasOddSetting(status, node)) return { ...self, ...SETTINGS_DIFFER };
   if (ready) return { ...self, text: 'ready', tone: 'good' };
   const text = `this node is not ready${reason === null ? '' : `: ${reason}`}`;
-  const next = isolationFix(status) ?? (status.awaitsData && !status.source ? NO_SOURCE : {});
+  const hasNoSource = status.awaitsData && !status.source && !status.sharedNames?.length;
+  const next = isolationFix(status) ?? (hasNoSource ? NO_SOURCE : {});
   return {
     ...self,
     text: 'not ready',
@@ -191,12 +198,7 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
       `${name}, or a copy of it, ${OUTDATED_PEER.problem}`,
       OUTDATED_PEER.fix,
     );
-  if (blocked) {
-    const text = oneWayText(withUrl(name, url), blocked, status.reasons?.[url]);
-    const problem: Problem = { code: 'one-way-link', subject: node, text, fix: ONE_WAY_FIX };
-    return { text: 'one-way link', tone: 'bad', problem };
-  }
-  if (reachable !== true) {
+  if (reachable !== true && !blocked) {
     const text = reachable === null ? 'no contact yet' : 'unreachable';
     return { text, tone: 'bad', problem: outage(status, member) };
   }
@@ -205,6 +207,11 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
     const fix = 'wait for the nodes to repair this, and check their logs for disk errors';
     const problem: Problem = { code: 'data-differs', subject: node, text, fix };
     return { text: 'data differs', tone: 'bad', problem };
+  }
+  if (blocked) {
+    const text = oneWayText(withUrl(name, url), blocked, status.reasons?.[url]);
+    const problem: Problem = { code: 'one-way-link', subject: node, text, fix: ONE_WAY_FIX };
+    return { text: 'one-way link', tone: 'bad', problem };
   }
   if (hasOddSetting(status, node)) return SETTINGS_DIFFER;
   if (member.syncOverdue) {
@@ -248,9 +255,9 @@ function outage(
   };
 }
 
-/** The problems that a node can have on top of its condition: its URL, clock and settings. */
+/** The problems that a node can have on top of its condition: its URLs, clock and settings. */
 function setupProblems(status: ClusterStatus): readonly Problem[] {
-  const { url, members, settingsDrift = [] } = status;
+  const { url, members, sharedNames = [], settingsDrift = [] } = status;
   const urlError = because(status, url);
   const brokenUrl: Problem = {
     code: 'own-url-broken',
@@ -267,6 +274,10 @@ function setupProblems(status: ClusterStatus): readonly Problem[] {
   return [
     ...(status.ready && status.needsPeer ? [alone] : []),
     ...(urlError === '' ? [] : [brokenUrl]),
+    ...sharedNames.map((subject): Problem => {
+      const text = `${subject} has several addresses, but has led only to this node, which knows no other`;
+      return { code: 'peer-name-shared', subject, text, ...SHARED_NAME_FIX };
+    }),
     ...members.filter(isSkewed).map(
       ({ node, clockSkewSecs }): Problem => ({
         code: 'clock-skew',
