@@ -44,8 +44,10 @@ const QUESTION =
   'The certificates, keys and tokens marked "forget" will be valid again. Forget this? Type yes to confirm: ';
 const TOO_LATE = 'restore the backup again, and run this command before you start the node';
 const AFTERWARDS = 'then replace any stolen token, and repeat your own changes';
-const PEERS_REMEMBER =
-  'other nodes still have these changes, and will send them back unless you restore and forget there too';
+const PEERS_REMEMBER = {
+  problem: 'other nodes still have these changes, and would send them back',
+  fix: 'before you start this node, stop the others and move their databases away. Once they run again, discard what they hold; see "Undo a thief\'s work" in docs/topics/security.md',
+};
 const DISCARD =
   'start it, list them with akamu journal held, repeat those that must stay, and discard the rest';
 const REPLACES = 'this replaces the earlier run of akamu journal forget, and its options';

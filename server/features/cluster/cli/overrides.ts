@@ -35,7 +35,7 @@ async function warnOfHeld(server: AdminServer, context: Context): Promise<void> 
   if (summaries.length === 0) return;
   warn(context, {
     problem: `this node holds ${summaries.join(' and ')} from an earlier journal`,
-    fix: 'to put them in force before it serves, run',
+    fix: "unless they are a thief's, put them in force before it serves",
     command: 'akamu journal held --apply',
   });
 }
