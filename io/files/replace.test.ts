@@ -1,7 +1,7 @@
 // What a replaced file keeps. .ci/renewal covers mount points.
 
 import childProcess, { execFileSync, spawnSync } from 'node:child_process';
-import {
+import fs, {
   chmodSync,
   chownSync,
   lchownSync,
@@ -19,6 +19,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../core/testing/skip.ts';
+import { throwSystemError, withStub } from '../testing/builtin-stub.ts';
 import { withFailingRename } from '../testing/failing-rename.ts';
 import { tempDir } from '../testing/temp-dir.ts';
 import { MAX_FILE_BYTES } from './operator-file.ts';
@@ -168,6 +169,50 @@ rootTest('a large file inherits the permissions, but not the time or public acce
     const { uid, gid, mtimeMs } = statSync('b');
     assert.equal([read('b'), uid, gid, modeOf('b'), mtimeMs > 0], ['new', 1883, 1884, after, true]);
   }
+});
+
+/** Lets a file with the mode `fixed` inherit from one with `before`, where modes cannot be changed. */
+async function inheritOnShare(before: number, fixed: number, chmod: () => void): Promise<void> {
+  writeFileSync('b', 'new');
+  chmodSync('a', before);
+  chmodSync('b', fixed);
+  await withStub(fs, 'fchmodSync', chmod, () =>
+    withoutPrograms(['/bin/cp'], () => inheritPermissions('b', 'a')),
+  );
+}
+
+test('where chmod is refused or ignored, a large file may be as open as before, but no more', async () => {
+  const refusals = ['EPERM', 'ENOTSUP'].map((code) => () => throwSystemError(code));
+  for (const chmod of [...refusals, () => {}]) {
+    await inheritOnShare(0o777, 0o777, chmod);
+    await inheritOnShare(0o640, 0o600, chmod);
+    for (const fixed of [0o660, 0o644])
+      assert.match(await inheritOnShare(0o640, fixed, chmod).catch(String), 'open to more users');
+  }
+  const failure = inheritOnShare(0o640, 0o600, () => throwSystemError('EIO'));
+  assert.match(await failure.catch(String), 'EIO');
+});
+
+test('any other file is not replaced where it cannot keep its mode', async () => {
+  const chmod = () => throwSystemError('EPERM');
+  chmodSync('a', 0o644);
+  await withStub(fs, 'fchmodSync', chmod, () =>
+    withoutPrograms(['/bin/cp'], () => assert.throws(() => replaceFiles(update('a')), /EPERM/)),
+  );
+  assert.is(read('a'), 'old');
+});
+
+rootTest('a large file that cannot keep its group gives its new group no access', async () => {
+  chownSync('a', 0, 1884);
+  chmodSync('a', 0o640);
+  writeFileSync('b', 'new');
+  await withStub(
+    fs,
+    'fchownSync',
+    () => throwSystemError('EPERM'),
+    () => withoutPrograms(['/bin/cp'], () => inheritPermissions('b', 'a')),
+  );
+  assert.is(modeOf('b'), 0o600);
 });
 
 rootTest("another user's file or link in a shared directory is refused", () => {

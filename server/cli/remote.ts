@@ -41,8 +41,8 @@ export function readRemoteOptions(values: OptionValues, env: Context['env']): Re
 
 /** Whether --server or AKAMU_SERVER selects the command's node, so that no config file does. */
 export function callsNodeByUrl({ command, values, context }: Invocation): boolean {
-  const hasUrl = values.has('server') || context.env['AKAMU_SERVER'] !== undefined;
-  return hasUrl && SERVER_OPTIONS.every((option) => command.options.includes(option));
+  if (!SERVER_OPTIONS.every((option) => command.options.includes(option))) return false;
+  return values.has('server') || context.env['AKAMU_SERVER'] !== undefined;
 }
 
 /**

@@ -11,7 +11,10 @@ import type { Config } from '../config/config.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import type { Context } from './command.ts';
 
-export function startAdvice({ config, file }: LoadedConfig, { isService }: Context): NextStep {
+export function startAdvice(
+  { config, file }: LoadedConfig,
+  { isService }: Pick<Context, 'isService'>,
+): NextStep {
   if (isService) return { fix: 'start the service', command: 'systemctl start akamu' };
   if (file === undefined) {
     const fix = "pass the node's config file with --config FILE";

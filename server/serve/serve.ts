@@ -1,14 +1,13 @@
 // `akamu serve`: runs the server (server.ts) and its background tasks as a process, which follows
 // signals, notifies the service manager and greets the operator.
 
-import { existsSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { watchConnectionLimits } from '../../io/http/connection-limit.ts';
 import type { Log } from '../../io/log.ts';
 import { preloadNoble } from '../../io/pki/crypto/noble.ts';
 import type { LoadedConfig, RereadConfig } from '../config/load.ts';
 import { greeting } from '../features/acme/welcome/greeting.ts';
-import { servicePaths, thisSystem } from '../features/installation/systemd/system.ts';
+import { logTrial } from '../features/installation/find-node.ts';
 import { welcomeFirstOperator } from '../features/operators/first-operator.ts';
 import { operatorIssuer } from '../features/own-tls/operator-certificate.ts';
 import { thisMachine } from '../host/machine.ts';
@@ -46,15 +45,6 @@ export async function serve(
   await requireFree(loaded.config);
   await run(await Server.open({ loaded, readConfig, log }), signals);
   log.info('node', 'stopped');
-}
-
-function logTrial(log: Log): void {
-  const message = 'no config file, so this is a trial node with a CA of its own';
-  const { config } = servicePaths(thisSystem());
-  const fix =
-    'to run the installed service instead, stop this node, and run: systemctl start akamu';
-  if (existsSync(config)) log.warn('config', message, { ignored: config, fix });
-  else log.info('config', message);
 }
 
 async function run(server: Server, signals: Signals): Promise<void> {

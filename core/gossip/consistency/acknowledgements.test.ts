@@ -180,7 +180,8 @@ test('an answer does not wait for a peer that calls this node but cannot be call
   cluster.run(2);
   startRevocation(a, serial, 900);
   assert.equal(outcomes(a), ['unreplicated']);
-  assert.is(a.node.context.gossip!.links.blocked('b', a.now.monoMs), 'outgoing');
+  const { links } = a.node.context.gossip!;
+  assert.equal([links.live(a.now.monoMs), links.to('b').isUp()], [['b'], false]);
 });
 
 test('in strict mode, a node that reaches no peer refuses an order without storing it', () => {

@@ -66,11 +66,23 @@ test('barriers stop waiting for a peer that keeps calling but never responds', (
 });
 
 test('a reversed link is waited for, but nothing is forwarded over it', () => {
-  const link = after('activate');
+  const link = after('activate', 'response');
   respond(link, 'b.1', true);
   assert.ok(link.shouldWait(0));
   assert.not(link.canForward());
   assert.is(link.blocked(0, ROTATION_MS), 'outgoing');
+});
+
+test('a link is one-way only while its syncs are answered', () => {
+  const link = after('activate', 'response');
+  respond(link, 'b.1', true);
+  const silentMs = (LIMITS.liveTurns + 1) * ROTATION_MS;
+  assert.is(link.blocked(silentMs, ROTATION_MS), undefined, 'a silent peer must not count');
+  EVENTS.failure(link, silentMs);
+  link.noteSync(2 * silentMs, undefined);
+  assert.is(link.blocked(2 * silentMs, ROTATION_MS), undefined, 'its calls alone must not count');
+  link.noteResponse(2 * silentMs);
+  assert.is(link.blocked(2 * silentMs, ROTATION_MS), 'outgoing');
 });
 
 test('forwarding resumes when an unresponsive peer makes contact, or a legacy one restarts', () => {

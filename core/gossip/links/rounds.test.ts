@@ -134,20 +134,14 @@ test('a peer in back-off is live again when it calls', () => {
   assert.ok(schedule.beginRequest('b', 3));
 });
 
-test('calls from a peer do not show that it answers, and its last ones do not suggest a firewall', () => {
+test('calls from a peer do not show that it answers', () => {
   const schedule = rounds(0, ['b']);
   schedule.noteFailure('b', 0);
-  schedule.links.to('b').noteSync(100, undefined);
-  assert.equal(
-    [schedule.links.to('b').isUp(), schedule.links.blocked('b', 200)],
-    [false, undefined],
-  );
   schedule.links.to('b').noteSync(10_000, undefined);
   assert.equal(
     [schedule.links.to('b').isUp(), schedule.links.blocked('b', 10_001)],
-    [false, 'outgoing'],
+    [false, undefined],
   );
-  assert.not(schedule.links.blocked('b', 20_000), 'it has stopped calling');
   schedule.noteResponse('b', 20_000);
   assert.equal(
     [schedule.links.to('b').isUp(), schedule.links.blocked('b', 20_001)],

@@ -18,6 +18,7 @@ test('each problem of the cluster is one finding with a next step', () => {
   const causes = {
     'node-unreachable': withPeer({ reachable: false }),
     'peer-never-reached': { strangers: ['http://c'] },
+    'peer-name-shared': { members: [], sharedNames: ['http://ca'] },
     'peer-unconfirmed': withPeer({ syncOverdue: true }),
     'one-way-link': withPeer({ blocked: 'incoming' }),
     'own-url-broken': { reasons: { [NODE_A.url]: 'another node responds' } },
@@ -32,6 +33,11 @@ test('each problem of the cluster is one finding with a next step', () => {
       [[expected, true]],
     );
   assert.equal(findingsOf({}), []);
+});
+
+test('a one-way link does not hide data that differs', () => {
+  const change = withPeer({ reachable: false, blocked: 'outgoing', digest: 'different' });
+  assert.is(findingsOf(change)[0]!.code, 'data-differs');
 });
 
 test('a node with an outdated secret is told that, and does not blame its peers', () => {

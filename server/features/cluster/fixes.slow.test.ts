@@ -6,6 +6,7 @@ import type { OperatorSide } from '../../node/engine.ts';
 import { fixSuite, followFix, shell, skipTime } from '../../testing/fixes.ts';
 import { SHUTDOWN_GRACE_MS } from './restart-grace.ts';
 import { FileNode } from './testing/file-node.ts';
+import { byName, withAddresses } from './testing/resolver.ts';
 
 const LOG = '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"';
 
@@ -56,6 +57,18 @@ test('a wrong URL among the peers', async () => {
   setPeers(b, a, await FileNode.create());
   await shell(b, 'akamu reload');
   await followFix(b, 'peer-never-reached', 'akamu reload', { first: () => setPeers(b, a) });
+});
+
+test('nodes that each reach themselves through a shared name', async () => {
+  const [a, b] = [await FileNode.create(), await FileNode.create()];
+  for (const node of [a, b]) node.edit((text) => `${text}peers = ["${byName(node.url)}"]\n`);
+  b.copyKeys(await a.start());
+  await b.start();
+  await shell(a, 'akamu cert create www.example.com');
+  await withAddresses(['127.0.0.1', '192.0.2.2'], async () => {
+    await followFix(b, 'peer-name-shared', 'akamu reload', { first: () => setPeers(b, a) });
+  });
+  await shell(b, 'akamu cert show www.example.com');
 });
 
 test('nodes that do not list each other', async () => {

@@ -1,13 +1,13 @@
 // Which node a command finds, with a service in a scratch root. .ci/pages uses a real installation.
 
-import { realpathSync } from 'node:fs';
+import { realpathSync, rmSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { type Invocation, operatorPath } from '../../cli/command.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { enter, put } from '../../cli/testing/node-directory.ts';
-import { findNode } from './find-node.ts';
+import { findNode, logTrial } from './find-node.ts';
 import { thisSystem } from './systemd/system.ts';
 
 const before = process.cwd();
@@ -71,6 +71,54 @@ for (const file of ['akamu.toml', 'data/akamu.db']) {
     assert.is(process.cwd(), `${root}/home`);
   });
 }
+
+test('a command that passes over the service for a trial warns, unless it calls a URL', async () => {
+  put({ 'data/akamu.db': '' });
+  const warning = `warning: using the trial node in ${root}/home/data, and not the installed service`;
+  for (const line of ['status', 'backup a.db', 'backup a.db --server http://localhost:1']) {
+    await find(line);
+    assert.match(stderr, warning);
+    assert.match(stderr, `--config ${config}`);
+  }
+  await find('status --server http://localhost:1');
+  assert.not.match(stderr, 'trial');
+});
+
+test('without a service, a trial gets one line, and any other node none', async () => {
+  const linesBeforeError = async () => {
+    process.chdir(`${root}/home`);
+    await find('status');
+    return stderr.split('akamu status: error')[0]!.split('\n').slice(0, -1);
+  };
+  assert.equal(await linesBeforeError(), []);
+  rmSync(config);
+  assert.equal(await linesBeforeError(), []);
+  put({ 'data/akamu.db': '' });
+  assert.equal(await linesBeforeError(), [`using the trial node in ${root}/home/data`]);
+  put({ 'akamu.toml': '' });
+  assert.equal(await linesBeforeError(), []);
+});
+
+test('serve says that it runs a trial, and warns if a service is installed', () => {
+  const lines: string[] = [];
+  const logAs = (level: string) => (_: string, message: string) =>
+    lines.push(`${level} ${message}`);
+  const log = { info: logAs('info'), warn: logAs('warn') };
+  logTrial(log, { ...thisSystem(), root });
+  rmSync(config);
+  logTrial(log, { ...thisSystem(), root });
+  assert.match(lines.join('|'), /^warn .*trial.*\|info .*trial/);
+});
+
+test("the service is recognized, also in its config file's directory", async () => {
+  for (const directory of [`${root}/home`, `${root}/etc/akamu`]) {
+    process.chdir(directory);
+    assert.ok((await find('status'))!.context.isService);
+    assert.is(process.cwd(), state);
+  }
+  enter(`${root}/home`, { 'akamu.toml': '' });
+  assert.not((await find('status'))!.context.isService);
+});
 
 test('a config file in another directory leads to the CA beside it, except for a restore', async () => {
   put({

@@ -170,7 +170,7 @@ test('a server that is not running is reported with the fix', async () => {
   writeFileSync(other, `[admin]\nlisten_addr = "unix:${join(directory, 'none.sock')}"\n`);
   const { code, err } = await runCommand(['reload', '-c', other]);
   assert.is(code, 1);
-  assert.match(err, /^akamu reload: error: no server is listening on .* start it with akamu serve/);
+  assert.match(err, /^akamu reload: error: no server is listening on .* akamu serve --config/);
 });
 
 test.run();

@@ -8,8 +8,16 @@ import * as assert from 'uvu/assert';
 import { until } from '../../../tools/rig/until.ts';
 import type { Member } from '../../testing/member.ts';
 import type { Start } from '../../testing/members.ts';
-import { fetchReports } from './peer-report.ts';
-import { crlOf, type Host, issue, onHost, post, problems, revoke } from './testing/host.ts';
+import {
+  crlOf,
+  type Host,
+  issue,
+  onHost,
+  post,
+  problems,
+  problemsAfterSync,
+  revoke,
+} from './testing/host.ts';
 
 const becomesClean = (member: Member) =>
   until(
@@ -17,22 +25,11 @@ const becomesClean = (member: Member) =>
     () => member.lines.join('\n'),
   );
 
-async function problemsAfterSync(member: Member): Promise<string[]> {
-  const node = member.engine.operator();
-  assert.ok(node !== 'stopped');
-  await until(
-    async () => (await fetchReports(node)).length > 0,
-    () => 'no peer has reported',
-  );
-  return problems(member);
-}
-
-/** Two stopped nodes, whose backups and images have neither of the last two certificates. */
+/** Two stopped nodes, whose backups have neither of the last two certificates. */
 async function afterOutage(start: Start, hostA: Host) {
   const hostB = hostA.of('b');
   const b = await start('b', { gossip: {} });
   const a = await start('a', { gossip: { peers: [b.url] } });
-  const image = await hostB.snapshot();
   const serial = await issue(a);
   // Its stamp must follow within a second.
   await sleep(1_500);
@@ -44,7 +41,6 @@ async function afterOutage(start: Start, hostA: Host) {
   await b.close();
   return {
     hostB,
-    image,
     serial,
     startA: () => start('a', { gossip: { peers: [b.url] }, port: a.port }),
     startB: () => start('b', { gossip: { peers: [a.url] }, port: b.port }),
@@ -57,20 +53,22 @@ function restoreWithoutJournal(host: Host): void {
 }
 
 test(
-  'a missing journal is reported until a peer that was running supplies the withdrawals',
+  'a missing journal is reported until it is accepted, even if a peer supplies the withdrawals',
   onHost(async (start, host) => {
     const { serial, startA, startB } = await afterOutage(start, host);
     restoreWithoutJournal(host);
     const a = await startA();
     assert.match((await problems(a)).join(), 'was missing');
     await startB();
-    await becomesClean(a);
+    assert.match((await problemsAfterSync(a)).join(), 'was missing');
     assert.equal(await crlOf(a), [serial]);
+    await post(a, '/admin/data-loss/accept');
+    await becomesClean(a);
   }),
 );
 
 test(
-  'a damaged journal is reported until the peer has an intact one',
+  'a damaged journal is reported until the same loss is accepted on a peer',
   onHost(async (start, host) => {
     const b = await start('b', { gossip: {} });
     const gossip = { peers: [b.url] };
@@ -86,7 +84,7 @@ test(
 );
 
 test(
-  'no peer makes up for a journal_dir that is not mounted',
+  'a journal_dir that is not mounted is still reported after a sync',
   onHost(async (start, host) => {
     const b = await start('b', { gossip: {} });
     const journalDir = join(host.folder, 'volume');
@@ -103,30 +101,7 @@ test(
 );
 
 test(
-  'a peer that is rebuilt from this node supplies nothing',
-  onHost(async (start, host) => {
-    const { hostB, startA, startB } = await afterOutage(start, host);
-    restoreWithoutJournal(host);
-    rmSync(hostB.journal);
-    rmSync(hostB.database);
-    const [a] = await Promise.all([startA(), startB()]);
-    assert.match((await problemsAfterSync(a)).join(), 'was missing');
-  }),
-);
-
-test(
-  'nor does one that comes back from an older image',
-  onHost(async (start, host) => {
-    const { image, startA, startB } = await afterOutage(start, host);
-    restoreWithoutJournal(host);
-    image.putBack();
-    await startB();
-    assert.match((await problemsAfterSync(await startA())).join(), 'was missing');
-  }),
-);
-
-test(
-  'nor does one that was restored too, but accepting the loss there ends it here',
+  'if both nodes were restored, accepting the loss on one ends it on the other',
   onHost(async (start, host) => {
     const { hostB, startA, startB } = await afterOutage(start, host);
     for (const each of [host, hostB]) restoreWithoutJournal(each);

@@ -64,7 +64,7 @@ test('the node reports its own readiness, with the reason if it is not ready', a
   await member.close();
   const { code, err } = await akamu(at, 'ready');
   assert.is(code, 1);
-  assert.match(err, 'start it with akamu serve');
+  assert.match(err, 'akamu serve --config');
 });
 
 test('akamu ready prints each detail on a line of its own', async () => {
@@ -88,10 +88,7 @@ test('a command for a server that is down says how to start it', async () => {
   const port = await freeStablePort();
   const { code, err } = await akamu({ name: 'a', port }, 'node', 'remove', 'x'.repeat(27));
   assert.is(code, 1);
-  assert.match(
-    err,
-    /no server is listening on \[admin\] listen_addr = .* start it with akamu serve/,
-  );
+  assert.match(err, /no server is listening on \[admin\] listen_addr = .* akamu serve --config/);
 });
 
 test('the keys of a server that is down are not replaced', async () => {
@@ -101,10 +98,7 @@ test('the keys of a server that is down are not replaced', async () => {
   const before = await akamu({ name: 'a', port }, 'node', 'identity', '--json');
   const { code, out, err } = await akamu({ name: 'a', port }, 'node', 'rotate');
   assert.equal([code, out], [1, '']);
-  assert.match(
-    err,
-    /^akamu node rotate: error: no server is listening on .* start it with akamu serve/,
-  );
+  assert.match(err, /^akamu node rotate: error: no server is listening on .* akamu serve --config/);
   assert.equal(await akamu({ name: 'a', port }, 'node', 'identity', '--json'), before);
 });
 

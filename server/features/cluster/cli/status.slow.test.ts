@@ -157,7 +157,7 @@ test('many nodes with long names fit into 80 columns', () => {
 test('the status of a server that is down is a failure with a fix', async () => {
   const { code, err } = await akamu(await freeStablePort(), ['cluster', 'status', '--watch']);
   assert.is(code, 1);
-  assert.match(err, 'start it with akamu serve');
+  assert.match(err, 'akamu serve --config');
 });
 
 test('a cluster is watched while a node joins it, and while one is removed', async () => {

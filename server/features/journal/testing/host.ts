@@ -8,10 +8,12 @@ import * as assert from 'uvu/assert';
 import { parseCrl } from '../../../../io/pki/x509/crl-reader.ts';
 import { copySqlite } from '../../../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../../../io/store/sql/sqlite-driver.ts';
+import { until } from '../../../../tools/rig/until.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import { AcmeClient } from '../../../testing/acme-client.ts';
 import type { Member } from '../../../testing/member.ts';
 import { type Start, withMembers } from '../../../testing/members.ts';
+import { fetchReports } from '../peer-report.ts';
 
 /** The files of a member. */
 export class Host {
@@ -109,6 +111,16 @@ export async function findings({ health }: Member, ...codes: string[]): Promise<
 
 export const problems = (member: Member) =>
   findings(member, 'data-loss', 'journal-held', 'journal-replaced', 'task-failing');
+
+export async function problemsAfterSync(member: Member): Promise<string[]> {
+  const node = member.engine.operator();
+  assert.ok(node !== 'stopped');
+  await until(
+    async () => (await fetchReports(node)).length > 0,
+    () => 'no peer has reported',
+  );
+  return problems(member);
+}
 
 export async function needsToken(member: Member): Promise<boolean> {
   return (await fetch(`${member.url}/admin/config`)).status === 401;

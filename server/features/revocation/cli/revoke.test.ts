@@ -112,7 +112,7 @@ test('a server rejection is printed with the fix, and the exit code is 1', async
   }
   const { code, err } = await akamuAt(await freeStablePort(), ['revoke', 'ab']);
   assert.is(code, 1);
-  assert.match(err, /start it with akamu serve/);
+  assert.match(err, /akamu serve --config/);
 });
 
 test("a serial number is accepted in any tool's format, and a reason by name or number", async () => {
