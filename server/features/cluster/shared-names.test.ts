@@ -5,7 +5,8 @@ import { fixSuite } from '../../testing/fixes.ts';
 import { FileNode } from './testing/file-node.ts';
 import { byName, withAddresses } from './testing/resolver.ts';
 
-const SHARED = ['127.0.0.1', '192.0.2.2'];
+/** No interface has an address of the reserved range 240.0.0.0/4. */
+const SHARED = ['127.0.0.1', '240.0.0.2'];
 
 const test = fixSuite();
 
