@@ -47,15 +47,23 @@ test("another node is started in the directory with its data, preferably the fil
   assert.match(await advice(), `start the node${serveIn(`'${root}/my ca'`)}`);
 });
 
-test('without its data, the advice says that a start creates a CA', async () => {
+test('if its data is in neither, the command has no directory, and the advice says why', async () => {
+  assert.match(await advice(), `creates a new CA${serveIn('DIR')}`);
+});
+
+test('the CA alone shows the directory, unless its path is absolute', async () => {
   put({ 'data/ca/cert.pem': '' });
-  assert.match(await advice(), `never run, create its CA with${serveIn(`'${root}/my ca'`)}`);
+  assert.match(await advice(), serveIn(`${root}/home`));
+  put({ '../my ca/ca.toml': `${DOWN}[[ca]]\ncert_file = "${root}/home/data/ca/cert.pem"` });
+  assert.match(await advice(), serveIn('DIR'));
+  put({ 'data/akamu.db': '' });
+  assert.match(await advice(), serveIn(`${root}/home`));
 });
 
 test('without a config file, akamu serve is advised only for an existing trial', () => {
   const defaults = loadConfig(undefined);
   assert.ok(defaults.ok);
-  const step = () => startAdvice(defaults, {});
+  const step = () => startAdvice(defaults);
   assert.not.match(JSON.stringify(step()), 'serve');
   assert.match(step().fix, '--config FILE');
   putNode('.');

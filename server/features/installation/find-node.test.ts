@@ -74,7 +74,7 @@ for (const file of ['akamu.toml', 'data/akamu.db']) {
 
 test('a command that passes over the service for a trial warns, unless it calls a URL', async () => {
   put({ 'data/akamu.db': '' });
-  const warning = `warning: using the trial node in ${root}/home/data, and not the installed service`;
+  const warning = `warning: using the trial data in ${root}/home/data, and not the installed service`;
   for (const line of ['status', 'backup a.db', 'backup a.db --server http://localhost:1']) {
     await find(line);
     assert.match(stderr, warning);
@@ -84,6 +84,14 @@ test('a command that passes over the service for a trial warns, unless it calls 
   assert.not.match(stderr, 'trial');
 });
 
+test("a user who cannot see the service's config file learns of the service too", async () => {
+  rmSync(config);
+  assert.ok((await find('status'))!.context.isService);
+  put({ 'data/akamu.db': '' });
+  assert.not((await find('status'))!.context.isService);
+  assert.match(stderr, 'and not the installed service');
+});
+
 test('without a service, a trial gets one line, and any other node none', async () => {
   const linesBeforeError = async () => {
     process.chdir(`${root}/home`);
@@ -91,10 +99,10 @@ test('without a service, a trial gets one line, and any other node none', async 
     return stderr.split('akamu status: error')[0]!.split('\n').slice(0, -1);
   };
   assert.equal(await linesBeforeError(), []);
-  rmSync(config);
+  rmSync(`${root}/etc`, { recursive: true });
   assert.equal(await linesBeforeError(), []);
   put({ 'data/akamu.db': '' });
-  assert.equal(await linesBeforeError(), [`using the trial node in ${root}/home/data`]);
+  assert.equal(await linesBeforeError(), [`using the trial data in ${root}/home/data`]);
   put({ 'akamu.toml': '' });
   assert.equal(await linesBeforeError(), []);
 });
@@ -105,7 +113,7 @@ test('serve says that it runs a trial, and warns if a service is installed', () 
     lines.push(`${level} ${message}`);
   const log = { info: logAs('info'), warn: logAs('warn') };
   logTrial(log, { ...thisSystem(), root });
-  rmSync(config);
+  rmSync(`${root}/etc`, { recursive: true });
   logTrial(log, { ...thisSystem(), root });
   assert.match(lines.join('|'), /^warn .*trial.*\|info .*trial/);
 });
