@@ -27,7 +27,7 @@ import type { SameHolder } from '../queries/same-holder.ts';
 import { statusBadge } from './certificates.ts';
 import { clientRows, eabKeyRow, renderRequester } from './requester.ts';
 import { renderSameHolder, renderSharedName, sameHolderSentence } from './same-holder.ts';
-import { renderSameKey } from './same-key.ts';
+import { renderSameKey, sameKeyNotice } from './same-key.ts';
 
 const REASONS: readonly Choice[] = (
   [
@@ -54,10 +54,11 @@ ${renewalDialogs(certificate, caList?.items ?? [], viewer)}
 ${canRevoke ? revocation(certificate, others) : undefined}`;
   return html`${heading(namesText(shownNames(certificate), 1) || serial, { parent: ['/certificates', 'Certificates'], actions })}
 ${revokedMs === null ? undefined : html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}. Reason: ${reason ?? 'unspecified'}.${sameHolderSentence(others)}</p>`}
-${others?.sameKey && renderSameKey(others.sameKey)}
+${others?.sameKey && sameKeyNotice(others.sameKey)}
 ${state === 'untrusted' ? html`<p class="notice"><b>Untrusted:</b> part of the chain that it was issued with is revoked, withdrawn or expired.</p>` : undefined}
 ${coverageGap && html`<p class="notice"><b>The old CA may have revoked this certificate:</b> ${coverageGap}. <span class="detail">Akamu treats it as valid. Import a fresh CRL from the old CA, revoke the certificate, or vouch for it: ${renderCommand('akamu cert vouch')}</span></p>`}
 ${renderDetails(contentsOf(certificate, viewer))}
+${others?.sameKey && renderSameKey(others.sameKey)}
 ${renderSameHolder(others)}
 ${renderSharedName(others)}
 <h2>Issuance</h2>

@@ -10,13 +10,17 @@ import { renderTable } from '../../../console/tables.ts';
 import { shownNames } from '../queries/names.ts';
 import type { SameKey } from '../queries/same-key.ts';
 
-export function renderSameKey({ items, isCapped, command }: SameKey): Html {
+export function sameKeyNotice({ items, isCapped, command }: SameKey): Html {
   const count = `${isCapped ? 'over ' : ''}${pluralize(items.length, 'valid certificate')}`;
+  return html`<p class="notice"><b>The compromised key is also in ${count},</b> listed on this page. <span class="detail">Revoke all certificates with this key: ${renderCommand(command)}</span></p>`;
+}
+
+export function renderSameKey({ items }: SameKey): Html {
   const rows = items.map((item) => [
     html`<a class="mono" href="${UI}/certificates/${item.serial}">${shortSerial(item.serial)}</a>`,
     namesText(shownNames(item)),
     dateTime(item.notAfterMs),
   ]);
-  return html`<p class="notice"><b>The compromised key is also in ${count}.</b> <span class="detail">Revoke all certificates with this key: ${renderCommand(command)}</span></p>
+  return html`<h2>Valid certificates with this key</h2>
 ${renderTable(['Serial', ['Names', 'wrap'], ['Expires', 'wrap']], rows)}`;
 }

@@ -2,7 +2,6 @@
 // command is not an error.
 
 import { distinctExplanations, withContext } from '../../../../core/lib/explanation.ts';
-import { isJsonObject } from '../../../../core/lib/json.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import {
   AdminFailure,
@@ -24,7 +23,7 @@ import { parseReason } from '../../ca/cli/reason.ts';
 import { fetchLive, queryOf } from '../../certificates/cli/certificates.ts';
 import { checkFilters, warnAboutFilters } from '../../certificates/cli/filters.ts';
 import type { CertificateItem } from '../../certificates/queries/certificates.ts';
-import { revokeCertificate } from './revoke.ts';
+import { isUnlisted, revokeCertificate } from './revoke.ts';
 import { warnOfLostFiles } from './revoke-serial.ts';
 import { warnOfSameKeys } from './same-key.ts';
 import { MAX_REVOKED, PREVIEW, previewSelection } from './selection.ts';
@@ -132,9 +131,4 @@ async function revokeFound(
     reason,
   );
   return result.failed.length === 0;
-}
-
-/** Such a revocation is stored, so running the command again would skip it. */
-function isUnlisted({ answer }: AdminFailure): boolean {
-  return isJsonObject(answer) && answer['code'] === 'not_published';
 }

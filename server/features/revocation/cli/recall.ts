@@ -3,6 +3,7 @@
 // Never here: carrying out a recall (server/features/revocation/recall-job.ts).
 
 import { DAY_MS, pluralize } from '../../../../core/lib/time.ts';
+import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { formatDate, shellWord } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
 import {
@@ -20,7 +21,7 @@ import {
   UsageError,
 } from '../../../cli/command.ts';
 import { formatTimestamp, showFound } from '../../../cli/search-results.ts';
-import { confirm, findServer, show } from '../../../cli/server-command.ts';
+import { confirm, findServer, show, warn } from '../../../cli/server-command.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { fetchLive, queryOf } from '../../certificates/cli/certificates.ts';
 import { checkFilters } from '../../certificates/cli/filters.ts';
@@ -36,6 +37,10 @@ const MAX_CERTIFICATES = 1_000_000;
 /** The interval between progress messages. */
 const PROGRESS_MS = 5_000;
 const TITLES = ['RECALL', 'WAITING', 'REPLACED', 'REVOKED', 'TOTAL', 'REVOCATION'];
+const KEYS_STAY_USABLE = {
+  problem: 'a key is blocked only once its certificate is revoked, so a renewal may keep it',
+  fix: 'make sure that these clients renew with new keys',
+};
 
 export async function startRecall(values: OptionValues, context: Context): Promise<ExitCode> {
   const query = queryOf(values);
@@ -80,6 +85,7 @@ export async function startRecall(values: OptionValues, context: Context): Promi
     `${pluralize(recalled, 'certificate')} recalled as ${name}; track progress with: akamu recall list\n`,
   );
   if (values.has('json')) show(values, context, { recall: name, recalled, unlisted }, () => '');
+  if (reason === REVOCATION_REASONS.keyCompromise) warn(context, KEYS_STAY_USABLE);
   await warnOfSameKeys(server, context, serials, reason);
   if (unlisted === undefined) return EXIT.ok;
   const { count, cause, fix } = unlisted;

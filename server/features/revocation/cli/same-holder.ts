@@ -16,7 +16,15 @@ export async function fetchSameHolder(
   context: Context,
 ): Promise<SameHolder | undefined> {
   try {
-    return await callRoute(server, 'GET /admin/certs/{serial}/same-holder', { serial }, 'items');
+    const found = await callRoute(
+      server,
+      'GET /admin/certs/{serial}/same-holder',
+      { serial },
+      'items',
+    );
+    // The revocation's own response has that member.
+    const { sameKey: _, ...sameHolder } = found;
+    return sameHolder;
   } catch (error) {
     if (!(error instanceof AdminFailure)) throw error;
     // An older server does not have the route.

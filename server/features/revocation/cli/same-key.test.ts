@@ -60,6 +60,16 @@ test('a revocation by serial number or file prints a command that revokes the ot
   assert.match(await shell(node, 'akamu cert show wiki.crt'), /state +valid/);
 });
 
+test('so does a revocation that fails because no CRL lists it', async () => {
+  const serial = await shareKey('web', 'mail');
+  node.edit((text) => `${text.replace(/\/(key|cert)\.pem/g, '/new/$1.pem')}id = "new"\n`);
+  node.edit((text) => `${text}[server]\ncluster_secret_file = "data/ca/cluster-secret.pem"\n`);
+  await node.restart();
+  const { code, err } = await node.run('revoke', serial, ...COMPROMISE.split(' '));
+  assert.equal([code, warnedOf(err)], [1, ['mail']]);
+  assert.match(err, 'no CRL lists it');
+});
+
 for (const command of ['cert revoke', 'recall start --revoke-in 1']) {
   test(`${command} with a filter warns once for each key, of those that it leaves`, async () => {
     await shareKey('web1', 'web2', 'mail');
@@ -69,6 +79,13 @@ for (const command of ['cert revoke', 'recall start --revoke-in 1']) {
     assert.equal([warnedOf(output), output.match(COMMAND)!.length], [['mail', 'vpn'], 2]);
   });
 }
+
+test('a recall says that a renewal may keep the key', async () => {
+  await shareKey('web');
+  const recall = 'akamu recall start --name web';
+  assert.not.match(await shell(node, recall), 'new keys');
+  assert.match(await shell(node, `${recall} ${COMPROMISE}`), 'renew with new keys');
+});
 
 test("the API's response and the console's page name them too", async () => {
   const serial = await shareKey('web', 'mail');
