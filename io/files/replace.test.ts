@@ -187,10 +187,13 @@ test('where chmod is refused or ignored, a large file may be as open as before, 
     await inheritOnShare(0o777, 0o777, chmod);
     await inheritOnShare(0o640, 0o600, chmod);
     for (const fixed of [0o660, 0o644])
-      assert.match(await inheritOnShare(0o640, fixed, chmod).catch(String), 'open to more users');
+      assert.match(
+        String(await inheritOnShare(0o640, fixed, chmod).catch(String)),
+        'open to more users',
+      );
   }
   const failure = inheritOnShare(0o640, 0o600, () => throwSystemError('EIO'));
-  assert.match(await failure.catch(String), 'EIO');
+  assert.match(String(await failure.catch(String)), 'EIO');
 });
 
 test('any other file is not replaced where it cannot keep its mode', async () => {

@@ -106,7 +106,7 @@ export async function checkReplacement(
   if (earlier.hasLostData) {
     throw new OperatorError({
       problem: `${file} has changes that the database has lost`,
-      fix: 'restore it, or choose another name',
+      fix: "restore it, unless those are a thief's changes, or choose another name",
     });
   }
   if (earlier.hasFiles && next.sealed === undefined) {

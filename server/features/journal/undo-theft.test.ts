@@ -41,7 +41,7 @@ test("the thief's revocation is undone, and their certificate stays revoked", as
   for (const name of readdirSync(b.data))
     if (name.startsWith('akamu.db')) rmSync(join(b.data, name));
   await shell(a, 'akamu restore akamu.backup --force');
-  assert.match(await shell(a, 'akamu journal forget'), /move their databases away.* discard/);
+  assert.match(await shell(a, 'akamu journal forget'), /their databases moved away.* discard/);
   await Promise.all([a.start(), b.start()]);
   const advice = await shell(b, 'akamu journal held');
   assert.match(advice, ours);

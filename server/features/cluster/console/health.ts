@@ -275,7 +275,7 @@ function setupProblems(status: ClusterStatus): readonly Problem[] {
     ...(status.ready && status.needsPeer ? [alone] : []),
     ...(urlError === '' ? [] : [brokenUrl]),
     ...sharedNames.map((subject): Problem => {
-      const text = `${subject} has several addresses, but has led only to this node, which knows no other`;
+      const text = `${subject} has several addresses, but has led only to this node, so others may be serving with separate data`;
       return { code: 'peer-name-shared', subject, text, ...SHARED_NAME_FIX };
     }),
     ...members.filter(isSkewed).map(
