@@ -1,7 +1,8 @@
 // Backups. A backup is a SQLite file with the node's tables, whichever database the node uses.
 // It can be opened with the sqlite3 program, and may also contain an encrypted bundle of files.
 // Invariant: a backup gets its final name only once verified and synced. It is created private, and
-// is never more open than the file that it replaces. Never here: which files are bundled (server/features/backup/node-files.ts).
+// is never more open than the file that it replaces.
+// Never here: which files are bundled (server/features/backup/node-files.ts).
 
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, readSync, renameSync, rmSync, statSync } from 'node:fs';
