@@ -103,8 +103,9 @@ test('responses about certificates, accounts, orders and the logs match their sc
     await api.ok('GET', `/admin/certs/${signed['serial']}`);
     await api.ok('POST', '/admin/certs/sign', { csr, renews: signed['serial'] });
     await api.ok('POST', '/admin/certs/preview', { keyType: 'rsa:2048', renews: signed['serial'] });
-    await api.ok('GET', `/admin/certs/${signed['serial']}/same-holder`);
     await api.fails('issuance_denied', 'POST', '/admin/certs/sign', { csr, names, days: 999 });
+    await api.ok('POST', '/admin/revoke', { serial: signed['serial'], reason: 1 });
+    await api.ok('GET', `/admin/certs/${signed['serial']}/same-holder`);
     for (const format of ['pem', 'pkcs12']) {
       await api.ok('POST', '/admin/certs/create', { names, keyType: 'ec:P-256', format });
     }
