@@ -1,5 +1,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { last } from '../../../crdt/lattice.ts';
+import { changedMetadata } from '../../../crdt/metadata.ts';
+import { reincarnate } from '../../../crdt/replica.ts';
 import { toBase64Url, toUtf8 } from '../../../lib/bytes.ts';
 import type { Identifier } from '../../../lib/names/identifier.ts';
 import { Client, type JsonBody, path, type Reply, read } from '../../../testing/client.ts';
@@ -7,6 +10,7 @@ import { accepted, refused } from '../../../testing/expect.ts';
 import { encodeCsr, PRIMITIVES, plainIssue, Rig } from '../../../testing/rig.ts';
 import type { IssueRequest } from '../../ca/issuance.ts';
 import { ACME_LIMITS } from '../limits.ts';
+import { CERTIFICATE } from '../records/kinds.ts';
 
 const NAMES: readonly Identifier[] = [
   { type: 'dns', value: 'a.example.com' },
@@ -281,6 +285,26 @@ test('an issue request repeated after a restart is identical to the original', (
   const revived = new Rig({ database: fixture.rig.database, issuer: (r) => void again.push(r) });
   assert.ok(revived.node.ready);
   assert.equal(again, fixture.issued);
+});
+
+test('a certificate that is issued again after a restore keeps the recall from the journal', () => {
+  const { rig, client, order } = createFixture();
+  rig.issuer = () => undefined;
+  client.begin(path(order['finalize']), { csr: CSR });
+  const backup = new Map(rig.database);
+  const { database } = new Rig({ database: new Map(backup) });
+  const [key, issued] = [...database].find(([, { kind }]) => kind === 'certificate')!;
+  const recall = last(undefined, CERTIFICATE.stored(issued, 'made')!.at, {
+    id: 'incident',
+    atMs: 1,
+    reason: 0,
+  });
+  const replayed = reincarnate(rig.node.context.replica, 'node-a.replay');
+  const restored = new Rig({
+    database: backup.set(key, { ...issued, fields: { recall } }),
+    metadata: changedMetadata(undefined, replayed) as ReadonlyMap<string, string>,
+  });
+  assert.equal(restored.record('certificate', issued.id).fields, { ...issued.fields, recall });
 });
 
 /** The issue request for the fixture's order, read from the database. */

@@ -206,13 +206,14 @@ function leaveToLogNodes(tx: Transaction, policy: Policy, order: Draft): boolean
 /**
  * The serial number is a function of order and CSR, so in a cluster another node may have issued
  * the same certificate, and even revoked it: then there is a record to join, which has to be read.
+ * So may a single node before a restore, whose journal has put back a recall under a new origin.
  */
 function writeCertificate(
   tx: Transaction,
   serial: string,
   fields: Patch<typeof CERTIFICATE>,
 ): void {
-  if (tx.isSingleNode) tx.create(CERTIFICATE, serial, fields);
+  if (tx.isSingleNode && tx.replica.seen.size === 0) tx.create(CERTIFICATE, serial, fields);
   else tx.put(CERTIFICATE, serial, fields);
 }
 
