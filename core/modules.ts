@@ -6,6 +6,7 @@ import { acme } from './features/acme/module.ts';
 import { auditLog } from './features/audit/module.ts';
 import { ca } from './features/ca/module.ts';
 import { cluster } from './features/cluster/module.ts';
+import { enrollment } from './features/enrollment/module.ts';
 import { issuanceLog } from './features/issuance-log/module.ts';
 import { journal } from './features/journal/module.ts';
 import { notifications } from './features/notifications/module.ts';
@@ -24,6 +25,7 @@ const MODULES = [
   auditLog,
   operators,
   acme,
+  enrollment,
   revocation,
   ca,
   notifications,

@@ -1,8 +1,8 @@
 // Keeps the latest reason why each peer URL cannot be contacted, worded so that an operator knows
 // what to do. An entry is cleared once the expected node responds.
 
+import { putLatest } from '../../core/lib/bounded-map.ts';
 import { ExplainedError } from '../../core/lib/explanation.ts';
-import { putLatest } from '../bounded-map.ts';
 
 /** More than a configuration can list. */
 const MAX_URLS = 512;

@@ -17,14 +17,10 @@ import { abandonCrl, concludeCrl } from './certificates/crl.ts';
 import { receiveForwarded } from './forwarding/forwarding.ts';
 import { receiveRedemption } from './forwarding/redeem.ts';
 import { answerRedemption } from './forwarding/redeem-issuer.ts';
+import { takeDirectAnswer } from './issuance/direct.ts';
 import { heldOrdersJob, isOrderHeld } from './issuance/held-orders.ts';
 import { loadForGate } from './issuance/issue.ts';
-import {
-  issueManually,
-  previewManually,
-  resolveManually,
-  takeManualAnswer,
-} from './issuance/manual.ts';
+import { issueManually, previewManually, resolveManually } from './issuance/manual.ts';
 import { recordOwnCertificate } from './issuance/own-certificate.ts';
 import { isBackingOff, postpone, retryJob } from './issuance/signer-outage.ts';
 import { ACME_LIMITS } from './limits.ts';
@@ -57,7 +53,7 @@ import { crlsOf, ratesOf, reusableOf } from './state.ts';
 import { busyAnswer, problemAnswer } from './web/answer.ts';
 import { problem } from './web/problem.ts';
 
-/** An operator who issues by hand is waiting, and can try again or ask another node. */
+/** The sender of a direct request is waiting, and can try again or ask another node. */
 const NO_SIGNER = {
   ok: false,
   problem: 'serverInternal',
@@ -142,10 +138,10 @@ export const acme = defineModule<AcmeApp>()({
     request: handleRequest,
     validated: concludeValidation,
     issued: (tx, input) => {
-      if (!takeManualAnswer(tx, input.order, input.result)) concludeIssuance(tx, input);
+      if (!takeDirectAnswer(tx, input.order, input.result)) concludeIssuance(tx, input);
     },
     unsigned: (tx, input) => {
-      if (!takeManualAnswer(tx, input.order, NO_SIGNER)) postpone(tx, input);
+      if (!takeDirectAnswer(tx, input.order, NO_SIGNER)) postpone(tx, input);
     },
     'crl-unsigned': abandonCrl,
     'crl-built': (tx, { ca, number, der, unnoted = [] }) => {

@@ -16,6 +16,7 @@ import { progressOf } from './forwarding/forwarding.ts';
 import { redeem } from './forwarding/redeem.ts';
 import { HeldProblem, isAccountHeld } from './held.ts';
 import type { Policy } from './policy.ts';
+import { NO_KEY } from './records/enrolled.ts';
 import { LOST_KEY } from './records/journal-rules.ts';
 import { accountKey, accountStatus } from './records/records.ts';
 import type { Outcome } from './web/answer.ts';
@@ -158,6 +159,9 @@ function findAccount(tx: Transaction, kid: string): Draft {
     throw problem('accountDoesNotExist', detail, STALE);
   }
   requireValid(tx, account);
+  if (accountKey(account).thumbprint === NO_KEY.thumbprint) {
+    throw problem('unauthorized', 'this account enrolled over EST, and has no key to sign with');
+  }
   if (accountKey(account).thumbprint === LOST_KEY.thumbprint) {
     const detail = `unknown account: a restore has lost the latest key of account "${id}"; ${REGISTER}`;
     throw problem('accountDoesNotExist', detail, STALE);

@@ -15,7 +15,7 @@ export interface IssueRequest {
   /** The id of the issuing `[[ca]]`. */
   readonly ca: string;
   readonly order: string;
-  /** Canonical and sorted; equal to the names of the CSR, unless the request is manual. */
+  /** Canonical and sorted; equal to the names of the CSR, unless `isManual` is set. */
   readonly identifiers: readonly Identifier[];
   /** DER of the CSR, unpadded base64url, as the client sent it. */
   readonly csr: string;
@@ -26,9 +26,9 @@ export interface IssueRequest {
   readonly terms?: CertificateTerms;
   /** For a Merkle Tree Certificate, once its entry is in the log. */
   readonly proof?: LogProof;
-  /** An operator chose the names, so only the key of the CSR counts. */
+  /** The request has no order, and its names are already chosen, so only the key of the CSR counts. */
   readonly isManual?: true;
-  /** For a manual request without a `cn` identifier: one of its SANs, spelled as requested. */
+  /** For such a request without a `cn` identifier: one of its SANs, spelled as requested. */
   readonly commonName?: string | undefined;
   /** For a manual renewal: the stored certificate whose subject is copied, as base64 DER. */
   readonly subjectFrom?: string;

@@ -4,6 +4,7 @@
 // extensions are ignored, even if malformed. Never here: whether the names match the order.
 
 import { hash } from 'node:crypto';
+import { putLatest } from '../../../core/lib/bounded-map.ts';
 import type { Reading } from '../../../core/lib/json.ts';
 import { type DeviceName, splitDeviceName } from '../../../core/lib/names/device.ts';
 import {
@@ -16,7 +17,6 @@ import {
 import { canonicalIp } from '../../../core/lib/names/ip-address.ts';
 import { ACME_TYPES } from '../../../core/lib/names/name-types.ts';
 import type { CsrInfo } from '../../../core/lib/primitives.ts';
-import { putLatest } from '../../bounded-map.ts';
 import {
   type CsrParts,
   type Field,

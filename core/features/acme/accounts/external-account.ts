@@ -17,7 +17,7 @@ import type { Patch } from '../../../crdt/kind.ts';
 import { first, last, MAX_SET_MEMBERS, registerValue } from '../../../crdt/lattice.ts';
 import type { Draft } from '../../../crdt/record.ts';
 import { featureGate } from '../../../gossip/versions/gates.ts';
-import { equalBytes, fromBase64Url, toBase64Url } from '../../../lib/bytes.ts';
+import { equalBytes, fromBase64Url, toBase64Url, toUtf8 } from '../../../lib/bytes.ts';
 import type { Json } from '../../../lib/json.ts';
 import { LIMITS } from '../../../lib/limits.ts';
 import type { KeyInfo } from '../../../lib/primitives.ts';
@@ -47,7 +47,8 @@ import { problem, STALE } from '../web/problem.ts';
 /** The binding as it is stored in an account. */
 export interface Binding extends EabPolicy {
   readonly kid: string;
-  readonly jws: Json;
+  /** Absent if a device sent the secret as its password. */
+  readonly jws?: Json;
   /** The key was shared, so its use by other accounts does not revoke this one. */
   readonly isShared?: true;
 }
@@ -71,46 +72,72 @@ export function bindExternalAccount(
     );
   }
   const inner = parseExternalAccountBinding(binding, jws);
-  const id = externalKeyId(tx.primitives, inner.kid);
-  const record = tx.get('eab', id);
-  const secret = secretOf(tx, inner.kid, record);
+  const secret = secretOf(tx, inner.kid, keyRecord(tx, inner.kid));
   if (secret === undefined) {
     const detail = 'the EAB key is unknown or disabled; ask for a new one';
     throw problem('unauthorized', detail, STALE);
   }
   verifyExternalAccountBinding(inner, key.thumbprint, secret, tx.primitives);
+  const bound = { ...bindingFor(tx, inner.kid, account), jws: binding };
+  useKey(tx, bound, account);
+  return bound;
+}
+
+/** The MAC of `text` under the first characters of a key's secret; undefined if there is no such key. */
+export function macWithSecret(
+  tx: Transaction,
+  kid: string,
+  characters: number,
+  text: string,
+): Uint8Array | undefined {
+  const secret = secretOf(tx, kid, keyRecord(tx, kid));
+  const start = secret && toUtf8(toBase64Url(secret).slice(0, characters));
+  return start && tx.primitives.hmac('sha256', start, text);
+}
+
+/** What an account gets from a key whose secret it has proved. Throws a Problem, and writes nothing. */
+export function bindingFor(tx: Transaction, kid: string, account: string): Binding {
+  const record = keyRecord(tx, kid);
   if (record !== undefined && isWithdrawn(record)) {
     throw problem('unauthorized', 'the EAB key was revoked; ask for a new one');
   }
   const { grants, profile } = eabPolicyOf(record);
-  if (isUnenforceable(tx, inner.kid, profile)) {
+  if (isUnenforceable(tx, kid, profile)) {
     const detail =
       'this EAB key imposes a profile, which not all cluster nodes support yet; ' +
       "ask the CA's operator to finish upgrading";
     throw problem('serverInternal', detail, { status: 503 });
   }
-  // Grants belong to the secret that was created with them, not to one from a config file.
-  const isListed = policy.eabKeys.has(inner.kid) || entriesOf(record).length > 0;
-  const bound = {
-    kid: inner.kid,
-    jws: binding,
-    ...(grants && !isListed && { grants }),
-    ...(profile !== undefined && { profile }),
-  };
-  if (isUsedUp(tx, inner.kid, record, account)) {
+  if (isUsedUp(tx, kid, record, account)) {
     throw problem('unauthorized', 'the EAB key has already been used; ask for a new one');
   }
-  if (isHeld(tx, inner.kid, secret, account)) throw new HeldProblem('this EAB key');
+  if (isHeld(tx, kid, record, account)) throw new HeldProblem('this EAB key');
+  // Grants belong to the secret that was created with them, not to one from a config file.
+  const isListed = tx.policy.eabKeys.has(kid) || entriesOf(record).length > 0;
+  return {
+    kid,
+    ...(grants && !isListed && { grants }),
+    ...(profile !== undefined && { profile }),
+    ...(isSharedKey(tx, kid, record) && { isShared: true }),
+  };
+}
+
+/** Records that a new account has used a key. */
+export function useKey(tx: Transaction, { kid, isShared }: Binding, account: string): void {
+  const record = keyRecord(tx, kid);
+  if (record !== undefined && isForMany(record)) return;
   const initial = initialFields(tx, record);
-  if (record !== undefined && isForMany(record)) return { ...bound, isShared: true };
-  if (policy.sharedEabKeys?.has(inner.kid)) {
-    tx.put(EAB, id, { ...initial, status: 'active' });
-    return { ...bound, isShared: true };
-  }
-  const user = record && registerMember(record, 'used', 'account');
-  const use = user === undefined && { used: first(tx.timestamp(), { account }) };
-  tx.put(EAB, id, { ...initial, status: 'active', ...use });
-  return bound;
+  const isFirstUse = !isShared && EAB.stored(record, 'used') === undefined;
+  const use = isFirstUse && { used: first(tx.timestamp(), { account }) };
+  tx.put(EAB, externalKeyId(tx.primitives, kid), { ...initial, status: 'active', ...use });
+}
+
+function keyRecord(tx: Transaction, kid: string): Draft | undefined {
+  return tx.get(EAB.name, externalKeyId(tx.primitives, kid));
+}
+
+function isSharedKey(tx: Transaction, kid: string, record: Draft | undefined): boolean {
+  return (record !== undefined && isForMany(record)) || tx.policy.sharedEabKeys?.has(kid) === true;
 }
 
 /** Whether the key is for one account, and another one has used it. */
@@ -120,19 +147,19 @@ function isUsedUp(
   record: Draft | undefined,
   account: string,
 ): boolean {
-  if (record === undefined || isForMany(record) || tx.policy.sharedEabKeys?.has(kid)) return false;
+  if (record === undefined || isSharedKey(tx, kid, record)) return false;
   const user = registerMember(record, 'used', 'account');
   return user !== undefined && user !== account;
 }
 
-/** Whether a held journal entry revokes the key, uses it up, or withdraws this secret. */
-function isHeld(tx: Transaction, kid: string, secret: Uint8Array, account: string): boolean {
+/** Whether a held journal entry revokes the key, uses it up, or withdraws its secret. */
+function isHeld(tx: Transaction, kid: string, record: Draft | undefined, account: string): boolean {
   const id = externalKeyId(tx.primitives, kid);
   const after = afterHeld(tx, [{ kind: EAB.name, id }])?.get(EAB.name, id);
   if (after === undefined) return false;
   if (isWithdrawn(after) || isUsedUp(tx, kid, after, account)) return true;
-  const current = secretOf(tx, kid, after);
-  return current === undefined || !equalBytes(current, secret);
+  const [secret, later] = [secretOf(tx, kid, record), secretOf(tx, kid, after)];
+  return secret === undefined || later === undefined || !equalBytes(later, secret);
 }
 
 /**

@@ -53,7 +53,7 @@ export function grantError(policy: Policy, grant: string): string | undefined {
 }
 
 /** Only the section for operators counts here. The gate applies the account's own name policy. */
-function operatorRuleViolation({ rules }: Policy, name: Identifier): string | undefined {
+export function operatorRuleViolation({ rules }: Policy, name: Identifier): string | undefined {
   const own = rules?.accounts.get(MANUAL);
   return (
     own && constraintViolation([{ permitted: own.permitted ?? {}, excluded: own.excluded }], name)

@@ -52,7 +52,7 @@ export interface SubjectKey {
   readonly isCompromised: boolean;
 }
 
-/** For an ACME order or an operator. Undefined stands for a record that is missing or unreadable. */
+/** For an account or an operator. Undefined stands for a record that is missing or unreadable. */
 export interface OrderApplication {
   readonly for: 'order' | 'manual';
   readonly policy: Policy;

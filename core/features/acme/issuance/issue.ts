@@ -1,4 +1,4 @@
-// Takes an order or a manual request to the signer: loads what the gate (gate.ts) needs, asks it, and
+// Takes an order or a direct request to the signer: loads what the gate (gate.ts) needs, asks it, and
 // emits the `issue` effect.
 // Invariant: no other file emits that effect (tools/repo/gate.test.ts).
 
@@ -72,43 +72,61 @@ export function checkOrderAtGate(
   );
 }
 
-/** A certificate that an operator requests (manual.ts). */
-export interface ManualRequest {
+/** A request without an order (direct.ts). */
+export interface DirectRequest {
   readonly request: IssueRequest;
   readonly profile: string | undefined;
   readonly key: Omit<SubjectKey, 'isCompromised'>;
+}
+
+/** An account, and the EAB key whose grants stand in for challenges. */
+export interface Grantee {
+  readonly account: Draft;
+  readonly grantedBy: string;
 }
 
 /** Stands in for the account of a manual request. It is never stored. */
 export const MANUAL_ACCOUNT: Draft = { kind: 'account', id: MANUAL, fields: {} };
 
 /** Like `requestCertificate`. No name was validated, so CAA is checked for all of them. */
-export function requestManualCertificate(
+export function requestDirectCertificate(
   tx: Transaction,
-  manual: ManualRequest,
+  direct: DirectRequest,
+  grantee: Grantee | undefined,
 ): Denial | undefined {
-  const denial = manualDenial(tx, manual);
+  const denial = directDenial(tx, direct, grantee);
   if (denial !== undefined) return denial;
-  const { request } = manual;
+  const { request } = direct;
   // An email address in a subject is a contact, which CAA does not cover.
   const commonNames = keptSubjectNames(request)?.filter(({ type }) => type === 'cn') ?? [];
   const identifiers = [...request.identifiers, ...commonNames];
-  const caa = unprovenCaaQuestions(tx.policy, { ...request, identifiers }, MANUAL);
+  const account = grantee?.account.id ?? MANUAL;
+  const caa = unprovenCaaQuestions(tx.policy, { ...request, identifiers }, account);
   tx.emit({ kind: 'issue', request, caa });
   return undefined;
 }
 
-/** Asks the gate about a manual request, under the current policy and records. */
-export function manualDenial(tx: Transaction, manual: ManualRequest): Denial | undefined {
+/**
+ * Asks the gate about a direct request, under the current policy and records. A grantee's request
+ * counts as its order, and any other as an operator's.
+ */
+export function directDenial(
+  tx: Transaction,
+  direct: DirectRequest,
+  grantee?: Grantee,
+): Denial | undefined {
   const { policy, now } = tx;
-  const { request, profile } = manual;
+  const { request, profile } = direct;
   const { ca, identifiers, terms } = request;
-  const account = { record: MANUAL_ACCOUNT, status: 'valid' } as const;
-  const key = { ...manual.key, isCompromised: !!compromiseRefusal(tx, manual.key.spkiHash) };
-  const held = heldSubject(tx, MANUAL_ACCOUNT, undefined, key.spkiHash);
+  const { account: record = MANUAL_ACCOUNT, grantedBy } = grantee ?? {};
+  const status = grantee ? accountStatus(tx, record) : 'valid';
+  const account = { record, status, eabKey: eabRecordOf(tx, record) };
+  const applicant = { for: grantee ? 'order' : 'manual', account, grantedBy } as const;
+  const key = { ...direct.key, isCompromised: !!compromiseRefusal(tx, direct.key.spkiHash) };
+  const held = heldSubject(tx, record, grantedBy, key.spkiHash);
   const subjectNames = keptSubjectNames(request);
   return gate(
-    { for: 'manual', policy, ca, identifiers, account, profile, terms, key, subjectNames, held },
+    { ...applicant, policy, ca, identifiers, profile, terms, key, subjectNames, held },
     now.wallMs,
   );
 }

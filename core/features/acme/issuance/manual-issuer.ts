@@ -2,20 +2,20 @@
 // Invariant: to an operator who is limited to some CAs, the others look as if they did not exist.
 
 import { isWithin } from '../../../lib/role.ts';
-import { type CaPolicy, issuingCa } from '../../ca/policy.ts';
-import { LOG_CA } from '../../issuance-log/contract.ts';
+import { issuingCa } from '../../ca/policy.ts';
 import type { Transaction } from '../app.ts';
 import {
-  type Choice,
   chosenIssuer,
   configuredId,
   hasDirectory,
+  type Issuer,
   takesOrders,
 } from '../orders/profile.ts';
 import { holderOf } from '../records/certificate-holder.ts';
 import { CERTIFICATE } from '../records/kinds.ts';
 import { type CertificateSpec, certificateSpec, issuedCertificate } from '../records/records.ts';
 import { problem } from '../web/problem.ts';
+import { requireDirectIssuer } from './direct.ts';
 import { MANUAL_ACCOUNT } from './issue.ts';
 
 export interface IssuerRequest {
@@ -28,9 +28,7 @@ export interface IssuerRequest {
   readonly renews?: string | undefined;
 }
 
-interface ManualIssuer {
-  readonly ca: CaPolicy;
-  readonly choice: Choice | undefined;
+interface ManualIssuer extends Issuer {
   readonly renewed: CertificateSpec | undefined;
 }
 
@@ -53,9 +51,7 @@ export function manualIssuer(tx: Transaction, request: IssuerRequest): ManualIss
   if (!isWithin(cas, ca.id)) {
     throw problem('invalidProfile', `the profile "${choice?.name}" belongs to another CA`);
   }
-  if (ca.id === LOG_CA && ca.chainPem === '') {
-    throw problem('invalidProfile', 'Merkle Tree certificates can only be ordered through ACME');
-  }
+  requireDirectIssuer(ca);
   return { choice, ca, renewed };
 }
 

@@ -28,6 +28,11 @@ export interface Choice {
   readonly profile: Profile;
 }
 
+export interface Issuer {
+  readonly ca: CaPolicy;
+  readonly choice: Choice | undefined;
+}
+
 /** The profiles of a directory, in the order of the config file. */
 export function profilesIn(policy: Policy, { ca, profile: only }: Scope): readonly Choice[] {
   return [...(policy.profiles ?? [])]
@@ -106,7 +111,7 @@ export function chosenIssuer(
   call: Pick<Call, 'tx' | 'policy' | 'scope'>,
   account: Draft,
   requested: string | undefined,
-): { readonly ca: CaPolicy; readonly choice: Choice | undefined } {
+): Issuer {
   const { tx, policy, scope = {} } = call;
   if (!takesOrders(policy, scope)) throw problem('malformed', notIssuing(scope), { status: 403 });
   const imposed = imposedProfile(policy, account, eabRecordOf(tx, account), requested);

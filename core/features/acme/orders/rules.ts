@@ -25,6 +25,11 @@ import type { Call } from '../request.ts';
 import { ratesOf } from '../state.ts';
 import { type Problem, problem } from '../web/problem.ts';
 
+/** What rate limits need of a request. */
+export type LimitedCall = Pick<Call, 'tx' | 'policy'> & {
+  readonly web: Pick<Call['web'], 'client'>;
+};
+
 /** The rules that apply to an account, most specific first. */
 function rulesFor({ rules }: Policy, account: Draft): readonly Rules[] {
   if (rules === undefined) return [];
@@ -107,7 +112,7 @@ function policyViolation(limits: readonly NameConstraints[], name: Identifier): 
  * Pre-authorizations have the same limits but are counted separately. Queued orders count too.
  */
 export function enforceOrderLimits(
-  { tx, policy, web }: Call,
+  { tx, policy, web }: LimitedCall,
   account: Draft,
   names: readonly Identifier[],
   what: 'orders' | 'authorizations' = 'orders',
@@ -150,7 +155,7 @@ export function enforceOrderLimits(
 
 /** An account can make its own certificates due, by revoking them, so exemptions are limited too. */
 export function hasExemptionsLeft(
-  { tx }: Call,
+  { tx }: LimitedCall,
   account: string,
   names: readonly Identifier[],
 ): boolean {
@@ -161,7 +166,7 @@ export function hasExemptionsLeft(
 }
 
 /** Throws rateLimited if the client has reached its hourly limit of new accounts. */
-export function enforceAccountLimit({ tx, policy, web }: Call): void {
+export function enforceAccountLimit({ tx, policy, web }: LimitedCall): void {
   const rates = ratesOf(tx.node);
   const limit = policy.rules?.clientAccountsPerHour;
   if (limit === undefined || web.client === undefined) return;

@@ -6,11 +6,13 @@
 // LIMITS.rates keys, the least recently used counters are dropped.
 // Invariant: a counted record counts for at least an hour, and at most an hour plus one slot.
 
+import { asString, registerMember } from '../../../crdt/fields.ts';
 import type { StoredRecord } from '../../../crdt/record.ts';
 import { type Identifier, identifierKey } from '../../../lib/names/identifier.ts';
 import { mailboxOf } from '../../../lib/names/mail-address.ts';
 import type { Now } from '../../../lib/time.ts';
 import { IMPORTED } from '../../ca/imported.ts';
+import { enrollmentOf } from './enrolled.ts';
 import { ACCOUNT, CERTIFICATE } from './kinds.ts';
 import { authorizationSpec, certificateSpec, issuedMsOf, MANUAL, orderSpec } from './records.ts';
 import { SERVER } from './server-account.ts';
@@ -110,7 +112,12 @@ function keysOf(record: StoredRecord, nowMs: number): readonly RateKey[] {
     if (!CERTIFICATE.read(record, 'made') || issuedMsOf(record) < nowMs - HOUR_MS) return [];
     const { account, identifiers, order, renewalOf = order } = certificateSpec(record);
     const isOrdered = ![SERVER, MANUAL, IMPORTED].includes(account) && renewalOf === order;
-    return isOrdered ? identifiers.map((name) => `issued ${identifierKey(name)}` as const) : [];
+    if (!isOrdered) return [];
+    const issued = identifiers.map((name) => `issued ${identifierKey(name)}` as const);
+    if (enrollmentOf(record) === undefined) return issued;
+    // It has no order record, so it also counts as its own order.
+    const client = asString(registerMember(record, 'made', 'client'));
+    return [...issued, ...orderRateKeys(account, identifiers, client)];
   }
   if (record.kind === 'authorization') {
     const { account, identifier, createdMs, alone } = authorizationSpec(record);

@@ -1,8 +1,8 @@
 // How far each recent client got on its way to a certificate, whatever stopped it.
 // Invariant: a client counts once, a certificate ends the finding, and memory is bounded.
 
+import { putLatest } from '../../../../core/lib/bounded-map.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
-import { putLatest } from '../../../../io/bounded-map.ts';
 import { type ClientFailure, MAX_CLIENTS, mostCommon } from './tally.ts';
 
 export type Step = 'handshake' | 'nonce' | 'account' | 'order' | 'challenge' | 'certificate';

@@ -1,7 +1,7 @@
 // The latest outcome of each recent client, for one kind of request or validation.
 // Invariant: a client counts once however often it tries, and memory is bounded.
 
-import { putLatest } from '../../../../io/bounded-map.ts';
+import { putLatest } from '../../../../core/lib/bounded-map.ts';
 import { sanitizeLine } from '../../../../io/printable.ts';
 import { groupBy } from '../../../api/find.ts';
 

@@ -1,7 +1,7 @@
 // Counts passed and failed validations by node and challenge type.
 
 import { OFFERED_TYPES } from '../../../../core/features/acme/contract/validation.ts';
-import { putLatest } from '../../../../io/bounded-map.ts';
+import { putLatest } from '../../../../core/lib/bounded-map.ts';
 import { type ClientFailure, ClientTally, type FailingRun, type Threshold } from './tally.ts';
 
 interface Validation {

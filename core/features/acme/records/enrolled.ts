@@ -1,0 +1,18 @@
+// How the records of accounts and certificates show that they came from an enrollment
+// (core/features/enrollment). Released nodes accept these records, and ignore the mark.
+
+import { registerMember } from '../../../crdt/fields.ts';
+import type { Draft } from '../../../crdt/record.ts';
+
+/** The protocol and the credential. An account has those of its first certificate. */
+export const ENROLLMENTS = ['est-password', 'est-certificate'] as const;
+export type Enrollment = (typeof ENROLLMENTS)[number];
+
+/** The key of every enrolled account. No real key has this thumbprint, and it verifies no signature. */
+export const NO_KEY = { jwk: {}, thumbprint: 'none', spkiHash: 'none' } as const;
+
+/** Undefined for an account or a certificate that did not come from an enrollment. */
+export function enrollmentOf(record: Draft): Enrollment | undefined {
+  const stored = registerMember(record, 'made', 'enrollment');
+  return ENROLLMENTS.find((known) => known === stored);
+}

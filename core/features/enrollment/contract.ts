@@ -1,0 +1,50 @@
+// What a host sends to enroll a device, and what a refusal tells it.
+// Invariant: a command holds no password, because commands can be recorded.
+
+import { toBase64Url, toUtf8 } from '../../lib/bytes.ts';
+import type { Primitives } from '../../lib/primitives.ts';
+import type { DirectCommand } from '../acme/issuance/direct.ts';
+import type { ProblemType } from '../acme/web/problem.ts';
+
+/** An EAB key's ID, and the MAC of `PASSWORD_LABEL` under a password of `length` characters. */
+export interface PasswordCredential {
+  readonly type: 'password';
+  readonly kid: string;
+  readonly length: number;
+  readonly mac: string;
+}
+
+/** A certificate in base64. The TLS handshake has proved that the device has its key. */
+export interface CertificateCredential {
+  readonly type: 'certificate';
+  readonly der: string;
+}
+
+export type Credential = PasswordCredential | CertificateCredential;
+
+export interface EnrollCommand extends Omit<DirectCommand, 'days'> {
+  readonly credential: Credential;
+  /** A profile or a CA: see label.ts. */
+  readonly label?: string | undefined;
+  /** The address or network against whose limits the device counts, if it has one. */
+  readonly client?: string | undefined;
+}
+
+/** The `details` of a refusal, unless the runtime refuses the command. */
+export type RefusalDetails = {
+  readonly problem: ProblemType;
+  /** Whether the device has proved its credential. */
+  readonly isAuthenticated: boolean;
+  readonly retryAfter?: string;
+};
+
+export const PASSWORD_LABEL = 'est password';
+
+export function passwordCredential(
+  { hmac }: Pick<Primitives, 'hmac'>,
+  kid: string,
+  password: string,
+): PasswordCredential {
+  const mac = toBase64Url(hmac('sha256', toUtf8(password), PASSWORD_LABEL));
+  return { type: 'password', kid, length: password.length, mac };
+}

@@ -1,0 +1,133 @@
+// Enrolls a device, or renews its certificate: direct issuance in the name of the device's account.
+// Invariant: nothing is stored until the certificate is signed. Then every check runs again, and the
+// account, the use of its EAB key, the certificate and the audit lines commit together.
+
+import { sortIdentifiers } from '../../lib/names/identifier.ts';
+import { done, type Refusal, refusal } from '../../runtime/result.ts';
+import { useKey } from '../acme/accounts/external-account.ts';
+import type { Transaction } from '../acme/app.ts';
+import { storeWithoutOrder } from '../acme/certificates/certificate.ts';
+import { isDueRenewal } from '../acme/certificates/renewal.ts';
+import { audit } from '../acme/events.ts';
+import {
+  askedOrder,
+  askSigner,
+  planDirect,
+  requireApproved,
+  type Signed,
+  signerResult,
+} from '../acme/issuance/direct.ts';
+import { directDenial } from '../acme/issuance/issue.ts';
+import {
+  enforceAccountLimit,
+  enforceOrderLimits,
+  hasExemptionsLeft,
+} from '../acme/orders/rules.ts';
+import { certificateSpec } from '../acme/records/records.ts';
+import { Problem, problem } from '../acme/web/problem.ts';
+import { authenticate, type Proof } from './authenticate.ts';
+import type { EnrollCommand, RefusalDetails } from './contract.ts';
+import { type Holder, holderFor } from './holder.ts';
+import { issuerFor } from './label.ts';
+
+/** By the HTTP status of a problem, where it is not a denial. */
+const CODES: ReadonlyMap<number, Refusal['code']> = new Map([
+  [401, 'invalid_credentials'],
+  [429, 'locked_out'],
+]);
+
+/** Runs twice: to ask the signer, and to store its answer. */
+export function enroll(tx: Transaction, sent: EnrollCommand) {
+  let proof: Proof | undefined;
+  try {
+    const signed = signerResult(tx);
+    proof = authenticate(tx, sent);
+    const command = normalized(tx, sent);
+    const holder = holderFor(tx, proof, command);
+    enforceLimits(tx, command, holder);
+    if (signed === undefined) return begin(tx, command, holder);
+    requireApproved(directDenial(tx, signed.asked, holder));
+    store(tx, command, holder, signed);
+    const { serial, der } = signed.certificate;
+    return done({ serial, der });
+  } catch (error) {
+    // Anything but a Problem, such as a cache miss, is for the runtime.
+    if (!(error instanceof Problem)) throw error;
+    return refused(tx, error, proof !== undefined);
+  }
+}
+
+/** Sorts the names. As for an order, the address is stored only if a rate limit needs it. */
+function normalized({ policy: { rules } }: Transaction, sent: EnrollCommand): EnrollCommand {
+  const isLimited = (rules?.clientOrdersPerHour ?? rules?.clientAccountsPerHour) !== undefined;
+  const identifiers = sortIdentifiers(sent.identifiers);
+  return { ...sent, identifiers, client: isLimited ? sent.client : undefined };
+}
+
+/** An enrollment counts as an order, and a renewal that is due has the same exemption. */
+function enforceLimits(tx: Transaction, command: EnrollCommand, holder: Holder): void {
+  const { identifiers, client } = command;
+  const { account, newBinding, renewed } = holder;
+  const call = { tx, policy: tx.policy, web: client === undefined ? {} : { client } };
+  if (newBinding !== undefined) enforceAccountLimit(call);
+  const isDue = renewed && isDueRenewal(tx.policy, renewed, identifiers, tx.now.wallMs);
+  if (isDue && hasExemptionsLeft(call, account.id, identifiers)) return;
+  enforceOrderLimits(call, account, identifiers);
+}
+
+function begin(tx: Transaction, command: EnrollCommand, holder: Holder) {
+  const { account, renewed } = holder;
+  const issuer = issuerFor(tx, command.label, account, renewed && certificateSpec(renewed));
+  // The device would never get its certificate, but would use up its EAB key.
+  if (tx.node.gossip?.acknowledgements.rejectsWrites) {
+    throw problem(
+      'serverInternal',
+      'no other node is reachable to confirm this request; try again',
+    );
+  }
+  return askSigner(tx, planDirect(tx, command, issuer, 'est'), holder);
+}
+
+function store(tx: Transaction, { client }: EnrollCommand, holder: Holder, signed: Signed): void {
+  const { grantedBy: kid, newBinding, renewed } = holder;
+  const { asked, certificate } = signed;
+  const { ca, order, identifiers } = asked.request;
+  const account = holder.account.id;
+  if (newBinding !== undefined) {
+    tx.write(holder.account, holder.account.fields);
+    useKey(tx, newBinding, account);
+    audit(tx, { kind: 'account-created', account, kid });
+  }
+  const about = {
+    ca,
+    order,
+    account,
+    renews: [],
+    enrollment: renewed ? 'est-certificate' : 'est-password',
+    ...(asked.profile !== undefined && { profile: asked.profile }),
+    ...(client !== undefined && { client }),
+  } as const;
+  const names = storeWithoutOrder(tx, about, identifiers, certificate);
+  const { serial } = certificate;
+  audit(tx, { kind: 'names-granted', account, kid, names, order });
+  audit(tx, { kind: 'certificate-issued', serial, order, account, names, ...tx.memory.sender });
+}
+
+/** As for an order, only a failure after the signer was asked is audited here. */
+function refused(tx: Transaction, error: Problem, hasProof: boolean): Refusal {
+  const { type, status, message: detail, extras } = error;
+  const isTemporary = type === 'serverInternal' || type === 'dns';
+  const order = askedOrder(tx);
+  if (order !== undefined) {
+    const kind = isTemporary ? 'issuance-failed' : 'issuance-denied';
+    audit(tx, { kind, order, detail, ...tx.memory.sender });
+  }
+  const retryAfter = extras.headers?.['Retry-After'];
+  const details: RefusalDetails = {
+    problem: type,
+    isAuthenticated: hasProof || order !== undefined,
+    ...(retryAfter !== undefined && { retryAfter }),
+  };
+  const denial = type === 'badCSR' ? 'invalid_request' : 'permission_denied';
+  return refusal(isTemporary ? 'unavailable' : (CODES.get(status) ?? denial), detail, '', details);
+}

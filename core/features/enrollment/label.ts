@@ -1,0 +1,44 @@
+// EST labels (RFC 7030 §3.2.2): the name of a profile or, failing that, the ID of a CA.
+// Invariant: a renewal has the profile and the CA of the certificate that it renews.
+
+import type { Draft } from '../../crdt/record.ts';
+import type { Transaction } from '../acme/app.ts';
+import { requireDirectIssuer } from '../acme/issuance/direct.ts';
+import { chosenIssuer, configuredId, hasDirectory, type Issuer } from '../acme/orders/profile.ts';
+import type { Policy } from '../acme/policy.ts';
+import type { CertificateSpec } from '../acme/records/records.ts';
+import { problem } from '../acme/web/problem.ts';
+import type { Scope } from '../ca/profile.ts';
+
+/** The directory that a label stands for; undefined if it is unknown. */
+export function scopeOf(policy: Policy, label: string | undefined): Scope | undefined {
+  if (label === undefined) return {};
+  if (policy.profiles?.has(label)) return { profile: label };
+  return hasDirectory(policy, { ca: label }) ? { ca: label } : undefined;
+}
+
+/** Chooses as the label's directory would for an order. Throws a Problem. */
+export function issuerFor(
+  tx: Transaction,
+  label: string | undefined,
+  account: Draft,
+  renewed: CertificateSpec | undefined,
+): Issuer {
+  const { policy } = tx;
+  const scope = scopeOf(policy, label);
+  if (scope === undefined) throw problem('invalidProfile', 'the label is no longer offered');
+  if (renewed === undefined) {
+    const issuer = chosenIssuer({ tx, policy, scope }, account, scope.profile);
+    requireDirectIssuer(issuer.ca);
+    return issuer;
+  }
+  const { profile } = renewed;
+  const ca = configuredId(policy, renewed.ca);
+  const own = profile === undefined ? `the CA "${ca}"` : `the profile "${profile}"`;
+  if ((scope.profile ?? profile) !== profile || configuredId(policy, scope.ca ?? ca) !== ca) {
+    throw problem('invalidProfile', `a renewal must keep ${own}; use that label, or none`);
+  }
+  const issuer = chosenIssuer({ tx, policy, scope: { ca } }, account, profile);
+  if (issuer.choice?.name === profile) return issuer;
+  throw problem('invalidProfile', 'this device now needs a profile; enroll it again');
+}
