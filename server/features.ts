@@ -8,6 +8,7 @@ import { caFeature } from './features/ca/feature.ts';
 import { certificatesFeature } from './features/certificates/feature.ts';
 import { clientHealthFeature } from './features/client-health/feature.ts';
 import { clusterFeature } from './features/cluster/feature.ts';
+import { enrollmentFeature } from './features/enrollment/feature.ts';
 import { installationFeature } from './features/installation/feature.ts';
 import { issuanceLogFeature } from './features/issuance-log/feature.ts';
 import { journalFeature } from './features/journal/feature.ts';
@@ -29,6 +30,7 @@ export const FEATURES: readonly Feature[] = [
   ownTlsFeature,
   certificatesFeature,
   clientHealthFeature,
+  enrollmentFeature,
   revocationFeature,
   verificationFeature,
   clusterFeature,

@@ -7,7 +7,7 @@ import { listen } from '../../io/http/listen.ts';
 import type { Config } from '../config/config.ts';
 import { sharesAdminPort } from '../config/peer-address.ts';
 
-type Name = 'acme' | 'admin' | 'ca' | 'gossip';
+type Name = 'acme' | 'admin' | 'ca' | 'est' | 'gossip';
 
 interface Binding {
   readonly setting: string;
@@ -19,10 +19,11 @@ const BINDINGS: { readonly [name in Name]: Binding } = {
   acme: { setting: 'listen_addr', address: (config) => config.listenAddr },
   admin: { setting: '[admin] listen_addr', address: ({ admin }) => admin.listenAddr },
   ca: { setting: 'ca_listen_addr', address: (config) => config.caListenAddr },
+  est: { setting: 'est_listen_addr', address: (config) => config.estListenAddr },
   gossip: { setting: '[gossip] listen_addr', address: ({ gossip }) => gossip?.listenAddr },
 };
 const NAMES = Object.keys(BINDINGS) as Name[];
-const FOR_CLIENTS: readonly Name[] = ['ca', 'acme'];
+const FOR_CLIENTS: readonly Name[] = ['ca', 'est', 'acme'];
 const CLIENTS_LAST = [...NAMES.filter((name) => !FOR_CLIENTS.includes(name)), ...FOR_CLIENTS];
 
 export type Listeners = { readonly [name in Name]: Server };
@@ -51,7 +52,7 @@ export async function openListeners(config: Config, servers: Listeners): Promise
   return addresses;
 }
 
-/** The ACME listener and, if there is one, the listener for CRLs. */
+/** The ACME listener, and those for CRLs and EST if they are configured. */
 export function clientListeners(
   servers: Listeners,
   addresses: Addresses,
@@ -85,6 +86,7 @@ export async function requireFree(config: Config): Promise<void> {
     acme: createServer(),
     admin: createServer(),
     ca: createServer(),
+    est: createServer(),
     gossip: createServer(),
   };
   try {

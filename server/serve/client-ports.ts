@@ -1,4 +1,4 @@
-// With `listen_only_when_ready`, opens and closes the ACME and CRL ports as the node's readiness
+// With `listen_only_when_ready`, opens and closes the ACME, EST and CRL ports as the node's readiness
 // changes. A client tries the next address of a name if a connection is refused, but not after a 503.
 // Invariant: a request in flight is never cut off.
 // Never here: which ports should be open (core/gossip/readiness.ts).
@@ -15,7 +15,8 @@ const CRL_PROBE_PAUSE_MS = 2_000;
 
 interface ClientPortsOptions {
   readonly listeners: readonly BoundListener[];
-  readonly service: () => ClientService;
+  /** With a listener's name, as it applies to that one. */
+  readonly service: (name?: BoundListener['name']) => ClientService;
   /** Finds out whether the node can serve a CRL. */
   readonly probeCrl: (done: (isServed: boolean) => void) => void;
   readonly log: Log;
@@ -38,7 +39,7 @@ export class ClientPorts {
     this.update();
   }
 
-  /** Undefined if both ports are open. */
+  /** Undefined if all ports are open. */
   get closedReason(): string | undefined {
     const closed = this.#options.listeners.find(({ server }) => !server.listening);
     return closed && (this.#failures.get(closed) ?? `opening ${closed.address}`);
@@ -75,8 +76,9 @@ export class ClientPorts {
     const opening: Promise<void>[] = [];
     if (!mayLackCrl(service)) this.#servesCrls = service === 'all';
     for (const listener of this.#options.listeners) {
-      const isWanted = listener.name === 'ca' ? this.#servesCrls : acceptsAcme(service);
-      if (!isWanted) this.#close(listener, service);
+      const own = listener.name === 'est' ? this.#options.service(listener.name) : service;
+      const isWanted = listener.name === 'ca' ? this.#servesCrls : acceptsAcme(own);
+      if (!isWanted) this.#close(listener, own);
       else if (!listener.server.listening) opening.push(this.#open(listener));
     }
     if (opening.length === 0) return undefined;

@@ -1,4 +1,4 @@
-// The four HTTP listeners of `akamu serve` (ACME, admin, CA and gossip), with their routes and TLS
+// The HTTP listeners of `akamu serve` (ACME, admin, CA, EST and gossip), with their routes and TLS
 // certificates.
 
 import type { IncomingMessage, Server } from 'node:http';
@@ -44,6 +44,7 @@ import { ListenerTls } from '../http/tls.ts';
 import { PAGES, ROUTES, SINGLE_SIGN_ON } from '../routes.ts';
 import { type AdminHandler, adminHandler, adminServer, peerServer } from './admin.ts';
 import { ClientPorts } from './client-ports.ts';
+import { estServer, estTls } from './est-listener.ts';
 import { exposition } from './metrics.ts';
 import type { ServerNode } from './node.ts';
 
@@ -60,6 +61,7 @@ export class NodeListeners {
   readonly #node: ServerNode;
   readonly #refusals: Refusals;
   readonly #acmeTls: ListenerTls | undefined;
+  readonly #estTls: ListenerTls | undefined;
   readonly #adminTls: AdminTls;
   #addresses: ReturnType<typeof openListeners> | undefined;
 
@@ -74,13 +76,15 @@ export class NodeListeners {
     const names = ownNames(config, hostname());
     const admin = this.#adminRoutes(names);
     this.#adminTls = adminTls(node, names);
-    node.components.push(this.#adminTls, ...(this.#acmeTls ? [this.#acmeTls] : []));
+    this.#estTls = config.estListenAddr === undefined ? undefined : estTls(node);
+    node.components.push(this.#adminTls, ...[this.#acmeTls ?? [], this.#estTls ?? []].flat());
     this.scrape = exposition(metrics, engine, node.health);
     const peerMetrics = config.gossip?.serveMetrics ? this.scrape : undefined;
     this.servers = {
       acme,
       admin: adminServer(config, engine, this.scrape, admin, log, peerMetrics),
       ca: caServer(config, engine, routes, log),
+      est: estServer(node, this.#estTls),
       gossip: peerServer(config, engine, admin, log, peerMetrics),
     };
     acceptProxyProtocol(this.servers.ca, () => node.live.current.server, log);
@@ -89,6 +93,7 @@ export class NodeListeners {
     node.outcomes.noteSettings(config, this.#acmeTls?.certificate);
     node.onConfigure = (next) => {
       this.#acmeTls?.refresh();
+      this.#estTls?.refresh();
       acme.keepAliveTimeout = next.server.keepAliveSecs * 1000;
       node.outcomes.noteSettings(next, this.#acmeTls?.certificate);
     };
@@ -103,25 +108,27 @@ export class NodeListeners {
   /** Stops renewing the listeners' TLS certificates. */
   stopRenewals(): void {
     this.#acmeTls?.close();
+    this.#estTls?.close();
     this.#adminTls.close();
   }
 
   /** Fails `/readyz` and ends keep-alive to move clients to other nodes, but keeps serving. */
   announceStop(): void {
     this.#node.engine.announceStop();
-    endKeepAlive(this.servers.acme);
-    endKeepAlive(this.servers.ca);
+    const { acme, ca, est } = this.servers;
+    for (const server of [acme, ca, est]) endKeepAlive(server);
   }
 
   /** Drains the listeners. Those that peers use go last: peers call back for the final writes. */
   async close(): Promise<void> {
     const { engine, log } = this.#node;
-    const { acme, ca, admin, gossip } = this.servers;
+    const { acme, ca, est, admin, gossip } = this.servers;
     await engine.clientPorts?.stop();
-    // A finalize request also waits for its certificate.
+    // A finalize request or an enrollment also waits for its certificate.
     await Promise.all([
       engine.leave(),
       drain(acme, DRAIN_MS, ACME_LIMITS.finalizeWaitMs),
+      drain(est, DRAIN_MS, ACME_LIMITS.finalizeWaitMs),
       drain(ca, DRAIN_MS),
     ]);
     for (const peer of await engine.leave()) {
@@ -140,7 +147,8 @@ export class NodeListeners {
     const canCloseAcme = hasCrlPort(config);
     engine.clientPorts = new ClientPorts({
       listeners: clientListeners(this.servers, addresses),
-      service: () => engine.decideService(canCloseAcme),
+      // No CRL depends on the EST port.
+      service: (name) => engine.decideService(canCloseAcme || name === 'est'),
       probeCrl: (done) => probeCrl(config, engine, done),
       log,
     });

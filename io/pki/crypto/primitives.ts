@@ -81,7 +81,7 @@ const SCRATCH: Buffer = Buffer.alloc(4_096);
  * HMAC (RFC 2104 §2) from two one-shot hashes: twice as fast as an Hmac object, with nothing for
  * the garbage collector to finalize. Every request needs two, for its nonce and the next one.
  */
-function hmac(
+export function hmac(
   algorithm: keyof typeof BLOCK_BYTES,
   key: Uint8Array,
   data: Uint8Array | string,

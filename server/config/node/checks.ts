@@ -13,6 +13,7 @@ const PASSTHROUGH =
 export function listenerErrors({
   listenAddr,
   caListenAddr,
+  estListenAddr,
   admin,
   gossip,
 }: Config): readonly Violation[] {
@@ -20,6 +21,7 @@ export function listenerErrors({
     { what: 'the ACME listener', path: ['listen_addr'], text: listenAddr },
     { what: 'the admin listener', path: ['admin', 'listen_addr'], text: admin.listenAddr },
     { what: 'the plain HTTP listener', path: ['ca_listen_addr'], text: caListenAddr ?? '' },
+    { what: 'the EST listener', path: ['est_listen_addr'], text: estListenAddr ?? '' },
     {
       what: 'the gossip listener',
       path: ['gossip', 'listen_addr'],
@@ -44,8 +46,16 @@ export function proxyErrors({ listenAddr, server }: Config): readonly Violation[
   return violation([['server', 'proxy_protocol']], message, fix);
 }
 
-export function serverTlsErrors({ listenAddr, baseUrl, tls }: Config): readonly Violation[] {
+export function serverTlsErrors(config: Config): readonly Violation[] {
+  const { listenAddr, estListenAddr = '', baseUrl, tls } = config;
   const found: Violation[] = [];
+  if (parseListenAddress(estListenAddr)?.kind === 'unix') {
+    found.push({
+      paths: [['est_listen_addr']],
+      message: 'EST needs TLS, which is not supported on a Unix socket',
+      fix: 'use an address such as "0.0.0.0:9443"',
+    });
+  }
   if (tls.enabled && parseListenAddress(listenAddr)?.kind === 'unix') {
     found.push({
       paths: [['tls', 'enabled'], ['listen_addr']],

@@ -94,10 +94,11 @@ const CONNECTIONS = {
     scope: 'node',
     default: false,
     doc:
-      'While the node is not ready, refuse connections to listen_addr, and to ca_listen_addr ' +
-      "unless it can serve CRLs. Most clients then try the hostname's next address, but Java " +
-      'does not. A node that lacks only its signer stays open unless a peer can issue.',
-    breaks: 'A liveness probe on either port would restart a node that is only catching up.',
+      'While the node is not ready, refuse connections to listen_addr and est_listen_addr, and ' +
+      "to ca_listen_addr unless it can serve CRLs. Most clients then try the hostname's next " +
+      'address, but Java does not. A node that lacks only its signer stays open unless a peer ' +
+      'can issue.',
+    breaks: 'A liveness probe on these ports would restart a node that is only catching up.',
   },
 } satisfies SettingTable;
 
@@ -130,8 +131,8 @@ const CLIENTS = {
     reloadable: true,
     default: false,
     doc:
-      'Accept the PROXY protocol (version 1 or 2) from trusted_proxies, on listen_addr and ' +
-      'ca_listen_addr. Connections without it still work.',
+      'Accept the PROXY protocol (version 1 or 2) from trusted_proxies, on listen_addr, ' +
+      'ca_listen_addr and est_listen_addr. Connections without it still work.',
   },
 } satisfies SettingTable;
 
@@ -297,6 +298,15 @@ const BASICS = {
     example: '0.0.0.0:80',
     doc: 'Optional plain HTTP listener that serves only CRLs, OCSP and CA certificates.',
     breaks: 'Most software fetches these over HTTP rather than HTTPS.',
+  },
+  est_listen_addr: {
+    type: 'text',
+    scope: 'node',
+    format: 'listen-address',
+    optional: true,
+    example: '0.0.0.0:9443',
+    doc: 'Optional HTTPS listener for devices that enroll over EST (RFC 7030).',
+    breaks: 'Renewals use client certificates, so a load balancer must pass TLS through.',
   },
   database: {
     type: 'section',

@@ -5,7 +5,7 @@ import type { MetricTable } from '../../../io/metrics.ts';
 export const ACME_METRICS = {
   akamu_acme_problems_total: {
     type: 'counter',
-    help: 'ACME errors returned to clients, by type (RFC 8555 section 6.7).',
+    help: 'Errors returned to ACME and EST clients, by ACME type (RFC 8555 section 6.7).',
     labels: { type: 48 },
   },
   akamu_certificates_issued_total: {

@@ -18,6 +18,7 @@ import { InvalidConfig } from '../../cli/command.ts';
 import { requireConfig } from '../../cli/server-command.ts';
 import type { Config, Schema } from '../../config/config.ts';
 import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
+import { clientAddresses } from '../../config/node/client-listeners.ts';
 import { readConfig } from '../../config/read.ts';
 import { peek } from '../ca/stored.ts';
 import { isCredential, type System, servicePaths } from '../installation/systemd/system.ts';
@@ -227,8 +228,7 @@ function configWarnings(
       ? []
       : [`kept ${file}, which differs from the config file in the backup`];
   return [
-    config.listenAddr,
-    config.caListenAddr,
+    ...clientAddresses(config).values(),
     config.admin.listenAddr,
     config.gossip?.listenAddr,
   ].flatMap((address = '') => {

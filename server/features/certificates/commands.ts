@@ -220,7 +220,7 @@ export const CERTIFICATE_COMMANDS: readonly Command[] = [
   },
   {
     words: ['account', 'deactivate'],
-    summary: 'Permanently deactivate an ACME account.',
+    summary: 'Permanently deactivate the account of an ACME client or a device.',
     details: [
       'The account can no longer make requests (RFC 8555 section 7.3.6), but its certificates',
       'stay valid. You can run this on any node of a cluster.',
@@ -253,7 +253,7 @@ export const CERTIFICATE_COMMANDS: readonly Command[] = [
       'account key needs a new or shared EAB key to register again.',
       '',
       'With --grant, anyone who has the key gets certificates for those names without proving',
-      'control of them, until you revoke it.',
+      'control of them, until you revoke it. A device can use such a key to enroll over EST.',
     ],
     options: [...routeOptions(EAB_KEY_BODY), ...SERVER_OPTIONS, JSON_OPTION],
     run: lazy(async () => (await import('./cli/accounts.ts')).createKey),
@@ -270,8 +270,8 @@ export const CERTIFICATE_COMMANDS: readonly Command[] = [
     summary: 'Permanently revoke an EAB key.',
     details: [
       'The key can no longer register accounts. Accounts already registered with it stay active,',
-      'but lose its granted names. You can run this on any node of a cluster. If the key is in',
-      '[server.eab_keys], remove it there too.',
+      'but lose its granted names, so its EST devices can no longer renew. You can run this on any',
+      'node of a cluster. If the key is in [server.eab_keys], remove it there too.',
     ],
     argument: { name: 'KID', doc: 'Key ID, as shown by `akamu eab list`.' },
     options: [...SERVER_OPTIONS, JSON_OPTION],

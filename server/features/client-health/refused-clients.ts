@@ -1,4 +1,4 @@
-// Keeps track of the ACME clients that this node has turned away: who, from where and why. They go to
+// Keeps track of the clients that this node has turned away: who, from where and why. They go to
 // the audit log, and the latest stay in memory for the findings (checks/clients.ts).
 // Invariant: whatever clients send, memory and the rate of audit entries are bounded, and anonymous
 // requests cannot use up the entries of orders that policy has denied.
@@ -37,8 +37,10 @@ const deniedEvent = defineEvents({
   >('info', 'acme: request denied'),
 });
 
+/** The routes that a client without a usable account has to take. */
+const FIRST_ROUTES = new Set(['new-account', 'est-simpleenroll', 'est-simplereenroll']);
 /** The steps at which a refusal leaves no failed order behind. */
-const ROUTES = new Set(['new-account', 'new-order', 'new-authz', 'finalize']);
+const ROUTES = new Set([...FIRST_ROUTES, 'new-order', 'new-authz', 'finalize']);
 /** The core raises these only after it has verified the signature. */
 const POLICY_PROBLEMS = new Set([
   'rejectedIdentifier',
@@ -67,9 +69,10 @@ export class RefusedClients {
   note({ route, client, error, stop }: Exchange): void {
     if (error === undefined && ROUTES.has(route))
       this.forget((refused) => isRetryOf(refused, route, client()));
-    if (error === undefined || stop === undefined || !isRefusal(route, error.problem)) return;
+    if (error === undefined || stop === undefined || !isRefusal(route, stop, error.problem)) return;
     const { account, names, sender } = client();
-    const isAuthenticated = account !== undefined && POLICY_PROBLEMS.has(error.problem);
+    const isAuthenticated =
+      client().isAuthenticated ?? (account !== undefined && POLICY_PROBLEMS.has(error.problem));
     const reason = { ...stop, problem: error.problem, detail: shorten(error.detail) };
     this.#add({ ...reason, ...sender, route, account, names, isAuthenticated, firstMs: stop.atMs });
   }
@@ -116,8 +119,8 @@ export class RefusedClients {
   }
 }
 
-function isRefusal(route: string, problem: string): boolean {
-  if (problem === UNKNOWN_ACCOUNT) return true;
+function isRefusal(route: string, { step }: Stop, problem: string): boolean {
+  if (problem === UNKNOWN_ACCOUNT || step === 'enrollment') return true;
   return ROUTES.has(route) && (problem === 'unauthorized' || POLICY_PROBLEMS.has(problem));
 }
 
@@ -125,10 +128,9 @@ function isRetryOf(refused: RefusedRequest, route: string, accepted: Client): bo
   if (refused.names.length > 0) return refused.names.every((name) => accepted.names.includes(name));
   if (refused.isAuthenticated)
     return refused.account === accepted.account && refused.route === route;
-  // A client without a usable account has to register.
-  return route === 'new-account' && refused.from === accepted.sender?.from;
+  return FIRST_ROUTES.has(route) && refused.from === accepted.sender?.from;
 }
 
-function keyOf({ problem, account, from, names }: RefusedRequest): string {
-  return JSON.stringify([problem, account, from, names]);
+function keyOf({ problem, account, from, names, isAuthenticated }: RefusedRequest): string {
+  return JSON.stringify([problem, account, from, names, isAuthenticated]);
 }

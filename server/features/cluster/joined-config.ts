@@ -6,6 +6,7 @@ import { stringify } from 'smol-toml';
 import { ATTESTATION_FORMATS } from '../../../core/lib/attestation.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import { isLoopback, isWildcard, listenText, parseListenAddress } from '../../../io/address.ts';
+import { CLIENT_LISTENERS } from '../../config/node/client-listeners.ts';
 import { SECRET_FILE_NAME } from '../ca/settings/cas.ts';
 import { LOG_KEY_NAME, withoutLogFiles } from '../issuance-log/settings.ts';
 import type { CaLocations, SharedSettings } from './shared-settings.ts';
@@ -73,13 +74,14 @@ export function joinedConfig(shared: JoinSettings, route: JoinRoute): string {
   ]);
   const [self, ...others] = urls;
   const peers = [...new Set([route.url, ...others])];
-  const { listen_addr, ca_listen_addr, ca, gossip, ...rest } = withoutLogFiles(settings);
-  const listeners = Object.entries({ listen_addr, ca_listen_addr }).flatMap(([key, remote]) => {
+  const { ca, gossip, ...rest } = withoutLogFiles(settings);
+  const listeners = CLIENT_LISTENERS.flatMap((key) => {
+    const remote = rest[key];
     return typeof remote === 'string' ? [[key, onThisHost(remote, route.ownAddress)] as const] : [];
   });
   const table = {
-    ...Object.fromEntries(listeners),
     ...rest,
+    ...Object.fromEntries(listeners),
     ...(roots.length > 0 && {
       attestation: { ...(rest['attestation'] as JsonObject), ...Object.fromEntries(roots) },
     }),

@@ -10,6 +10,7 @@ import { ATTESTATION_FORMATS } from '../../../core/lib/attestation.ts';
 import type { Json, JsonObject } from '../../../core/lib/json.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import type { Config, ExternalSecret } from '../../config/config.ts';
+import { clientAddresses } from '../../config/node/client-listeners.ts';
 import { readConfig } from '../../config/read.ts';
 import { settingNames } from '../../config/schema.ts';
 import type { FormatName } from '../../config/setting/format.ts';
@@ -60,9 +61,8 @@ export function sharedSettings(config: Config): SharedSettings {
   const sharedKeys = settingNames(schema.keys, 'cluster').map((name) => name.split('.', 1)[0]);
   const shared = Object.entries(schema.keys).filter(([key]) => sharedKeys.includes(key));
   const fields = config as unknown as Fields;
-  const listeners = { listen_addr: config.listenAddr, ca_listen_addr: config.caListenAddr };
   let settings = {
-    ...Object.fromEntries(Object.entries(listeners).filter(([, value]) => value !== undefined)),
+    ...Object.fromEntries(clientAddresses(config)),
     // Always sent: clients must see the same URL on every node, even if the default changes.
     base_url: config.baseUrl,
     ...section(Object.fromEntries(shared), fields, usual),

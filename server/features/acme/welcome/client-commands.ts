@@ -3,6 +3,7 @@
 // Invariant: they work as printed, and every value from a file or a URL is quoted, so the shell
 // does not interpret it.
 
+import { parseListenAddress } from '../../../../io/address.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
 
@@ -31,6 +32,13 @@ const TRAEFIK_DAYS = 90;
 
 export function directoryUrl({ baseUrl }: Config): string {
   return `${baseUrl}/acme/directory`;
+}
+
+/** Undefined if EST is off. The listener's certificate is for the host of the base URL. */
+export function estUrl({ baseUrl, estListenAddr = '' }: Config): string | undefined {
+  const listener = parseListenAddress(estListenAddr);
+  if (listener?.kind !== 'tcp') return undefined;
+  return `https://${new URL(baseUrl).hostname}:${listener.port}/.well-known/est`;
 }
 
 /** Runs certbot in standalone mode, on the port where this server validates http-01. */

@@ -14,7 +14,7 @@ import type { Config } from '../../../config/config.ts';
 import { DEFAULT_CONFIG_FILE } from '../../../config/load.ts';
 import type { Machine } from '../../../host/machine.ts';
 import { readCertFile } from '../../ca/authority/files/read.ts';
-import { BLANKS, certbotLines, directoryUrl } from './client-commands.ts';
+import { BLANKS, certbotLines, directoryUrl, estUrl } from './client-commands.ts';
 
 /** The text to print; empty if no person would read it. `rootPem` is the current root, if known. */
 export function greeting(config: Config, machine: Machine, rootPem?: string): string {
@@ -22,8 +22,10 @@ export function greeting(config: Config, machine: Machine, rootPem?: string): st
   const root = resolve(config.ca.find(({ isDefault }) => isDefault)!.rootCertFile);
   const rootFile = holdsRoot(root, rootPem) ? root : undefined;
   const location = rootFile ?? (rootPem && `${config.baseUrl}/ca/root`);
+  const est = estUrl(config);
   const lines = [
     `ACME directory    ${directoryUrl(config)}`,
+    ...(est === undefined ? [] : [`EST               ${est}`]),
     ...(location === undefined ? [] : [`root certificate  ${location}`]),
     `setup guide       ${config.baseUrl}/`,
     '',

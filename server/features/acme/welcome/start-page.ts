@@ -19,7 +19,7 @@ import { STYLE } from '../../../console/base-style.ts';
 import { type Html, html, scriptElement, styleElement } from '../../../console/html.ts';
 import { LOGO } from '../../../console/logo.ts';
 import { send } from '../../../http/server.ts';
-import { BLANKS, directoryUrl } from './client-commands.ts';
+import { BLANKS, directoryUrl, estUrl } from './client-commands.ts';
 import { type Advice, clients, NAME } from './clients.ts';
 import { COPY_BUTTONS } from './copy-buttons.ts';
 import { fetchLines, languageAdvice, systemAdvice } from './trust.ts';
@@ -80,10 +80,12 @@ export function htmlStartPage(subject: Subject): WebResponse {
 /** The plain-text response, which points a client that was given the base URL to the directory. */
 export function textStartPage({ config, issuer, root, profiles }: Subject): WebResponse {
   const directory = directoryUrl(config);
+  const est = estUrl(config);
   const lines = [
     `${nameOf(issuer)}: a private ACME certificate authority (RFC 8555)`,
     '',
     `ACME directory    ${directory}`,
+    ...(est === undefined ? [] : [`EST               ${est}`]),
     `root certificate  ${config.baseUrl}/ca/root`,
     `  SHA-256         ${root.fingerprint256}`,
     ...[...(profiles ?? [])].map(
@@ -130,6 +132,7 @@ ${styleElement(STYLE)}
 ${aboutRoot(config, root)}
 ${aboutTrust(config, root)}
 ${aboutClients(config)}
+${aboutDevices(config)}
 ${profiles?.size ? aboutProfiles(config, profiles) : undefined}
 </main>
 ${footer(config)}
@@ -176,6 +179,15 @@ ${
     : undefined
 }
 ${choices(clients(config))}`;
+}
+
+function aboutDevices(config: Config): Html | undefined {
+  const url = estUrl(config);
+  if (url === undefined) return undefined;
+  return html`<h2>Devices without ACME</h2>
+<p>Routers, switches and VPN gateways can enroll and renew over EST (RFC 7030), at this URL:</p>
+<div class="snippet"><div class="value">${url}</div></div>
+<p>Ask your CA administrator for an EAB key that grants the device’s names. The key ID is the user name, and the HMAC key is the password.</p>`;
 }
 
 function aboutProfiles({ baseUrl }: Config, profiles: Profiles): Html {

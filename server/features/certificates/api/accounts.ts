@@ -4,12 +4,14 @@
 import { randomBytes } from 'node:crypto';
 import { toId } from '../../../../core/lib/id.ts';
 import { done } from '../../../../core/runtime/result.ts';
+import { within } from '../../../../io/timeout.ts';
 import { PAGE_ITEMS } from '../../../api/find.ts';
 import { route } from '../../../api/route.ts';
 import { found, PAGING, parsePaging } from '../../../api/search.ts';
 import { optionalText } from '../../../api/shape.ts';
 import { findAccounts, showAccount } from '../queries/accounts.ts';
 import { addressFilter } from '../queries/clients.ts';
+import { findDevice, hasDevices } from '../queries/devices.ts';
 import { findBindings } from '../queries/eab-keys.ts';
 import { refuseEabPolicy } from './eab-access.ts';
 import { ACCOUNT_QUERY, EAB_KEY_BODY } from './parameters.ts';
@@ -23,6 +25,7 @@ import {
 } from './schemas/accounts.ts';
 
 const SECRET_BYTES = 32;
+const DETAIL_MS = 2_000;
 
 declare module '../../../api/route.ts' {
   interface RouteLists {
@@ -60,7 +63,12 @@ export const ACCOUNT_ROUTES = [
     minRole: 'administrator',
     description: 'Deactivate an account permanently. Its certificates stay valid.',
     returns: DEACTIVATED_ACCOUNT,
-    run: ({ node, params }) => node.command({ kind: 'deactivate', account: params.account }),
+    run: async ({ node, params: { account }, server }) => {
+      const result = await node.command({ kind: 'deactivate', account });
+      if (!result?.ok) return result;
+      const device = await detail(findDevice(server.reader, account));
+      return done({ ...result.value, ...(device && { device }) });
+    },
   }),
   route({
     method: 'GET',
@@ -101,8 +109,17 @@ export const ACCOUNT_ROUTES = [
     path: '/admin/eab/{kid}/revoke',
     minRole: 'ca_operations',
     description:
-      'Revoke an EAB key permanently. Accounts already created with it keep working, but lose its grants.',
+      'Revoke an EAB key permanently. Accounts already created with it keep working, but lose its grants, so its devices can no longer renew.',
     returns: REVOKED_EAB_KEY,
-    run: ({ node, params }) => node.command({ kind: 'revoke-eab', kid: params.kid }),
+    run: async ({ node, params: { kid }, server }) => {
+      const result = await node.command({ kind: 'revoke-eab', kid });
+      if (!result?.ok || !(await detail(hasDevices(server.reader, kid)))) return result;
+      return done({ ...result.value, hasDevices: true });
+    },
   }),
 ];
+
+/** A change stands even if what else there is to say about it cannot be read in time. */
+function detail<T>(search: Promise<T>): Promise<T | undefined> {
+  return within(DETAIL_MS, search).catch(() => undefined);
+}

@@ -1,6 +1,7 @@
 // `akamu account`, `akamu order` and `akamu eab`: accounts, their orders and their EAB keys.
 // Invariant: an EAB key's secret is printed only once, at creation.
 
+import { explanationText } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, shellWord } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
@@ -14,6 +15,7 @@ import { readRouteOptions } from '../../../cli/route-options.ts';
 import { formatDetails, formatTimestamp, search, showFound } from '../../../cli/search-results.ts';
 import { alreadySuffix, findServer, report, show } from '../../../cli/server-command.ts';
 import { ACCOUNT_QUERY, EAB_KEY_BODY, ORDER_QUERY } from '../api/parameters.ts';
+import { deviceAccess, enrollmentText } from '../device-text.ts';
 import type { BindingItem } from '../queries/eab-keys.ts';
 
 const ORDER_TITLES = ['ID', 'CREATED', 'STATE', 'NAMES'];
@@ -29,7 +31,9 @@ export async function listAccounts(values: OptionValues, context: Context): Prom
       item.id,
       formatDate(item.createdMs),
       item.state,
-      item.contact.map(plainContact).join(', '),
+      item.enrollment
+        ? `(EST, EAB key ${item.binding})`
+        : item.contact.map(plainContact).join(', '),
     ];
   });
 }
@@ -103,10 +107,11 @@ export async function showAccount(values: OptionValues, context: Context): Promi
       ['state', account.state],
       ['contact', account.contact.map(plainContact).join(', ')],
       ['created', `${formatTimestamp(account.createdMs)} UTC`],
+      ['enrolled', enrollmentText(account.enrollment)],
       ['EAB key', account.binding],
       ['client', account.address ?? null],
       ['user agent', account.userAgent ?? null],
-      ['thumbprint', account.thumbprint],
+      ['thumbprint', account.enrollment ? null : account.thumbprint],
       ['certificates', `${account.certificates} valid`],
       ['list them', `akamu cert list --account ${account.id}`],
     ]);
@@ -179,8 +184,11 @@ export async function deactivateAccount(values: OptionValues, context: Context):
   const input = { account: textOption(values, 'ID')! };
   const route = 'POST /admin/accounts/{account}/deactivate';
   const response = await callRoute(server, route, input, 'account');
-  report(values, context, response, ({ account, status, changed }) => {
-    return `account ${account} is ${status}${alreadySuffix(changed)}`;
+  report(values, context, response, ({ account, status, changed, device }) => {
+    const result = `account ${account} is ${status}${alreadySuffix(changed)}`;
+    if (device === undefined) return result;
+    const revoke = `akamu cert revoke --account ${shellWord(account)}`;
+    return `${result}${explanationText(deviceAccess(device))}\nIts certificates stay valid; to revoke them, run: ${revoke}\n`;
   });
 }
 
@@ -188,12 +196,15 @@ export async function revokeKey(values: OptionValues, context: Context): Promise
   const server = await findServer(values, context);
   const input = { kid: textOption(values, 'KID')! };
   const response = await callRoute(server, 'POST /admin/eab/{kid}/revoke', input, 'kid');
-  report(values, context, response, ({ kid, usedBy, changed }) => {
+  report(values, context, response, ({ kid, usedBy, changed, hasDevices }) => {
+    const devices = hasDevices
+      ? 'devices that enrolled with it can no longer renew over EST, and need a new key; their certificates stay valid\n'
+      : '';
     const user =
       usedBy === null
         ? `accounts registered with it stay active, without any grants; to find them, run: akamu account list --eab-key ${shellWord(kid)}`
         : `account ${usedBy} registered with it and stays active, without any grants; to deactivate it, run: ` +
           `akamu account deactivate ${shellWord(usedBy)}`;
-    return `EAB key ${kid} is revoked${alreadySuffix(changed)}${user}\n`;
+    return `EAB key ${kid} is revoked${alreadySuffix(changed)}${devices}${user}\n`;
   });
 }

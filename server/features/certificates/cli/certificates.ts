@@ -30,6 +30,7 @@ import { findServer, note, show } from '../../../cli/server-command.ts';
 import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
 import { isBlankName } from '../api/name-filters.ts';
 import { CERTIFICATE_QUERY } from '../api/parameters.ts';
+import { enrollmentText } from '../device-text.ts';
 import type { CertificateDetails, CertificateItem } from '../queries/certificates.ts';
 import { findName } from '../queries/exact-name.ts';
 import { shownNames } from '../queries/names.ts';
@@ -206,10 +207,11 @@ function textOf(certificate: CertificateDetails): string {
     ],
     ['account', account === SERVER ? `${account} (${OWN} certificate)` : account],
     ['operator', operator],
+    ['enrolled', enrollmentText(certificate.enrollment)],
     ['EAB key', certificate.requester?.binding ?? null],
     ['client', certificate.address ?? null],
     ['user agent', certificate.userAgent ?? null],
-    ['order', operator === null ? order : null],
+    ['order', operator === null && !certificate.enrollment ? order : null],
     ['ca', ca],
     ['profile', profile],
     ['key', key],

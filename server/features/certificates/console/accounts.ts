@@ -34,13 +34,13 @@ const STATES: readonly Choice[] = [
 export function accountsPage(found: Page<AccountItem>, viewer: Viewer): Html {
   const { query } = viewer;
   const results = renderResults(found, viewer, 'accounts', COLUMNS, (item) => [
-    html`<a href="${UI}/accounts/${encodeURIComponent(item.id)}">${contactText(item.contact) || 'No contact'}</a>`,
+    html`<a href="${UI}/accounts/${encodeURIComponent(item.id)}">${contactText(item.contact) || (item.enrollment ? 'EST device' : 'No contact')}</a>`,
     badge(item.state),
     item.binding ?? '',
     mono(item.id),
     day(item.createdMs),
   ]);
-  return html`${heading('Accounts', { lead: 'Each ACME client creates an account before it orders certificates.' })}
+  return html`${heading('Accounts', { lead: 'Each ACME client creates an account before it orders certificates. A device gets one when it enrolls.' })}
 ${filterForm(
   searchField(query, 'contact', 'Contact', 'ops@example.com'),
   searchField(query, 'address', 'Client address', '10.0.0.7'),
@@ -51,11 +51,11 @@ ${results}`;
 }
 
 export function accountPage(account: AccountDetails, viewer: Viewer): Html {
-  const { id, state, contact, createdMs, binding, thumbprint, certificates } = account;
+  const { id, state, contact, createdMs, binding, enrollment, thumbprint, certificates } = account;
   const own = encodeURIComponent(id);
   const canDeactivate =
     state === 'valid' && may(viewer, 'POST /admin/accounts/{account}/deactivate');
-  const actions = canDeactivate ? deactivation(own) : undefined;
+  const actions = canDeactivate ? deactivation(own, enrollment !== undefined) : undefined;
   return html`${heading(contactText(contact) || `Account ${id}`, { parent: ['/accounts', 'Accounts'], actions })}
 ${renderDetails([
   ['Status', badge(state)],
@@ -64,22 +64,28 @@ ${renderDetails([
   ['Created', dateTime(createdMs)],
   ...clientRows(account, '/accounts'),
   eabKeyRow(binding),
-  ['Key thumbprint', copyable(thumbprint, 'key thumbprint')],
+  ['Key thumbprint', enrollment ? null : copyable(thumbprint, 'key thumbprint')],
   [
     'Certificates',
     html`<a href="${UI}/certificates?account=${own}&amp;state=valid">${number(certificates)} valid</a> · <a href="${UI}/certificates?account=${own}">View all</a>`,
   ],
-  ['Orders', html`<a href="${UI}/orders?account=${own}">View recent orders</a>`],
+  [
+    'Orders',
+    enrollment ? null : html`<a href="${UI}/orders?account=${own}">View recent orders</a>`,
+  ],
 ])}`;
 }
 
-function deactivation(encodedId: string): Html {
+function deactivation(encodedId: string, isDevice: boolean): Html {
+  const effect = isDevice
+    ? 'The device can no longer renew over EST. If its EAB key is shared, that key can still enroll any other set of names.'
+    : 'The account can no longer order or renew certificates.';
   return renderDialog({
     id: 'deactivate',
     kind: 'destructive',
     button: 'Deactivate',
     title: 'Deactivate this account?',
-    text: 'The account can no longer order or renew certificates. Its existing certificates stay valid. You cannot undo this.',
+    text: `${effect} Its existing certificates stay valid. You cannot undo this.`,
     call: `POST /admin/accounts/${encodedId}/deactivate`,
   });
 }

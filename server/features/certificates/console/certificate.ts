@@ -94,7 +94,7 @@ function contentsOf(certificate: CertificateDetails, { nowMs }: Viewer): readonl
 }
 
 function issuanceOf(certificate: CertificateDetails, viewer: Viewer): Detail[] {
-  const { account, order, ca, profile, issuedMs, renewed, requester } = certificate;
+  const { account, order, ca, profile, issuedMs, renewed, requester, enrollment } = certificate;
   const orderLink = may(viewer, 'GET /admin/orders/{order}')
     ? html`<a class="mono" href="${UI}/orders/${encodeURIComponent(order)}">${order}</a>`
     : mono(order);
@@ -105,7 +105,7 @@ function issuanceOf(certificate: CertificateDetails, viewer: Viewer): Detail[] {
     ['Requested by', renderRequester(certificate, viewer)],
     ...clientRows(certificate, '/certificates'),
     eabKeyRow(requester?.binding),
-    ['Order', [SERVER, MANUAL, IMPORTED].includes(account) ? null : orderLink],
+    ['Order', enrollment || [SERVER, MANUAL, IMPORTED].includes(account) ? null : orderLink],
     ['CA', html`<a href="${UI}/cas/${encodeURIComponent(caId)}">${ca}</a>`],
     ['Profile', profile],
     ['Renewed', renewed ? 'Yes, its holder has a newer certificate' : 'No'],

@@ -4,11 +4,12 @@
 import { MANUAL } from '../../../../core/features/acme/records/records.ts';
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
-import { mono } from '../../../console/format.ts';
+import { capitalized, mono } from '../../../console/format.ts';
 import { may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
 import type { Detail } from '../../../console/tables.ts';
+import { enrollmentText } from '../device-text.ts';
 import type { ClientDetails } from '../queries/clients.ts';
 import { contactText, type WithRequester } from '../queries/requesters.ts';
 
@@ -31,12 +32,14 @@ export function renderRequester(
   return html`<a class="quiet" href="${UI}/accounts/${encodeURIComponent(account)}" title="${name ?? account}">${name ?? mono(account)}</a>`;
 }
 
-/** The address and the user agent, each linked to a search of the list at `path`. */
-export function clientRows({ address, userAgent }: ClientDetails, path: string): readonly Detail[] {
+/** How the client enrolled, and its address and user agent, each linked to a search at `path`. */
+export function clientRows(client: ClientDetails, path: string): readonly Detail[] {
+  const { enrollment, address, userAgent } = client;
   const link = (name: string, value: string | undefined) =>
     value &&
     html`<a href="${UI}${path}?${new URLSearchParams([[name, value]]).toString()}">${value}</a>`;
   return [
+    ['Enrolled', enrollment && capitalized(enrollmentText(enrollment)!)],
     ['Client address', link('address', address)],
     ['User agent', link('userAgent', userAgent)],
   ];

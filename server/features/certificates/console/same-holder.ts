@@ -6,13 +6,15 @@ import { dateTime } from '../../../console/format.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
 import { renderTable } from '../../../console/tables.ts';
+import { deviceAccess } from '../device-text.ts';
 import type { SameHolder } from '../queries/same-holder.ts';
 
-/** A sentence to append to another. Empty if there are no other certificates. */
+/** Sentences to append to another. Empty if the holder has no other certificates, and is no device. */
 export function sameHolderSentence(others: SameHolder | undefined): string {
-  if (!others?.items.length) return '';
+  const device = others?.device ? ` ${deviceAccess(others.device).problem}.` : '';
+  if (!others?.items.length) return device;
   const count = pluralize(others.items.length, 'other valid certificate');
-  return ` Its holder has ${others.isCapped ? 'over ' : ''}${count}, listed on this page.`;
+  return ` Its holder has ${others.isCapped ? 'over ' : ''}${count}, listed on this page.${device}`;
 }
 
 export function renderSharedName(others: SameHolder | undefined): Html | undefined {

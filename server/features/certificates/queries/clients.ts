@@ -1,6 +1,8 @@
-// Shows, and filters by, the address and user agent of the client that requested a record.
+// Shows, and filters by, the address and user agent of the client that requested a record, and shows
+// how it enrolled.
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
+import { type Enrollment, enrollmentOf } from '../../../../core/features/acme/records/enrolled.ts';
 import { storedSender } from '../../../../core/features/acme/records/records.ts';
 import { canonicalIp, mappedIpv4 } from '../../../../core/lib/names/ip-address.ts';
 import { BadRequest } from '../../../api/shape.ts';
@@ -8,13 +10,19 @@ import { BadRequest } from '../../../api/shape.ts';
 export interface ClientDetails {
   readonly address?: string;
   readonly userAgent?: string;
+  readonly enrollment?: Enrollment;
 }
 
-type ClientFilter = { readonly [name in keyof ClientDetails]?: string | undefined };
+type ClientFilter = { readonly [name in 'address' | 'userAgent']?: string | undefined };
 
 export function clientDetails(record: StoredRecord): ClientDetails {
   const { from, agent } = storedSender(record) ?? {};
-  return { ...(from && { address: from }), ...(agent && { userAgent: agent }) };
+  const enrollment = enrollmentOf(record);
+  return {
+    ...(from && { address: from }),
+    ...(agent && { userAgent: agent }),
+    ...(enrollment && { enrollment }),
+  };
 }
 
 export function matchesClient(

@@ -5,7 +5,9 @@ import { putLatest } from '../../../../core/lib/bounded-map.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
 import { type ClientFailure, MAX_CLIENTS, mostCommon } from './tally.ts';
 
-export type Step = 'handshake' | 'nonce' | 'account' | 'order' | 'challenge' | 'certificate';
+/** `enrollment` is the only step of EST. */
+export type Step =
+  'handshake' | 'nonce' | 'account' | 'order' | 'challenge' | 'certificate' | 'enrollment';
 
 /** Where a client has stopped, for now. */
 export interface Stop extends ClientFailure {

@@ -35,6 +35,8 @@ export interface Client {
   readonly url: string | undefined;
   readonly address: string;
   readonly sender: Sender | undefined;
+  /** Set over EST, where the core says whether a device has proved its credential. */
+  readonly isAuthenticated?: boolean;
 }
 
 export const UNKNOWN_ACCOUNT = 'accountDoesNotExist';
@@ -55,7 +57,7 @@ const JWS_TYPE = /^application\/jose\+json/i;
 /** Health checks fetch nonces too, so only those of well-known clients are expected back. */
 const ACME_AGENT = /certbot|xenolf-acme|acmez|crypto\/acme|acme\.sh|dehydrated/i;
 const UNUSED_NONCE = 'clients fetch nonces, but none sends a signed request';
-const MAX_NAMES = 3;
+export const MAX_NAMES = 3;
 
 export function readExchange(
   request: ObservedRequest,

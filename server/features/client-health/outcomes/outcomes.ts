@@ -73,7 +73,8 @@ export class ClientOutcomes {
     // A node that is not ready is expected to refuse clients, and has a finding of its own.
     if (error !== undefined && !this.#isReady()) return;
     this.requests.noteExchange(exchange);
-    if (stop === undefined) return;
+    // EST stays out of the attempts, so that neither protocol can hide an outage of the other.
+    if (stop === undefined || stop.step === 'enrollment') return;
     const { id, account, address } = client();
     const caller: Caller = { address, kind: isSigned ? 'acme-client' : 'unknown' };
     // An ordinary badNonce must not replace an account's real error, so it has its own entry.

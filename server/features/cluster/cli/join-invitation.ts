@@ -13,6 +13,7 @@ import { printable } from '../../../../io/printable.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
 import { warn } from '../../../cli/server-command.ts';
+import { clientAddresses } from '../../../config/node/client-listeners.ts';
 import { describeSource } from '../../../config/secret-source.ts';
 import { thisMachine } from '../../../host/machine.ts';
 import { parseSecret, secretBlock } from '../../ca/authority/files/cluster-secret-file.ts';
@@ -54,9 +55,9 @@ export async function join(values: OptionValues, context: Context): Promise<void
   writeFiles(files);
   file.write(text);
   for (const { path } of [...files, file]) context.stderr(`wrote ${path}\n`);
+  const before = clientAddresses(theirs);
   noteListeners(context, [
-    ['listen_addr', theirs.listenAddr, config.listenAddr],
-    ['ca_listen_addr', theirs.caListenAddr, config.caListenAddr],
+    ...[...clientAddresses(config)].map(([key, ours]) => [key, before.get(key), ours] as const),
     ['[admin] listen_addr', theirs.admin.listenAddr, config.admin.listenAddr],
   ]);
   context.stderr(

@@ -17,6 +17,7 @@ import type { Context, OptionValues } from '../../../cli/command.ts';
 import { ConfigFile } from '../../../cli/config-file.ts';
 import { note } from '../../../cli/server-command.ts';
 import { renderErrors } from '../../../config/error.ts';
+import { clientAddresses } from '../../../config/node/client-listeners.ts';
 import { readConfig } from '../../../config/read.ts';
 import { describeSource } from '../../../config/secret-source.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
@@ -78,10 +79,10 @@ export async function joinCluster(
       command: `akamu config check${file.option}`,
     });
   }
-  noteListeners(context, [
-    ['listen_addr', settings?.settings['listen_addr'], read.config.listenAddr],
-    ['ca_listen_addr', settings?.settings['ca_listen_addr'], read.config.caListenAddr],
-  ]);
+  noteListeners(
+    context,
+    [...clientAddresses(read.config)].map(([key, ours]) => [key, settings?.settings[key], ours]),
+  );
   if (settings?.hasOwnTls) {
     context.stderr(
       'that node uses its own TLS certificate: set [tls] cert_file and key_file here too\n',

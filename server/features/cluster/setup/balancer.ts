@@ -27,6 +27,8 @@ export interface Layout {
   readonly acme: Route;
   /** CRLs and OCSP over plain HTTP. */
   readonly plain: Route | undefined;
+  /** Its TLS is always passed through, because renewals use client certificates. */
+  readonly est: Route | undefined;
   /** Which side holds the certificate that clients see. */
   readonly tls: 'nodes' | 'balancer' | 'none';
   readonly requiresClientCertificate: boolean;
@@ -35,6 +37,8 @@ export interface Layout {
 
 const FALLBACK =
   '# Used while no node is ready, for example in an HSM outage, so that CRLs stay available.';
+/** It only reads a status. Clients verify the node's certificate themselves. */
+const TLS_CHECK = 'check check-ssl verify none';
 const HOST = /^(?:\w[\w.-]*|[0-9a-f]*:[0-9a-f:.]+)$/i;
 
 /** `nodes` are host names or IP addresses. Throws an OperatorError if they cannot be balanced. */
@@ -47,14 +51,9 @@ export function layoutOf(config: Config, nodes: readonly string[]): Layout {
     );
   }
   const isLocal = nodes.every(isLoopback);
-  const listener = parseListenAddress(config.listenAddr);
-  if (listener?.kind !== 'tcp' || (isLoopback(listener.host) && !isLocal)) {
-    throw new OperatorError({
-      problem: `a load balancer on another host cannot reach ${config.listenAddr}`,
-      fix: 'set listen_addr to an address such as "0.0.0.0:8443" on every node',
-    });
-  }
+  const listener = reachable('listen_addr', config.listenAddr, isLocal);
   const acme = { fronts: [portOf(base)], back: listener.port };
+  const plain = plainRoute(config, acme);
   return {
     host: base.hostname,
     bind: isLocal ? '127.0.0.1' : undefined,
@@ -62,7 +61,8 @@ export function layoutOf(config: Config, nodes: readonly string[]): Layout {
       !isLocal && [listener.host, base.hostname, ...nodes].some((host) => host.includes(':')),
     nodes,
     acme,
-    plain: plainRoute(config, acme),
+    plain,
+    est: estRoute(config, isLocal, [...acme.fronts, ...(plain?.fronts ?? [])]),
     tls: config.tls.enabled ? 'nodes' : base.protocol === 'https:' ? 'balancer' : 'none',
     requiresClientCertificate: config.tls.clientAuth?.required === true,
     acceptsProxyProtocol: config.server.proxyProtocol,
@@ -70,7 +70,7 @@ export function layoutOf(config: Config, nodes: readonly string[]): Layout {
 }
 
 export function haproxy(layout: Layout): string {
-  const { host, acme, plain, tls } = layout;
+  const { host, acme, plain, est, tls } = layout;
   const binds = (port: number) => [
     `bind ${layout.bind ?? ''}:${port}`,
     ...(layout.listensOnIpv6 ? [`bind :::${port} v6only`] : []),
@@ -79,6 +79,13 @@ export function haproxy(layout: Layout): string {
     const servers = layout.nodes.map(
       (node, at) => `server node${at + 1} ${listenText(node, back)} ${options}`,
     );
+    const fallback = [
+      ...indent([`use_backend ${name}_fallback if { nbsrv(${name}) eq 0 }`]),
+      '',
+      FALLBACK,
+      `backend ${name}_fallback`,
+      ...indent([...lines, `option httpchk GET ${CRL_HEALTH}`, ...servers]),
+    ];
     return [
       '',
       `listen ${name}`,
@@ -86,15 +93,11 @@ export function haproxy(layout: Layout): string {
         ...fronts.flatMap(binds).map((bind) => bind + (name === 'acme' ? certificate : '')),
         ...lines,
         ...servers,
-        `use_backend ${name}_fallback if { nbsrv(${name}) eq 0 }`,
       ]),
-      '',
-      FALLBACK,
-      `backend ${name}_fallback`,
-      ...indent([...lines, `option httpchk GET ${CRL_HEALTH}`, ...servers]),
+      ...(name === 'est' ? [] : fallback),
     ];
   };
-  const sendProxy = tls === 'nodes' && layout.acceptsProxyProtocol ? ' send-proxy-v2' : '';
+  const sendProxy = layout.acceptsProxyProtocol ? ' send-proxy-v2' : '';
   const certificate = tls === 'balancer' ? ` ssl crt /etc/haproxy/${fileName(host)}.pem` : '';
   const http = ['mode http', 'option forwardfor'];
   return textOf([
@@ -103,7 +106,7 @@ export function haproxy(layout: Layout): string {
     ...(tls === 'balancer'
       ? ['# The file after "crt" must hold your certificate and its key.']
       : []),
-    ...clientAddressAdvice(layout, tls === 'nodes'),
+    ...clientAddressAdvice(layout, tls === 'nodes' || est !== undefined),
     '',
     'defaults',
     ...indent([
@@ -122,15 +125,19 @@ export function haproxy(layout: Layout): string {
       '# If the name of a node does not resolve, run without it until the next reload.',
       'default-server init-addr libc,none',
     ]),
-    ...proxy('acme', acme, tls === 'nodes' ? [] : http, haproxyCheck(layout) + sendProxy),
+    ...proxy(
+      'acme',
+      acme,
+      tls === 'nodes' ? [] : http,
+      tls === 'nodes' ? haproxyCheck(layout) + sendProxy : 'check',
+    ),
     ...(plain ? proxy('crl', plain, http, 'check') : []),
+    ...(est ? proxy('est', est, [], TLS_CHECK + sendProxy) : []),
   ]);
 }
 
-function haproxyCheck({ tls, plain, requiresClientCertificate }: Layout): string {
-  if (tls !== 'nodes') return 'check';
-  // The check only reads a status. Clients verify the node's certificate themselves.
-  if (!requiresClientCertificate) return 'check check-ssl verify none';
+function haproxyCheck({ plain, requiresClientCertificate }: Layout): string {
+  if (!requiresClientCertificate) return TLS_CHECK;
   if (plain !== undefined) return `check port ${plain.back}`;
   throw new OperatorError({
     problem: 'the ACME listener requires a client certificate, which health checks lack',
@@ -139,7 +146,7 @@ function haproxyCheck({ tls, plain, requiresClientCertificate }: Layout): string
 }
 
 export function nginx(layout: Layout): string {
-  const { host, acme, plain, tls } = layout;
+  const { host, acme, plain, est, tls } = layout;
   const listens = (port: number) => [
     `listen ${layout.bind ? `${layout.bind}:` : ''}${port}`,
     ...(layout.listensOnIpv6 ? [`listen [::]:${port}`] : []),
@@ -168,21 +175,25 @@ export function nginx(layout: Layout): string {
       ]),
     ]),
   ];
-  const stream = [
-    ...upstream('acme', acme.back),
+  const passThrough = (name: string, { fronts, back }: Route) => [
+    ...upstream(name, back),
     ...block('server', [
-      ...acme.fronts.flatMap(listens).map((listen) => `${listen};`),
-      'proxy_pass akamu_acme;',
+      ...fronts.flatMap(listens).map((listen) => `${listen};`),
+      `proxy_pass akamu_${name};`,
       'proxy_connect_timeout 3s;',
       'proxy_next_upstream on;',
       ...(layout.acceptsProxyProtocol ? ['proxy_protocol on;'] : []),
     ]),
   ];
+  const stream = [
+    ...(tls === 'nodes' ? passThrough('acme', acme) : []),
+    ...(est ? passThrough('est', est) : []),
+  ];
   const http = [
     ...(tls === 'nodes' ? [] : proxy('acme', acme, tls === 'balancer')),
     ...(plain ? proxy('crl', plain, false) : []),
   ];
-  const passthrough = [
+  const streamModule = [
     '# TLS is passed through, so nginx avoids a running node that is not ready only if that node',
     '# has [server] listen_only_when_ready = true.',
     '# This needs the stream module (Debian: libnginx-mod-stream, RHEL: nginx-mod-stream).',
@@ -192,13 +203,13 @@ export function nginx(layout: Layout): string {
   return textOf([
     `# nginx.conf for the Akamu cluster at ${host}.`,
     '# Open-source nginx has only passive health checks: it skips a node for 10 s after a failure.',
-    ...clientAddressAdvice(layout, tls === 'nodes'),
-    ...(tls === 'nodes' ? passthrough : []),
+    ...clientAddressAdvice(layout, stream.length > 0),
+    ...(stream.length > 0 ? streamModule : []),
     '',
     'worker_processes auto;',
     'worker_rlimit_nofile 20000;',
     ...block('events', ['# Each client takes two.', 'worker_connections 16384;']),
-    ...(tls === 'nodes' ? ['', ...block('stream', stream)] : []),
+    ...(stream.length > 0 ? ['', ...block('stream', stream)] : []),
     ...(http.length > 0 ? ['', ...block('http', http)] : []),
   ]);
 }
@@ -245,6 +256,9 @@ export function caddy(layout: Layout): string {
       ? ['# Save /ca/roots as /etc/caddy/akamu-root.pem, and again when the roots change.']
       : []),
     ...clientAddressAdvice(layout, false),
+    ...(layout.est
+      ? ['# EST is left out: it needs TLS passed through. For devices, use haproxy or nginx.']
+      : []),
     '{',
     '  auto_https disable_redirects',
     '}',
@@ -264,6 +278,27 @@ function clientAddressAdvice({ acceptsProxyProtocol }: Layout, isPassthrough: bo
     trust,
     '# and proxy_protocol = true. Then generate this file again, and it will send the PROXY protocol.',
   ];
+}
+
+function reachable(setting: string, address: string, isLocal: boolean) {
+  const listener = parseListenAddress(address);
+  if (listener?.kind === 'tcp' && (isLocal || !isLoopback(listener.host))) return listener;
+  const port = listener?.kind === 'tcp' ? listener.port : 8443;
+  throw new OperatorError({
+    problem: `a load balancer on another host cannot reach ${address}`,
+    fix: `set ${setting} to an address such as "0.0.0.0:${port}" on every node`,
+  });
+}
+
+/** The balancer serves EST on the same port as the nodes. `taken`: its other ports. */
+function estRoute({ estListenAddr }: Config, isLocal: boolean, taken: readonly number[]) {
+  if (estListenAddr === undefined) return undefined;
+  const { port } = reachable('est_listen_addr', estListenAddr, isLocal);
+  if (!taken.includes(port)) return { fronts: [port], back: port };
+  throw new OperatorError({
+    problem: `the load balancer needs port ${port} for ACME or CRLs, and cannot use it for EST`,
+    fix: 'use another port in est_listen_addr on every node',
+  });
 }
 
 /** The balancer serves CRLs and OCSP on every port that certificates point to. */

@@ -24,6 +24,7 @@ import { printable } from '../../../../io/printable.ts';
 import type { Config, Schema } from '../../../config/config.ts';
 import { parseTable, setAt } from '../../../config/edit.ts';
 import { renderErrors } from '../../../config/error.ts';
+import { clientAddresses } from '../../../config/node/client-listeners.ts';
 import { readConfig } from '../../../config/read.ts';
 import { GOSSIP_PORT } from '../../../config/starter.ts';
 import type { Invitation } from './invitation-file.ts';
@@ -50,12 +51,8 @@ export function newConfig(
 ): { readonly text: string; readonly config: Config; readonly theirs: Config } {
   const table = parseTable(settings);
   const theirs = parsed(schema, stringify({ ...table, gossip: undefined }));
-  const listeners = [
-    [['listen_addr'], theirs.listenAddr],
-    [['ca_listen_addr'], theirs.caListenAddr],
-    [['admin', 'listen_addr'], theirs.admin.listenAddr],
-  ] as const;
-  for (const [path, text] of listeners) if (text) setAt(table, path, onHost(text, host));
+  for (const [key, text] of clientAddresses(theirs)) setAt(table, [key], onHost(text, host));
+  setAt(table, ['admin', 'listen_addr'], onHost(theirs.admin.listenAddr, host));
   const port = Number(new URL(urls[0]!).port || GOSSIP_PORT);
   const own = { kind: 'tcp', host: host.address, port } as const;
   const url = urlOf(own, host.address);

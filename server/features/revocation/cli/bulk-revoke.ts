@@ -27,7 +27,7 @@ import type { SameKey } from '../../certificates/queries/same-key.ts';
 import { isUnlisted, revokeCertificate } from './revoke.ts';
 import { warnOfLostFiles } from './revoke-serial.ts';
 import { warnOfSameKeys } from './same-key.ts';
-import { MAX_REVOKED, PREVIEW, previewSelection } from './selection.ts';
+import { MAX_REVOKED, PREVIEW, previewSelection, warnOfDevices } from './selection.ts';
 
 type Failure = { readonly serial: string; readonly error: AdminFailure };
 
@@ -77,6 +77,10 @@ export async function revokeCertificates(
     if (values.has('json')) show(values, context, { revoked: [], failed: [] }, () => '');
     return EXIT.ok;
   }
+  warnOfDevices(context, items, 'revocation alone does not stop them from enrolling again', {
+    fix: 'to lock a device out, run',
+    command: 'akamu account deactivate ID',
+  });
   return (await revokeFound(server, values, context, items, reason)) ? EXIT.ok : EXIT.failure;
 }
 

@@ -27,7 +27,7 @@ import { fetchLive, queryOf } from '../../certificates/cli/certificates.ts';
 import { checkFilters } from '../../certificates/cli/filters.ts';
 import type { RecallItem } from '../queries.ts';
 import { warnOfSameKeys } from './same-key.ts';
-import { previewSelection } from './selection.ts';
+import { previewSelection, warnOfDevices } from './selection.ts';
 
 type Unlisted = Api['POST /admin/recalls/{recall}']['response']['unlisted'];
 
@@ -76,6 +76,9 @@ export async function startRecall(values: OptionValues, context: Context): Promi
   }
   await previewSelection(server, context, query, items);
   if (items.length === 0) throw new AdminFailure('no valid certificates match');
+  warnOfDevices(context, items, 'a recall cannot notify them', {
+    fix: 'make each one renew before it is revoked, because a revoked certificate cannot renew',
+  });
   const fate = fateOf(days, values.has('revoke-replaced'));
   const question = `Ask clients to renew ${pluralize(items.length, 'certificate')} now, and ${fate}? Type yes to confirm: `;
   if (!(await confirm(values, context, question, 'nothing was recalled'))) return EXIT.failure;

@@ -1,13 +1,14 @@
 // What `akamu revoke` says about the holder's other certificates.
 // Invariant: a failure here never fails the command, because the revocation is already stored.
 
-import { withContext } from '../../../../core/lib/explanation.ts';
+import { explanationText, withContext } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
 import { formatTimestamp } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
 import { exactNameOption } from '../../certificates/cli/filters.ts';
+import { deviceAccess } from '../../certificates/device-text.ts';
 import type { SameHolder } from '../../certificates/queries/same-holder.ts';
 
 export async function fetchSameHolder(
@@ -35,7 +36,8 @@ export async function fetchSameHolder(
 }
 
 export function sameHolderText(others: SameHolder): string {
-  return [...listedLines(others), ...sharedNameLines(others)].join('\n');
+  const device = others.device ? [explanationText(deviceAccess(others.device))] : [];
+  return [...listedLines(others), ...sharedNameLines(others), ...device].join('\n');
 }
 
 /** The commands have no reason, because these certificates may have other keys. */

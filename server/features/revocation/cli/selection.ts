@@ -2,6 +2,7 @@
 // Invariant: before anything changes, the operator learns of every certificate that a name matches only
 // in part, and of those that it narrowly misses.
 
+import type { Advice } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { printableData, quote, truncateList } from '../../../../io/printable.ts';
 import type { AdminServer } from '../../../cli/admin-client.ts';
@@ -55,6 +56,19 @@ export async function previewSelection(
   if (items.length === 0) {
     await warnOfMissed({ exactName }, 'with this name', 'check the other filters');
   }
+}
+
+/** Warns if devices hold some of the selected certificates. `effect` continues that sentence. */
+export function warnOfDevices(
+  context: Context,
+  items: readonly CertificateItem[],
+  effect: string,
+  advice: Advice,
+): void {
+  const { length } = items.filter(({ enrollment }) => enrollment !== undefined);
+  if (length === 0) return;
+  const problem = `EST devices hold ${length} of these certificates, and ${effect}`;
+  warn(context, { problem, ...advice });
 }
 
 /** The valid matches that are not selected, for a warning. Undefined if there are none. */

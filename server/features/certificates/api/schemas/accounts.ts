@@ -1,5 +1,6 @@
 // Response schemas for ACME accounts and EAB keys.
 
+import { ENROLLMENTS } from '../../../../../core/features/acme/records/enrolled.ts';
 import * as s from '../../../../api/schema.ts';
 import { ACCOUNT_STATES } from '../../queries/states.ts';
 
@@ -8,12 +9,24 @@ export const CLIENT = {
   userAgent: s.optional(s.text('User agent of that client, if recorded.')),
 };
 
+export const ENROLLMENT = s.optional(
+  s.choice(ENROLLMENTS, 'Set if a device enrolled over EST: the credential that it sent.'),
+);
+
+export const DEVICE = s.object('Device', 'What a device that enrolled over EST can still do.', {
+  account: s.text('Account ID.'),
+  eabKey: s.text('ID of the EAB key that it enrolled with.'),
+  canRenew: s.flag('True if it can renew with a valid certificate, or enroll again.'),
+  canEnrollOthers: s.flag('True if its EAB key is shared, and can still enroll other names.'),
+});
+
 const ACCOUNT = {
   id: s.text('Account ID: the last part of the account URL.'),
   state: s.choice(ACCOUNT_STATES, 'Account state.'),
   contact: s.texts('Contacts that the client registered.'),
   createdMs: s.time('Creation time'),
   binding: s.nullable(s.text('ID of the EAB key that the account registered with.')),
+  enrollment: ENROLLMENT,
   ...CLIENT,
 };
 
@@ -21,7 +34,7 @@ export const ACCOUNT_PAGE = s.page(s.object('Account', 'An ACME account.', ACCOU
 
 export const ACCOUNT_DETAILS = s.object('AccountDetails', 'An ACME account.', {
   ...ACCOUNT,
-  thumbprint: s.text('Account key thumbprint (RFC 7638), in base64url.'),
+  thumbprint: s.text('Account key thumbprint (RFC 7638), in base64url, or `none` for a device.'),
   certificates: s.integer('Number of currently valid certificates.'),
 });
 
@@ -29,6 +42,7 @@ export const DEACTIVATED_ACCOUNT = s.object('DeactivatedAccount', 'The account i
   account: s.text('Account ID.'),
   status: s.choice(['deactivated', 'revoked'], 'Account state.'),
   changed: s.flag('False if the account was already inactive.'),
+  device: s.optional(DEVICE),
 });
 
 const KID = s.text('Key ID.');
@@ -67,6 +81,7 @@ export const REVOKED_EAB_KEY = s.object('RevokedEabKey', 'The EAB key is revoked
   status: s.choice(['revoked'], 'Key state.'),
   usedBy: USED_BY,
   changed: s.flag('False if the key was already revoked.'),
+  hasDevices: s.optional(s.flag('True if devices enrolled with it, and can no longer renew.')),
 });
 
 export const REQUESTER = s.object(

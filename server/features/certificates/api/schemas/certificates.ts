@@ -3,7 +3,7 @@
 import * as s from '../../../../api/schema.ts';
 import { X509_MEMBERS } from '../../../ca/api/x509-schemas.ts';
 import { CERTIFICATE_STATES } from '../../queries/states.ts';
-import { CLIENT, REQUESTER } from './accounts.ts';
+import { CLIENT, DEVICE, ENROLLMENT, REQUESTER } from './accounts.ts';
 
 export const CERTIFICATE_MEMBERS = {
   serial: s.text('Serial number, in lowercase hex.'),
@@ -24,6 +24,7 @@ export const CERTIFICATE_MEMBERS = {
   notAfterMs: s.time('Expiry'),
   account: s.text('ID of the account that ordered the certificate, or `manual`, or `server`.'),
   operator: s.optional(s.text('Name of the operator who issued the certificate manually.')),
+  enrollment: ENROLLMENT,
   requester: s.optional(REQUESTER),
   ...CLIENT,
   ca: s.text('ID of the issuing CA. After a key change, a dot and a key tag follow the ID.'),
@@ -108,4 +109,5 @@ export const SAME_HOLDER = s.object('SameHolder', "The holder's other valid cert
     ),
   ),
   sameKey: s.optional(SAME_KEY),
+  device: s.optional(DEVICE),
 });

@@ -1,0 +1,130 @@
+// The EST operations (RFC 7030 §3.2.2): routes a request, and passes an enrollment to the core.
+// Invariant: the core decides whether a certificate is issued, and every response is final: never 202.
+
+import type { RequestListener } from 'node:http';
+import type { Policy } from '../../../core/features/acme/policy.ts';
+import type { EnrollCommand } from '../../../core/features/enrollment/contract.ts';
+import { scopeOf } from '../../../core/features/enrollment/label.ts';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import type { Sender } from '../../../core/lib/sender.ts';
+import type { BodyError } from '../../../core/lib/web.ts';
+import type { Log } from '../../../io/log.ts';
+import { isDisconnected } from '../../api/caller.ts';
+import type { Config } from '../../config/config.ts';
+import { clientAddress, describeSender, rateLimitKey } from '../../http/client-address.ts';
+import { pathOf } from '../../http/health.ts';
+import { readBody } from '../../http/server.ts';
+import type { OperatorView } from '../../node/engine.ts';
+import type { Exchange } from '../client-health/outcomes/exchange.ts';
+import { caCertificates } from './chains.ts';
+import { estExchange } from './exchange.ts';
+import { type EstRequest, readClientCertificate, readCsr, readPassword } from './request.ts';
+import {
+  certsOnly,
+  type EstResponse,
+  errorResponse,
+  refusalResponse,
+  respond,
+  unavailable,
+} from './response.ts';
+
+export interface EstOptions {
+  readonly config: () => Config;
+  readonly policy: () => Policy;
+  /** `stopped` while the node must not serve clients. */
+  readonly node: (sender: Sender | undefined) => OperatorView;
+  readonly observe: (exchange: Exchange, seconds: number) => void;
+  readonly log: Log;
+}
+
+const PATH = /^\/\.well-known\/est(?:\/([^/]+))?\/(cacerts|csrattrs|simple(?:re)?enroll)$/;
+const MAX_BODY_BYTES = 65_536;
+/** The core never turns a command away, and one connection can pipeline any number of requests. */
+const MAX_PENDING = 1_000;
+
+export function estHandler(options: EstOptions): RequestListener {
+  let pending = 0;
+  return (message, reply) => {
+    const startedMs = performance.now();
+    const [, label, operation] = PATH.exec(pathOf(message.url)) ?? [];
+    const request: EstRequest = { message, operation, label, names: [] };
+    readBody(message, MAX_BODY_BYTES, async (body) => {
+      if (reply.destroyed || isDisconnected(message)) return;
+      const handling =
+        ++pending > MAX_PENDING
+          ? unavailable('the server is too busy')
+          : handle(options, request, body);
+      const response = await Promise.resolve(handling).catch((error: unknown) => {
+        options.log.error('est', 'request failed with an internal error', {
+          reason: errorMessage(error),
+        });
+        return errorResponse(
+          500,
+          'internal error; see the server log for details',
+          'serverInternal',
+        );
+      });
+      pending--;
+      const exchange = estExchange(request, response, options.config(), Date.now());
+      options.observe(exchange, (performance.now() - startedMs) / 1000);
+      respond(message, reply, response);
+    });
+  };
+}
+
+async function handle(
+  options: EstOptions,
+  request: EstRequest,
+  body: string | BodyError,
+): Promise<EstResponse> {
+  const { message, operation, label } = request;
+  if (operation === undefined) {
+    const known = 'cacerts, csrattrs, simpleenroll or simplereenroll';
+    return errorResponse(404, `not found; use /.well-known/est/ with ${known}`);
+  }
+  const isPost = operation.endsWith('enroll');
+  const methods = isPost ? ['POST'] : ['GET', 'HEAD'];
+  if (!methods.includes(message.method!)) {
+    const response = errorResponse(405, `use ${methods[0]}`);
+    return { ...response, headers: [...response.headers, ['Allow', methods.join(', ')]] };
+  }
+  const scope = scopeOf(options.policy(), label);
+  if (scope === undefined) {
+    const reason = "unknown label; use a profile's name, a CA's ID, or no label";
+    return errorResponse(404, reason, isPost ? 'invalidProfile' : undefined);
+  }
+  if (isPost) return enroll(options, request, body);
+  if (operation === 'csrattrs') return { status: 204, headers: [], body: '' };
+  const certificates = caCertificates(options.policy(), scope);
+  if (certificates.length === 0) return errorResponse(404, 'this profile has no CA certificates');
+  return certsOnly(message, certificates, 'application/pkcs7-mime');
+}
+
+async function enroll(
+  options: EstOptions,
+  request: EstRequest,
+  body: string | BodyError,
+): Promise<EstResponse> {
+  const { message, operation, label } = request;
+  if (typeof body !== 'string' && body.fault === 'too large') {
+    return errorResponse(413, `the request is larger than ${MAX_BODY_BYTES} bytes; send one CSR`);
+  }
+  const credential = (operation === 'simpleenroll' ? readPassword : readClientCertificate)(message);
+  if ('status' in credential) return credential;
+  if (typeof body !== 'string')
+    return errorResponse(400, 'send the CSR in base64 or PEM', 'badCSR');
+  const csr = readCsr(body);
+  if (!csr.ok) return errorResponse(400, csr.reason, 'badCSR');
+  request.names = csr.value.identifiers;
+  const config = options.config();
+  const address = clientAddress(message, config.server.trustedProxies);
+  const client = address && rateLimitKey(address);
+  const command: EnrollCommand = { ...csr.value, credential, label, client };
+  const node = options.node(describeSender(message, config));
+  const result =
+    node === 'stopped' ? undefined : await node.command({ kind: 'enroll', ...command });
+  if (result === undefined) return unavailable('this node is temporarily unavailable');
+  if (!result.ok) return refusalResponse(result);
+  const der = Buffer.from(result.value.der, 'base64');
+  return certsOnly(message, [der], 'application/pkcs7-mime; smime-type=certs-only');
+}

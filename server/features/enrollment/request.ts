@@ -1,0 +1,62 @@
+// Reads the credential and the CSR of an EST request.
+// Invariant: a password leaves this file only as a MAC key, and no error repeats it or the user name,
+// which a device may have been given in its place.
+
+import type { IncomingMessage } from 'node:http';
+import type { TLSSocket } from 'node:tls';
+import type { DirectCommand } from '../../../core/features/acme/issuance/direct.ts';
+import { type Credential, passwordCredential } from '../../../core/features/enrollment/contract.ts';
+import { toBase64Url, toUtf8 } from '../../../core/lib/bytes.ts';
+import type { Reading } from '../../../core/lib/json.ts';
+import type { Identifier } from '../../../core/lib/names/identifier.ts';
+import { hmac } from '../../../io/pki/crypto/primitives.ts';
+import { findCsr, readManualCsr } from '../../../io/pki/x509/manual-csr.ts';
+import { chooseNames } from '../ca/authority/leaves/manual-names.ts';
+import { CHALLENGE, type EstResponse, errorResponse } from './response.ts';
+
+/** A request in progress. */
+export interface EstRequest {
+  readonly message: IncomingMessage;
+  /** Undefined if the path is not that of an operation. */
+  readonly operation: string | undefined;
+  readonly label: string | undefined;
+  /** Those of the CSR, once it has been read. */
+  names: readonly Identifier[];
+}
+
+export function readPassword({ headers }: IncomingMessage): Credential | EstResponse {
+  if (headers.authorization === undefined) return CHALLENGE;
+  const [, base64 = ''] = /^basic +(\S+)$/i.exec(headers.authorization) ?? [];
+  const text = Buffer.from(base64, 'base64').toString();
+  // A key ID can have a colon, and a secret cannot.
+  const [, kid, password = ''] = /^([!-~]{1,255}):([^:]*)$/.exec(text) ?? [];
+  if (kid !== undefined) return passwordCredential({ hmac }, kid, password);
+  const reason = "send an EAB key's ID and HMAC key with HTTP Basic authentication";
+  return errorResponse(401, reason, 'unauthorized');
+}
+
+/** Never 401: a challenge would make the device send a password, which a renewal does not take. */
+export function readClientCertificate({ socket }: IncomingMessage): Credential | EstResponse {
+  const der = (socket as TLSSocket).getPeerX509Certificate()?.raw.toString('base64');
+  if (der !== undefined) return { type: 'certificate', der };
+  const reason =
+    'a renewal needs the current certificate as the TLS client certificate; ' +
+    'any load balancer must pass TLS through';
+  return errorResponse(403, reason, 'unauthorized');
+}
+
+/** Only the key and the hosts count, as in a CSR that an operator brings from a device. */
+export function readCsr(body: string): Reading<DirectCommand> {
+  const der = findCsr(toUtf8(body));
+  if (!der.ok) return der;
+  const csr = readManualCsr(der.value);
+  if (!csr.ok) return csr;
+  const names = chooseNames(csr.value, [], false);
+  if (names.identifiers.length === 0) {
+    const reason = 'the CSR has no hostname or IP address; put one in its CN or in a SAN';
+    return { ok: false, reason };
+  }
+  const { spkiHash, thumbprint, keyType } = csr.value;
+  const key = { spkiHash, thumbprint, keyType };
+  return { ok: true, value: { csr: toBase64Url(der.value), key, ...names } };
+}
