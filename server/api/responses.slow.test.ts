@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { passwordCredential } from '../../core/features/enrollment/contract.ts';
+import { hmac } from '../../io/pki/crypto/primitives.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
 import { ServerProcess } from '../../tools/rig/server-process.ts';
@@ -15,6 +17,8 @@ import { newKey } from '../features/ca/authority/leaves/key-bundle.ts';
 import { leafOf } from '../features/ca/authority/testing/leaf.ts';
 import { subordinateOf } from '../features/ca/authority/testing/subordinate.ts';
 import { plainConfig } from '../features/ca/plain-config.ts';
+import { readCsr } from '../features/enrollment/request.ts';
+import { Device } from '../features/enrollment/testing/device.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import { ROUTES } from '../routes.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
@@ -46,6 +50,28 @@ function poll(api: ApiClient, target: string, holds: (body: Loose) => boolean): 
     return holds(body);
   };
   return until(check, () => `${target}: ${JSON.stringify(body)}`);
+}
+
+async function withdrawDevice(node: Member, api: ApiClient): Promise<void> {
+  const { kid, secret } = await api.ok('POST', '/admin/eab', { grants: ['r1.example.com'] });
+  const credential = passwordCredential({ hmac }, kid, secret);
+  const { value: csr } = readCsr(new Device('r1.example.com').csr) as Loose;
+  const { value } = await (node.engine.operator() as Loose)['command']({
+    kind: 'enroll',
+    credential,
+    ...csr,
+  });
+  const { account } = await api.ok('GET', `/admin/certs/${value.serial}`);
+  for (const path of [
+    'certs',
+    'accounts',
+    `accounts/${account}`,
+    `certs/${value.serial}/same-holder`,
+  ]) {
+    await api.ok('GET', `/admin/${path}`);
+  }
+  await api.ok('POST', `/admin/accounts/${account}/deactivate`);
+  await api.ok('POST', `/admin/eab/${kid}/revoke`);
 }
 
 /** `samples` has a value for each path parameter. */
@@ -164,6 +190,7 @@ test('responses about certificates, accounts, orders and the logs match their sc
     await api.ok('POST', '/admin/recalls/incident/end');
     await api.ok('POST', '/admin/revoke', { serial, reason: 1 });
     await api.ok('POST', '/admin/eab/single/revoke');
+    await withdrawDevice(node, api);
     await api.ok('POST', `/admin/accounts/${account}/deactivate`);
     await getEverything(api, samples);
   });

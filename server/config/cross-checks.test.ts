@@ -12,6 +12,8 @@ const BROKEN: readonly (readonly [text: string, problem: RegExp])[] = [
     /^1:18 the admin listener.* use a different port for ca_listen_addr/,
   ],
   ['listen_addr = "unix:/run/a"\n', /^1:15 TLS is not supported on a Unix socket/],
+  ['est_listen_addr = "0.0.0.0:8443"\n', /^1:19 the ACME listener and the EST listener/],
+  ['est_listen_addr = "unix:/run/a"\n', /^1:19 EST needs TLS/],
   ['base_url = "http://ca"\n', /^1:12 base_url uses http.*use "https:\/\/ca"/],
   ['[tls]\ncert_file = "a"\n', /^2:13 cert_file is set without key_file/],
   ['[tls]\nkey_file = "a"\n', /^2:12 key_file is set without cert_file/],

@@ -4,9 +4,17 @@
 import type { Draft } from '../../crdt/record.ts';
 import type { Transaction } from '../acme/app.ts';
 import { requireDirectIssuer } from '../acme/issuance/direct.ts';
-import { chosenIssuer, configuredId, hasDirectory, type Issuer } from '../acme/orders/profile.ts';
+import {
+  chosenIssuer,
+  configuredId,
+  defaultIssuerIn,
+  hasDirectory,
+  type Issuer,
+  profilesIn,
+} from '../acme/orders/profile.ts';
+import { imposedProfile } from '../acme/orders/rules.ts';
 import type { Policy } from '../acme/policy.ts';
-import type { CertificateSpec } from '../acme/records/records.ts';
+import { type CertificateSpec, eabRecordOf } from '../acme/records/records.ts';
 import { problem } from '../acme/web/problem.ts';
 import type { Scope } from '../ca/profile.ts';
 
@@ -38,7 +46,14 @@ export function issuerFor(
   if ((scope.profile ?? profile) !== profile || configuredId(policy, scope.ca ?? ca) !== ca) {
     throw problem('invalidProfile', `a renewal must keep ${own}; use that label, or none`);
   }
-  const issuer = chosenIssuer({ tx, policy, scope: { ca } }, account, profile);
-  if (issuer.choice?.name === profile) return issuer;
-  throw problem('invalidProfile', 'this device now needs a profile; enroll it again');
+  const imposed = imposedProfile(policy, account, eabRecordOf(tx, account), profile) ?? profile;
+  const isOffered =
+    profile === undefined
+      ? defaultIssuerIn(policy, { ca })
+      : profilesIn(policy, { ca, profile }).length > 0;
+  if (isOffered && imposed === profile) {
+    return chosenIssuer({ tx, policy, scope: { ca } }, account, profile);
+  }
+  const detail = `this certificate can no longer be renewed with ${own}; enroll with a password`;
+  throw problem('invalidProfile', detail);
 }

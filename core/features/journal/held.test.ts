@@ -10,6 +10,7 @@ import { accepted, refused } from '../../testing/expect.ts';
 import { encodeCsr, POLICY, PRIMITIVES, plainIssue, Rig } from '../../testing/rig.ts';
 import { boundClient, createKey, KID, registerWithKey, SECRET } from '../acme/testing/eab-key.ts';
 import type { IssueRequest } from '../ca/issuance.ts';
+import { enroll, enrolled, grant, holding, specOf } from '../enrollment/testing/device.ts';
 import { heldPolicy } from './held.ts';
 import {
   deactivation,
@@ -388,6 +389,32 @@ test('only a node that does not hold the entry takes over such an order', () => 
   hold(b, []);
   cluster.pass(60_000);
   assert.is(a.record('order', id).fields['status'], 'valid');
+});
+
+test('a device is refused what a held entry would take from it', () => {
+  const withdrawals: ((first: Reply, account: string) => Command)[] = [
+    ({ body }) => ({ kind: 'revoke', serial: body['serial'] }),
+    (_, account) => ({ kind: 'deactivate', account }),
+    () => ({ kind: 'revoke-eab', kid: KID }),
+  ];
+  for (const [index, withdrawal] of withdrawals.entries()) {
+    const rig = grant(new Rig());
+    const first = enrolled(rig);
+    const held = rehearse(rig, (copy) => run(copy, withdrawal(first, specOf(rig, first).account)));
+    const renewal = () => enroll(rig, holding(first));
+    assertHeld(rig, held, index === 0 ? [renewal] : [renewal, () => enroll(rig)]);
+  }
+});
+
+test('so is a device that is unknown here, if a held entry deactivates it or uses up its key', () => {
+  const shared = grant(new Rig());
+  const deactivated = rehearse(shared, (copy) => {
+    run(copy, { kind: 'deactivate', account: specOf(copy, enrolled(copy)).account });
+  });
+  assertHeld(shared, deactivated, [() => enroll(shared)]);
+  const single = grant(new Rig(), { isShared: false });
+  const used = rehearse(single, (copy) => void enrolled(copy, undefined, { key: 'other' }));
+  assertHeld(single, used, [() => enroll(single)]);
 });
 
 test.run();

@@ -1,7 +1,6 @@
 // What commands and pages say about a device that has enrolled over EST.
 
 import type { Enrollment } from '../../../core/features/acme/records/enrolled.ts';
-import type { Explanation } from '../../../core/lib/explanation.ts';
 import { shellWord } from '../../../io/printable.ts';
 import type { Device } from './queries/devices.ts';
 
@@ -14,20 +13,19 @@ export function enrollmentText(enrollment: Enrollment | undefined): string | nul
   return enrollment === undefined ? null : ENROLLMENT_TEXTS[enrollment];
 }
 
-/** What the device can still do, and the command that ends that. */
-export function deviceAccess({ account, eabKey, canRenew, canEnrollOthers }: Device): Explanation {
+/** What the device can still do and then, if anything, how to stop that. */
+export function deviceAccess(device: Device): readonly [state: string, next?: string] {
+  const { account, eabKey, canRenew, canEnrollOthers } = device;
   if (canRenew) {
-    return {
-      problem: `The device can still renew over EST with any other valid certificate, or enroll again with the EAB key ${eabKey}`,
-      fix: 'to stop both, run',
-      command: `akamu account deactivate ${shellWord(account)}`,
-    };
+    return [
+      `The device can still renew over EST with any other valid certificate, or enroll again with the EAB key ${eabKey}.`,
+      `To stop both, run: akamu account deactivate ${shellWord(account)}`,
+    ];
   }
-  const problem = 'The device can no longer renew over EST';
-  if (!canEnrollOthers) return { problem: `${problem}, or enroll with its EAB key` };
-  return {
-    problem: `${problem}, but the shared EAB key ${eabKey} can still enroll any other set of names`,
-    fix: "to stop that, and the renewals of all of that key's devices, run",
-    command: `akamu eab revoke ${shellWord(eabKey)}`,
-  };
+  const state = 'The device can no longer renew over EST';
+  if (!canEnrollOthers) return [`${state}, or enroll with its EAB key.`];
+  return [
+    `${state}, but the shared EAB key ${eabKey} can still enroll any other set of names.`,
+    `To stop that, and the renewals of all of that key's devices, run: akamu eab revoke ${shellWord(eabKey)}`,
+  ];
 }

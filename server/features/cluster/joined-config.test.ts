@@ -42,6 +42,7 @@ listen_addr = "10.0.0.5:443"
 base_url = "https://ca.example.com"
 former_base_urls = ["https://old.example.com"]
 ca_listen_addr = "0.0.0.0:80"
+est_listen_addr = "10.0.0.5:9443"
 [database]
 url = "postgres://akamu:password@db/akamu?sslmode=disable"
 [admin]
@@ -70,6 +71,7 @@ external_account_required = true
   assert.equal(config.formerBaseUrls, before.formerBaseUrls);
   assert.is(config.baseUrl, before.baseUrl);
   assert.equal([config.listenAddr, config.caListenAddr], ['10.0.0.7:443', '0.0.0.0:80']);
+  assert.is(config.estListenAddr, '10.0.0.7:9443');
   const { keyFile, certFile, validityDays, crlUrl } = config.ca[0]!;
   assert.equal([keyFile, certFile], ['data/ca/key.pem', 'data/ca/cert.pem']);
   assert.equal([validityDays, crlUrl], [30, 'http://ca.example.com/ca/crl']);

@@ -63,6 +63,14 @@ test("a CA's name is shown in any script, as plain text", () => {
   assert.match(body, `<h1 dir="auto">${shown}</h1>`);
 });
 
+test('EST is mentioned only when it is on', () => {
+  for (const page of [htmlStartPage, textStartPage]) {
+    const { body } = page(subject('est_listen_addr = "0.0.0.0:9443"'));
+    assert.match(body as string, 'https://ca.test:9443/.well-known/est');
+    assert.not.match(page(subject()).body as string, /\bEST\b/);
+  }
+});
+
 test('config values are escaped', () => {
   const terms = `terms_of_service_url = "https://ca.test/?a='\\"><b>&c"`;
   const body = htmlStartPage(subject(`[server]\n${terms}\n`)).body as string;

@@ -1,7 +1,6 @@
 // `akamu account`, `akamu order` and `akamu eab`: accounts, their orders and their EAB keys.
 // Invariant: an EAB key's secret is printed only once, at creation.
 
-import { explanationText } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { formatDate, shellWord } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
@@ -188,7 +187,7 @@ export async function deactivateAccount(values: OptionValues, context: Context):
     const result = `account ${account} is ${status}${alreadySuffix(changed)}`;
     if (device === undefined) return result;
     const revoke = `akamu cert revoke --account ${shellWord(account)}`;
-    return `${result}${explanationText(deviceAccess(device))}\nIts certificates stay valid; to revoke them, run: ${revoke}\n`;
+    return `${result}${deviceAccess(device).join(' ')}\nIts certificates stay valid. To revoke them, run: ${revoke}\n`;
   });
 }
 

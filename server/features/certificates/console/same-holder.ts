@@ -11,7 +11,7 @@ import type { SameHolder } from '../queries/same-holder.ts';
 
 /** Sentences to append to another. Empty if the holder has no other certificates, and is no device. */
 export function sameHolderSentence(others: SameHolder | undefined): string {
-  const device = others?.device ? ` ${deviceAccess(others.device).problem}.` : '';
+  const device = others?.device ? ` ${deviceAccess(others.device)[0]}` : '';
   if (!others?.items.length) return device;
   const count = pluralize(others.items.length, 'other valid certificate');
   return ` Its holder has ${others.isCapped ? 'over ' : ''}${count}, listed on this page.${device}`;

@@ -96,6 +96,25 @@ test('for nodes without TLS, the balancer terminates it', async () => {
   assert.not.match((await balancer('caddy', config)).out, 'tls_server_name');
 });
 
+test('EST is passed through, whichever side has the TLS of ACME', async () => {
+  const est = `est_listen_addr = "[::]:9443"\n${CLUSTER}`;
+  const proxied = '[server]\nproxy_protocol = true\ntrusted_proxies = ["10.0.0.1"]\n';
+  for (const config of [est + proxied, `${est}${proxied}[tls]\nenabled = false\n`]) {
+    assert.match(
+      (await balancer('haproxy', config)).out,
+      /listen est\n {2}bind :9443\n.*v6only\n.*:9443 check check-ssl verify none send-proxy-v2\n.*\n$/,
+    );
+    assert.match(
+      (await balancer('nginx', config)).out,
+      /\nstream \{[\s\S]*listen 9443;[^}]*proxy_pass akamu_est;[^}]*proxy_protocol on;/,
+    );
+    assert.match((await balancer('caddy', config)).out, '# EST is left out');
+  }
+  for (const program of ['haproxy', 'nginx', 'caddy']) {
+    assert.not.match((await balancer(program, CLUSTER)).out, /\best\b|_est/i);
+  }
+});
+
 test('health checks avoid a listener that requires client certificates', async () => {
   const required = '[tls.client_auth]\nrequired = true\n';
   assert.match(
@@ -117,6 +136,8 @@ test('no configuration is printed for a setup that cannot be balanced', async ()
     ['nginx', CLUSTER, '10.0.0.1:8443', 'without a port'],
     ['nginx', CLUSTER, '', 'single-node mode'],
     ['nginx', '[log]', 'a', 'cannot reach 127.0.0.1:8443'],
+    ['nginx', `est_listen_addr = "127.0.0.1:9443"\n${CLUSTER}`, 'a', 'set est_listen_addr'],
+    ['nginx', `est_listen_addr = "[::]:443"\n${CLUSTER}`, 'a', 'cannot use it for EST'],
   ] as const) {
     const { code, out, err } = await balancer(program, config, nodes);
     assert.equal([code === 0, out], [false, '']);

@@ -24,10 +24,13 @@ async function joinNotes(settings: string, address = '10.0.0.2'): Promise<readon
 
 test('join names each listener that it changes, and advises on floating addresses', async () => {
   assert.equal(
-    await joinNotes('listen_addr = "10.0.0.100:443"\nca_listen_addr = "10.0.0.100:80"'),
+    await joinNotes(
+      'listen_addr = "10.0.0.100:443"\nca_listen_addr = "10.0.0.100:80"\nest_listen_addr = "10.0.0.100:9443"',
+    ),
     [
       'changed listen_addr from 10.0.0.100:443 to 10.0.0.2:443',
       'changed ca_listen_addr from 10.0.0.100:80 to 10.0.0.2:80',
+      'changed est_listen_addr from 10.0.0.100:9443 to 10.0.0.2:9443',
       'note: behind a floating address, every node should listen on 0.0.0.0',
     ],
   );

@@ -1,7 +1,7 @@
 // What `akamu revoke` says about the holder's other certificates.
 // Invariant: a failure here never fails the command, because the revocation is already stored.
 
-import { explanationText, withContext } from '../../../../core/lib/explanation.ts';
+import { withContext } from '../../../../core/lib/explanation.ts';
 import { pluralize } from '../../../../core/lib/time.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import type { Context } from '../../../cli/command.ts';
@@ -36,7 +36,7 @@ export async function fetchSameHolder(
 }
 
 export function sameHolderText(others: SameHolder): string {
-  const device = others.device ? [explanationText(deviceAccess(others.device))] : [];
+  const device = others.device ? [deviceAccess(others.device).join(' ')] : [];
   return [...listedLines(others), ...sharedNameLines(others), ...device].join('\n');
 }
 

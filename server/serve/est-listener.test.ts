@@ -1,0 +1,84 @@
+// The EST listener on real ports: its TLS, a proxy in front of it, readiness and the stop.
+
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { connect as connectTls } from 'node:tls';
+import * as assert from 'uvu/assert';
+import { PROPAGATION_MS } from '../../core/features/ca/rollover.ts';
+import { FileNode } from '../features/cluster/testing/file-node.ts';
+import {
+  akamu,
+  certificatesIn,
+  connectionTo,
+  createKey,
+  Device,
+  json,
+  send,
+  withEst,
+} from '../features/enrollment/testing/device.ts';
+import { fixSuite, jumpClock, singleNode } from '../testing/fixes.ts';
+
+const test = fixSuite();
+
+function readyz(node: FileNode): Promise<number | string> {
+  return send(node, '/readyz').then(
+    ({ status }) => status,
+    (error) => error.code,
+  );
+}
+
+test('it has TLS even if the ACME listener does not, and takes the address from a PROXY header', async () => {
+  const settings =
+    '[tls]\nenabled = false\n[server]\nproxy_protocol = true\ntrusted_proxies = ["127.0.0.1"]';
+  const node = await (await withEst(await singleNode(), settings)).start();
+  const { host, port, ...tls } = connectionTo(node);
+  const socket = connect(port, host);
+  await once(socket, 'connect');
+  socket.write(`PROXY TCP4 192.0.2.7 ${host} 50000 ${port}\r\n`);
+  const proxied = { agent: undefined, createConnection: () => connectTls({ ...tls, socket }) };
+  const { serial } = await new Device('r1.net.test').enroll(node, await createKey(node), proxied);
+  assert.is((await json(node, 'cert', 'show', serial)).address, '192.0.2.7');
+  await node.stop();
+  assert.is(await readyz(node), 'ECONNREFUSED');
+});
+
+test('a device that trusts only the old root renews through a new intermediate and a new root', async () => {
+  const node = await (await withEst(await singleNode())).start();
+  const { ca } = connectionTo(node);
+  const device = await new Device('r1.net.test').enroll(node, await createKey(node));
+  const rootKey = ['--root-key', join(node.data, 'ca/root-key.pem')];
+  const steps = [
+    [['renew', '--new-key', ...rootKey], 1],
+    [['new-root', ...rootKey, '--new-root-key', join(node.directory, 'next-key.pem')], 2],
+    [['switch-root'], 2],
+  ] as const;
+  for (const [args, roots] of steps) {
+    await akamu(node, 'ca', ...args, '--yes');
+    jumpClock(PROPAGATION_MS);
+    await node.server.caWatch.refresh();
+    const all = certificatesIn(await send(node, 'cacerts', { ca }));
+    assert.is(all.filter((each) => each.verify(each.publicKey)).length, roots, args[0]);
+    assert.ok((await device.renew(node, { ca })).verify(all[0]!.publicKey), args[0]);
+  }
+});
+
+test('a cut-off node refuses connections to it, although CRLs keep the ACME port open', async () => {
+  const strict = 'durability = "strict"';
+  const first = await withEst(
+    await FileNode.create(strict),
+    '[server]\nlisten_only_when_ready = true',
+  );
+  await first.start();
+  const peers = [await first.addPeer(), await first.addPeer()];
+  const { membership } = first.server.engine.running!.node.context.gossip!;
+  await first.until('know its peers', () => membership.peers.length === 2);
+  assert.is(await readyz(first), 200);
+  for (const peer of peers) await peer.stop();
+  await first.until('close its EST port', async () => (await readyz(first)) === 'ECONNREFUSED');
+  assert.is(first.server.engine.decideService(false), 'all');
+  await peers[0]!.start();
+  await first.until('open its EST port', async () => (await readyz(first)) === 200);
+});
+
+test.run();
