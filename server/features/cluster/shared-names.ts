@@ -21,8 +21,7 @@ export class SharedNames {
     const leadsHere = (url: string) => url === ownUrl || membership.nodeAt(url) === node;
     const candidates = membership.peers.length > 0 ? [] : peers.filter(leadsHere);
     const verdicts = candidates.map(async (url) => {
-      const resolving = lookup(hostOf(url), { all: true }).catch(() => undefined);
-      const addresses = await within(LOOKUP_MS, resolving);
+      const addresses = await lookUpHost(url);
       if (addresses === undefined) return this.found.includes(url);
       // A host with several interfaces may have an address on each.
       const isOwn = url === ownUrl && addresses.every(({ address }) => isLocalAddress(address));
@@ -32,6 +31,10 @@ export class SharedNames {
     this.found = candidates.filter((_, at) => isShared[at]);
     return this.found;
   }
+}
+
+export function lookUpHost(url: string): Promise<readonly LookupAddress[] | undefined> {
+  return within(LOOKUP_MS, lookup(hostOf(url), { all: true })).catch(() => undefined);
 }
 
 function hasSeveralOfOneFamily(addresses: readonly LookupAddress[]): boolean {

@@ -7,7 +7,7 @@ import { groupBy } from '../../api/find.ts';
 import { type Check, check } from '../../health/check.ts';
 import type { OperatorView } from '../../node/engine.ts';
 import { plainSecretWarnings } from './ca-check.ts';
-import { hasServedClients } from './served-clients.ts';
+import { ServedClients } from './served-clients.ts';
 import { InstalledService } from './systemd/installed-service.ts';
 import { thisSystem } from './systemd/system.ts';
 import { unitWarnings } from './volume-check.ts';
@@ -27,7 +27,7 @@ export const CONFIG_WARNINGS_CHECK: Check = check({
     },
   },
   run: async (context) => {
-    const { live, config, self, node } = context;
+    const { live, config, self, node, slots } = context;
     const file = config.sourceFile;
     const service = config.server.journalDir
       ? InstalledService.find(file, thisSystem())
@@ -40,7 +40,8 @@ export const CONFIG_WARNINGS_CHECK: Check = check({
     const levels = shown.map(({ reportedAs }) => reportedAs);
     if (levels.includes('warning if unused') && (await hasNoPast(node)))
       blocking.add('warning if unused');
-    if (levels.includes('warning until served') && !(await hasServedClients(context)))
+    const served = slots.get(ServedClients);
+    if (levels.includes('warning until served') && !(await served.provesProxy(context)))
       blocking.add('warning until served');
     // Several settings can have the same warning, and their lines change with every edit.
     return [...groupBy(shown, ({ message }) => message)].map(([subject, same]) => {

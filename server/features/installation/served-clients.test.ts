@@ -1,24 +1,29 @@
 // Which certificates show that a proxy brings clients to a node whose listener does not match its URL.
 
+import dns from 'node:dns/promises';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { withStub } from '../../../io/testing/builtin-stub.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { collectWarnings } from '../../config/warnings.ts';
 import { nodeEvent } from '../../node/events.ts';
+import { Slots } from '../../node/slots.ts';
 import { openReader } from '../../node/store.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
 import { codesOf } from '../../testing/checks.ts';
 import { databaseConfig, loadConfig } from '../../testing/config.ts';
 import { Member, type MemberOptions } from '../../testing/member.ts';
+import { withAddresses } from '../cluster/testing/resolver.ts';
 import { CONFIG_WARNINGS_CHECK } from './config-warnings.ts';
 
 const WARNING = ['config-blocks-clients'];
 const ADVICE = ['config-doubtful'];
 const PROXIED = 'listen_addr = "127.0.0.1:8443"\nbase_url = "https://ca.test"\n';
+const SAME_PORT = 'listen_addr = "127.0.0.1:8443"\nbase_url = "https://ca.test:8443"\n';
 /** File times can be a few milliseconds behind the clock. */
 const TICK_MS = 20;
 
@@ -48,12 +53,18 @@ async function startNode(text: string, options: Partial<MemberOptions> = {}) {
       await client.register(member);
       await client.certificate([member], 'web.test');
     });
-  const codes = () => {
+  const codes = (parts: object = {}) => {
     const loaded = loadConfig(file);
     assert.ok(loaded.ok);
     const live = { warnings: collectWarnings(loaded) };
     const node = member.engine.operator();
-    return codesOf([CONFIG_WARNINGS_CHECK], { live, node, reader, config: loaded.config });
+    return codesOf([CONFIG_WARNINGS_CHECK], {
+      live,
+      node,
+      reader,
+      config: loaded.config,
+      ...parts,
+    });
   };
   await edit(text);
   await restart();
@@ -99,6 +110,25 @@ test('a client proves nothing if it can reach the listener from this host withou
   const node = await startNode(`${PROXIED}former_base_urls = ["https://localhost:8443"]`);
   await node.serve();
   assert.equal(await node.codes(), WARNING);
+});
+
+test('the audit log is searched only until it shows a client', async () => {
+  const node = await startNode(PROXIED);
+  const slots = new Slots();
+  assert.equal(await node.codes({ slots }), WARNING);
+  await node.serve();
+  assert.equal(await node.codes({ slots }), ADVICE);
+  const reader = new Proxy({}, { get: () => assert.unreachable('the reader must not be used') });
+  assert.equal(await node.codes({ slots, reader }), ADVICE);
+});
+
+test('a resolver that hangs does not block the check, or hide the warning permanently', async () => {
+  const node = await startNode(SAME_PORT);
+  const slots = new Slots();
+  await node.serve();
+  const expect = (codes: string[]) => async () => assert.equal(await node.codes({ slots }), codes);
+  await withStub(dns, 'lookup', () => new Promise<never>(() => {}), expect(ADVICE));
+  await withAddresses(['127.0.0.1'], expect(WARNING));
 });
 
 test("a peer's clients prove nothing", async () => {

@@ -2,7 +2,6 @@
 // that a proxy forwards to it. The evidence comes from the audit log, so it survives a restart.
 // Invariant: clients of another node, or of an earlier config file, prove nothing.
 
-import { lookup } from 'node:dns/promises';
 import { statSync } from 'node:fs';
 import { isCreatedBy } from '../../../core/features/acme/records/creator.ts';
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
@@ -13,24 +12,32 @@ import type { Reader } from '../../../io/store/reader.ts';
 import { loadRecords } from '../../api/find.ts';
 import type { Config } from '../../config/config.ts';
 import { portOf } from '../../config/node/checks.ts';
-import { hostOf } from '../../config/peer-address.ts';
 import type { CheckContext } from '../../health/check.ts';
 import { type AuditSearch, findAudit } from '../audit/queries.ts';
+import { lookUpHost } from '../cluster/shared-names.ts';
 
 const MAX_EVENTS = 100;
 const STARTED = 'node: listening';
 const ISSUED = 'ca: certificate issued';
 
-export async function hasServedClients({ config, node, reader }: CheckContext): Promise<boolean> {
-  if (node === 'stopped' || reader === undefined) return false;
-  const servedMs = await lastServedMs(reader, node.id, config);
-  if (servedMs === undefined || (await isReachedDirectly(config))) return false;
+export class ServedClients {
+  #hasEvidence = false;
+
+  async provesProxy({ config, node, reader }: CheckContext): Promise<boolean> {
+    if (node === 'stopped' || reader === undefined) return false;
+    this.#hasEvidence ||= await hasEvidence(reader, node.id, config);
+    return this.#hasEvidence && !(await isReachedDirectly(config));
+  }
+}
+
+async function hasEvidence(reader: Reader, node: string, config: Config): Promise<boolean> {
+  const servedMs = await lastServedMs(reader, node, config);
+  if (servedMs === undefined) return false;
   // The listener and the URL change only at a start, and only if the file has changed.
   const editedMs = statSync(config.sourceFile, { throwIfNoEntry: false })?.ctimeMs ?? Infinity;
   const sinceMs = Math.min(editedMs, servedMs);
-  const starts = await findEvents(reader, STARTED, { node: node.id, chain: 'operators', sinceMs });
-  const firstStart = starts.at(-1);
-  return firstStart === undefined || Date.parse(firstStart.at) <= servedMs;
+  const starts = await findEvents(reader, STARTED, { node, chain: 'operators', sinceMs });
+  return starts.length === 0 || starts.some(({ at }) => Date.parse(at) <= servedMs);
 }
 
 /** When this node last issued a certificate that a client had ordered from it. */
@@ -61,8 +68,7 @@ async function isReachedDirectly(config: Config): Promise<boolean> {
   const listener = parseListenAddress(config.listenAddr);
   for (const url of [config.baseUrl, ...config.formerBaseUrls]) {
     if (listener?.kind !== 'tcp' || listener.port !== portOf(new URL(url))) continue;
-    const addresses = await lookup(hostOf(url), { all: true }).catch(() => []);
-    if (addresses.some(({ address }) => isLoopback(address))) return true;
+    if ((await lookUpHost(url))?.some(({ address }) => isLoopback(address))) return true;
   }
   return false;
 }
