@@ -11,18 +11,16 @@ import { keyText, type RecordKey, type StoredRecord } from '../../../../core/crd
 import { authorizationSpec, orderSpec } from '../../../../core/features/acme/records/records.ts';
 import { leaseOf } from '../../../../core/lease/leases.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
-import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
+import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { recordFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
-import { Syncs } from '../../../check/syncs.ts';
-import { type Overlay, overlayOn } from '../../../check/writes.ts';
 import { isDisplaced } from '../../../invariant/history.ts';
 import { asSeenBy } from '../../../world/release.ts';
 import type { Effect, Input } from '../../../world/types.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { metadataOf, type RequestMetadata } from '../client/exchange-metadata.ts';
 import { workOf } from './leases.ts';
-import { isValidating, WatchedWork } from './watched-work.ts';
+import { isValidating, type ProcessView, perView } from './watched-work.ts';
 
 const ALONE = 'a reachable lease holder works alone';
 const PACED = 'a node assists only for a waiting client, and with a pause';
@@ -43,9 +41,7 @@ class Process {
   readonly #index: number;
   readonly #node: NodeView;
   readonly #world: WorldView;
-  readonly #watcher: WatchedWork;
-  readonly #syncs = new Syncs();
-  readonly #records: Overlay;
+  readonly #view: ProcessView;
   /** The requests that may still cause an assist. Its task can outlast them while it reads. */
   readonly #requests = new Map<number, RequestMetadata>();
   readonly #ended = new Set<number>();
@@ -54,36 +50,40 @@ class Process {
   /** The records that a client was shown, and that still need an assist. */
   readonly #due = new Map<string, RecordKey>();
   #hasScanned = false;
+  /** How many effects of the current step have been judged. Later writes do not count yet. */
+  #effectCount = 0;
 
-  constructor(start: Observed<'start'>, world: WorldView) {
+  constructor(view: ProcessView, start: Observed<'start'>, world: WorldView) {
     this.#index = start.node;
     this.#node = world.nodes[start.node]!;
     this.#world = world;
-    this.#watcher = new WatchedWork(start, world);
-    this.#records = overlayOn(start.disk);
+    this.#view = view;
   }
 
   judge(step: Observed<'step'>): Finding | undefined {
     const { input, effects, now } = step;
-    this.#syncs.see(step);
-    this.#watcher.see(step);
+    this.#effectCount = 0;
     if (input.kind === 'request') this.#requests.set(input.request, metadataOf(input.web));
     if (input.kind === 'abandon') this.#ended.add(input.request);
     this.#noteResult(input);
     let finding: Finding | undefined;
     for (const effect of effects) {
-      if (effect.kind === 'persist') this.#records.store(effect);
-      else if (effect.kind === 'respond') this.#noteResponse(effect.request, effect.response, step);
+      if (effect.kind === 'respond') this.#noteResponse(effect.request, effect.response, step);
       else finding ??= this.#judgeWork(effect, now.monoMs);
+      this.#effectCount++;
     }
     for (const [text, key] of this.#due) if (!this.#needsAssist(key, step)) this.#due.delete(text);
-    if (this.#watcher.loads.size > 0) return finding;
+    if (this.#view.watcher.loads.size > 0) return finding;
     this.#hasScanned = true;
     for (const request of this.#ended) this.#requests.delete(request);
     this.#ended.clear();
     const [missed] = this.#due.values();
     const what = 'answers a client without making an attempt, although the holder is unreachable';
     return finding ?? (missed && recordFinding(this.#world, HELPED, this.#index, missed, what));
+  }
+
+  #held(key: RecordKey): StoredRecord | undefined {
+    return this.#view.held(key, this.#effectCount);
   }
 
   #noteResult(input: Input): void {
@@ -97,7 +97,7 @@ class Process {
   }
 
   #isCurrent({ order: id, csr }: { readonly order: string; readonly csr: string }): boolean {
-    const order = this.#records.held({ kind: 'order', id });
+    const order = this.#held({ kind: 'order', id });
     return order !== undefined && registerMember(order, 'csr', 'csr') === csr;
   }
 
@@ -118,26 +118,26 @@ class Process {
   }
 
   #needsAssist(key: RecordKey, { now }: Observed<'step'>): boolean {
-    const watched = this.#watcher.work.get(keyText(key));
-    const record = this.#records.held(key);
+    const watched = this.#view.watcher.work.get(keyText(key));
+    const record = this.#held(key);
     if (watched === undefined || record === undefined || this.#node.release !== undefined)
       return false;
     if (key.kind === 'authorization' && !this.#canValidate(record)) return false;
     const holder = leaseOf(record)?.node ?? '';
     const isLegacy = this.#node.node?.context.gossip?.links.to(holder).isLegacy();
-    if (!this.#syncs.to(holder)?.isSilent || isLegacy) return false;
+    if (!this.#view.syncs.to(holder)?.isSilent || isLegacy) return false;
     this.#world.judged();
     const last = this.#assists.get(keyText(key));
     if (last && now.monoMs < last.sinceMonoMs + (last.hasFailed ? PAUSE_MS : TIMEOUT_MS))
       return false;
-    const obstacle = this.#watcher.obstacle(record, now);
+    const obstacle = this.#view.watcher.obstacle(record, now);
     if (obstacle === 'stopping' || (obstacle && this.#world.excused(obstacle))) return false;
     return !this.#world.excused('overloaded', watched.mayBeUnwatched);
   }
 
   #canValidate(authorization: StoredRecord): boolean {
     const account = { kind: 'account', id: authorizationSpec(authorization).account };
-    return isValidating(authorization) && !!this.#records.held(account);
+    return isValidating(authorization) && !!this.#held(account);
   }
 
   #judgeWork(effect: Effect, monoMs: number): Finding | undefined {
@@ -145,7 +145,7 @@ class Process {
     if (effect.kind === 'log' && /^order\//.test(assistedRecord(effect) ?? ''))
       this.#noteAssist(assistedRecord(effect)!, monoMs);
     const key = workOf(effect);
-    const record = key && this.#records.held(key);
+    const record = key && this.#held(key);
     const holder = record && leaseOf(asSeenBy(this.#node.release, record))?.node;
     if (key === undefined || holder === undefined || holder === this.#node.id) return undefined;
     if (this.#node.node?.context.gossip === undefined) return undefined;
@@ -153,7 +153,7 @@ class Process {
     world.judged();
     const finding = (invariant: typeof ALONE | typeof PACED, why: string) =>
       recordFinding(world, invariant, this.#index, key, `repeats the work of ${holder}, ${why}`);
-    if (this.#syncs.to(holder)?.isSteady && !isDisplaced(holder, world))
+    if (this.#view.syncs.to(holder)?.isSteady && !isDisplaced(holder, world))
       return finding(ALONE, 'although no call to it has failed');
     if (effect.kind === 'validate' && effect.request.type === 'email-reply-00')
       return finding(ALONE, 'which sends a second email');
@@ -178,15 +178,15 @@ class Process {
     if (route === 'authz' || route === 'challenge') return [{ kind: 'authorization', id }];
     if (route !== 'order' && route !== 'finalize') return [];
     const key = { kind: 'order', id };
-    const order = route === 'order' ? this.#records.held(key) : undefined;
+    const order = route === 'order' ? this.#held(key) : undefined;
     const authorizations = order === undefined ? [] : orderSpec(order).authorizations;
     return [key, ...authorizations.map((each) => ({ kind: 'authorization', id: each }))];
   }
 }
 
 export function assists(): Checker {
-  const hooks = perProcess(
-    (start, world) => new Process(start, world),
+  const hooks = perView(
+    (view, start, world) => new Process(view, start, world),
     (running, step, world) => (world.options.nodes > 1 ? running.judge(step) : undefined),
   );
   return { name: 'assists', assumesHonestPeers: true, ...hooks };

@@ -7,16 +7,14 @@
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
 import { leaseOf } from '../../../../core/lease/leases.ts';
-import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
+import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { recordFinding } from '../../../check/explanation.ts';
-import { Syncs } from '../../../check/syncs.ts';
-import { type Overlay, overlayOn } from '../../../check/writes.ts';
 import { isDisplaced } from '../../../invariant/history.ts';
 import { asSeenBy } from '../../../world/release.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
 import { failuresOf, retryDelayMs } from '../model/documents.ts';
-import { isValidating, type Watched, WatchedWork } from './watched-work.ts';
+import { isValidating, type ProcessView, perView, type Watched } from './watched-work.ts';
 
 const INVARIANT = 'a poll is held exactly when a result is near';
 
@@ -25,31 +23,17 @@ const KINDS = new Map([
   ['order', 'order'],
 ]);
 
-interface AtNode {
-  readonly watcher: WatchedWork;
-  readonly syncs: Syncs;
-  readonly records: Overlay;
-}
-
 export function polls(): Checker {
-  const start = (seen: Observed<'start'>, world: WorldView): AtNode => ({
-    watcher: new WatchedWork(seen, world),
-    syncs: new Syncs(),
-    records: overlayOn(seen.disk),
-  });
-  return { name: 'polls', assumesHonestPeers: true, ...perProcess(start, step) };
+  return { name: 'polls', assumesHonestPeers: true, ...perView((view) => view, step) };
 }
 
-function step(at: AtNode, seen: Observed<'step'>, world: WorldView): Finding | undefined {
+function step(view: ProcessView, seen: Observed<'step'>, world: WorldView): Finding | undefined {
   const { node, input, effects } = seen;
-  at.syncs.see(seen);
-  at.watcher.see(seen);
-  for (const effect of effects) if (effect.kind === 'persist') at.records.store(effect);
   if (input.kind !== 'request') return undefined;
   const { route, ids } = metadataOf(input.web);
   const key = `${KINDS.get(route)}/${ids[0]}`;
-  const watched = at.watcher.work.get(key);
-  const record = watched && at.records.held(watched.record);
+  const watched = view.watcher.work.get(key);
+  const record = watched && view.held(watched.record);
   if (watched === undefined || record === undefined) return undefined;
   if (route === 'authz' && !isValidating(asSeenBy(world.nodes[node]!.release, record)))
     return undefined;
@@ -60,7 +44,7 @@ function step(at: AtNode, seen: Observed<'step'>, world: WorldView): Finding | u
     (effect) =>
       effect.kind === 'respond' && effect.request === input.request && effect.response.status < 400,
   );
-  const isNear = isResultNear(at, watched, record, seen, world);
+  const isNear = isResultNear(view, watched, record, seen, world);
   if (isNear === undefined) return undefined;
   world.judged();
   if (isNear ? !isAnswered : !isHeld) return undefined;
@@ -72,7 +56,7 @@ function step(at: AtNode, seen: Observed<'step'>, world: WorldView): Finding | u
 
 /** Undefined if the node's inputs leave it open. */
 function isResultNear(
-  { syncs }: AtNode,
+  { syncs }: ProcessView,
   { sinceMonoMs, mayBeUnwatched }: Watched,
   record: StoredRecord,
   { node, now }: Observed<'step'>,

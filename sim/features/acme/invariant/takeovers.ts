@@ -10,10 +10,10 @@
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { leaseOf } from '../../../../core/lease/leases.ts';
-import { type Checker, type Finding, type Observed, perProcess } from '../../../check/checker.ts';
+import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { recordFinding, recordText } from '../../../check/explanation.ts';
 import type { WorldView } from '../../../world/world.ts';
-import { type Watched, WatchedWork } from './watched-work.ts';
+import { type ProcessView, perView, type Watched, type WatchedWork } from './watched-work.ts';
 
 const INVARIANT = 'work is taken over once its lease has expired';
 
@@ -38,10 +38,10 @@ interface AtNode {
 }
 
 export function takeovers(): Checker {
-  const start = (seen: Observed<'start'>, world: WorldView): AtNode => {
-    return { id: seen.id, watcher: new WatchedWork(seen, world), turns: new WeakMap() };
+  const start = ({ watcher }: ProcessView, { id }: Observed<'start'>): AtNode => {
+    return { id, watcher, turns: new WeakMap() };
   };
-  return { name: 'takeovers', ...perProcess(start, step) };
+  return { name: 'takeovers', ...perView(start, step) };
 }
 
 function step(at: AtNode, seen: Observed<'step'>, world: WorldView): Finding | undefined {
@@ -49,9 +49,8 @@ function step(at: AtNode, seen: Observed<'step'>, world: WorldView): Finding | u
   if (world.options.nodes === 1) return undefined;
   const { node, now, input } = seen;
   const { watcher, turns } = at;
-  watcher.see(seen);
   if (input.kind !== 'tick' && input.kind !== 'loaded') return undefined;
-  for (const [key, watched] of watcher.work) {
+  for (const [key, watched] of watcher.awaitingTakeover) {
     world.judged();
     const { record } = watched;
     const obstacle = watcher.obstacle(record, now);
@@ -65,7 +64,7 @@ function step(at: AtNode, seen: Observed<'step'>, world: WorldView): Finding | u
     if (watcher.loads.size > 0) continue;
     watched.sinceMonoMs ??= now.monoMs;
     if (turns.get(watched)?.batchesLeft !== 0) continue;
-    watcher.work.delete(key);
+    watcher.awaitingTakeover.delete(key);
     if (!world.cluster.some(({ index }) => index === node)) continue;
     if (world.excused('overloaded', watched.mayBeUnwatched)) continue;
     const what = `has not taken over ${recordText(record)} after seeing its lease unchanged for ${now.monoMs - watched.sinceMonoMs} ms; the limit is ${limitMs(at, record, world)} ms`;

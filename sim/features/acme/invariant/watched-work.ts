@@ -1,8 +1,9 @@
 // Follows the leased work that one process knows of, and what may keep the process from doing it.
+// The checkers of takeovers, assists and polls share one view of each process.
 // Invariant: it learns from inputs and effects only.
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
-import { keyText, type StoredRecord } from '../../../../core/crdt/record.ts';
+import { keyText, type RecordKey, type StoredRecord } from '../../../../core/crdt/record.ts';
 import {
   authorizationSpec,
   caOf,
@@ -13,7 +14,9 @@ import { LEASE, leaseOf } from '../../../../core/lease/leases.ts';
 import type { Now } from '../../../../core/lib/time.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { SHUTDOWN_LIMITS } from '../../../../core/shutdown.ts';
-import type { Observed } from '../../../check/checker.ts';
+import { type Finding, type Hooks, type Observed, perProcess } from '../../../check/checker.ts';
+import { Syncs } from '../../../check/syncs.ts';
+import { type Overlay, overlayOn } from '../../../check/writes.ts';
 import type { Options } from '../../../plan/options.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { holdsAgainstClients } from './reasons-for-503.ts';
@@ -30,10 +33,66 @@ export interface Watched {
   mayBeUnwatched: boolean;
 }
 
+export class ProcessView {
+  readonly watcher: WatchedWork;
+  readonly syncs = new Syncs();
+  /** The records before the current step. */
+  readonly #records: Overlay;
+  #step: Observed<'step'> | undefined;
+
+  constructor(start: Observed<'start'>, world: WorldView) {
+    this.watcher = new WatchedWork(start, world);
+    this.#records = overlayOn(start.disk);
+  }
+
+  /** Records a step, unless another checker has already done so. */
+  see(step: Observed<'step'>): void {
+    if (step === this.#step) return;
+    for (const effect of this.#step?.effects ?? [])
+      if (effect.kind === 'persist') this.#records.store(effect);
+    this.#step = step;
+    this.syncs.see(step);
+    this.watcher.see(step);
+  }
+
+  /** A record after this many effects of the current step (default: all). */
+  held(key: RecordKey, effectCount?: number): StoredRecord | undefined {
+    const isKey = ({ kind, id }: RecordKey) => kind === key.kind && id === key.id;
+    let record = this.#records.held(key);
+    for (const effect of this.#step?.effects.slice(0, effectCount) ?? []) {
+      if (effect.kind !== 'persist') continue;
+      record = effect.forget.some(isKey) ? undefined : (effect.records.findLast(isKey) ?? record);
+    }
+    return record;
+  }
+}
+
+const VIEWS = new WeakMap<Observed<'start'>, ProcessView>();
+
+/** Like `perProcess`, with a view that all checkers share, and that has already seen the step. */
+export function perView<State>(
+  create: (view: ProcessView, start: Observed<'start'>, world: WorldView) => State,
+  judge: (state: State, step: Observed<'step'>, world: WorldView) => Finding | undefined,
+): Hooks {
+  return perProcess(
+    (start, world) => {
+      const view = VIEWS.get(start) ?? new ProcessView(start, world);
+      VIEWS.set(start, view);
+      return { view, state: create(view, start, world) };
+    },
+    ({ view, state }, step, world) => {
+      view.see(step);
+      return judge(state, step, world);
+    },
+  );
+}
+
 export class WatchedWork {
   /** Everything that takes up room in the node's watch list. */
   readonly leases = new Set<string>();
   readonly work = new Map<string, Watched>();
+  /** A copy of `work` for the takeovers checker, which dates and removes entries. */
+  readonly awaitingTakeover = new Map<string, Watched>();
   readonly loads = new Set<number>();
   /** The peers that it has heard from. */
   readonly peers = new Set<string>();
@@ -98,19 +157,22 @@ export class WatchedWork {
     if (isFull) {
       this.#hasOverflowed = true;
       // The leases on the disk may not have been read yet, and there is no longer room for all.
-      for (const other of this.work.values())
+      for (const other of [...this.work.values(), ...this.awaitingTakeover.values()])
         other.mayBeUnwatched ||= other.sinceMonoMs === undefined;
     }
-    const before = this.work.get(key);
-    if (!isWork || (before && sameJson(leaseOf(before.record) ?? null, leaseOf(record) ?? null)))
-      return;
+    if (!isWork) return;
     const mayBeUnwatched = isFull || this.#hasRescanned;
-    this.work.set(key, { record, sinceMonoMs: monoMs, mayBeUnwatched });
+    for (const work of [this.work, this.awaitingTakeover]) {
+      const before = work.get(key);
+      if (before && sameJson(leaseOf(before.record) ?? null, leaseOf(record) ?? null)) continue;
+      work.set(key, { record, sinceMonoMs: monoMs, mayBeUnwatched });
+    }
   }
 
   #forget(key: string): void {
     this.leases.delete(key);
     this.work.delete(key);
+    this.awaitingTakeover.delete(key);
   }
 }
 
