@@ -52,6 +52,7 @@ export function withHealth(engine: Engine, next: RequestListener): RequestListen
 export function healthPages(
   engine: Engine,
   reason: () => string | undefined,
+  whenCutOff: () => Page = cutOffPage,
 ): ReadonlyMap<string, () => Page> {
   return new Map<string, () => Page>([
     ['/healthz', () => ({ status: 200, type: TEXT, body: 'alive\n' })],
@@ -59,7 +60,7 @@ export function healthPages(
       '/readyz',
       () => {
         const { unreadyReason, outdatedSecret: warning } = engine;
-        if (unreadyReason === undefined && engine.isCutOff) return cutOffPage();
+        if (unreadyReason === undefined && engine.isCutOff) return whenCutOff();
         if (unreadyReason === undefined && warning !== undefined)
           return { ...READY_PAGE, headers: [[EXPLANATION_HEADER, encodeExplanation(warning)]] };
         if (unreadyReason === undefined) return READY_PAGE;

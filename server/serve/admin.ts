@@ -156,18 +156,16 @@ export function adminServer(
   peerMetrics?: () => string,
 ): Server {
   const peers = peersOnly(admin, peerMetrics);
-  const pages: ReadonlyMap<string, () => Page> = new Map([
-    ...healthPages(engine, () => engine.reason),
-    ['/metrics', metricsPage(metrics)],
-  ]);
+  const reason = () => engine.reason;
+  const pages = new Map([...healthPages(engine, reason), ['/metrics', metricsPage(metrics)]]);
+  const maintenancePages = healthPages(engine, reason, () => degradedPage(CANNOT_ISSUE));
   const routes = addCrlHealth(config, engine, (message, reply) => {
     const path = pathOf(message.url);
     if (admin.serve(path, message, reply)) return;
     if (message.url === MAINTENANCE_HEALTH) {
       void logHealthPage(engine).then((logPage) => {
-        const isCutOff = engine.isCutOff && engine.unreadyReason === undefined;
-        const page = logPage ?? (isCutOff ? degradedPage(CANNOT_ISSUE) : undefined);
-        send(message, reply, renderPage(message.method, page ? () => page : pages.get(path)));
+        const page = logPage ? () => logPage : maintenancePages.get(path);
+        send(message, reply, renderPage(message.method, page));
       });
       return;
     }
