@@ -93,6 +93,7 @@ test('a single node becomes a cluster of one, and keeps the text of its config f
 
 test('a new cluster is told what its nodes need to share one hostname', async () => {
   assert.match(invited.err, 'listen_only_when_ready');
+  assert.match(invited.err.replace(/\s+/g, ' '), 'leave it off behind a floating address');
   assert.not.match(invited.err, 'names this host');
   newHost({
     'akamu.toml': `base_url = "https://localhost:8443"

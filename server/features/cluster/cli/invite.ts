@@ -148,7 +148,8 @@ function hostnameNote({ baseUrl, gossip }: Config): string {
 
 function readinessNote({ server }: Config): string {
   if (server.listenOnlyWhenReady) return '';
-  return 'note: without a load balancer, set [server] listen_only_when_ready = true on every node\n';
+  const advice = 'set [server] listen_only_when_ready = true on every node';
+  return `note: without a load balancer, ${advice}; leave it off behind a floating address\n`;
 }
 
 function validityMs(text: string): number {
