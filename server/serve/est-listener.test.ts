@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import * as assert from 'uvu/assert';
 import { PROPAGATION_MS } from '../../core/features/ca/rollover.ts';
+import { put } from '../cli/testing/node-directory.ts';
 import { FileNode } from '../features/cluster/testing/file-node.ts';
 import {
   akamu,
@@ -17,6 +18,7 @@ import {
   send,
   withEst,
 } from '../features/enrollment/testing/device.ts';
+import { placeholderIdentity } from '../features/own-tls/own-certificate.ts';
 import { fixSuite, jumpClock, singleNode } from '../testing/fixes.ts';
 
 const test = fixSuite();
@@ -41,6 +43,21 @@ test('it has TLS even if the ACME listener does not, and takes the address from 
   assert.is((await json(node, 'cert', 'show', serial)).address, '192.0.2.7');
   await node.stop();
   assert.is(await readyz(node), 'ECONNREFUSED');
+});
+
+test('its certificate can come from files, even if the ACME listener has no TLS', async () => {
+  const node = await withEst(await singleNode(), '[tls]\nenabled = false');
+  const { cert, key } = placeholderIdentity(Date.now());
+  put({ [join(node.directory, 'tls.pem')]: cert + key });
+  node.edit((text) => text.replace('[tls]', '[tls]\ncert_file = "tls.pem"\nkey_file = "tls.pem"'));
+  await node.start();
+  const { host, port } = connectionTo(node);
+  const socket = connectTls({ host, port, rejectUnauthorized: false });
+  await once(socket, 'secureConnect');
+  assert.is(socket.getPeerX509Certificate()!.toString(), cert);
+  socket.destroy();
+  node.edit((text) => text.replace(/^est_listen_addr.*/m, ''));
+  assert.match((await node.run('config', 'check')).err, '[tls] is disabled');
 });
 
 test('a device that trusts only the old root renews through a new intermediate and a new root', async () => {

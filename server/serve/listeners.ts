@@ -69,14 +69,14 @@ export class NodeListeners {
     const { config, engine, metrics, log } = node;
     this.#node = node;
     this.#acmeTls = config.tls.enabled ? acmeTls(node) : undefined;
-    node.listenerTls = this.#acmeTls;
+    this.#estTls = config.estListenAddr === undefined ? undefined : estTls(node);
+    node.listenerTls = this.#acmeTls ?? this.#estTls;
     const routes = publicRoutes(node);
     const acme = acmeServer(node, routes, this.#acmeTls);
     this.#refusals = new Refusals(node.audit.report);
     const names = ownNames(config, hostname());
     const admin = this.#adminRoutes(names);
     this.#adminTls = adminTls(node, names);
-    this.#estTls = config.estListenAddr === undefined ? undefined : estTls(node);
     node.components.push(this.#adminTls, ...[this.#acmeTls ?? [], this.#estTls ?? []].flat());
     this.scrape = exposition(metrics, engine, node.health);
     const peerMetrics = config.gossip?.serveMetrics ? this.scrape : undefined;

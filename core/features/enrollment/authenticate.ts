@@ -16,6 +16,7 @@ import { ENROLLMENT_LIMITS } from './limits.ts';
 /** The EAB key whose secret the device knows, or the certificate whose key it has. */
 export type Proof = { readonly kid: string } | { readonly certificate: Draft };
 
+export const ENROLL_AGAIN = 'enroll with a new or shared EAB key';
 const WRONG_PASSWORD =
   "wrong user name or password; send an EAB key's ID, and at least the first " +
   `${ENROLLMENT_LIMITS.passwordCharacters} characters of its HMAC key`;
@@ -65,10 +66,7 @@ function stored(tx: Transaction, der: string): Draft {
   const reading = tx.primitives.readCertificate(fromBase64(der) ?? new Uint8Array());
   const found = reading.ok ? issuedCertificate(tx, reading.value.serial) : undefined;
   if (found !== undefined && certificateSpec(found).der === der) return found;
-  throw missingRecord(
-    tx,
-    'this CA has no record of the client certificate; enroll with a password',
-  );
+  throw missingRecord(tx, `this CA has no record of the client certificate; ${ENROLL_AGAIN}`);
 }
 
 function isAbsenceConfirmed(tx: Transaction): boolean {

@@ -115,7 +115,6 @@ test("CAA is looked up for the device's account, and a refusal leaves the key un
   const rig = grant(new Rig({ policy: { cas: [{ ...CA, caaIdentities: ['ca.test'] }] } }), SINGLE);
   const reply = slowly(rig, password())({ ok: false, problem: 'caa', detail: 'CAA forbids it' });
   assert.equal([reply.status, reply.body['problem'], count(rig, 'account')], [403, 'caa', 0]);
-  assert.match(auditText(rig), /issuance failed.*CAA forbids it/);
   const { account } = specOf(rig, enrolled(rig, password(), { key: 'other' }));
   const question = rig.effects.findLast((effect) => effect.kind === 'issue')!.caa[0]!;
   assert.equal(

@@ -10,7 +10,6 @@ import { storeWithoutOrder } from '../acme/certificates/certificate.ts';
 import { isDueRenewal } from '../acme/certificates/renewal.ts';
 import { audit } from '../acme/events.ts';
 import {
-  askedOrder,
   askSigner,
   planDirect,
   requireApproved,
@@ -24,24 +23,28 @@ import {
   hasExemptionsLeft,
 } from '../acme/orders/rules.ts';
 import { certificateSpec } from '../acme/records/records.ts';
-import { Problem, problem } from '../acme/web/problem.ts';
-import { authenticate, type Proof } from './authenticate.ts';
+import { Problem, type ProblemType, problem } from '../acme/web/problem.ts';
+import { authenticate } from './authenticate.ts';
 import type { EnrollCommand, RefusalDetails } from './contract.ts';
 import { type Holder, holderFor } from './holder.ts';
 import { issuerFor } from './label.ts';
 
-/** By the HTTP status of a problem, where it is not a denial. */
-const CODES: ReadonlyMap<number, Refusal['code']> = new Map([
+/** By the type of a problem, or else by its HTTP status. Any other is a denial. */
+const CODES = new Map<ProblemType | number, Refusal['code']>([
+  ['badCSR', 'invalid_request'],
+  ['dns', 'unavailable'],
+  ['serverInternal', 'unavailable'],
   [401, 'invalid_credentials'],
   [429, 'locked_out'],
 ]);
 
 /** Runs twice: to ask the signer, and to store its answer. */
 export function enroll(tx: Transaction, sent: EnrollCommand) {
-  let proof: Proof | undefined;
+  let isAuthenticated = false;
   try {
+    const proof = authenticate(tx, sent);
+    isAuthenticated = true;
     const signed = signerResult(tx);
-    proof = authenticate(tx, sent);
     const command = normalized(tx, sent);
     const holder = holderFor(tx, proof, command);
     enforceLimits(tx, command, holder);
@@ -53,7 +56,7 @@ export function enroll(tx: Transaction, sent: EnrollCommand) {
   } catch (error) {
     // Anything but a Problem, such as a cache miss, is for the runtime.
     if (!(error instanceof Problem)) throw error;
-    return refused(tx, error, proof !== undefined);
+    return refusalFor(error, isAuthenticated);
   }
 }
 
@@ -113,21 +116,13 @@ function store(tx: Transaction, { client }: EnrollCommand, holder: Holder, signe
   audit(tx, { kind: 'certificate-issued', serial, order, account, names, ...tx.memory.sender });
 }
 
-/** As for an order, only a failure after the signer was asked is audited here. */
-function refused(tx: Transaction, error: Problem, hasProof: boolean): Refusal {
-  const { type, status, message: detail, extras } = error;
-  const isTemporary = type === 'serverInternal' || type === 'dns';
-  const order = askedOrder(tx);
-  if (order !== undefined) {
-    const kind = isTemporary ? 'issuance-failed' : 'issuance-denied';
-    audit(tx, { kind, order, detail, ...tx.memory.sender });
-  }
+/** It is not audited here, because a device may retry without end. The host reports a sample. */
+function refusalFor({ type, status, message, extras }: Problem, isAuthenticated: boolean): Refusal {
   const retryAfter = extras.headers?.['Retry-After'];
   const details: RefusalDetails = {
     problem: type,
-    isAuthenticated: hasProof || order !== undefined,
-    ...(retryAfter !== undefined && { retryAfter }),
+    isAuthenticated,
+    ...(retryAfter && { retryAfter }),
   };
-  const denial = type === 'badCSR' ? 'invalid_request' : 'permission_denied';
-  return refusal(isTemporary ? 'unavailable' : (CODES.get(status) ?? denial), detail, '', details);
+  return refusal(CODES.get(type) ?? CODES.get(status) ?? 'permission_denied', message, '', details);
 }

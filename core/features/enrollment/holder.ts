@@ -19,7 +19,7 @@ import { ACCOUNT } from '../acme/records/kinds.ts';
 import { accountStatus, certificateSpec, eabRecordOf } from '../acme/records/records.ts';
 import { serialKeys, showsRevocation } from '../acme/records/revoked-serial.ts';
 import { type Problem, problem } from '../acme/web/problem.ts';
-import { missingRecord, type Proof } from './authenticate.ts';
+import { ENROLL_AGAIN, missingRecord, type Proof } from './authenticate.ts';
 import type { EnrollCommand } from './contract.ts';
 
 export interface Holder extends Grantee {
@@ -47,7 +47,7 @@ export function holderFor(tx: Transaction, proof: Proof, command: EnrollCommand)
   if (other === undefined) return holder;
   const violation = operatorRuleViolation(tx.policy, other);
   throw violation === undefined
-    ? denied(`the EAB key does not grant "${other.value}"; change the CSR, or use another key`)
+    ? denied(`the EAB key ${grantedBy} does not grant "${other.value}"; change the CSR`)
     : denied(`the name policy does not allow operators to grant "${other.value}": ${violation}`);
 }
 
@@ -83,7 +83,7 @@ function passwordHolder(tx: Transaction, kid: string, command: EnrollCommand): H
 function renewingHolder(tx: Transaction, renewed: Draft, names: readonly Identifier[]): Holder {
   const spec = certificateSpec(renewed);
   if (enrollmentOf(renewed) === undefined) {
-    throw denied('the client certificate was not issued over EST; enroll with a password');
+    throw denied(`the client certificate was not issued over EST; ${ENROLL_AGAIN}`);
   }
   const account = tx.get(ACCOUNT.name, spec.account);
   // After a restore, a deactivated account may have only what the journal keeps.
@@ -109,7 +109,7 @@ function requireUsable(tx: Transaction, certificate: Draft): void {
   tx.need(keys);
   const isRevokedIn = (records: Pick<Transaction, 'get'> | undefined): boolean =>
     keys.some(({ kind, id }) => showsRevocation(records?.get(kind, id)));
-  const unusable = (why: string) => denied(`the client certificate ${why}; enroll with a password`);
+  const unusable = (why: string) => denied(`the client certificate ${why}; ${ENROLL_AGAIN}`);
   if (isRevokedIn(tx)) throw unusable('was revoked');
   if (notAfterMs <= tx.now.wallMs) throw unusable('has expired');
   if (compromiseRefusal(tx, spkiHash)) throw unusable('has a key that is compromised');

@@ -17,6 +17,7 @@ import type { Policy } from '../acme/policy.ts';
 import { type CertificateSpec, eabRecordOf } from '../acme/records/records.ts';
 import { problem } from '../acme/web/problem.ts';
 import type { Scope } from '../ca/profile.ts';
+import { ENROLL_AGAIN } from './authenticate.ts';
 
 /** The directory that a label stands for; undefined if it is unknown. */
 export function scopeOf(policy: Policy, label: string | undefined): Scope | undefined {
@@ -54,6 +55,6 @@ export function issuerFor(
   if (isOffered && imposed === profile) {
     return chosenIssuer({ tx, policy, scope: { ca } }, account, profile);
   }
-  const detail = `this certificate can no longer be renewed with ${own}; enroll with a password`;
+  const detail = `this certificate can no longer be renewed with ${own}; ${ENROLL_AGAIN}`;
   throw problem('invalidProfile', detail);
 }

@@ -6,6 +6,7 @@ import { quote } from '../../../io/printable.ts';
 import { enforcesTls } from '../../../io/store/database-url.ts';
 import type { Config } from '../config.ts';
 import { requiredTogether, type Violation, violation } from '../violation.ts';
+import { servesTls } from './client-listeners.ts';
 
 const PASSTHROUGH =
   'a proxy that passes TLS through needs trusted_proxies and proxy_protocol (see docs/topics/proxies.md)';
@@ -70,7 +71,10 @@ export function serverTlsErrors(config: Config): readonly Violation[] {
       fix: `use "https:${baseUrl.slice('http:'.length)}", or set [tls] enabled = false`,
     });
   }
-  if (!tls.enabled && (tls.certFile ?? tls.keyFile ?? tls.clientAuth) !== undefined) {
+  const unused = servesTls(config)
+    ? tls.clientAuth
+    : (tls.certFile ?? tls.keyFile ?? tls.clientAuth);
+  if (!tls.enabled && unused !== undefined) {
     found.push({
       paths: [
         ['tls', 'enabled'],

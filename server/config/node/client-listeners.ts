@@ -19,3 +19,8 @@ export function clientAddresses(config: Config): ReadonlyMap<string, string> {
     }),
   );
 }
+
+/** Whether any of them needs a certificate. EST has TLS even if `[tls]` is disabled. */
+export function servesTls({ tls, estListenAddr }: Config): boolean {
+  return tls.enabled || estListenAddr !== undefined;
+}

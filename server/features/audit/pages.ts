@@ -123,8 +123,11 @@ function renderValue(fields: Event, name: string): Html {
   return html`${text.split(/(?<=[, ])/).map((word) => html`<span class="token">${word}</span>`)}`;
 }
 
-/** An intermediate has no page. Manual certificates and Akamu's own have no real order or account. */
+/**
+ * An intermediate has no page. Manual certificates and Akamu's own have no real order or account,
+ * and a device's has no real order.
+ */
 function hasPage(event: Event, name: string): boolean {
   if (name === 'serial') return eventType(event) === 'certificate';
-  return event['account'] !== 'server' && event[name] !== 'manual';
+  return event['account'] !== 'server' && !/^(?:manual$|est\/)/.test(String(event[name]));
 }

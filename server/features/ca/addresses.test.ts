@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readConfig } from '../../testing/config.ts';
-import { caAddresses } from './addresses.ts';
+import { caAddresses, certifiedUrl } from './addresses.ts';
 
 function addresses(text: string): ReturnType<typeof caAddresses> {
   const read = readConfig(`base_url = "https://ca.test:8443"\n${text}`, 'test');
@@ -32,6 +32,21 @@ test('crl_url takes precedence, and determines the other URLs if it follows our 
   });
   const secure = 'https://ca.test:8443/ca/crl';
   assert.equal(addresses(`[ca]\ncrl_url = "${secure}"\n`), { crlUrl: secure });
+});
+
+test("with EST, the default CA certifies the server even if ACME's TLS is off", () => {
+  const urlWith = (listener: string) => {
+    const read = readConfig(
+      `${listener}\nbase_url = "https://ca.test"\n[tls]\nenabled = false`,
+      'test',
+    );
+    assert.ok(read.ok);
+    return certifiedUrl(read.config, 'default');
+  };
+  assert.equal(
+    [urlWith(''), urlWith('est_listen_addr = "0.0.0.0:9443"')],
+    [undefined, 'https://ca.test'],
+  );
 });
 
 test.run();

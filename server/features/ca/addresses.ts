@@ -8,6 +8,7 @@ import { type Identifier, readDnsName, readIpAddress } from '../../../core/lib/n
 import { parseListenAddress } from '../../../io/address.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { Config } from '../../config/config.ts';
+import { servesTls } from '../../config/node/client-listeners.ts';
 import type { CaConfig } from './settings/cas.ts';
 
 /** An absent URL is left out of certificates. */
@@ -61,9 +62,10 @@ function listenerOf({ caListenAddr, baseUrl }: Config): string | undefined {
 }
 
 /** `base_url`, if this CA issues the server's own certificate. */
-export function certifiedUrl({ tls, ca, baseUrl }: Config, id: string): string | undefined {
+export function certifiedUrl(config: Config, id: string): string | undefined {
+  const { tls, ca, baseUrl } = config;
   const isDefault = ca.some((each) => each.id === id && each.isDefault);
-  return isDefault && tls.enabled && tls.certFile === undefined ? baseUrl : undefined;
+  return isDefault && servesTls(config) && tls.certFile === undefined ? baseUrl : undefined;
 }
 
 /** The name that a listener at this URL needs a certificate for. */

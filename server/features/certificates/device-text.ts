@@ -17,8 +17,11 @@ export function enrollmentText(enrollment: Enrollment | undefined): string | nul
 export function deviceAccess(device: Device): readonly [state: string, next?: string] {
   const { account, eabKey, canRenew, canEnrollOthers } = device;
   if (canRenew) {
+    const condition = canEnrollOthers
+      ? ''
+      : ' and its first private key, unless that is compromised';
     return [
-      `The device can still renew over EST with any other valid certificate, or enroll again with the EAB key ${eabKey}.`,
+      `The device can still renew over EST with any other valid certificate, or enroll again with the EAB key ${eabKey}${condition}.`,
       `To stop both, run: akamu account deactivate ${shellWord(account)}`,
     ];
   }

@@ -9,6 +9,7 @@ import { errorMessage } from '../../../core/lib/errors.ts';
 import type { Sender } from '../../../core/lib/sender.ts';
 import type { BodyError } from '../../../core/lib/web.ts';
 import type { Log } from '../../../io/log.ts';
+import { PeerLog } from '../../../io/peer/peer-log.ts';
 import { isDisconnected } from '../../api/caller.ts';
 import type { Config } from '../../config/config.ts';
 import { clientAddress, describeSender, rateLimitKey } from '../../http/client-address.ts';
@@ -43,6 +44,7 @@ const MAX_BODY_BYTES = 65_536;
 const MAX_PENDING = 1_000;
 
 export function estHandler(options: EstOptions): RequestListener {
+  const notices = new PeerLog(options.log, undefined, 'est');
   let pending = 0;
   return (message, reply) => {
     const startedMs = performance.now();
@@ -55,15 +57,15 @@ export function estHandler(options: EstOptions): RequestListener {
           ? unavailable('the server is too busy')
           : handle(options, request, body);
       const response = await Promise.resolve(handling).catch((error: unknown) => {
-        options.log.error('est', 'request failed with an internal error', {
-          reason: errorMessage(error),
-        });
+        notices.log('error', 'internal error', undefined, { reason: errorMessage(error) });
         return errorResponse(
           500,
           'internal error; see the server log for details',
           'serverInternal',
         );
       });
+      if (response.status === 503)
+        notices.log('warn', 'request failed', undefined, { reason: response.body.trim() });
       pending--;
       const exchange = estExchange(request, response, options.config(), Date.now());
       options.observe(exchange, (performance.now() - startedMs) / 1000);

@@ -46,6 +46,20 @@ test('accounts and certificates show how they were enrolled', async () => {
   assert.is((await json(node, 'account', 'show', account)).enrollment, 'est-password');
   assert.not.match(await said(node, 'account', 'show', account), 'thumbprint');
   assert.match(await said(node, 'account', 'list'), 'valid (EST, EAB key r1)');
+
+  const { token } = await json(node, 'operator', 'create', 'jane', '--role', 'administrator');
+  const page = async (path: string) => {
+    const headers = { Authorization: `Bearer ${token}` };
+    return (await fetch(`${node.url}/admin/ui/${path}`, { headers })).text();
+  };
+  for (const [path, text] of [
+    [`certificates/${first}`, 'Over EST, with an EAB key'],
+    [`accounts/${account}`, 'Over EST, with an EAB key'],
+    ['audit?type=certificate', 'est/'],
+  ] as const) {
+    assert.match(await page(path), text);
+    assert.not.match(await page(path), /\/orders[/?]/);
+  }
 });
 
 test('each withdrawal says what a device with its own key can still do', async () => {
@@ -55,7 +69,7 @@ test('each withdrawal says what a device with its own key can still do', async (
   const account = await accountOf(node, device);
   assert.match(
     await said(node, 'revoke', device.serial),
-    `can still renew over EST with any other valid certificate, or enroll again with the EAB key r1. To stop both, run: akamu account deactivate ${account}`,
+    `can still renew over EST with any other valid certificate, or enroll again with the EAB key r1 and its first private key, unless that is compromised. To stop both, run: akamu account deactivate ${account}`,
   );
   await device.enroll(node, key);
   assert.match(
@@ -110,6 +124,22 @@ test('a device that stops renewing becomes overdue, until it renews', async () =
   // To this process's TLS client, the listener's new certificate is from the future.
   await device.renew(node, { rejectUnauthorized: false });
   assert.is(await finding(node, 'certificates-overdue'), undefined);
+});
+
+test('an enrollment does not show that ACME clients can reach the node', async () => {
+  const node = await estNode();
+  await new Device('r1.net.test').enroll(node, await createKey(node));
+  assert.ok(await finding(node, 'config-blocks-clients'));
+});
+
+test("a device's client certificate shows that the CA admits TLS clients", async () => {
+  const profile =
+    '[profiles.providers.local]\ntype = "builtin"\n[profiles.providers.local.profiles.vpn]\ndescription = "VPN"\neku = ["client_auth"]';
+  const node = await (await withEst(await singleNode(), profile)).start();
+  await new Device('r1.net.test').enroll(node, await createKey(node));
+  assert.is(await finding(node, 'client-auth-open'), undefined);
+  await new Device('r2.net.test').enroll(node, await createKey(node, '--profile', 'vpn'));
+  assert.match((await finding(node, 'client-auth-open'))!.details!.join(), 'r2.net.test');
 });
 
 test('a refusal reaches the metrics, the audit log and a finding, which a certificate ends', async () => {

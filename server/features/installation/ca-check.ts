@@ -219,7 +219,7 @@ function openNextKeys(config: Config, ca: CaConfig, report: CheckReport): readon
 }
 
 function checkServerChain({ tls }: Config, authorities: Authorities, report: CheckReport): void {
-  if (!tls.enabled || tls.certFile === undefined || isCredential(tls.certFile)) return;
+  if (tls.certFile === undefined || isCredential(tls.certFile)) return;
   for (const warning of serverChainWarnings(readCertificates(tls.certFile), authorities))
     report.add([[['tls', 'cert_file'], tls.certFile]], warning);
 }

@@ -51,7 +51,7 @@ export async function checkNamedFiles(
 function listenerCheck({ config }: LoadedConfig, nowMs: number): FileCheck[] {
   const { tls } = config;
   const { certFile, keyFile } = tls;
-  if (!tls.enabled || certFile === undefined || keyFile === undefined) return [];
+  if (certFile === undefined || keyFile === undefined) return [];
   const settings: FileCheck['settings'] = [
     [['tls', 'cert_file'], certFile],
     [['tls', 'key_file'], keyFile],

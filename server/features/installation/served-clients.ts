@@ -4,6 +4,7 @@
 
 import { statSync } from 'node:fs';
 import { isCreatedBy } from '../../../core/features/acme/records/creator.ts';
+import { enrollmentOf } from '../../../core/features/acme/records/enrolled.ts';
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { certificateSpec } from '../../../core/features/acme/records/records.ts';
 import { SERVER } from '../../../core/features/acme/records/server-account.ts';
@@ -44,7 +45,8 @@ async function hasEvidence(reader: Reader, node: string, config: Config): Promis
 async function lastServedMs(reader: Reader, node: string, { gossip }: Config) {
   for (const event of await findEvents(reader, ISSUED, { node, chain: 'clients' })) {
     const [record] = (await loadRecords(reader, CERTIFICATE.name, [`${event['serial']}`])).values();
-    if (record === undefined) continue;
+    // A device has come through another listener.
+    if (record === undefined || enrollmentOf(record) !== undefined) continue;
     const { account, order, renewalOf } = certificateSpec(record);
     // STAR orders renew without their clients, and a node may finish a peer's order.
     const isOwnOrder = gossip === undefined || isCreatedBy(order, node);

@@ -50,7 +50,7 @@ function fromCa(
     const identity = requireUsable(
       issueToServer(baseUrls, authority, validityDays, nowMs, issued),
       `a server certificate signed by ${authority.keyType}`,
-      'set a certificate from another CA in [tls], or terminate TLS at a proxy',
+      'set a certificate from another CA in [tls], or terminate TLS at a proxy and leave EST off',
     );
     const { validFrom, validTo } = new X509Certificate(identity.cert);
     const endsMs = Date.parse(validTo);

@@ -101,11 +101,6 @@ export function askSigner(tx: Transaction, direct: DirectRequest, grantee?: Gran
   return { key: keyOf(order), ms: ACME_LIMITS.finalizeWaitMs };
 }
 
-/** The `order` of the command's request; undefined until it has asked the signer. */
-export function askedOrder(tx: Transaction): string | undefined {
-  return signingOf(tx.memory).asked?.request.order;
-}
-
 /** Undefined until the command has asked. Throws a Problem if the signer has refused, or timed out. */
 export function signerResult(tx: Transaction): Signed | undefined {
   const { asked, answer } = signingOf(tx.memory);

@@ -33,7 +33,7 @@ export const TERMS = {
   commonName: 'cn:',
   /** Whole names that neither of the above has. Only a search by exact name reads them. */
   alias: 'alias:',
-  /** Imported and manual certificates that are for TLS clients only, by CA key. */
+  /** Imported, manual and enrolled certificates that are for TLS clients only, by CA key. */
   client: 'client:',
   /** Imported and manual certificates, by a hash of each key that they offer (same-holder.ts). */
   successor: 'renews:',
@@ -98,7 +98,16 @@ export function certificateTerms(fields: Fields): readonly SearchTerm[] {
     ...(fields['renewed'] === undefined ? NONE : at(notAfterMs, TERMS.replaced)),
     ...groupTerms(fields),
     ...holderTerms(fields),
+    ...deviceTerms(fields),
   ];
+}
+
+/** Like an operator's certificates, those of devices show that a CA admits TLS clients. */
+function deviceTerms(fields: Fields): readonly SearchTerm[] {
+  const { notAfterMs, enrollment, ca, der } = membersOf(registerValue(fields['made']));
+  const isClient =
+    enrollment !== undefined && typeof der === 'string' && holderOf(der).isClientOnly;
+  return isClient ? at(notAfterMs, TERMS.client, ca) : NONE;
 }
 
 /** The terms of an imported or manual certificate that are read from its DER. */

@@ -51,7 +51,7 @@ const RENEWALS: readonly Choice[] = [
 ];
 const SOURCES: readonly Choice[] = [
   ['users', 'Clients and operators'],
-  ['acme', 'ACME clients'],
+  ['acme', 'ACME and EST clients'],
   ['manual', 'Operators'],
   ['server', 'Akamu itself'],
   ['all', 'Anyone'],
