@@ -16,7 +16,7 @@ import { ENROLLMENT_LIMITS } from './limits.ts';
 /** The EAB key whose secret the device knows, or the certificate whose key it has. */
 export type Proof = { readonly kid: string } | { readonly certificate: Draft };
 
-export const ENROLL_AGAIN = 'enroll with a new or shared EAB key';
+export const ENROLL_AGAIN = 'enroll again, with a new EAB key or the first private key';
 const WRONG_PASSWORD =
   "wrong user name or password; send an EAB key's ID, and at least the first " +
   `${ENROLLMENT_LIMITS.passwordCharacters} characters of its HMAC key`;
@@ -75,6 +75,6 @@ function isAbsenceConfirmed(tx: Transaction): boolean {
 
 function unconfirmed(): Problem {
   const detail =
-    'the credential is unknown here, but some cluster nodes did not respond; try again';
+    'the credential is unknown here, and some cluster nodes did not respond; check it, and try again';
   return problem('serverInternal', detail, { status: 503 });
 }

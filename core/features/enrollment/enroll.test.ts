@@ -1,8 +1,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { registerMember } from '../../crdt/fields.ts';
+import { LIMITS } from '../../lib/limits.ts';
 import { DAY_MS } from '../../lib/time.ts';
 import type { Command } from '../../modules.ts';
+import { throttleOf } from '../../runtime/throttle.ts';
 import { Client, type Reply, read } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
@@ -240,6 +242,43 @@ test('a strict node without a peer signs nothing, so the key stays unused', () =
   cluster.heal();
   cluster.run(60);
   enrolled(rig, password(), { key: 'other' });
+});
+
+/** Sends a burst of devices to one node, and returns their statuses once all have one. */
+function burst(cluster: Cluster, size: number, wait: () => void): readonly number[] {
+  const rig = grant(cluster.rig('a'));
+  const ids = Array.from({ length: size }, () => ++requests);
+  for (const request of ids) {
+    const names = [`r${request}.net.test`];
+    rig.submit({ kind: 'command', request, command: enrollCommand(password(), { names }) });
+  }
+  for (let turn = 0; turn < 100 && ids.some((id) => !rig.response(id)); turn++) wait();
+  assert.is(throttleOf(rig.node.context).size, 0, 'an answered command must leave the queue');
+  return ids.map((id) => rig.response(id)!.status);
+}
+
+test('a burst of devices waits in the queue of new orders, and all get their certificates', () => {
+  const cluster = new Cluster(['a', 'b'], { durability: 'strict' });
+  let queued = 0;
+  const statuses = burst(cluster, 2 * LIMITS.throttleBurst, () => {
+    cluster.hop(50);
+    queued = Math.max(queued, throttleOf(cluster.rig('a').node.context).size);
+  });
+  assert.equal([...new Set(statuses)], [200]);
+  assert.ok(queued > 0);
+});
+
+test('a device that has waited too long is refused before anything is signed', () => {
+  const cluster = new Cluster(['a', 'b'], { durability: 'strict' });
+  const rig = cluster.rig('a');
+  const { context } = rig.node;
+  const statuses = burst(cluster, 3 * LIMITS.throttleBurst, () => {
+    cluster.deliver();
+    if (throttleOf(context).size > 0) rig.advance(LIMITS.throttleWaitMs + 1000);
+    else cluster.pass(100);
+  });
+  assert.equal([...new Set(statuses)].sort(), [200, 503]);
+  assert.is(count(rig, 'certificate'), statuses.filter((status) => status === 200).length);
 });
 
 test.run();

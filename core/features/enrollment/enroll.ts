@@ -4,6 +4,7 @@
 
 import { sortIdentifiers } from '../../lib/names/identifier.ts';
 import { done, type Refusal, refusal } from '../../runtime/result.ts';
+import { throttleOf } from '../../runtime/throttle.ts';
 import { useKey } from '../acme/accounts/external-account.ts';
 import type { Transaction } from '../acme/app.ts';
 import { storeWithoutOrder } from '../acme/certificates/certificate.ts';
@@ -22,6 +23,7 @@ import {
   enforceOrderLimits,
   hasExemptionsLeft,
 } from '../acme/orders/rules.ts';
+import { orderRateKeys } from '../acme/records/rates.ts';
 import { certificateSpec } from '../acme/records/records.ts';
 import { Problem, type ProblemType, problem } from '../acme/web/problem.ts';
 import { authenticate } from './authenticate.ts';
@@ -81,14 +83,26 @@ function enforceLimits(tx: Transaction, command: EnrollCommand, holder: Holder):
 function begin(tx: Transaction, command: EnrollCommand, holder: Holder) {
   const { account, renewed } = holder;
   const issuer = issuerFor(tx, command.label, account, renewed && certificateSpec(renewed));
-  // The device would never get its certificate, but would use up its EAB key.
+  const direct = planDirect(tx, command, issuer, 'est');
+  // Every refusal comes before the queue.
+  requireApproved(directDenial(tx, direct, holder));
+  const throttle = throttleOf(tx.node);
+  // If its confirmation timed out, the device would get no certificate, but would use up its EAB key.
+  if (throttle.tryAdmit(tx.memory)) return askSigner(tx, direct, holder);
   if (tx.node.gossip?.acknowledgements.rejectsWrites) {
     throw problem(
       'serverInternal',
       'no other node is reachable to confirm this request; try again',
     );
   }
-  return askSigner(tx, planDirect(tx, command, issuer, 'est'), holder);
+  // A fleet takes one turn among the ACME accounts.
+  const counters = orderRateKeys(account.id, command.identifiers, command.client);
+  const wait = throttle.enqueue(tx.memory.command!, tx.memory, {
+    owner: holder.grantedBy,
+    counters,
+  });
+  if (wait !== undefined) return wait;
+  throw problem('serverInternal', 'too many requests are waiting; try again');
 }
 
 function store(tx: Transaction, { client }: EnrollCommand, holder: Holder, signed: Signed): void {

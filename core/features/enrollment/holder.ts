@@ -47,7 +47,9 @@ export function holderFor(tx: Transaction, proof: Proof, command: EnrollCommand)
   if (other === undefined) return holder;
   const violation = operatorRuleViolation(tx.policy, other);
   throw violation === undefined
-    ? denied(`the EAB key ${grantedBy} does not grant "${other.value}"; change the CSR`)
+    ? denied(
+        `the EAB key ${grantedBy} does not grant "${other.value}"; remove it from the CSR's CN and SANs`,
+      )
     : denied(`the name policy does not allow operators to grant "${other.value}": ${violation}`);
 }
 
@@ -100,7 +102,10 @@ function renewingHolder(tx: Transaction, renewed: Draft, names: readonly Identif
 function requireValid(tx: Transaction, account: Draft): void {
   const status = accountStatus(tx, account);
   if (status === 'valid') return;
-  throw denied(`this device's account ${account.id} is ${status}; enroll with a new EAB key`);
+  const cause = status === 'revoked' ? ', because another account used its EAB key first' : '';
+  throw denied(
+    `this device's account ${account.id} is ${status}${cause}; enroll with a new EAB key`,
+  );
 }
 
 function requireUsable(tx: Transaction, certificate: Draft): void {

@@ -125,7 +125,7 @@ test('a change to the config file ends a renewal rather than change it', () => {
   ] as const;
   for (const [old, change] of changes) {
     configure(rig, change);
-    refuses(rig, 403, /can no longer be renewed/, old);
+    refuses(rig, 403, /no longer offers/, old);
     configure(rig, {});
     enrolled(rig, old);
   }

@@ -55,6 +55,6 @@ export function issuerFor(
   if (isOffered && imposed === profile) {
     return chosenIssuer({ tx, policy, scope: { ca } }, account, profile);
   }
-  const detail = `this certificate can no longer be renewed with ${own}; ${ENROLL_AGAIN}`;
+  const detail = `this node no longer offers ${own} to this device; try another node, or ${ENROLL_AGAIN}`;
   throw problem('invalidProfile', detail);
 }

@@ -90,7 +90,9 @@ export class RefusedClients {
   #add(request: RefusedRequest): void {
     const key = keyOf(request);
     const earlier = this.#requests.find((each) => keyOf(each) === key);
-    if (earlier === undefined) this.#audit(request);
+    // Many devices show only a status, so their operator needs each new reason.
+    const isNewReason = request.step === 'enrollment' && request.detail !== earlier?.detail;
+    if (earlier === undefined || isNewReason) this.#audit(request);
     const { firstMs } = earlier ?? request;
     const others = this.#requests.filter((each) => each !== earlier);
     const alike = others.filter((each) => each.isAuthenticated === request.isAuthenticated);

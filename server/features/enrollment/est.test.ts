@@ -90,7 +90,7 @@ test('other paths, labels and methods are refused', async () => {
     '/admin/certs',
     '/',
   ]) {
-    refused(await send(node, path), 404, /use \/\.well-known\/est\//);
+    refused(await send(node, path), 404, /supports only cacerts/);
   }
   for (const label of ['other', 'a:b', '__proto__', '%00']) {
     refused(await send(node, `${label}/cacerts`), 404, /unknown label/);
@@ -190,6 +190,11 @@ test('a bad CSR gets its reason, and leaves a single-use key unused', async () =
       base64(makeCsr({ key: KEY, names: [R1], commonName: 'www.other.test' })),
       403,
       /does not grant "www.other.test"/,
+    ],
+    [
+      base64(makeCsr({ key: KEY, names: [{ type: 'email', value: 'a@net.test' }] })),
+      400,
+      /no hostname/,
     ],
     [base64(DER).padEnd(65_537), 413, /larger than 65536 bytes/],
   ] as const;

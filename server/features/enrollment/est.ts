@@ -81,8 +81,8 @@ async function handle(
 ): Promise<EstResponse> {
   const { message, operation, label } = request;
   if (operation === undefined) {
-    const known = 'cacerts, csrattrs, simpleenroll or simplereenroll';
-    return errorResponse(404, `not found; use /.well-known/est/ with ${known}`);
+    const known = 'cacerts, csrattrs, simpleenroll and simplereenroll';
+    return errorResponse(404, `not found; /.well-known/est/ supports only ${known}`);
   }
   const isPost = operation.endsWith('enroll');
   const methods = isPost ? ['POST'] : ['GET', 'HEAD'];

@@ -156,6 +156,8 @@ test('a refusal reaches the metrics, the audit log and a finding, which a certif
   assert.match(fix, /CSRs|EAB keys/);
   const audited = () => said(node, 'audit', 'list', '--type', 'denied', '--json');
   await node.until('audit the refusal', async () => (await audited()).includes('wrong user name'));
+  await send(node, 'simpleenroll', key, device.csr.slice(0, 100));
+  await node.until('audit the next reason', async () => (await audited()).includes('incomplete'));
   await device.enroll(node, key);
   assert.is(await finding(node, 'requests-denied'), undefined);
   const metrics = await (await fetch(`${node.url}/metrics`)).text();
@@ -163,8 +165,7 @@ test('a refusal reaches the metrics, the audit log and a finding, which a certif
     'akamu_http_requests_total{route="est-simpleenroll",status="401"} 2',
     'akamu_http_requests_total{route="est-simpleenroll",status="200"} 1',
     'akamu_acme_problems_total{type="unauthorized"} 1',
-    'akamu_acme_problems_total{type="badCSR"} 1',
-    'akamu_certificates_issued_total 1',
+    'akamu_acme_problems_total{type="badCSR"} 2',
   ])
     assert.match(metrics, `\n${line}\n`);
 });

@@ -52,7 +52,7 @@ export function readCsr(body: string): Reading<DirectCommand> {
   const csr = readManualCsr(der.value);
   if (!csr.ok) return csr;
   const names = chooseNames(csr.value, [], false);
-  if (names.identifiers.length === 0) {
+  if (names.identifiers.every(({ type }) => type === 'email')) {
     const reason = 'the CSR has no hostname or IP address; put one in its CN or in a SAN';
     return { ok: false, reason };
   }

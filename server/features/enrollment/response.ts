@@ -22,6 +22,8 @@ const DATA = '1.2.840.113549.1.7.1';
 const TEXT = ['Content-Type', 'text/plain; charset=utf-8'] as const;
 const BASIC = ['WWW-Authenticate', 'Basic realm="est"'] as const;
 const RETRY_SECS = '5';
+const UNCONFIRMED =
+  'no other node has confirmed the certificate; try again, with the same private key';
 
 /** libest and Bouncy Castle send a password only after this, and Bouncy Castle fails if it has a body. */
 export const CHALLENGE: EstResponse = { status: 401, headers: [TEXT, BASIC], body: '' };
@@ -71,6 +73,7 @@ export function unavailable(reason: string): EstResponse {
 export function refusalResponse({ code, error, details }: Refusal): EstResponse {
   const { problem, retryAfter, isAuthenticated = false } = details as Partial<RefusalDetails>;
   // The runtime has refused the command, and its advice is for operators.
+  if (code === 'not_replicated') return errorResponse(503, UNCONFIRMED, 'serverInternal');
   if (problem === undefined) return unavailable(error);
   return { ...errorResponse(ERROR_STATUS[code], error, problem, retryAfter), isAuthenticated };
 }
