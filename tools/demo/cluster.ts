@@ -1,4 +1,5 @@
-// Starts the demo's cluster: the rig's nodes, load balancer and name server, and an operator.
+// Starts the demo's cluster: the rig's nodes, load balancer and name server, an operator, and
+// the script of an EST device.
 // Invariant: every run has a new CA in an empty directory, and shares no port or file with another
 // running demo or with `npm start`.
 
@@ -11,6 +12,7 @@ import { TestCluster } from '../rig/cluster.ts';
 import { untilEqual } from '../rig/cluster-status.ts';
 import { startNameServer } from '../rig/dns.ts';
 import { freeStablePort } from '../rig/ports.ts';
+import { writeEstScript } from './est.ts';
 import { countCertificates, DemoNode } from './node.ts';
 import { ORPHAN_GUARD_FLAG } from './orphan-guard.ts';
 
@@ -20,6 +22,8 @@ export interface Demo {
   /** The load balancer's TLS certificate. */
   readonly trustFile: string;
   readonly challengePort: number;
+  /** Enrolls a device over EST, or renews its certificate. */
+  readonly estScript: string;
   /** An administrator's token. Unlike a one-time login link, it works on every node. */
   readonly token: string;
   readonly nodes: readonly DemoNode[];
@@ -38,6 +42,7 @@ export async function startDemo(parent: string): Promise<Demo> {
   await untilEqual(cluster.nodes);
   const first = cluster.nodes[0]!;
   const token = await createAdministrator(first);
+  const estScript = await writeEstScript(directory, cluster.nodes);
   for (const node of cluster.nodes) {
     const accepts = async () => (await countCertificates(node, token)) !== undefined;
     await node.until('accept the token', accepts);
@@ -46,7 +51,7 @@ export async function startDemo(parent: string): Promise<Demo> {
     (node, index) => new DemoNode(node, token, (isUsed) => cluster.balancer.use(index, isUsed)),
   );
   const { directoryUrl, trustFile } = first;
-  return { directory, directoryUrl, trustFile, challengePort, token, nodes };
+  return { directory, directoryUrl, trustFile, challengePort, estScript, token, nodes };
 }
 
 async function startCluster(directory: string, port: number): Promise<TestCluster> {
@@ -58,6 +63,7 @@ async function startCluster(directory: string, port: number): Promise<TestCluste
     validation: { dnsAddress: `127.0.0.1:${nameServer.port}`, httpPort: port, tlsAlpnPort: port },
     isDirect: true,
     each: {
+      hasEst: true,
       // A node that restarts alone waits two intervals for its peers, so the interval is short.
       gossip: { interval_secs: 1, ownership_ttl_secs: NEW_CLUSTER_TTL_SECS },
       nodeArguments: [ORPHAN_GUARD_FLAG],

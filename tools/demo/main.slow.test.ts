@@ -1,6 +1,11 @@
-// Runs the demo as a user does: pastes its command for the real certbot, presses keys, and ends it.
+// Runs the demo as a user does: pastes its commands for certbot and EST, presses keys, and ends it.
 
-import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
+import {
+  type ChildProcessWithoutNullStreams,
+  execFile,
+  spawn,
+  spawnSync,
+} from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +14,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../core/testing/skip.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
-import { NO_CERTBOT, NO_PS } from '../rig/requirements.ts';
+import { NO_CERTBOT, NO_OPENSSL, NO_PS } from '../rig/requirements.ts';
 import { until } from '../rig/until.ts';
 
 const MAIN = fileURLToPath(new URL('./main.js', import.meta.url));
@@ -19,6 +24,8 @@ const CTRL_C = '\x03';
 
 const execute = promisify(execFile);
 const certbotTest = skipIf(test, NO_CERTBOT);
+const NO_CURL = spawnSync('curl', ['--version']).status === 0 ? undefined : 'needs curl';
+const estTest = skipIf(test, NO_OPENSSL ?? NO_CURL);
 const psTest = skipIf(test, NO_PS);
 const runs: Run[] = [];
 
@@ -67,6 +74,14 @@ class Run {
   async pasteCommand(): Promise<void> {
     const [command] = /^ {2}\(cd .*?\)$/ms.exec(this.output)!;
     await execute('sh', ['-c', command], { cwd: '/', timeout: LIMIT_MS });
+  }
+
+  /** Returns its output, even if it fails. */
+  async pasteEstCommand(): Promise<string> {
+    const [command] = /^ {2}sh .*$/m.exec(this.output)!;
+    const options = { cwd: '/', timeout: LIMIT_MS };
+    const { stdout } = await execute('sh', ['-c', `${command} 2>&1; echo "exit $?"`], options);
+    return stdout;
   }
 
   /** The nodes and their child processes, or those whose command line has `word`. */
@@ -147,6 +162,23 @@ certbotTest('a demo works beside another, after another, and with its input clos
   await third.shows(0, 0, 0);
   await third.pasteCommand();
   await second.shows(1, 1, 1);
+});
+
+estTest('a device enrolls over EST, and renews on whichever node is left', async () => {
+  const run = new Run();
+  await run.shows(0, 0, 0);
+  assert.match(await run.pasteEstCommand(), /simpleenroll.*router\.demo\.test.*exit 0/s);
+  await run.shows(1, 1, 1);
+  run.press('12');
+  await run.shows('killed', 'killed', 1);
+  assert.match(await run.pasteEstCommand(), /simplereenroll.*exit 0/s);
+  await run.shows('killed', 'killed', 2);
+  run.press('3');
+  await run.shows('killed', 'killed', 'killed');
+  assert.match(await run.pasteEstCommand(), /No node is ready.*exit 1/s);
+  run.press('3');
+  await run.shows('killed', 'killed', 2);
+  assert.match(await run.pasteEstCommand(), /simplereenroll.*exit 0/s);
 });
 
 psTest('nodes that exit can be restarted, and Ctrl+C meanwhile leaves no process', async () => {

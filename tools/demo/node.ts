@@ -57,13 +57,16 @@ export class DemoNode {
   }
 }
 
-/** The count in the node's own database, as "2" or "99+". Undefined if the request fails. */
+/**
+ * The count in the node's own database, without the certificates of the EST listeners, as "2" or "99+".
+ * Undefined if the request fails.
+ */
 export async function countCertificates(
   { adminUrl }: AkamuProcess,
   token: string,
 ): Promise<string | undefined> {
   try {
-    const reply = await fetch(`${adminUrl}/admin/certs?limit=99`, {
+    const reply = await fetch(`${adminUrl}/admin/certs?source=users&limit=99`, {
       headers: { authorization: `Bearer ${token}` },
       signal: AbortSignal.timeout(CHECK_TIMEOUT_MS),
     });

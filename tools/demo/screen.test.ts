@@ -20,6 +20,7 @@ test('the instructions and the table fit a terminal of 80 by 24', () => {
     directoryUrl: 'https://localhost:20002/acme/directory',
     trustFile: `${directory}/tls-cert.pem`,
     challengePort: 20001,
+    estScript: `${directory}/est.sh`,
     token: `akamu_${'x'.repeat(65)}`,
   });
   const lines = `${text}\n${writes({}, ready)[0]}`.split('\n');

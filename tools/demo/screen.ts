@@ -25,8 +25,10 @@ Paste this into another terminal to get a certificate, and again to renew it:
     --config-dir certbot --work-dir certbot --logs-dir certbot \\
     --agree-tos --register-unsafely-without-email)
 
-Log in to any node's console with this token:
+Or enroll a device over EST with curl and OpenSSL, and run it again to renew:
+  sh ${shellWord(demo.estScript)}
 
+Log in to any node's console with this token:
   ${demo.token}
 
 Press 1, 2 or 3 to kill or restart that node, and Ctrl+C to quit.`;
