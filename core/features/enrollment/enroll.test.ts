@@ -244,8 +244,8 @@ test('a strict node without a peer signs nothing, so the key stays unused', () =
   enrolled(rig, password(), { key: 'other' });
 });
 
-/** Sends a burst of devices to one node, and returns their statuses once all have one. */
-function burst(cluster: Cluster, size: number, wait: () => void): readonly number[] {
+/** Sends a burst of devices to one node, and returns their replies once all have one. */
+function burst(cluster: Cluster, size: number, wait: () => void): readonly Reply[] {
   const rig = grant(cluster.rig('a'));
   const ids = Array.from({ length: size }, () => ++requests);
   for (const request of ids) {
@@ -254,17 +254,17 @@ function burst(cluster: Cluster, size: number, wait: () => void): readonly numbe
   }
   for (let turn = 0; turn < 100 && ids.some((id) => !rig.response(id)); turn++) wait();
   assert.is(throttleOf(rig.node.context).size, 0, 'an answered command must leave the queue');
-  return ids.map((id) => rig.response(id)!.status);
+  return ids.map((id) => read(rig.response(id)!));
 }
 
 test('a burst of devices waits in the queue of new orders, and all get their certificates', () => {
   const cluster = new Cluster(['a', 'b'], { durability: 'strict' });
   let queued = 0;
-  const statuses = burst(cluster, 2 * LIMITS.throttleBurst, () => {
+  const replies = burst(cluster, 2 * LIMITS.throttleBurst, () => {
     cluster.hop(50);
     queued = Math.max(queued, throttleOf(cluster.rig('a').node.context).size);
   });
-  assert.equal([...new Set(statuses)], [200]);
+  assert.equal([...new Set(replies.map(({ status }) => status))], [200]);
   assert.ok(queued > 0);
 });
 
@@ -272,13 +272,14 @@ test('a device that has waited too long is refused before anything is signed', (
   const cluster = new Cluster(['a', 'b'], { durability: 'strict' });
   const rig = cluster.rig('a');
   const { context } = rig.node;
-  const statuses = burst(cluster, 3 * LIMITS.throttleBurst, () => {
+  const replies = burst(cluster, 3 * LIMITS.throttleBurst, () => {
     cluster.deliver();
     if (throttleOf(context).size > 0) rig.advance(LIMITS.throttleWaitMs + 1000);
     else cluster.pass(100);
   });
-  assert.equal([...new Set(statuses)].sort(), [200, 503]);
-  assert.is(count(rig, 'certificate'), statuses.filter((status) => status === 200).length);
+  const late = replies.filter(({ status, text }) => status === 503 && /are waiting/.test(text));
+  assert.ok(late.length > 0);
+  assert.is(count(rig, 'certificate'), replies.length - late.length);
 });
 
 test.run();
