@@ -7,7 +7,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stringify } from 'smol-toml';
 import { getText } from './connection.ts';
-import { freeStablePorts } from './ports.ts';
+import { freeStablePort, freeStablePorts } from './ports.ts';
 import { ServerProcess } from './server-process.ts';
 import type { TlsIdentity } from './tls-identity.ts';
 
@@ -36,8 +36,12 @@ export interface AkamuOptions {
   readonly trustFile?: string;
   readonly caKeyType?: string;
   readonly validityDays?: number;
+  /** Further settings of the first `[[ca]]`. */
+  readonly ca?: Section;
   /** Arguments for Node.js, at every start. */
   readonly nodeArguments?: readonly string[];
+  /** Further environment variables of the server. */
+  readonly environment?: Readonly<Record<string, string>>;
   /** A directory of CA files to copy. */
   readonly caFrom?: string | undefined;
   /** Requires external account binding. Maps key identifiers to HMAC keys in base64url. */
@@ -51,6 +55,8 @@ export interface AkamuOptions {
   /** The address for `plainPort`, so that nodes can share the port. Default: 127.0.0.1. */
   readonly plainHost?: string;
   readonly ocspUrl?: string;
+  /** Serves EST on a free port, while the server runs this build. */
+  readonly hasEst?: boolean;
   /** The entry point of another build. */
   readonly program?: string | undefined;
   /** A cluster node keeps serving for a while after SIGTERM, as in production. Default: no. */
@@ -75,6 +81,8 @@ export class AkamuProcess extends ServerProcess {
   readonly baseUrl: string;
   readonly directoryUrl: string;
   readonly adminUrl: string;
+  /** Only with `hasEst`. */
+  readonly estPort: number | undefined;
   readonly configFile: string;
   readonly databaseFile: string;
   readonly caDirectory: string;
@@ -83,7 +91,7 @@ export class AkamuProcess extends ServerProcess {
   readonly trustFile: string;
   #options: AkamuOptions;
 
-  private constructor(options: AkamuOptions, port: number, adminPort: number) {
+  private constructor(options: AkamuOptions, port: number, adminPort: number, estPort?: number) {
     const { directory, tls } = options;
     const adminUrl = `http://127.0.0.1:${adminPort}`;
     const configFile = join(directory, 'akamu.toml');
@@ -91,6 +99,7 @@ export class AkamuProcess extends ServerProcess {
       name: basename(directory),
       command: process.execPath,
       args: ['serve', '--config', configFile],
+      env: options.environment ?? {},
       cwd: directory,
       logFile: join(directory, 'akamu.log'),
       readyUrl: `${adminUrl}/readyz`,
@@ -101,6 +110,7 @@ export class AkamuProcess extends ServerProcess {
       options.baseUrl ?? (tls === undefined ? `https://localhost:${port}` : this.origin);
     this.directoryUrl = `${this.baseUrl}/acme/directory`;
     this.adminUrl = adminUrl;
+    this.estPort = estPort;
     this.configFile = configFile;
     this.databaseFile = join(directory, 'akamu.db');
     this.caDirectory = join(directory, 'ca');
@@ -113,7 +123,8 @@ export class AkamuProcess extends ServerProcess {
   /** Chooses ports and writes the files, but does not start the server. */
   static async create(options: AkamuOptions): Promise<AkamuProcess> {
     const [port = 0, adminPort = 0] = await freeStablePorts(2);
-    const akamu = new AkamuProcess(options, port, adminPort);
+    const estPort = options.hasEst ? await freeStablePort() : undefined;
+    const akamu = new AkamuProcess(options, port, adminPort, estPort);
     mkdirSync(options.directory, { recursive: true });
     if (options.caFrom !== undefined) akamu.copyCa(options.caFrom);
     akamu.#configure({});
@@ -218,6 +229,7 @@ function settings(akamu: AkamuProcess, options: AkamuOptions): object {
     listen_addr: options.listen ?? new URL(akamu.origin).host,
     base_url: akamu.baseUrl,
     ca_listen_addr: plainPort && `${plainHost}:${plainPort}`,
+    est_listen_addr: isThisBuild ? akamu.estPort && `127.0.0.1:${akamu.estPort}` : undefined,
     database: { url: options.databaseUrl ?? `sqlite://${akamu.databaseFile}` },
     ca: [
       {
@@ -227,6 +239,7 @@ function settings(akamu: AkamuProcess, options: AkamuOptions): object {
         key_type: options.caKeyType ?? 'ec:P-256',
         validity_days: options.validityDays,
         ocsp_url: options.ocspUrl,
+        ...options.ca,
       },
     ],
     admin: { listen_addr: new URL(akamu.adminUrl).host },

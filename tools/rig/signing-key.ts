@@ -42,6 +42,11 @@ export class SigningKey {
     return { protected: header, payload, signature: signature.toString('base64url') };
   }
 
+  /** The private key, for a TLS client. */
+  toPem(): string {
+    return this.#private.export({ type: 'pkcs8', format: 'pem' }).toString();
+  }
+
   /** A certificate request for these names, as finalize takes it. */
   csr(names: readonly Identifier[]): string {
     const publicKey = readPublicKey(this.#spki);

@@ -1,0 +1,77 @@
+// The EST client of the tests and benchmarks (RFC 7030 §4.2).
+// Invariant: like a device, it opens a new TLS connection for each request, and resumes no session.
+// Never here: TLS verification, which the interop tests cover.
+
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { type RequestOptions, request } from 'node:https';
+import { text } from 'node:stream/consumers';
+import { contextTag, TAG } from '../../io/pki/der.ts';
+import { readChildren, readDer } from '../../io/pki/der-reader.ts';
+import { runAkamu } from './akamu-command.ts';
+import type { AkamuProcess } from './akamu-process.ts';
+import { unexpected } from './session.ts';
+import { SigningKey } from './signing-key.ts';
+
+export interface EabKey {
+  readonly kid: string;
+  readonly secret: string;
+}
+
+/** A certificate with its key. */
+export interface Enrolled {
+  readonly name: string;
+  readonly key: SigningKey;
+  readonly certificate: X509Certificate;
+}
+
+/** Only catches a hang. */
+const TIMEOUT_MS = 60_000;
+
+/** Creates a shared EAB key for all names below a domain. */
+export async function createFleetKey(node: AkamuProcess, domain: string): Promise<EabKey> {
+  const args = ['eab', 'create', '--shared', '--grant', `*.${domain}`, '--json'];
+  return JSON.parse(await runAkamu([...args, '--config', node.configFile], node.directory));
+}
+
+/** Rejects with the status and the reason of a refusal. */
+export function enroll(node: AkamuProcess, name: string, eab: EabKey): Promise<Enrolled> {
+  return post(node, 'simpleenroll', name, { auth: `${eab.kid}:${eab.secret}` });
+}
+
+/** Renews with a new key. Rejects as `enroll` does. */
+export function renew(node: AkamuProcess, { name, key, certificate }: Enrolled): Promise<Enrolled> {
+  return post(node, 'simplereenroll', name, { cert: certificate.toString(), key: key.toPem() });
+}
+
+async function post(
+  { estPort }: AkamuProcess,
+  operation: string,
+  name: string,
+  credential: RequestOptions,
+): Promise<Enrolled> {
+  if (estPort === undefined) throw new Error('the node must have the option hasEst');
+  const key = new SigningKey();
+  const sent = request(`https://127.0.0.1:${estPort}/.well-known/est/${operation}`, {
+    ...credential,
+    method: 'POST',
+    headers: { 'Content-Type': 'application/pkcs10' },
+    agent: false,
+    rejectUnauthorized: false,
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  });
+  sent.end(Buffer.from(key.csr([{ type: 'dns', value: name }]), 'base64url').toString('base64'));
+  const [response] = (await once(sent, 'response')) as [IncomingMessage];
+  const reply = { status: response.statusCode!, body: await text(response) };
+  if (reply.status !== 200) throw unexpected(operation, reply);
+  return { name, key, certificate: certificateIn(Buffer.from(reply.body, 'base64')) };
+}
+
+/** The first certificate of a CMS message (RFC 5652 §5.1). */
+function certificateIn(der: Uint8Array): X509Certificate {
+  const [, content] = readChildren(readDer(der, TAG.sequence, 'ContentInfo'), 'ContentInfo');
+  const fields = readChildren(readDer(content!.content, TAG.sequence, 'SignedData'), 'SignedData');
+  const certificates = fields.find(({ tag }) => tag === contextTag(0, 'constructed'));
+  return new X509Certificate(certificates!.content);
+}
