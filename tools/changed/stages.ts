@@ -70,6 +70,7 @@ export const RULES: readonly Rule[] = [
   {
     paths: [
       'core/features/acme/',
+      'core/features/enrollment/',
       'io/dns/',
       'io/http/',
       'io/pki/',
@@ -78,9 +79,11 @@ export const RULES: readonly Rule[] = [
       'server/features/ca/authority/',
       'server/features/certificates/',
       'server/features/client-health/',
+      'server/features/enrollment/',
       'server/features/issuance-log/',
       'server/features/own-tls/',
       'server/features/revocation/',
+      'server/serve/est-listener.ts',
       'tools/interop/',
       'tools/rig/',
     ],

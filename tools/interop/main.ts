@@ -16,6 +16,7 @@ import { CERTBOT_SCENARIOS } from './scenarios/certbot.ts';
 import { ABSENT_CLIENTS, CLIENT_SCENARIOS } from './scenarios/client.ts';
 import { CLUSTER_SCENARIOS } from './scenarios/cluster.ts';
 import { DEVICE_SCENARIOS } from './scenarios/device.ts';
+import { EST_SCENARIOS } from './scenarios/est.ts';
 import { GRANT_SCENARIOS } from './scenarios/grant.ts';
 import { LEGO_SCENARIOS } from './scenarios/lego.ts';
 import { LOG_SCENARIOS } from './scenarios/log.ts';
@@ -33,6 +34,7 @@ const { word, ...how } = readOptions();
 const scenarios = [
   ...CLUSTER_SCENARIOS,
   ...CLIENT_SCENARIOS,
+  ...EST_SCENARIOS,
   ...CERTBOT_SCENARIOS,
   ...LEGO_SCENARIOS,
   ...SERVER_SCENARIOS,

@@ -3,8 +3,8 @@
 // proxy or a trust store of the host never decides a test.
 
 import { spawn } from 'node:child_process';
-import { accessSync, constants } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { accessSync, constants, existsSync } from 'node:fs';
+import { delimiter, isAbsolute, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { atExit } from '../rig/scope.ts';
 import { TransientError } from '../rig/verdict.ts';
@@ -54,8 +54,9 @@ export async function fail(
   throw new Error(`${describe(program, args)} failed without ${why}, saying:\n${tail(output)}`);
 }
 
-/** Whether a program is on the search path. */
+/** Whether a program is on the search path, or a library is at this absolute path. */
 export function isInstalled(program: string): boolean {
+  if (isAbsolute(program)) return existsSync(program);
   return (process.env['PATH'] ?? '').split(delimiter).some((folder) => {
     try {
       accessSync(join(folder, program), constants.X_OK);
