@@ -6,6 +6,7 @@ import type { Benchmark } from './benchmark.ts';
 import { clusterBenchmark } from './cluster.ts';
 import { cpuBenchmark } from './cpu.ts';
 import { crlBenchmark } from './crl.ts';
+import { enrollmentBenchmark } from './enrollment.ts';
 import { gossipBenchmark } from './gossip.ts';
 import { growthBenchmark } from './growth.ts';
 import { idleBenchmark } from './idle.ts';
@@ -34,6 +35,7 @@ export interface Invocation {
 export const BENCHMARKS: readonly Benchmark[] = [
   issuanceBenchmark,
   cpuBenchmark,
+  enrollmentBenchmark,
   idleBenchmark,
   growthBenchmark,
   simBenchmark,
@@ -58,7 +60,7 @@ ${BENCHMARKS.map(usageOf).join('\n\n')}
 
 --json prints the result as JSON. Progress always goes to standard error.
 --database also takes postgres or mariadb. Set AKAMU_TEST_POSTGRES_URL or AKAMU_TEST_MARIADB_URL.
-Only issuance and cluster serve their clients over HTTPS.
+Only issuance, enrollment and cluster serve their clients over HTTPS.
 
 Exit code: 0 for success, 1 for any failure, 2 for a usage error. If Pebble hangs, it is restarted
 and measured again. That is reported, but is not a failure.`;

@@ -12,7 +12,7 @@ import { programIn, startCluster } from '../load/akamu.ts';
 import { CsrPool } from '../load/csr-pool.ts';
 import { type Load, openClients, runFlows } from '../load/load.ts';
 import { AkamuProcess, ENTRY_POINT } from '../rig/akamu-process.ts';
-import { childrenCpuMs, threadUsageOf } from '../rig/process-usage.ts';
+import { childrenCpuMs, residentBytesOf, threadUsageOf } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
 import type { Benchmark } from './benchmark.ts';
 import { BEFORE, custom, DIRECTORY, integer, type Values } from './options.ts';
@@ -177,9 +177,13 @@ async function measureIdle({ options, builds }: Run): Promise<CpuRow[]> {
   const last = builds.map(({ nodes }) => usageOf(nodes));
   const perMinute = (key: 'cpuMs' | 'wakeUps'): number[] =>
     last.map((usage, i) => ((usage[key] - first[i]![key]) * 60) / options.idleSeconds);
+  const mebibytes = builds.map(({ nodes }) => {
+    return nodes.reduce((sum, { pid }) => sum + residentBytesOf(pid), 0) / 2 ** 20;
+  });
   return [
     { name: 'idle', unit: 'ms a minute', values: perMinute('cpuMs') },
     { name: 'idle', unit: 'wake-ups a minute', values: perMinute('wakeUps') },
+    { name: 'idle', unit: 'MiB', values: mebibytes },
   ];
 }
 
