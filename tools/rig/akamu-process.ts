@@ -36,8 +36,12 @@ export interface AkamuOptions {
   readonly trustFile?: string;
   readonly caKeyType?: string;
   readonly validityDays?: number;
+  /** Further settings of the first `[[ca]]`. */
+  readonly ca?: Section;
   /** Arguments for Node.js, at every start. */
   readonly nodeArguments?: readonly string[];
+  /** Further environment variables of the server. */
+  readonly environment?: Readonly<Record<string, string>>;
   /** A directory of CA files to copy. */
   readonly caFrom?: string | undefined;
   /** Requires external account binding. Maps key identifiers to HMAC keys in base64url. */
@@ -95,6 +99,7 @@ export class AkamuProcess extends ServerProcess {
       name: basename(directory),
       command: process.execPath,
       args: ['serve', '--config', configFile],
+      env: options.environment ?? {},
       cwd: directory,
       logFile: join(directory, 'akamu.log'),
       readyUrl: `${adminUrl}/readyz`,
@@ -234,6 +239,7 @@ function settings(akamu: AkamuProcess, options: AkamuOptions): object {
         key_type: options.caKeyType ?? 'ec:P-256',
         validity_days: options.validityDays,
         ocsp_url: options.ocspUrl,
+        ...options.ca,
       },
     ],
     admin: { listen_addr: new URL(akamu.adminUrl).host },
