@@ -4,6 +4,7 @@
 
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
+import { featureGate } from '../../gossip/versions/gates.ts';
 import { toId } from '../../lib/id.ts';
 import { type Identifier, identifierKey } from '../../lib/names/identifier.ts';
 import { senderMember } from '../../lib/sender.ts';
@@ -42,6 +43,11 @@ export function holderFor(tx: Transaction, proof: Proof, command: EnrollCommand)
   if (key === undefined) throw missingRecord(tx, LOST);
   if (!isGrantInForce(grantedBy, account, key)) {
     throw denied("this device's EAB key was revoked; enroll with a new one");
+  }
+  // No grant works meanwhile, and a device would take a denial as final.
+  if (!featureGate(tx.node, 'eab-policy').enabled) {
+    const detail = 'not all cluster nodes are known to support grants yet; try again later';
+    throw problem('serverInternal', detail, { status: 503 });
   }
   const other = command.identifiers.find((name) => grantingKey(tx, account, name) === undefined);
   if (other === undefined) return holder;
