@@ -8,6 +8,7 @@ import { chosenIssuer, configuredId, hasDirectory, type Issuer } from '../acme/o
 import type { Policy } from '../acme/policy.ts';
 import type { CertificateSpec } from '../acme/records/records.ts';
 import { problem } from '../acme/web/problem.ts';
+import { configuredCaId } from '../ca/policy.ts';
 import type { Scope } from '../ca/profile.ts';
 
 /** The directory that a label stands for; undefined if it is unknown. */
@@ -33,7 +34,8 @@ export function issuerFor(
     return issuer;
   }
   const { profile } = renewed;
-  const ca = configuredId(policy, renewed.ca);
+  // This node may not have loaded the key that signed it.
+  const ca = configuredId(policy, configuredCaId(policy, renewed.ca));
   const own = profile === undefined ? `the CA "${ca}"` : `the profile "${profile}"`;
   if ((scope.profile ?? profile) !== profile || configuredId(policy, scope.ca ?? ca) !== ca) {
     throw problem('invalidProfile', `a renewal must keep ${own}; use that label, or none`);
