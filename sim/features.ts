@@ -35,6 +35,8 @@ import { planCaChanges, planSubordinates } from './features/ca/operations.ts';
 import { loneStrictNode } from './features/cluster/dead-end.ts';
 import { CLUSTER } from './features/cluster/feature.ts';
 import { planConfirmations, planRotations } from './features/cluster/operations.ts';
+import { ENROLLMENT } from './features/enrollment/feature.ts';
+import { planDevices } from './features/enrollment/plan.ts';
 import type { Feature } from './features/feature.ts';
 import { ISSUANCE_LOG } from './features/issuance-log/feature.ts';
 import { JOURNAL } from './features/journal/feature.ts';
@@ -67,6 +69,7 @@ export const FEATURES: readonly Feature[] = [
   CA_FEATURE,
   ISSUANCE_LOG,
   ACME,
+  ENROLLMENT,
   REVOCATION,
   CLUSTER,
   RETENTION,
@@ -123,6 +126,7 @@ export const PLANNERS: readonly Planner[] = [
   planWildcardPair,
   planTeamKey,
   planFailovers,
+  planDevices,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];
@@ -151,6 +155,9 @@ const REQUIRED_MARKS: readonly MarkName[] = [
   'an operator command succeeded: recall',
   'an identity was certified',
   'a manual certificate was renewed',
+  'a device renewed on another node',
+  'a device was served while a peer was unreachable',
+  "a device's credential was withdrawn during signing",
   'an operator was authenticated',
   'an operator was refused',
   'an account needed an external account key',

@@ -207,6 +207,20 @@ export const SYMPTOMS = {
   'an unavailable signer never fails an order':
     'A client would see its order fail because the CA key was briefly unavailable.',
 
+  // Enrollment
+  "a device's certificate commits with its account and its audit lines":
+    'A device would have a certificate that it cannot renew, or that the audit log does not show.',
+  'a device gets only granted names, and a renewal changes nothing':
+    'A device could get a certificate from {node} that its EAB key does not allow.',
+  'no node signs for a device whose credential it knows to be withdrawn':
+    'A device would get a certificate from {node} after a revocation or a deactivation.',
+  'a single-use key has at most one valid account':
+    'Two devices or clients could keep getting certificates with one single-use EAB key.',
+  'no ACME request succeeds for a keyless account':
+    "Anyone could act as a device's account over ACME.",
+  'a device is refused only for a reason':
+    'A device would give up on a good credential, or {node} would not throttle wrong passwords.',
+
   // CA keys and revocation
   'a new CA key takes over when it is due, on the nodes that have it':
     'During a rollover, clients would get certificates from the wrong key, or none.',

@@ -125,6 +125,7 @@ const RESTORES: Focus = {
     ...CLUSTER,
     ...LIGHT,
     restoresPerHour: [100, 180],
+    manualPerHour: [900],
     secretsPerHour: [0, 240, 240],
     dnsTtlSecs: [0, 80],
     importsPerHour: [720],
@@ -309,6 +310,7 @@ const AIMED: Focus = {
   swarm: {
     aimedPpm: [1_000_000],
     safetySecs: [100],
+    manualPerHour: [600],
     clients: [3],
     flowsPerHour: [60],
     sticky: [0],

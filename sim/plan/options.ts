@@ -82,7 +82,7 @@ export const RUN_OPTIONS = {
     min: 0,
     max: 36_000,
     swarm: [0, 0, 600],
-    about: 'Rate of manual issuance by operators, who also revoke some certificates.',
+    about: 'Rate of manual issuance and of revocations by operators. Devices enroll at half of it.',
   },
   ssoPerHour: {
     default: 0,

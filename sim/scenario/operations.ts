@@ -12,6 +12,9 @@ import { KEY_CHANGE_DEFECTS } from '../features/acme/client/request.ts';
 import { RENEWAL_REQUEST_NAMES } from '../features/acme/client/subscription.ts';
 import { CHOICES, KEYED } from '../features/acme/profiles.ts';
 import { TEAM_SECRETS } from '../features/acme/team-key.ts';
+import { KEY_KINDS } from '../features/enrollment/keys.ts';
+import { WITHDRAWALS } from '../features/enrollment/operations.ts';
+import { ENROLLMENT_MISTAKES, LABELS, RENEWAL_MISTAKES } from '../features/enrollment/requests.ts';
 import { FEATURES } from '../features.ts';
 import {
   COUNT,
@@ -70,6 +73,16 @@ const KEY: OperationMember = { notation: oneOf(KEYS), default: 'new' };
 const TEAM_KEY: OperationMember = { notation: oneOf(TEAM_SECRETS), default: 'none' };
 const FEATURE: OperationMember = { notation: oneOf(FEATURES.map(({ name }) => name)) };
 const OWNER: OperationMember = { notation: oneOf(['own', 'other', 'nobody']), default: 'own' };
+const DEVICE_KEY: Operation = {
+  site: PICK,
+  key: { notation: oneOf(KEY_KINDS), default: 'single' },
+};
+const EST_REQUEST: Operation = {
+  device: PICK,
+  label: { notation: oneOf(LABELS), default: 'none' },
+  withdraws: { notation: oneOf(WITHDRAWALS), default: 'none' },
+  of: OF,
+};
 
 /** Actor → operation → members of `with`. */
 export const OPERATIONS: {
@@ -193,6 +206,15 @@ export const OPERATIONS: {
     'issue-manually': { pick: PICK },
     'issue-identity': { pick: PICK },
     'renew-manually': { of: OF, pick: PICK, revokes: OFF },
+    'create-device-key': DEVICE_KEY,
+    'register-device-key': DEVICE_KEY,
+    enroll: {
+      ...EST_REQUEST,
+      ...DEVICE_KEY,
+      mistake: { notation: oneOf(ENROLLMENT_MISTAKES), default: 'none' },
+    },
+    reenroll: { ...EST_REQUEST, mistake: { notation: oneOf(RENEWAL_MISTAKES), default: 'none' } },
+    impersonate: { device: PICK, pick: PICK },
     'edge-case': { feature: FEATURE, row: PICK, pick: PICK },
   },
 };

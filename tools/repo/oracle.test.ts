@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SHIPPED } from './testing/sources.ts';
 
-const ORACLE = /^sim\/features\/(?:acme|journal|revocation)\/(?:model|invariant)\b/;
+const ORACLE = /^sim\/features\/(?:acme|enrollment|journal|revocation)\/(?:model|invariant)\b/;
 const CONSTANT = /^[A-Z_]+$/;
 
 /** Functions that read a stored value or convert an encoding. */

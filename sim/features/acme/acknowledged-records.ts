@@ -3,17 +3,23 @@
 // This does not use the core's own list of answers that wait.
 
 import type { RecordKey } from '../../../core/crdt/record.ts';
+import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { fromBase64Url } from '../../../core/lib/bytes.ts';
 import type { WebRequest, WebResponse } from '../../../core/lib/web.ts';
 import type { Command } from '../../../core/modules.ts';
+import { readField } from '../../check/read-field.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import type { Acknowledges } from '../../invariant/history.ts';
 import { headerOf, idOf, metadataOf, problemOf } from './client/exchange-metadata.ts';
 import type { SimCrypto } from './crypto.ts';
 
-export const acknowledgedRecords: Acknowledges = ({ input, response }, { crypto }) => {
+export const acknowledgedRecords: Acknowledges = ({ input, response, server }, { crypto }) => {
   if (input.kind === 'request') return acknowledgedByResponse(input.web, response, crypto);
-  return acknowledgedByResult(input.command, response);
+  const keys = acknowledgedByResult(input.command, response);
+  if (input.command.kind !== 'enroll') return keys;
+  // A device needs its account to renew, although the response does not name it.
+  const accounts = keys.map((key) => readField(CERTIFICATE, server.held(key), 'made')?.account);
+  return [...keys, ...keysOf('account', accounts[0])];
 };
 
 function acknowledgedByResponse(
@@ -72,6 +78,7 @@ function acknowledgedByResult(command: Command, response: WebResponse): readonly
       return keysOf(kind, command.serial);
     }
     case 'issue-manually':
+    case 'enroll':
       return keysOf('certificate', String(bodyOf(response)['serial']));
     case 'deactivate':
       return keysOf('account', command.account);

@@ -168,9 +168,9 @@ export class SimulatedInternet implements Internet {
     const { draws, options, nowUs } = this.#world;
     const which = stream(order);
     // No validation has checked CAA for these, so the lookup takes time, and the policy can change.
-    const isManual = order.startsWith(`${MANUAL}/`);
+    const isDirect = order.startsWith(`${MANUAL}/`) || order.startsWith('est/');
     const isFaulty = !this.#isHealed && draws.chance(options.serverFailPpm, PERMIT, which, nowUs);
-    if (!isFaulty && !isManual) {
+    if (!isFaulty && !isDirect) {
       const record = this.#world.nodes[node]!.disk.get('order', order);
       const slownessUs = this.#slownessUs(record ? orderSpec(record).identifiers : []);
       const lookupUs = options.caaLookupMs * MS + slownessUs;

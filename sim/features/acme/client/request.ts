@@ -39,11 +39,15 @@ export interface RequestSpec {
   readonly method?: string;
 }
 
+/** The parts of a client's state that go into a signed request. */
+export type Signer = Pick<ClientState, 'key'> &
+  Partial<Pick<ClientState, 'account' | 'address' | 'sender' | 'usedNonce'>>;
+
 /** An undefined member is left out. */
 export type Header = { readonly [member: string]: Json | undefined };
 
 const FORGED_NONCE = 'Zm9yZ2Vk'.repeat(7);
-const BAD_NONCES: { readonly [B in Defect]?: (client: ClientState) => string } = {
+const BAD_NONCES: { readonly [B in Defect]?: (client: Signer) => string } = {
   nonce: () => FORGED_NONCE,
   'used-nonce': ({ usedNonce }) => usedNonce ?? FORGED_NONCE,
 };
@@ -71,7 +75,7 @@ export function plainRequest(
 
 export function signedRequest(
   baseUrl: string,
-  client: ClientState,
+  client: Signer,
   spec: RequestSpec,
   nonce: string,
 ): WebRequest {

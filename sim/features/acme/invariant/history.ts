@@ -10,6 +10,7 @@ import type { Checker, Finding } from '../../../check/checker.ts';
 import { includes } from '../../../check/content.ts';
 import { CONTRACT } from '../../../check/contract.ts';
 import { originOf, recordFinding, recordText } from '../../../check/explanation.ts';
+import type { Link, Syncs } from '../../../check/syncs.ts';
 import {
   type Answer,
   historyChecker,
@@ -118,17 +119,27 @@ function absence(
   world: WorldView,
 ): Finding | undefined {
   const waitsForGone = key.id !== '' && hasFeature(world.nodes[node]!, 'waiting-for-lost-peers');
-  const skipped = server.syncs.links.find((link) => {
-    if (link.answered >= arrived.step || link.memberSince >= arrived.step) return false;
-    const isJustGone = waitsForGone && link.longGoneAt < arrived.step;
-    const isGone = link.reachableSince > arrived.step && !isJustGone;
-    return !world.excused('unreachable-member', isGone) && !isDisplaced(link.peer, world);
-  });
+  const skipped = unansweredLink(server.syncs, arrived.step, waitsForGone, world);
   if (skipped === undefined) return undefined;
   const what = `reports ${key.id ? keyText(key) : 'an account'} as missing, but ${skipped.peer} has not fully answered a sync request sent since the client asked`;
   const peers = world.nodes.filter(({ id }) => id === skipped.peer).map(({ index }) => index);
   const finding = recordFinding(world, CONTRACT.absence, node, key.id ? key : '/new-account', what);
   return { ...finding, nodes: [node, ...peers] };
+}
+
+/** A member whose answer the node needs before it denies a record to a request from step `arrived`. */
+export function unansweredLink(
+  { links }: Syncs,
+  arrived: number,
+  waitsForGone: boolean,
+  world: WorldView,
+): Link | undefined {
+  return links.find((link) => {
+    if (link.answered >= arrived || link.memberSince >= arrived) return false;
+    const isJustGone = waitsForGone && link.longGoneAt < arrived;
+    const isGone = link.reachableSince > arrived && !isJustGone;
+    return !world.excused('unreachable-member', isGone) && !isDisplaced(link.peer, world);
+  });
 }
 
 function switching(

@@ -3,6 +3,8 @@
 // Misses: requests that get no response (liveness.ts); other errors (the reference model).
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
+import { certificateSpec } from '../../../../core/features/acme/records/records.ts';
+import { fromBase64, toBase64Url } from '../../../../core/lib/bytes.ts';
 import { nodeTag } from '../../../../core/lib/id.ts';
 import { LIMITS } from '../../../../core/lib/limits.ts';
 import type { Input } from '../../../../core/modules.ts';
@@ -15,6 +17,7 @@ import type { Allowance } from '../../../world/allowances.ts';
 import { durabilityOf } from '../../../world/build.ts';
 import { isExempt } from '../../../world/release.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
+import { type CommandOf, isGateClosed } from '../../results.ts';
 import { metadataOf, type RequestMetadata } from '../client/exchange-metadata.ts';
 import { certificateOf, validOutcomes } from '../model/model.ts';
 import { modelStores, type NodeModelStore } from '../model/store.ts';
@@ -28,10 +31,17 @@ const FORWARD_TIMEOUT_MS = 5000;
 const STATEFUL = new Set(['order', 'finalize', 'authz', 'challenge']);
 const NOT_IDEMPOTENT = new Set(['key-change', 'revoke-cert', 'account', 'authz', 'order']);
 const NEW_WORK = new Set(['new-order', 'new-authz']);
-const MANUAL = new Set(['issue-manually', 'preview-manually']);
+const DIRECT = new Set(['issue-manually', 'preview-manually', 'enroll']);
 const LOGINS = new Set(['identify', 'oidc-login', 'create-operator']);
 const SIGNER_RESULTS = new Set(['issued', 'unsigned', 'crl-built', 'crl-unsigned']);
-const SIGNING = new Set(['crl', 'crl-of', 'crl.pem', 'star-certificate', 'issue-manually']);
+const SIGNING = new Set([
+  'crl',
+  'crl-of',
+  'crl.pem',
+  'star-certificate',
+  'issue-manually',
+  'enroll',
+]);
 
 interface Open {
   readonly input: Extract<Input, { kind: 'request' | 'command' }>;
@@ -171,7 +181,8 @@ function findReason(
   const isStrict = durabilityOf(world.nodes[node]!, world.options) === 'strict';
   // history.ts checks that the node was right to stop waiting.
   if (open.isUnconfirmed) return isStrict ? 'no-second-disk' : undefined;
-  if (NEW_WORK.has(route) && isStrict && mayBeAlone(at, world)) return 'no-second-disk';
+  const needsPeer = NEW_WORK.has(route) || route === 'enroll';
+  if (needsPeer && isStrict && mayBeAlone(at, world)) return 'no-second-disk';
   // On a fast clock, the core gives up before the transport does.
   const isLost = open.isLost || (open.isForwarded && waitedMs >= FORWARD_TIMEOUT_MS);
   if (isLost && NOT_IDEMPOTENT.has(route)) return 'forwarding-lost';
@@ -182,6 +193,8 @@ function findReason(
   const isSignerOut = at.signerFailedMs + SIGNER_BACKOFF_MS >= open.sinceMs || open.isSignerLate;
   if (SIGNING.has(route) && isSignerOut) return 'cannot-sign';
   if (lacksCaKey(at, open)) return 'cannot-sign';
+  if (route === 'enroll' && isGateClosed(world.nodes[node]!, 'eab-policy'))
+    return 'earlier-release';
   if (meetsHeldEntry(at, open)) return 'held-entry';
   // An email reply also waits for a listed peer that is not a member.
   open.isPeerOut ||= route === 'mail-reply' && lacksMember(at, node, world);
@@ -212,6 +225,7 @@ function peerMayKnow({ syncs, model }: AtNode, open: Open, wallMs: number, node:
   const { input, isPeerOut, sinceStep } = open;
   if (input.kind === 'command') {
     const { command } = input;
+    if (command.kind === 'enroll') return isPeerOut && lacksCredential(command, model);
     return isPeerOut && (command.kind !== 'issue-manually' || command.renews !== undefined);
   }
   const metadata = metadataOf(input.web);
@@ -223,6 +237,15 @@ function peerMayKnow({ syncs, model }: AtNode, open: Open, wallMs: number, node:
   const creator = syncs.links.find(({ peer }) => id?.startsWith(nodeTag(peer)));
   if (creator === undefined || creator.unsteadyAt < sinceStep) return false;
   return isExempt(node, 'answers') || errors.some((one) => /404|orderNotReady/.test(one));
+}
+
+/** Whether the node lacks a device's EAB key, or the certificate that it renews, or its account. */
+function lacksCredential({ credential }: CommandOf<'enroll'>, model: NodeModelStore): boolean {
+  if (credential.type === 'password')
+    return model.get('eab', credential.kid)?.fields['secret'] === undefined;
+  const certificate = certificateOf(model, toBase64Url(fromBase64(credential.der)!));
+  const account = certificate && model.get('account', certificateSpec(certificate).account);
+  return !account || !model.get('eab', String(registerMember(account, 'eab', 'kid')));
 }
 
 /** After a key change, the account can arrive before the row that leads to it from its new key. */
@@ -239,8 +262,8 @@ function lacksCaKey({ model }: AtNode, open: Open): boolean {
   const { cas } = model.policy;
   const route = routeOf(open);
   if (route === 'new-order' && cas[0].isRevoked) return true;
-  // A manual request keeps the key that it started with.
-  if (open.input.kind === 'command') return MANUAL.has(route) && cas.some((ca) => ca.isRevoked);
+  // A direct request keeps the key that it started with.
+  if (open.input.kind === 'command') return DIRECT.has(route) && cas.some((ca) => ca.isRevoked);
   const { ids, payload } = metadataOf(open.input.web);
   const named = String(payload?.['replaces'] ?? ids[0]);
   const isRenewalId = route === 'new-order' || route === 'renewal-info';
@@ -262,7 +285,9 @@ function meetsHeldEntry({ model: { policy } }: AtNode, open: Open): boolean {
   const holds = (...kinds: string[]): boolean => kinds.some((kind) => policy.held?.has(kind));
   const route = routeOf(open);
   if (LOGINS.has(route)) return holds('operator', 'certificate', 'revoked-serial');
-  if (open.input.kind === 'command') return MANUAL.has(route) && holds('compromised-key');
+  if (route === 'enroll')
+    return holds('certificate', 'revoked-serial') || holdsAgainstClients(policy);
+  if (open.input.kind === 'command') return DIRECT.has(route) && holds('compromised-key');
   return holdsAgainstClients(policy);
 }
 

@@ -4,7 +4,7 @@
 // Detects: orders and signatures for forbidden names; one order, account or email too many; rate
 // limit errors below the limit; an order that queues although it is over a limit. Misses: usage on
 // nodes that have not synced yet, or from before the process started; the limits of orders that
-// replace a certificate, which may be exempt.
+// replace a certificate, and of devices that renew, which may be exempt.
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { registerValue } from '../../../../core/crdt/lattice.ts';
@@ -66,7 +66,8 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
         // A journal brings back records that were admitted long ago.
         const isNew =
           record.dot.origin === originOf(disk) && world.ledger.writesOf(record).length === 0;
-        const isJudged = isNew && record.kind !== 'certificate';
+        const isEnrolled = registerMember(record, 'made', 'enrollment') === 'est-password';
+        const isJudged = isNew && (record.kind !== 'certificate' || isEnrolled);
         if (isJudged) world.judged();
         const error = isJudged && errorIn(at, record, now, model(held));
         count(at, record, now);
@@ -171,7 +172,12 @@ function keysOf(record: StoredRecord): readonly string[] {
     return [`registrar ${String(registerMember(record, 'made', 'client'))}`];
   }
   if (record.kind === 'certificate') {
-    return certificateSpec(record).identifiers.map(({ value }) => `issued ${value}`);
+    const { account, identifiers } = certificateSpec(record);
+    const issued = identifiers.map(({ value }) => `issued ${value}`);
+    if (registerMember(record, 'made', 'enrollment') === undefined) return issued;
+    // An enrollment has no order record, and counts as an order.
+    const client = String(registerMember(record, 'made', 'client'));
+    return [...issued, ...keysFor(account, identifiers, client)];
   }
   if (record.kind === 'authorization') {
     const { account, identifier, alone } = authorizationSpec(record);

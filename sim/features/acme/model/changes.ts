@@ -65,6 +65,7 @@ function newAccount(exchange: Exchange): Changes {
   const isCreatedShared = key !== undefined && registerMember(key, 'made', 'isShared') === true;
   const isShared = isCreatedShared || policy.sharedEabKeys?.has(kid ?? '');
   const grants = key && registerMember(key, 'made', 'grants');
+  const profile = key && registerMember(key, 'made', 'profile');
   const jws = payload['externalAccountBinding'];
   const used = {
     made: readField(EAB, key, 'made') ?? { createdMs: nowMs },
@@ -81,7 +82,7 @@ function newAccount(exchange: Exchange): Changes {
         key: { thumbprint, spkiHash, jwk: ANYTHING },
         contact: payload['contact'] ?? [],
         terms: true,
-        eab: kid && { kid, jws, grants, isShared: isShared || undefined },
+        eab: kid && { kid, jws, grants, profile, isShared: isShared || undefined },
       },
       ...(hasDash && { [`key/${thumbprint}`]: { account: id } }),
       ...(kid && { [`eab/${kid}`]: used }),

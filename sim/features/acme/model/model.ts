@@ -8,6 +8,7 @@ import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { registerMember, storedStatus } from '../../../../core/crdt/fields.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { CHALLENGE_TYPES } from '../../../../core/features/acme/contract/validation.ts';
+import { NO_KEY } from '../../../../core/features/acme/records/enrolled.ts';
 import { AUTHORIZATION, CERTIFICATE, ORDER } from '../../../../core/features/acme/records/kinds.ts';
 import {
   accountKey,
@@ -101,6 +102,7 @@ export function refusalsOf(
   if (account === undefined) return [];
   if (holder === undefined) return ['400 accountDoesNotExist'];
   if (isGone) return ['401 unauthorized'];
+  if (accountKey(holder).thumbprint === NO_KEY.thumbprint) return ['403 unauthorized'];
   return accountKey(holder).thumbprint === thumbprint ? [] : ['400 malformed'];
 }
 

@@ -5,6 +5,7 @@
 
 import { keyText, type RecordKey, type StoredRecord } from '../../../../core/crdt/record.ts';
 import type { Policy } from '../../../../core/features/acme/policy.ts';
+import { NO_KEY } from '../../../../core/features/acme/records/enrolled.ts';
 import { KEY } from '../../../../core/features/acme/records/kinds.ts';
 import {
   accountKey,
@@ -133,6 +134,8 @@ export class NodeModelStore implements ModelStore {
     }
     if (kind !== 'account') return;
     const { thumbprint } = accountKey(record);
+    // All enrolled accounts have this one, so it identifies none.
+    if (thumbprint === NO_KEY.thumbprint) return;
     this.#add(`key ${thumbprint}`, id);
     if ((fields['key'] as { version: number }).version === 1)
       this.#shared.origins.set(thumbprint, id);
