@@ -135,7 +135,7 @@ export const PROTOCOL: readonly Mutant[] = [
     what: 'no CAA check is requested for names that were never validated',
     violates: 'manual issuance follows the policy',
     seeds: 1,
-    options: { clients: 0, manualPerHour: 7200 },
+    options: { clients: 0, manualPerHour: 7200, safetySecs: 15 },
     build: onEffect(() => (effect) => [effect.kind === 'issue' ? { ...effect, caa: [] } : effect]),
   },
   {
