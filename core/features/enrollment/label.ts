@@ -16,6 +16,7 @@ import { imposedProfile } from '../acme/orders/rules.ts';
 import type { Policy } from '../acme/policy.ts';
 import { type CertificateSpec, eabRecordOf } from '../acme/records/records.ts';
 import { problem } from '../acme/web/problem.ts';
+import { configuredCaId } from '../ca/policy.ts';
 import type { Scope } from '../ca/profile.ts';
 import { ENROLL_AGAIN } from './authenticate.ts';
 
@@ -42,7 +43,8 @@ export function issuerFor(
     return issuer;
   }
   const { profile } = renewed;
-  const ca = configuredId(policy, renewed.ca);
+  // This node may not have loaded the key that signed it.
+  const ca = configuredId(policy, configuredCaId(policy, renewed.ca));
   const own = profile === undefined ? `the CA "${ca}"` : `the profile "${profile}"`;
   if ((scope.profile ?? profile) !== profile || configuredId(policy, scope.ca ?? ca) !== ca) {
     throw problem('invalidProfile', `a renewal must keep ${own}; use that label, or none`);
