@@ -109,6 +109,14 @@ test("a renewal comes from its CA's new key", () => {
   assert.is(issuerOf(rig, { label: 'default' }, old), 'default.2 none');
 });
 
+test('a node that has not loaded the key of a certificate still renews it', () => {
+  const rig = rigWithLabels();
+  configure(rig, { cas: [{ ...CA, id: 'default.2', successorOf: 'default' }, CA] });
+  const old = holding(enrolled(rig));
+  configure(rig, {});
+  assert.is(issuerOf(rig, {}, old), 'default none');
+});
+
 test('a change to the config file ends a renewal rather than change it', () => {
   const rig = rigWithLabels();
   const [router, lab] = ['router', 'lab'].map((label) =>
