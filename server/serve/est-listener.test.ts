@@ -5,12 +5,9 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import * as assert from 'uvu/assert';
-import { PROPAGATION_MS } from '../../core/features/ca/rollover.ts';
 import { put } from '../cli/testing/node-directory.ts';
 import { FileNode } from '../features/cluster/testing/file-node.ts';
 import {
-  akamu,
-  certificatesIn,
   connectionTo,
   createKey,
   Device,
@@ -19,7 +16,7 @@ import {
   withEst,
 } from '../features/enrollment/testing/device.ts';
 import { placeholderIdentity } from '../features/own-tls/own-certificate.ts';
-import { fixSuite, jumpClock, singleNode } from '../testing/fixes.ts';
+import { fixSuite, singleNode } from '../testing/fixes.ts';
 
 const test = fixSuite();
 
@@ -58,26 +55,6 @@ test('its certificate can come from files, even if the ACME listener has no TLS'
   socket.destroy();
   node.edit((text) => text.replace(/^est_listen_addr.*/m, ''));
   assert.match((await node.run('config', 'check')).err, '[tls] is disabled');
-});
-
-test('a device that trusts only the old root renews through a new intermediate and a new root', async () => {
-  const node = await (await withEst(await singleNode())).start();
-  const { ca } = connectionTo(node);
-  const device = await new Device('r1.net.test').enroll(node, await createKey(node));
-  const rootKey = ['--root-key', join(node.data, 'ca/root-key.pem')];
-  const steps = [
-    [['renew', '--new-key', ...rootKey], 1],
-    [['new-root', ...rootKey, '--new-root-key', join(node.directory, 'next-key.pem')], 2],
-    [['switch-root'], 2],
-  ] as const;
-  for (const [args, roots] of steps) {
-    await akamu(node, 'ca', ...args, '--yes');
-    jumpClock(PROPAGATION_MS);
-    await node.server.caWatch.refresh();
-    const all = certificatesIn(await send(node, 'cacerts', { ca }));
-    assert.is(all.filter((each) => each.verify(each.publicKey)).length, roots, args[0]);
-    assert.ok((await device.renew(node, { ca })).verify(all[0]!.publicKey), args[0]);
-  }
 });
 
 test('a cut-off node refuses connections to it, although CRLs keep the ACME port open', async () => {

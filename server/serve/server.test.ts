@@ -45,6 +45,7 @@ async function checkStart(listenOnlyWhenReady: boolean): Promise<void> {
     listenAddr: '127.0.0.1:0',
     caListenAddr: '127.0.0.1:0',
     server: { ...shared.server, listenOnlyWhenReady },
+    estListenAddr: '127.0.0.1:0',
     admin: { ...shared.admin, listenAddr: '127.0.0.1:0' },
     database: { ...shared.database, url: `sqlite://${join(directory, 'a.db')}` },
   };
@@ -66,7 +67,7 @@ async function checkStart(listenOnlyWhenReady: boolean): Promise<void> {
       () => found !== undefined,
       () => 'the node must log that it is ready',
     );
-    assert.equal(found, [[true, true, true, true], undefined]);
+    assert.equal(found, [[true, true, true, true, true], undefined]);
   } finally {
     await server.close();
   }

@@ -109,7 +109,7 @@ export const ACCOUNT_ROUTES = [
     path: '/admin/eab/{kid}/revoke',
     minRole: 'ca_operations',
     description:
-      'Revoke an EAB key permanently. Accounts already created with it keep working, but lose its grants, so its devices can no longer renew.',
+      'Revoke an EAB key permanently. Its accounts keep working, but lose its grants, so EST devices cannot renew.',
     returns: REVOKED_EAB_KEY,
     run: async ({ node, params: { kid }, server }) => {
       const result = await node.command({ kind: 'revoke-eab', kid });
