@@ -46,27 +46,26 @@ const MAX_PENDING = 1_000;
 export function estHandler(options: EstOptions): RequestListener {
   const notices = new PeerLog(options.log, undefined, 'est');
   let pending = 0;
+  const answer = async (request: EstRequest, body: string | BodyError): Promise<EstResponse> => {
+    try {
+      if (++pending > MAX_PENDING) return unavailable('the server is too busy');
+      return await handle(options, request, body);
+    } catch (error) {
+      notices.log('error', 'internal error', undefined, { reason: errorMessage(error) });
+      return errorResponse(500, 'internal error; see the server log for details', 'serverInternal');
+    } finally {
+      pending--;
+    }
+  };
   return (message, reply) => {
     const startedMs = performance.now();
     const [, label, operation] = PATH.exec(pathOf(message.url)) ?? [];
     const request: EstRequest = { message, operation, label, names: [] };
     readBody(message, MAX_BODY_BYTES, async (body) => {
       if (reply.destroyed || isDisconnected(message)) return;
-      const handling =
-        ++pending > MAX_PENDING
-          ? unavailable('the server is too busy')
-          : handle(options, request, body);
-      const response = await Promise.resolve(handling).catch((error: unknown) => {
-        notices.log('error', 'internal error', undefined, { reason: errorMessage(error) });
-        return errorResponse(
-          500,
-          'internal error; see the server log for details',
-          'serverInternal',
-        );
-      });
+      const response = await answer(request, body);
       if (response.status === 503)
         notices.log('warn', 'request failed', undefined, { reason: response.body.trim() });
-      pending--;
       const exchange = estExchange(request, response, options.config(), Date.now());
       options.observe(exchange, (performance.now() - startedMs) / 1000);
       respond(message, reply, response);

@@ -156,7 +156,7 @@ export function nginx(layout: Layout): string {
       layout.nodes.map((node) => `server ${listenText(node, port)} ${options};`);
     return block(`upstream akamu_${name}`, [
       ...servers('max_fails=1 fail_timeout=10s'),
-      `# If all have failed, keep trying${name === 'est' ? '' : ': a node that cannot issue may still serve CRLs'}.`,
+      '# If all have failed, keep trying: a node that cannot issue may still serve other requests.',
       ...servers('max_fails=0 backup'),
     ]);
   };
