@@ -101,8 +101,10 @@ function begin(tx: Transaction, command: EnrollCommand, holder: Holder) {
     owner: holder.grantedBy,
     counters,
   });
-  if (wait !== undefined) return wait;
-  throw problem('serverInternal', 'too many requests are waiting; try again');
+  if (wait === undefined)
+    throw problem('serverInternal', 'too many requests are waiting; try again');
+  tx.mark('a new order was queued');
+  return wait;
 }
 
 function store(tx: Transaction, { client }: EnrollCommand, holder: Holder, signed: Signed): void {

@@ -30,7 +30,7 @@ const FORWARD_TIMEOUT_MS = 5000;
 /** Another node may have shown a later status of these objects. */
 const STATEFUL = new Set(['order', 'finalize', 'authz', 'challenge']);
 const NOT_IDEMPOTENT = new Set(['key-change', 'revoke-cert', 'account', 'authz', 'order']);
-const NEW_WORK = new Set(['new-order', 'new-authz']);
+const NEW_WORK = new Set(['new-order', 'new-authz', 'enroll']);
 const DIRECT = new Set(['issue-manually', 'preview-manually', 'enroll']);
 const LOGINS = new Set(['identify', 'oidc-login', 'create-operator']);
 const SIGNER_RESULTS = new Set(['issued', 'unsigned', 'crl-built', 'crl-unsigned']);
@@ -181,8 +181,7 @@ function findReason(
   const isStrict = durabilityOf(world.nodes[node]!, world.options) === 'strict';
   // history.ts checks that the node was right to stop waiting.
   if (open.isUnconfirmed) return isStrict ? 'no-second-disk' : undefined;
-  const needsPeer = NEW_WORK.has(route) || route === 'enroll';
-  if (needsPeer && isStrict && mayBeAlone(at, world)) return 'no-second-disk';
+  if (NEW_WORK.has(route) && isStrict && mayBeAlone(at, world)) return 'no-second-disk';
   // On a fast clock, the core gives up before the transport does.
   const isLost = open.isLost || (open.isForwarded && waitedMs >= FORWARD_TIMEOUT_MS);
   if (isLost && NOT_IDEMPOTENT.has(route)) return 'forwarding-lost';
