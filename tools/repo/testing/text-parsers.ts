@@ -66,6 +66,7 @@ import { parseReason } from '../../../server/features/ca/cli/reason.ts';
 import { decodeOwner } from '../../../server/features/ca/stored-format.ts';
 import { readRequest } from '../../../server/features/ca/subordinates/request.ts';
 import { isLike } from '../../../server/features/certificates/queries/patterns.ts';
+import { readCsr } from '../../../server/features/enrollment/request.ts';
 import { readCheckpoint } from '../../../server/features/issuance-log/checkpoint.ts';
 import { readNote } from '../../../server/features/issuance-log/note.ts';
 import { readTilePath } from '../../../server/features/issuance-log/resources.ts';
@@ -99,6 +100,7 @@ const HASH = `${'A'.repeat(43)}=`;
 export const TEXT_PARSERS: readonly Parser[] = [
   text('PEM', fromPem, PEM),
   utf8('pasted CSR', (bytes) => findCsr(bytes).ok || 'none', PEM),
+  text('CSR over EST', (body) => readCsr(body).ok || 'none', PEM),
   utf8('CSR of a subordinate CA', (bytes) => readRequest(bytes).ok || 'none', PEM),
   text('hex', fromHex, '«00»'),
   text('time', parseTime, '2026-01-01T00:00:00.«0»Z'),
