@@ -4,6 +4,7 @@
 import { parseTime } from '../../core/lib/time.ts';
 import { done, type Refusal, type Result, refusal } from '../../core/runtime/result.ts';
 import { StoreError } from '../../io/store/store.ts';
+import { within } from '../../io/timeout.ts';
 import { MAX_ITEMS, PAGE_ITEMS, type Position, parseCursor } from './find.ts';
 import { BadRequest, optionalText } from './shape.ts';
 
@@ -76,4 +77,12 @@ export async function found(
     const fix = error.fault === 'overloaded' ? 'retry in a moment' : "check the node's log";
     return refusal('unavailable', `database query failed: ${error.message}`, fix);
   }
+}
+
+/** How long a search may delay the response to a change. */
+const DETAIL_MS = 2_000;
+
+/** What a search adds to the response to a change. The change stands even if it fails or is late. */
+export function optionalDetail<T>(search: Promise<T>): Promise<T | undefined> {
+  return within(DETAIL_MS, search).catch(() => undefined);
 }

@@ -18,11 +18,7 @@ import {
   signerResult,
 } from '../acme/issuance/direct.ts';
 import { directDenial } from '../acme/issuance/issue.ts';
-import {
-  enforceAccountLimit,
-  enforceOrderLimits,
-  hasExemptionsLeft,
-} from '../acme/orders/rules.ts';
+import { enforceAccountLimit, enforceLimitsUnlessDue } from '../acme/orders/rules.ts';
 import { orderRateKeys } from '../acme/records/rates.ts';
 import { certificateSpec } from '../acme/records/records.ts';
 import { Problem, type ProblemType, problem } from '../acme/web/problem.ts';
@@ -75,9 +71,9 @@ function enforceLimits(tx: Transaction, command: EnrollCommand, holder: Holder):
   const { account, newBinding, renewed } = holder;
   const call = { tx, policy: tx.policy, web: client === undefined ? {} : { client } };
   if (newBinding !== undefined) enforceAccountLimit(call);
-  const isDue = renewed && isDueRenewal(tx.policy, renewed, identifiers, tx.now.wallMs);
-  if (isDue && hasExemptionsLeft(call, account.id, identifiers)) return;
-  enforceOrderLimits(call, account, identifiers);
+  const isDue =
+    renewed !== undefined && isDueRenewal(tx.policy, renewed, identifiers, tx.now.wallMs);
+  enforceLimitsUnlessDue(call, account, identifiers, isDue);
 }
 
 function begin(tx: Transaction, command: EnrollCommand, holder: Holder) {

@@ -18,13 +18,14 @@ import {
   TAG,
 } from '../../pki/der.ts';
 import { DerReader, readDer } from '../../pki/der-reader.ts';
+import { encodedOid } from '../../pki/x509/oids.ts';
 import type { KemSuite } from '../identity/kem.ts';
 
 /** id-ct-authEnvelopedData (RFC 5083 §2.1). */
 export const AUTH_ENVELOPED_DATA = '1.2.840.113549.1.9.16.1.23';
 const ORI_KEM = objectIdentifier('1.2.840.113549.1.9.16.13.3');
 const HKDF_SHA256 = sequence(objectIdentifier('1.2.840.113549.1.9.16.3.28'));
-const DATA = objectIdentifier('1.2.840.113549.1.7.1');
+const DATA = encodedOid('cmsData');
 const VERSION_0 = integer(0);
 const TAG_BYTES = 16;
 /** RFC 3394 §2.2.3.1. */

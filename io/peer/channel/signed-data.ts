@@ -17,8 +17,9 @@ import {
   TAG,
 } from '../../pki/der.ts';
 import { DerReader, readDer } from '../../pki/der-reader.ts';
+import { encodedOid } from '../../pki/x509/oids.ts';
 
-const SIGNED_DATA = objectIdentifier('1.2.840.113549.1.7.2');
+const SIGNED_DATA = encodedOid('cmsSignedData');
 const CONTENT_TYPE = objectIdentifier('1.2.840.113549.1.9.3');
 const MESSAGE_DIGEST = objectIdentifier('1.2.840.113549.1.9.4');
 const SHA256 = sequence(objectIdentifier('2.16.840.1.101.3.4.2.1'));

@@ -30,7 +30,7 @@ export interface Pkcs12Content {
 }
 
 const ID = {
-  data: objectIdentifier('1.2.840.113549.1.7.1'),
+  data: encodedOid('cmsData'),
   shroudedKeyBag: objectIdentifier('1.2.840.113549.1.12.10.1.2'),
   certBag: objectIdentifier('1.2.840.113549.1.12.10.1.3'),
   x509Certificate: objectIdentifier('1.2.840.113549.1.9.22.1'),

@@ -7,7 +7,8 @@ import type { ProblemType } from '../../../core/features/acme/web/problem.ts';
 import type { RefusalDetails } from '../../../core/features/enrollment/contract.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
 import type { Refusal } from '../../../core/runtime/result.ts';
-import { explicit, integer, objectIdentifier, sequence, setOf } from '../../../io/pki/der.ts';
+import { explicit, integer, sequence, setOf } from '../../../io/pki/der.ts';
+import { encodedOid } from '../../../io/pki/x509/oids.ts';
 import { printable } from '../../../io/printable.ts';
 import { send } from '../../http/server.ts';
 
@@ -17,8 +18,6 @@ export interface EstResponse extends Pick<WebResponse, 'status' | 'headers' | 'p
   readonly isAuthenticated?: boolean;
 }
 
-const SIGNED_DATA = '1.2.840.113549.1.7.2';
-const DATA = '1.2.840.113549.1.7.1';
 const TEXT = ['Content-Type', 'text/plain; charset=utf-8'] as const;
 const BASIC = ['WWW-Authenticate', 'Basic realm="est"'] as const;
 const RETRY_SECS = '5';
@@ -34,9 +33,9 @@ export function certsOnly(
   certificates: readonly Uint8Array[],
   contentType: string,
 ): EstResponse {
-  const content = sequence(objectIdentifier(DATA));
+  const content = sequence(encodedOid('cmsData'));
   const signedData = sequence(integer(1), setOf(), content, explicit(0, ...certificates), setOf());
-  const der = sequence(objectIdentifier(SIGNED_DATA), explicit(0, signedData));
+  const der = sequence(encodedOid('cmsSignedData'), explicit(0, signedData));
   const base64 = Buffer.from(der).toString('base64');
   // libest needs line breaks. strongSwan before 5.9.11 cannot read them, and sends neither header.
   const isWrapped = headers['user-agent'] !== undefined || headers.accept !== undefined;

@@ -5,8 +5,8 @@ import type { MissingCrl } from '../../../core/features/acme/certificates/missin
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { done, refusal } from '../../../core/runtime/result.ts';
 import { isSignedBy } from '../../../io/pki/x509/signed-by.ts';
-import { within } from '../../../io/timeout.ts';
 import { type RouteRequest, route } from '../../api/route.ts';
+import { optionalDetail } from '../../api/search.ts';
 import { optionalFlag } from '../../api/shape.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { requireScope } from '../certificates/api/certificates.ts';
@@ -17,8 +17,6 @@ import { knownIssuers, ownCertificates } from './import/issuers.ts';
 import { REVOKED_CERTIFICATE } from './schemas.ts';
 
 const MISSING = ['not_found', 'peers_unreachable'];
-/** How long a search may delay the response to a revocation. */
-const SEARCH_MS = 2_000;
 
 const REVOCATION_BODY = {
   serial: {
@@ -102,7 +100,7 @@ async function revocationResponse(
   const [record] = await node.records.load([key]).catch(() => []);
   if (record === undefined) return done(revoked);
   const search = findSameKey(server.reader, record, Date.now(), caller.cas);
-  const sameKey = await within(SEARCH_MS, search).catch(() => undefined);
+  const sameKey = await optionalDetail(search);
   return done({ ...revoked, ...namedAs(record), ...(sameKey !== undefined && { sameKey }) });
 }
 

@@ -153,16 +153,22 @@ export function enforceOrderLimits(
     );
 }
 
-/** An account can make its own certificates due, by revoking them, so exemptions are limited too. */
-export function hasExemptionsLeft(
-  { tx }: LimitedCall,
-  account: string,
+/**
+ * Like `enforceOrderLimits`, but exempts a renewal that `isDue`. An account can make its own
+ * certificates due, by revoking them, so exemptions are limited too.
+ */
+export function enforceLimitsUnlessDue(
+  call: LimitedCall,
+  account: Draft,
   names: readonly Identifier[],
-): boolean {
-  return names.every((name) => {
-    const key = nameRateKey(account, name);
-    return ratesOf(tx.node).waitMs(key, ACME_LIMITS.exemptRenewals, tx.now.monoMs) === 0;
-  });
+  isDue: boolean,
+): void {
+  const { node, now } = call.tx;
+  const hasExemptionLeft = (name: Identifier): boolean => {
+    const key = nameRateKey(account.id, name);
+    return ratesOf(node).waitMs(key, ACME_LIMITS.exemptRenewals, now.monoMs) === 0;
+  };
+  if (!(isDue && names.every(hasExemptionLeft))) enforceOrderLimits(call, account, names);
 }
 
 /** Throws rateLimited if the client has reached its hourly limit of new accounts. */

@@ -4,10 +4,9 @@
 import { randomBytes } from 'node:crypto';
 import { toId } from '../../../../core/lib/id.ts';
 import { done } from '../../../../core/runtime/result.ts';
-import { within } from '../../../../io/timeout.ts';
 import { PAGE_ITEMS } from '../../../api/find.ts';
 import { route } from '../../../api/route.ts';
-import { found, PAGING, parsePaging } from '../../../api/search.ts';
+import { found, optionalDetail, PAGING, parsePaging } from '../../../api/search.ts';
 import { optionalText } from '../../../api/shape.ts';
 import { findAccounts, showAccount } from '../queries/accounts.ts';
 import { addressFilter } from '../queries/clients.ts';
@@ -25,7 +24,6 @@ import {
 } from './schemas/accounts.ts';
 
 const SECRET_BYTES = 32;
-const DETAIL_MS = 2_000;
 
 declare module '../../../api/route.ts' {
   interface RouteLists {
@@ -66,7 +64,7 @@ export const ACCOUNT_ROUTES = [
     run: async ({ node, params: { account }, server }) => {
       const result = await node.command({ kind: 'deactivate', account });
       if (!result?.ok) return result;
-      const device = await detail(findDevice(server.reader, account));
+      const device = await optionalDetail(findDevice(server.reader, account));
       return done({ ...result.value, ...(device && { device }) });
     },
   }),
@@ -113,13 +111,8 @@ export const ACCOUNT_ROUTES = [
     returns: REVOKED_EAB_KEY,
     run: async ({ node, params: { kid }, server }) => {
       const result = await node.command({ kind: 'revoke-eab', kid });
-      if (!result?.ok || !(await detail(hasDevices(server.reader, kid)))) return result;
+      if (!result?.ok || !(await optionalDetail(hasDevices(server.reader, kid)))) return result;
       return done({ ...result.value, hasDevices: true });
     },
   }),
 ];
-
-/** A change stands even if what else there is to say about it cannot be read in time. */
-function detail<T>(search: Promise<T>): Promise<T | undefined> {
-  return within(DETAIL_MS, search).catch(() => undefined);
-}
