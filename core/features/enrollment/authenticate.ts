@@ -16,7 +16,8 @@ import { ENROLLMENT_LIMITS } from './limits.ts';
 /** The EAB key whose secret the device knows, or the certificate whose key it has. */
 export type Proof = { readonly kid: string } | { readonly certificate: Draft };
 
-export const ENROLL_AGAIN = 'enroll again, with a new EAB key or the first private key';
+export const ENROLL_AGAIN =
+  'enroll again (a single-use EAB key works only with the private key that first used it)';
 const WRONG_PASSWORD =
   "wrong user name or password; send an EAB key's ID, and at least the first " +
   `${ENROLLMENT_LIMITS.passwordCharacters} characters of its HMAC key`;

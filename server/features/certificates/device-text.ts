@@ -19,7 +19,7 @@ export function deviceAccess(device: Device): readonly [state: string, next?: st
   if (canRenew) {
     const condition = canEnrollOthers
       ? ''
-      : ' and its first private key, unless that is compromised';
+      : ' and the private key that first used it, unless that is compromised';
     return [
       `The device can still renew over EST with any other valid certificate, or enroll again with the EAB key ${eabKey}${condition}.`,
       `To stop both, run: akamu account deactivate ${shellWord(account)}`,

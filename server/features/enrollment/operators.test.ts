@@ -69,7 +69,7 @@ test('each withdrawal says what a device with its own key can still do', async (
   const account = await accountOf(node, device);
   assert.match(
     await said(node, 'revoke', device.serial),
-    `can still renew over EST with any other valid certificate, or enroll again with the EAB key r1 and its first private key, unless that is compromised. To stop both, run: akamu account deactivate ${account}`,
+    `can still renew over EST with any other valid certificate, or enroll again with the EAB key r1 and the private key that first used it, unless that is compromised. To stop both, run: akamu account deactivate ${account}`,
   );
   await device.enroll(node, key);
   assert.match(
