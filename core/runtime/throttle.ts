@@ -13,7 +13,7 @@ import { LIMITS } from '../lib/limits.ts';
 import { type Context, slot } from './context.ts';
 import { FairQueue } from './fair-queue.ts';
 import type { Wait } from './module.ts';
-import type { Memory } from './transaction.ts';
+import type { Memory, Transaction } from './transaction.ts';
 
 type Node = Pick<Context, 'slots' | 'now' | 'gossip'>;
 
@@ -37,6 +37,21 @@ interface Queued extends Work {
 const ticketOf = slot((_: Memory): Ticket => ({ state: 'new' }));
 
 export const throttleOf = slot((node: Node) => new Throttle(node));
+
+/** Queues a request that `tryAdmit` did not admit, or says why it cannot wait. */
+export function queueWork(
+  tx: Pick<Transaction, 'memory' | 'mark'> & { readonly node: Node },
+  request: number,
+  work: Work,
+): Wait | string {
+  if (tx.node.gossip?.acknowledgements.rejectsWrites) {
+    return 'no other node is reachable to confirm this request';
+  }
+  const wait = throttleOf(tx.node).enqueue(request, tx.memory, work);
+  if (wait === undefined) return 'too many new orders are waiting';
+  tx.mark('a new order was queued');
+  return wait;
+}
 
 export class Throttle {
   readonly #node: Node;

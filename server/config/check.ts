@@ -154,9 +154,11 @@ function checkTextMap(
       const message = `${quote(key)} ${problem.message}`;
       return [{ within: [key], at: 'key', message, fix: problem.fix }];
     }
+    if (!isTable(text)) return checkText(key, setting.format, text, [key]);
     // A table names the source of a secret, which the reader checks.
-    if (isTable(text) && isSecret(setting)) return [];
-    return checkText(key, setting.format, text, [key]);
+    if (isSecret(setting)) return [];
+    const fix = 'if the name has dots, put it in quotes, as in "a.b" = "text"';
+    return [{ ...wrongType(key, 'a quoted string', text, [key]), fix }];
   });
 }
 

@@ -66,7 +66,9 @@ function valueAt(value: unknown, [key, ...rest]: readonly string[]): unknown {
   if (key === '*') return entriesOf(value).map(([name, each]) => [name, valueAt(each, rest)]);
   if (key !== undefined) return valueAt((value as Record<string, unknown>)[fieldName(key)], rest);
   if (!Array.isArray(value) && !(value instanceof Map)) return value;
-  return [...new Set(entriesOf(value).map(([name]) => name))];
+  const entries = entriesOf(value);
+  const isTextMap = value instanceof Map && entries.some(([, each]) => typeof each === 'string');
+  return isTextMap ? entries : [...new Set(entries.map(([name]) => name))];
 }
 
 /** The entries of a map or list, sorted by name. A CA is named by its ID, and a string by itself. */

@@ -13,10 +13,14 @@ import type { BoundListener } from '../http/listeners.ts';
 const CHECK_MS = 100;
 const CRL_PROBE_PAUSE_MS = 2_000;
 
+interface ClientPort extends BoundListener {
+  /** Besides its own protocol, it serves CRLs that have no other port. */
+  readonly alsoServesCrls?: boolean;
+}
+
 interface ClientPortsOptions {
-  readonly listeners: readonly BoundListener[];
-  /** With a listener's name, as it applies to that one. */
-  readonly service: (name?: BoundListener['name']) => ClientService;
+  readonly listeners: readonly ClientPort[];
+  readonly service: (alsoServesCrls?: boolean) => ClientService;
   /** Finds out whether the node can serve a CRL. */
   readonly probeCrl: (done: (isServed: boolean) => void) => void;
   readonly log: Log;
@@ -76,7 +80,7 @@ export class ClientPorts {
     const opening: Promise<void>[] = [];
     if (!mayLackCrl(service)) this.#servesCrls = service === 'all';
     for (const listener of this.#options.listeners) {
-      const own = listener.name === 'est' ? this.#options.service(listener.name) : service;
+      const own = listener.alsoServesCrls ? this.#options.service(true) : service;
       const isWanted = listener.name === 'ca' ? this.#servesCrls : acceptsAcme(own);
       if (!isWanted) this.#close(listener, own);
       else if (!listener.server.listening) opening.push(this.#open(listener));

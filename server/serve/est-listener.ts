@@ -39,6 +39,7 @@ export function estServer(node: ServerNode, tls: ListenerTls | undefined): Serve
     config: () => live.current,
     policy: () => node.policy,
     node: (sender) => (engine.admitsClient() ? engine.operator(undefined, sender) : 'stopped'),
+    issuerKeys: node.issuerKeys,
     observe: (exchange, seconds) => {
       countRequest(node.metrics, log, exchange, seconds);
       node.outcomes.noteExchange(exchange);

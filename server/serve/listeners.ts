@@ -144,11 +144,11 @@ export class NodeListeners {
     const { config, engine, log } = this.#node;
     const addresses = await openListeners(config, this.servers);
     if (!config.server.listenOnlyWhenReady) return addresses;
-    const canCloseAcme = hasCrlPort(config);
     engine.clientPorts = new ClientPorts({
-      listeners: clientListeners(this.servers, addresses),
-      // No CRL depends on the EST port.
-      service: (name) => engine.decideService(canCloseAcme || name === 'est'),
+      listeners: clientListeners(this.servers, addresses).map((listener) => {
+        return { ...listener, alsoServesCrls: listener.name === 'acme' && !hasCrlPort(config) };
+      }),
+      service: (alsoServesCrls) => engine.decideService(!alsoServesCrls),
       probeCrl: (done) => probeCrl(config, engine, done),
       log,
     });

@@ -63,6 +63,8 @@ import { logWithNodeNames } from '../features/cluster/node-names.ts';
 import { type NodeSecret, openSecret } from '../features/cluster/node-secret.ts';
 import { advertisedUrl, sharedFingerprints } from '../features/cluster/options.ts';
 import { sharedSettings } from '../features/cluster/shared-settings.ts';
+import { IssuerKeys } from '../features/enrollment/issuer-keys.ts';
+import { tokenRules } from '../features/enrollment/settings.ts';
 import { logReader } from '../features/issuance-log/log-signer.ts';
 import { LOG_DESTINATION } from '../features/issuance-log/settings.ts';
 import { LogUpkeep } from '../features/issuance-log/upkeep.ts';
@@ -125,6 +127,7 @@ export class ServerNode {
   readonly metrics: Metrics;
   readonly validator: Validator;
   readonly issuanceLog: LogUpkeep;
+  readonly issuerKeys: IssuerKeys;
   readonly engine: ServerEngine;
   readonly serviceManager: ServiceManager;
   readonly reader: Reader;
@@ -210,6 +213,7 @@ export class ServerNode {
     const reader = (id: string) => logReader(this.engine.operator(), id);
     const tls = this.#outbound.to(LOG_DESTINATION);
     this.issuanceLog = new LogUpkeep({ config, authorities, reader, log, tls });
+    this.issuerKeys = new IssuerKeys(this.#outbound.to('oidc'));
     this.#attestation = attestation;
     this.#held = journal.held.entries;
     journal.held.onChange = () => void this.#followHeld();
@@ -315,6 +319,7 @@ export class ServerNode {
     this.validator.allowPrivateIps(allowedBy(config.server));
     this.validator.sendBy(createMailTransport(config, this.#outbound.to('smtp'), this.log));
     this.#outbound.reload();
+    this.issuerKeys.configure(config);
     this.#preloadRevocations(config);
     this.onConfigure(config);
   }
@@ -387,6 +392,7 @@ export class ServerNode {
       reader: this.#isInMemory ? undefined : this.reader,
       listenerCertificate: this.listenerTls?.certificate,
       tlsFor: this.tlsFor,
+      issuerKeys: this.issuerKeys,
       slots: this.slots,
       secret: this.secret.current,
       refusedCrls: engine.refusedCrls,
@@ -406,6 +412,7 @@ export class ServerNode {
     const roots = this.#attestation?.roots;
     const policy = {
       ...buildPolicy(config, this.authorities, Date.now(), this.issuanceLog.policy),
+      tokens: tokenRules(config),
       ...(roots && { attestation: attestationPolicy(roots, config.attestation) }),
       ...(config.gossip && {
         label: {

@@ -45,6 +45,13 @@ export const acmeEvent = defineEvents({
     names: string;
     order: string | undefined;
   }>('info', 'acme: names authorized by a grant'),
+  'token-accepted': clientEvent<{
+    account: string;
+    issuer: string;
+    subject: string;
+    serial: string;
+    names: string;
+  }>('info', 'acme: names authorized by a token'),
   'attestation-accepted': clientEvent<Attestation & { format: string }>(
     'debug',
     'acme: device attestation accepted',

@@ -7,7 +7,7 @@ import type { WebRequest, WebResponse } from '../../lib/web.ts';
 import { unreachablePeers } from '../../runtime/absence.ts';
 import { slot } from '../../runtime/context.ts';
 import type { Outcome as TaskOutcome } from '../../runtime/module.ts';
-import { throttleOf, type Work } from '../../runtime/throttle.ts';
+import { queueWork, type Work } from '../../runtime/throttle.ts';
 import type { Memory } from '../../runtime/transaction.ts';
 import { CA_PATHS } from '../ca/paths.ts';
 import { caById } from '../ca/policy.ts';
@@ -139,8 +139,6 @@ const OPEN_METHODS = ['GET', 'HEAD', 'POST', 'OPTIONS'];
 const SIGNED_METHODS = ['POST', 'OPTIONS'];
 /** Replaces an error that may be wrong because a peer has newer state. */
 const UNSURE = busyAnswer('some cluster nodes did not respond in time; try again');
-const NO_PEER = busyAnswer('no other node is reachable to confirm this request; try again');
-const QUEUE_FULL = busyAnswer('too many new orders are waiting; try again');
 /** Tells the node that forwarded a request to serve the request itself. */
 const YOURS: WebResponse = {
   status: 503,
@@ -317,11 +315,9 @@ function defer(tx: Transaction, { request, via }: ClientRequest, work: Work): De
   if (tx.node.gossip?.membership.isStopped) return { kind: 'refused', answer: notReadyAnswer(tx) };
   // A call between nodes would time out in the queue, and the caller may be less busy.
   if (via !== undefined) return { kind: 'yours' };
-  if (tx.node.gossip?.acknowledgements.rejectsWrites) return { kind: 'refused', answer: NO_PEER };
-  const wait = throttleOf(tx.node).enqueue(request, tx.memory, work);
-  if (wait === undefined) return { kind: 'refused', answer: QUEUE_FULL };
-  tx.mark('a new order was queued');
-  return { kind: 'wait', ...wait };
+  const queued = queueWork(tx, request, work);
+  if (typeof queued !== 'string') return { kind: 'wait', ...queued };
+  return { kind: 'refused', answer: busyAnswer(`${queued}; try again`) };
 }
 
 export const signedOf = slot((_: Memory): { request?: SignedRequest } => ({}));

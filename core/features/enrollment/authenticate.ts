@@ -1,4 +1,4 @@
-// Checks a device's credential: an EAB key's password, or a certificate that this cluster has stored.
+// Checks a credential: an EAB key's password, a token, or a certificate that this cluster has stored.
 // The stored certificate is the proof, so neither the chain nor the key purposes matter.
 // Invariant: a credential counts as unknown only if the peers have confirmed that.
 
@@ -12,9 +12,10 @@ import { certificateSpec, issuedCertificate } from '../acme/records/records.ts';
 import { type Problem, problem } from '../acme/web/problem.ts';
 import { type EnrollCommand, PASSWORD_LABEL, type PasswordCredential } from './contract.ts';
 import { ENROLLMENT_LIMITS } from './limits.ts';
+import { type AcceptedToken, acceptToken } from './token.ts';
 
-/** The EAB key whose secret the device knows, or the certificate whose key it has. */
-export type Proof = { readonly kid: string } | { readonly certificate: Draft };
+/** The EAB key whose secret the client knows, the certificate whose key it has, or its token. */
+export type Proof = { readonly kid: string } | { readonly certificate: Draft } | AcceptedToken;
 
 export const ENROLL_AGAIN =
   'enroll again (a single-use EAB key works only with the private key that first used it)';
@@ -25,7 +26,13 @@ const WRONG_PASSWORD =
 const lockoutsOf = slot((_: Context) => new Lockouts());
 
 /** Throws a Problem. Afterwards, the node knows what its reachable peers have revoked or used up. */
-export function authenticate(tx: Transaction, { credential, client = '' }: EnrollCommand): Proof {
+export function authenticate(tx: Transaction, command: EnrollCommand): Proof {
+  const { credential, label, client = '' } = command;
+  if (credential.type === 'token') {
+    const token = acceptToken(tx, label, credential.claims);
+    tx.trySync('an enrollment');
+    return token;
+  }
   if (credential.type === 'certificate') return { certificate: stored(tx, credential.der) };
   const lockouts = lockoutsOf(tx.node);
   const { monoMs } = tx.now;

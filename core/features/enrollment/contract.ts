@@ -1,10 +1,27 @@
-// What a host sends to enroll a device, and what a refusal tells it.
-// Invariant: a command holds no password, because commands can be recorded.
+// What a host sends to enroll a device or a workload, and what a refusal tells it.
+// Invariant: a command holds no password or token, because commands can be recorded.
 
 import { toBase64Url, toUtf8 } from '../../lib/bytes.ts';
+import type { JsonObject } from '../../lib/json.ts';
 import type { Primitives } from '../../lib/primitives.ts';
 import type { DirectCommand } from '../acme/issuance/direct.ts';
 import type { ProblemType } from '../acme/web/problem.ts';
+import type { NameTemplate } from './name-template.ts';
+
+/** Whose tokens can enroll with a profile, and for which names. */
+export interface TokenRule {
+  readonly issuer: string;
+  readonly audience: string;
+  readonly claims: ReadonlyMap<string, string>;
+  readonly names: readonly NameTemplate[];
+}
+
+declare module '../acme/policy.ts' {
+  interface Policy {
+    /** By the name of their profile. */
+    readonly tokens?: ReadonlyMap<string, TokenRule>;
+  }
+}
 
 /** An EAB key's ID, and the MAC of `PASSWORD_LABEL` under a password of `length` characters. */
 export interface PasswordCredential {
@@ -20,8 +37,15 @@ export interface CertificateCredential {
   readonly der: string;
 }
 
-export type Credential = PasswordCredential | CertificateCredential;
+/** The claims of a JWT. The host has verified its signature with a key of the issuer in `iss`. */
+export interface TokenCredential {
+  readonly type: 'token';
+  readonly claims: JsonObject;
+}
 
+export type Credential = PasswordCredential | CertificateCredential | TokenCredential;
+
+/** With a token, `identifiers` has only the CSR's SANs, and may be empty. */
 export interface EnrollCommand extends Omit<DirectCommand, 'days'> {
   readonly credential: Credential;
   /** A profile or a CA: see label.ts. */
@@ -36,7 +60,12 @@ export type RefusalDetails = {
   /** Whether the device has proved its credential. */
   readonly isAuthenticated: boolean;
   readonly retryAfter?: string;
+  /** For operators only, because it may have configured values. */
+  readonly explanation?: string;
 };
+
+export const NO_TOKENS =
+  'this label accepts no tokens; use /.well-known/est/PROFILE/simpleenroll, for a [tokens.PROFILE] section';
 
 export const PASSWORD_LABEL = 'est password';
 

@@ -1,10 +1,10 @@
-// Enrolls a device, or renews its certificate: direct issuance in the name of the device's account.
+// Enrolls a device or a workload, or renews a device's certificate: direct issuance for its account.
 // Invariant: nothing is stored until the certificate is signed. Then every check runs again, and the
 // account, the use of its EAB key, the certificate and the audit lines commit together.
 
 import { sortIdentifiers } from '../../lib/names/identifier.ts';
 import { done, type Refusal, refusal } from '../../runtime/result.ts';
-import { throttleOf } from '../../runtime/throttle.ts';
+import { queueWork, throttleOf } from '../../runtime/throttle.ts';
 import { useKey } from '../acme/accounts/external-account.ts';
 import type { Transaction } from '../acme/app.ts';
 import { storeWithoutOrder } from '../acme/certificates/certificate.ts';
@@ -19,13 +19,15 @@ import {
 } from '../acme/issuance/direct.ts';
 import { directDenial } from '../acme/issuance/issue.ts';
 import { enforceAccountLimit, enforceLimitsUnlessDue } from '../acme/orders/rules.ts';
+import { workloadOf } from '../acme/records/enrolled.ts';
 import { orderRateKeys } from '../acme/records/rates.ts';
 import { certificateSpec } from '../acme/records/records.ts';
 import { Problem, type ProblemType, problem } from '../acme/web/problem.ts';
-import { authenticate } from './authenticate.ts';
+import { authenticate, type Proof } from './authenticate.ts';
 import type { EnrollCommand, RefusalDetails } from './contract.ts';
-import { type Holder, holderFor } from './holder.ts';
+import { areSameNames, type Holder, holderFor } from './holder.ts';
 import { issuerFor } from './label.ts';
+import { namesFor, TokenProblem } from './token.ts';
 
 /** By the type of a problem, or else by its HTTP status. Any other is a denial. */
 const CODES = new Map<ProblemType | number, Refusal['code']>([
@@ -43,10 +45,13 @@ export function enroll(tx: Transaction, sent: EnrollCommand) {
     const proof = authenticate(tx, sent);
     isAuthenticated = true;
     const signed = signerResult(tx);
-    const command = normalized(tx, sent);
+    const command = normalized(tx, sent, proof);
     const holder = holderFor(tx, proof, command);
     enforceLimits(tx, command, holder);
     if (signed === undefined) return begin(tx, command, holder);
+    if (!areSameNames(command.identifiers, signed.asked.request.identifiers)) {
+      throw problem('serverInternal', "the profile's name templates have just changed; try again");
+    }
     requireApproved(directDenial(tx, signed.asked, holder));
     store(tx, command, holder, signed);
     const { serial, der } = signed.certificate;
@@ -58,19 +63,21 @@ export function enroll(tx: Transaction, sent: EnrollCommand) {
   }
 }
 
-/** Sorts the names. As for an order, the address is stored only if a rate limit needs it. */
-function normalized({ policy: { rules } }: Transaction, sent: EnrollCommand): EnrollCommand {
+/** With the certificate's names, sorted. As for an order, the address is kept only for a rate limit. */
+function normalized(tx: Transaction, sent: EnrollCommand, proof: Proof): EnrollCommand {
+  const { rules } = tx.policy;
   const isLimited = (rules?.clientOrdersPerHour ?? rules?.clientAccountsPerHour) !== undefined;
-  const identifiers = sortIdentifiers(sent.identifiers);
+  const identifiers =
+    'workload' in proof ? namesFor(tx, proof, sent.identifiers) : sortIdentifiers(sent.identifiers);
   return { ...sent, identifiers, client: isLimited ? sent.client : undefined };
 }
 
 /** An enrollment counts as an order, and a renewal that is due has the same exemption. */
 function enforceLimits(tx: Transaction, command: EnrollCommand, holder: Holder): void {
   const { identifiers, client } = command;
-  const { account, newBinding, renewed } = holder;
+  const { account, isNew, renewed } = holder;
   const call = { tx, policy: tx.policy, web: client === undefined ? {} : { client } };
-  if (newBinding !== undefined) enforceAccountLimit(call);
+  if (isNew) enforceAccountLimit(call);
   const isDue =
     renewed !== undefined && isDueRenewal(tx.policy, renewed, identifiers, tx.now.wallMs);
   enforceLimitsUnlessDue(call, account, identifiers, isDue);
@@ -80,37 +87,28 @@ function begin(tx: Transaction, command: EnrollCommand, holder: Holder) {
   const { account, renewed } = holder;
   const issuer = issuerFor(tx, command.label, account, renewed && certificateSpec(renewed));
   const direct = planDirect(tx, command, issuer, 'est');
+  // If its confirmation timed out, the device would get no certificate, but would use up its EAB key.
+  if (throttleOf(tx.node).tryAdmit(tx.memory)) return askSigner(tx, direct, holder);
   // Every refusal comes before the queue.
   requireApproved(directDenial(tx, direct, holder));
-  const throttle = throttleOf(tx.node);
-  // If its confirmation timed out, the device would get no certificate, but would use up its EAB key.
-  if (throttle.tryAdmit(tx.memory)) return askSigner(tx, direct, holder);
-  if (tx.node.gossip?.acknowledgements.rejectsWrites) {
-    throw problem(
-      'serverInternal',
-      'no other node is reachable to confirm this request; try again',
-    );
-  }
-  // A fleet takes one turn among the ACME accounts.
+  // A fleet, or all workloads of a profile, take one turn among the ACME accounts.
+  const owner = holder.grantedBy ?? `tokens ${command.label}`;
   const counters = orderRateKeys(account.id, command.identifiers, command.client);
-  const wait = throttle.enqueue(tx.memory.command!, tx.memory, {
-    owner: holder.grantedBy,
-    counters,
-  });
-  if (wait === undefined)
-    throw problem('serverInternal', 'too many requests are waiting; try again');
-  tx.mark('a new order was queued');
-  return wait;
+  const queued = queueWork(tx, tx.memory.command!, { owner, counters });
+  if (typeof queued !== 'string') return queued;
+  throw problem('serverInternal', `${queued}; try again`);
 }
 
-function store(tx: Transaction, { client }: EnrollCommand, holder: Holder, signed: Signed): void {
-  const { grantedBy: kid, newBinding, renewed } = holder;
+function store(tx: Transaction, command: EnrollCommand, holder: Holder, signed: Signed): void {
+  const { credential, client } = command;
+  const { grantedBy: kid, newBinding } = holder;
   const { asked, certificate } = signed;
   const { ca, order, identifiers } = asked.request;
   const account = holder.account.id;
-  if (newBinding !== undefined) {
+  const workload = workloadOf(holder.account);
+  if (holder.isNew) {
     tx.write(holder.account, holder.account.fields);
-    useKey(tx, newBinding, account);
+    if (newBinding !== undefined) useKey(tx, newBinding, account);
     audit(tx, { kind: 'account-created', account, kid });
   }
   const about = {
@@ -118,23 +116,30 @@ function store(tx: Transaction, { client }: EnrollCommand, holder: Holder, signe
     order,
     account,
     renews: [],
-    enrollment: renewed ? 'est-certificate' : 'est-password',
+    enrollment: `est-${credential.type}`,
+    ...(workload && { workload }),
     ...(asked.profile !== undefined && { profile: asked.profile }),
     ...(client !== undefined && { client }),
   } as const;
   const names = storeWithoutOrder(tx, about, identifiers, certificate);
   const { serial } = certificate;
-  audit(tx, { kind: 'names-granted', account, kid, names, order });
+  if (kid !== undefined) audit(tx, { kind: 'names-granted', account, kid, names, order });
+  if (workload !== undefined) {
+    const { issuer, subject } = workload;
+    audit(tx, { kind: 'token-accepted', account, issuer, subject, serial, names });
+  }
   audit(tx, { kind: 'certificate-issued', serial, order, account, names, ...tx.memory.sender });
 }
 
 /** It is not audited here, because a device may retry without end. The host reports a sample. */
-function refusalFor({ type, status, message, extras }: Problem, isAuthenticated: boolean): Refusal {
+function refusalFor(error: Problem, isAuthenticated: boolean): Refusal {
+  const { type, status, message, extras } = error;
   const retryAfter = extras.headers?.['Retry-After'];
   const details: RefusalDetails = {
     problem: type,
     isAuthenticated,
     ...(retryAfter && { retryAfter }),
+    ...(error instanceof TokenProblem && { explanation: error.explanation }),
   };
   return refusal(CODES.get(type) ?? CODES.get(status) ?? 'permission_denied', message, '', details);
 }

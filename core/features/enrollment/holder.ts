@@ -1,4 +1,4 @@
-// Finds the account that will hold a device's certificate, and checks that it may have the names.
+// Finds the account that will hold an enrolled certificate, and checks that it may have the names.
 // Such an account has no key. Its ID is derived, so all nodes create the same one.
 // Invariant: a renewal extends a grant, and never creates one. Nothing is written here.
 
@@ -14,8 +14,9 @@ import { grantingKey, isGrantInForce, operatorRuleViolation } from '../acme/acco
 import type { Transaction } from '../acme/app.ts';
 import { compromiseRefusal } from '../acme/certificates/compromise.ts';
 import { HeldProblem, isKeyHeld } from '../acme/held.ts';
+import { supportsNames } from '../acme/issuance/direct.ts';
 import type { Grantee } from '../acme/issuance/issue.ts';
-import { enrollmentOf, NO_KEY } from '../acme/records/enrolled.ts';
+import { type Enrollment, enrollmentOf, NO_KEY, type Workload } from '../acme/records/enrolled.ts';
 import { ACCOUNT } from '../acme/records/kinds.ts';
 import { accountStatus, certificateSpec, eabRecordOf } from '../acme/records/records.ts';
 import { serialKeys, showsRevocation } from '../acme/records/revoked-serial.ts';
@@ -24,15 +25,20 @@ import { ENROLL_AGAIN, missingRecord, type Proof } from './authenticate.ts';
 import type { EnrollCommand } from './contract.ts';
 
 export interface Holder extends Grantee {
-  /** Set if the account is a draft, which is stored with its first certificate. */
+  /** The account is a draft, which is stored with its first certificate. */
+  readonly isNew?: true;
+  /** The use of an EAB key by a new account. */
   readonly newBinding?: Binding;
   readonly renewed?: Draft;
 }
+
+type DeviceHolder = Holder & { readonly grantedBy: string };
 
 const LOST = "this CA has lost the device's account or EAB key; enroll with a new one";
 
 /** The names are sorted. Throws a Problem. */
 export function holderFor(tx: Transaction, proof: Proof, command: EnrollCommand): Holder {
+  if ('workload' in proof) return workloadHolder(tx, proof.workload, command);
   const holder =
     'kid' in proof
       ? passwordHolder(tx, proof.kid, command)
@@ -45,10 +51,7 @@ export function holderFor(tx: Transaction, proof: Proof, command: EnrollCommand)
     throw denied("this device's EAB key was revoked; enroll with a new one");
   }
   // No grant works meanwhile, and a device would take a denial as final.
-  if (!featureGate(tx.node, 'eab-policy').enabled) {
-    const detail = 'not all cluster nodes are known to support grants yet; try again later';
-    throw problem('serverInternal', detail, { status: 503 });
-  }
+  if (!featureGate(tx.node, 'eab-policy').enabled) throw unsupported('grants');
   const other = command.identifiers.find((name) => grantingKey(tx, account, name) === undefined);
   if (other === undefined) return holder;
   const violation = operatorRuleViolation(tx.policy, other);
@@ -59,12 +62,24 @@ export function holderFor(tx: Transaction, proof: Proof, command: EnrollCommand)
     : denied(`the name policy does not allow operators to grant "${other.value}": ${violation}`);
 }
 
-function passwordHolder(tx: Transaction, kid: string, command: EnrollCommand): Holder {
-  const { key, identifiers, client } = command;
-  const idOf = (...device: readonly string[]): string => {
-    const text = `keyless/${JSON.stringify(['est', kid, ...device])}`;
-    return toId(tx.primitives.sha256(text).subarray(0, 20));
+function workloadHolder(tx: Transaction, workload: Workload, command: EnrollCommand): Holder {
+  const { profile, issuer, subject } = workload;
+  const id = accountId(tx, ['token', profile, issuer, subject]);
+  const account = tx.get(ACCOUNT.name, id);
+  if (account !== undefined && accountStatus(tx, account) !== 'valid') {
+    throw denied(`the account ${id} of the token's subject "${subject}" is deactivated`);
+  }
+  if (!supportsNames(tx, command.identifiers)) throw unsupported('URIs');
+  if (account !== undefined) return { account };
+  return {
+    account: newAccount(tx, id, command, { enrollment: 'est-token', workload }),
+    isNew: true,
   };
+}
+
+function passwordHolder(tx: Transaction, kid: string, command: EnrollCommand): DeviceHolder {
+  const { key, identifiers } = command;
+  const idOf = (...device: readonly string[]): string => accountId(tx, ['est', kid, ...device]);
   // A device that has lost the response can repeat its request. In a fleet, its names identify it.
   const soleUser = idOf(key.spkiHash);
   const binding = bindingFor(tx, kid, soleUser);
@@ -74,22 +89,44 @@ function passwordHolder(tx: Transaction, kid: string, command: EnrollCommand): H
   const id = binding.isShared ? idOf(...identifiers.map(identifierKey)) : soleUser;
   const stored = tx.get(ACCOUNT.name, id);
   if (stored !== undefined) return { account: stored, grantedBy: kid };
+  const account = newAccount(tx, id, command, { enrollment: 'est-password' }, binding);
+  return { account, isNew: true, grantedBy: kid, newBinding: binding };
+}
+
+function accountId({ primitives }: Transaction, parts: readonly string[]): string {
+  return toId(primitives.sha256(`keyless/${JSON.stringify(parts)}`).subarray(0, 20));
+}
+
+function newAccount(
+  tx: Transaction,
+  id: string,
+  { client }: EnrollCommand,
+  about: { readonly enrollment: Enrollment; readonly workload?: Workload },
+  binding?: Binding,
+): Draft {
   // An entry for an account that is missing here has deactivated it.
   if (afterHeld(tx, [{ kind: ACCOUNT.name, id }])) throw new HeldProblem('this account');
   const at = tx.timestamp();
   const origin = { ...(client !== undefined && { client }), ...senderMember(tx.memory.sender) };
   const fields = {
-    made: first(at, { createdMs: tx.now.wallMs, enrollment: 'est-password', ...origin }),
+    made: first(at, { createdMs: tx.now.wallMs, ...about, ...origin }),
     status: 'valid',
     key: last(undefined, at, NO_KEY),
     contact: last(undefined, at, []),
-    eab: first(at, { ...binding }),
+    ...(binding && { eab: first(at, { ...binding }) }),
   };
-  return { account: { kind: ACCOUNT.name, id, fields }, grantedBy: kid, newBinding: binding };
+  return { kind: ACCOUNT.name, id, fields };
 }
 
-function renewingHolder(tx: Transaction, renewed: Draft, names: readonly Identifier[]): Holder {
+function renewingHolder(
+  tx: Transaction,
+  renewed: Draft,
+  names: readonly Identifier[],
+): DeviceHolder {
   const spec = certificateSpec(renewed);
+  if (enrollmentOf(renewed) === 'est-token') {
+    throw denied('a certificate from a token cannot renew itself; send a token to simpleenroll');
+  }
   if (enrollmentOf(renewed) === undefined) {
     throw denied(`the client certificate was not issued over EST; ${ENROLL_AGAIN}`);
   }
@@ -99,10 +136,14 @@ function renewingHolder(tx: Transaction, renewed: Draft, names: readonly Identif
   const grantedBy = account && ACCOUNT.read(account, 'eab')?.kid;
   if (account === undefined || grantedBy === undefined) throw missingRecord(tx, LOST);
   requireUsable(tx, renewed);
-  const isSame = names.map(identifierKey).join() === spec.identifiers.map(identifierKey).join();
-  if (isSame) return { account, grantedBy, renewed };
+  if (areSameNames(names, spec.identifiers)) return { account, grantedBy, renewed };
   const listed = spec.identifiers.map(({ value }) => value).join(', ');
   throw denied(`a renewal must have the same names as the client certificate: ${listed}`);
+}
+
+/** Both lists are sorted. */
+export function areSameNames(some: readonly Identifier[], others: readonly Identifier[]): boolean {
+  return some.map(identifierKey).join() === others.map(identifierKey).join();
 }
 
 function requireValid(tx: Transaction, account: Draft): void {
@@ -127,6 +168,11 @@ function requireUsable(tx: Transaction, certificate: Draft): void {
   if (isRevokedIn(afterHeld(tx, keys)) || isKeyHeld(tx, spkiHash)) {
     throw new HeldProblem('the client certificate');
   }
+}
+
+function unsupported(feature: string): Problem {
+  const detail = `not all cluster nodes are known to support ${feature} yet; try again later`;
+  return problem('serverInternal', detail, { status: 503 });
 }
 
 function denied(detail: string): Problem {

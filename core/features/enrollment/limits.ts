@@ -6,4 +6,8 @@ export const ENROLLMENT_LIMITS = {
   /** Consecutive wrong passwords from one address, after which further ones are throttled. */
   wrongPasswords: 10,
   lockoutMs: 60_000,
+  /** How far the clock of a token's issuer may be off. */
+  clockToleranceSecs: 60,
+  /** The longest `sub` claim (OpenID Connect Core §2). */
+  subjectCharacters: 255,
 } as const;

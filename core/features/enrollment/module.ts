@@ -1,4 +1,4 @@
-// The enrollment module: certificates for devices that speak EST (RFC 7030) instead of ACME.
+// The enrollment module: certificates for devices and workloads, which speak EST (RFC 7030) instead of ACME.
 
 import type { Module } from '../../runtime/module.ts';
 import type { AcmeApp } from '../acme/app.ts';

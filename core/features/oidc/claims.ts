@@ -2,13 +2,11 @@
 // Invariant: there is no default role, values match exactly, and an unverified email address is
 // never used.
 
-import { isJsonObject, type Json, type JsonObject } from '../../lib/json.ts';
+import { type Claims, rawValuesOf, valuesOf } from '../../lib/claims.ts';
+import { isJsonObject, type JsonObject } from '../../lib/json.ts';
 import { mayAct, ROLES, type Role } from '../../lib/role.ts';
 import { type Refusal, refusal } from '../../runtime/result.ts';
 import type { RoleMapping } from '../operators/last-login.ts';
-
-/** Those of the ID token, and of the UserInfo response. Providers differ in what they put where. */
-export type Claims = readonly JsonObject[];
 
 export interface Match {
   readonly role: Role;
@@ -40,14 +38,6 @@ export function matchRole(claims: Claims, { claim, roles }: RoleMapping): Match 
 export function idTokenGives(claims: Claims, mapping: RoleMapping, role: Role): boolean {
   const match = matchRole(claims.slice(0, 1), mapping);
   return 'role' in match && mayAct(match.role, role);
-}
-
-/** The values of a claim as text. Some providers send group IDs as numbers. */
-export function valuesOf(claims: Claims, claim: string): readonly string[] {
-  const sources = claim === 'email' ? claims.filter(hasVerifiedEmail) : claims;
-  const values = rawValuesOf(sources, claim);
-  const texts = values.map((value) => (Number.isSafeInteger(value) ? String(value) : value));
-  return [...new Set(texts)].filter((each): each is string => typeof each === 'string' && !!each);
 }
 
 function explainDenial(
@@ -111,22 +101,4 @@ function claimNames(parent: JsonObject, depth = 1): readonly string[] {
     const inner = claimNames(value, depth + 1).slice(0, MAX_LISTED_CLAIMS);
     return inner.map((each) => `${name}.${each}`);
   });
-}
-
-function rawValuesOf(claims: Claims, claim: string): readonly Json[] {
-  return claims.flatMap((source) => lookUp(source, claim)).flat();
-}
-
-/** A dot separates the levels of a path, but can also be part of a name, such as a URL or a client ID. */
-function lookUp(parent: Json, path: string): readonly Json[] {
-  if (!isJsonObject(parent)) return [];
-  if (Object.hasOwn(parent, path)) return [parent[path]!];
-  return Object.entries(parent).flatMap(([name, value]) => {
-    return path.startsWith(`${name}.`) ? lookUp(value, path.slice(name.length + 1)) : [];
-  });
-}
-
-/** Some providers send the flag as a string. */
-function hasVerifiedEmail({ email_verified: flag }: JsonObject): boolean {
-  return flag === true || flag === 'true';
 }

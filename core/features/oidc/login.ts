@@ -8,6 +8,7 @@ import { storedStatus } from '../../crdt/fields.ts';
 import { first, last } from '../../crdt/lattice.ts';
 import type { Draft } from '../../crdt/record.ts';
 import { featureGate } from '../../gossip/versions/gates.ts';
+import { valuesOf } from '../../lib/claims.ts';
 import type { Role } from '../../lib/role.ts';
 import { afterHeld, heldEntries, type Records } from '../../runtime/held-entries.ts';
 import { type Refusal, refusal } from '../../runtime/result.ts';
@@ -31,7 +32,7 @@ import {
 } from '../operators/operator.ts';
 import { changeOperator, unlockOperator } from '../operators/operators.ts';
 import { rightsFields } from '../operators/rights.ts';
-import { idTokenGives, type Match, matchRole, valuesOf } from './claims.ts';
+import { idTokenGives, type Match, matchRole } from './claims.ts';
 import { type Assertion, type Person, personOf } from './person.ts';
 
 export interface Login extends Assertion {

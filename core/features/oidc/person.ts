@@ -1,10 +1,10 @@
 // Who is logging in: their identity at the provider, and the ID and name for their operator.
 // Invariant: a name that the provider has not verified never passes for another person's.
 
+import { type Claims, valuesOf } from '../../lib/claims.ts';
 import { toId } from '../../lib/id.ts';
 import type { Primitives } from '../../lib/primitives.ts';
 import type { Identity } from '../operators/last-login.ts';
-import { type Claims, valuesOf } from './claims.ts';
 
 /** What the provider has asserted in one login. */
 export interface Assertion {

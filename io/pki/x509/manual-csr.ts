@@ -48,6 +48,8 @@ export interface ManualCsr extends CsrKey {
   readonly altNames: readonly WrittenName[];
   /** Its last CN, its URIs and its UPNs, which only some profiles take. They may be invalid. */
   readonly identities: readonly Identity[];
+  /** A label for each SAN that is neither among `altNames` nor an identity. */
+  readonly otherAltNames: readonly string[];
   /** A label for everything that it asks for besides `altNames`, such as `CN "HP LaserJet"`. */
   readonly requested: readonly string[];
   /** Those of `requested` that are for a CN or a SAN. */
@@ -115,15 +117,14 @@ export function readManualCsr(der: Uint8Array): Reading<ManualCsr> {
       ...parts.attributes.filter((field) => !isExtensionRequest(field)).map(attributeLabel),
     ];
     const sans = extensions.filter(({ oid }) => oid === OID.subjectAltName);
-    const nameLabels = [
-      ...commonNameFields.map(subjectLabel),
-      ...sans.flatMap((extension) => readExtension(extension, key)).flatMap(labelOf),
-    ];
+    const sanItems = sans.flatMap((extension) => readExtension(extension, key));
+    const nameLabels = [...commonNameFields.map(subjectLabel), ...sanItems.flatMap(labelOf)];
     return {
       ...key,
       commonNames,
       altNames,
       identities,
+      otherAltNames: sanItems.filter((item) => typeof item === 'string'),
       requested: [...new Set(labels)],
       requestedNames: [...new Set(nameLabels)],
     };

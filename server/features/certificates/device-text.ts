@@ -1,16 +1,26 @@
-// What commands and pages say about a device that has enrolled over EST.
+// What commands and pages say about a device or a workload that has enrolled over EST.
 
-import type { Enrollment } from '../../../core/features/acme/records/enrolled.ts';
+import type { Enrollment, Workload } from '../../../core/features/acme/records/enrolled.ts';
 import { shellWord } from '../../../io/printable.ts';
 import type { Device } from './queries/devices.ts';
 
 const ENROLLMENT_TEXTS: Record<Enrollment, string> = {
   'est-password': 'over EST, with an EAB key',
   'est-certificate': 'over EST, with an earlier certificate',
+  'est-token': 'over EST, with a token',
 };
 
 export function enrollmentText(enrollment: Enrollment | undefined): string | null {
   return enrollment === undefined ? null : ENROLLMENT_TEXTS[enrollment];
+}
+
+/** What deactivating a workload's account does, and what it does not. */
+export function workloadBar({ profile, subject }: Workload): string {
+  return (
+    `The subject "${subject}" can never enroll with the profile "${profile}" again. ` +
+    'Other subjects, such as another branch, may still get the same names. ' +
+    `To stop them, change the claims in [tokens.${profile}].`
+  );
 }
 
 /** What the device can still do and then, if anything, how to stop that. */

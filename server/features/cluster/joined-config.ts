@@ -6,6 +6,7 @@ import { stringify } from 'smol-toml';
 import { ATTESTATION_FORMATS } from '../../../core/lib/attestation.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import { isLoopback, isWildcard, listenText, parseListenAddress } from '../../../io/address.ts';
+import { setAt } from '../../config/edit.ts';
 import { CLIENT_LISTENERS } from '../../config/node/client-listeners.ts';
 import { SECRET_FILE_NAME } from '../ca/settings/cas.ts';
 import { LOG_KEY_NAME, withoutLogFiles } from '../issuance-log/settings.ts';
@@ -66,6 +67,14 @@ export function attestationRootPaths({
   });
 }
 
+/** The `jwks_file` of each `[tokens]` section that has one. */
+export function jwksPaths({ jwksFiles = {} }: SharedSettings): ReadonlyMap<string, PathMapping> {
+  const mappings = Object.entries(jwksFiles).map(([profile, there], index) => {
+    return [profile, { here: `data/tokens/jwks-${index + 1}.json`, there }] as const;
+  });
+  return new Map(mappings);
+}
+
 export function joinedConfig(shared: JoinSettings, route: JoinRoute): string {
   const { settings, cas, urls } = shared;
   const roots = attestationRootPaths(shared).map(([key, mappings]) => [
@@ -93,6 +102,9 @@ export function joinedConfig(shared: JoinSettings, route: JoinRoute): string {
     },
     ca: casHere(ca, cas),
   };
+  for (const [profile, { here }] of jwksPaths(shared)) {
+    setAt(table, ['tokens', profile, 'jwks_file'], here);
+  }
   return `# Created by: akamu cluster join ${route.url}
 # Settings not listed here use their defaults. To see all of them, run:
 # akamu init --full --config full.toml

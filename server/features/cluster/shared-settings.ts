@@ -41,6 +41,8 @@ export type SharedSettings = {
   readonly logKey?: string;
   /** The paths of the attestation roots, by format. Absent from legacy peers. */
   readonly attestationRoots?: { readonly [format: string]: readonly string[] };
+  /** The paths of the token issuers' keys, by profile. Absent from legacy peers. */
+  readonly jwksFiles?: { readonly [profile: string]: string };
   /** Whether its listener uses an operator-supplied TLS certificate. */
   readonly hasOwnTls: boolean;
 };
@@ -83,7 +85,13 @@ export function sharedSettings(config: Config): SharedSettings {
     ]),
   );
   const logKey = sharedLogKey(config);
-  return { settings, cas, hasOwnTls, attestationRoots, ...(logKey !== undefined && { logKey }) };
+  const jwksFiles = Object.fromEntries(
+    [...config.tokens].flatMap(([name, { jwksFile }]) =>
+      jwksFile ? [[name, resolve(jwksFile)]] : [],
+    ),
+  );
+  const files = { attestationRoots, jwksFiles, ...(logKey !== undefined && { logKey }) };
+  return { settings, cas, hasOwnTls, ...files };
 }
 
 function section(keys: SettingTable, fields: Fields, usual: Fields): JsonObject {

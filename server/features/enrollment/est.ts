@@ -3,7 +3,7 @@
 
 import type { RequestListener } from 'node:http';
 import type { Policy } from '../../../core/features/acme/policy.ts';
-import type { EnrollCommand } from '../../../core/features/enrollment/contract.ts';
+import type { Credential, EnrollCommand } from '../../../core/features/enrollment/contract.ts';
 import { scopeOf } from '../../../core/features/enrollment/label.ts';
 import { errorMessage } from '../../../core/lib/errors.ts';
 import type { Sender } from '../../../core/lib/sender.ts';
@@ -19,21 +19,31 @@ import type { OperatorView } from '../../node/engine.ts';
 import type { Exchange } from '../client-health/outcomes/exchange.ts';
 import { caCertificates } from './chains.ts';
 import { estExchange } from './exchange.ts';
-import { type EstRequest, readClientCertificate, readCsr, readPassword } from './request.ts';
+import type { IssuerKeys } from './issuer-keys.ts';
+import {
+  bearerToken,
+  type EstRequest,
+  readClientCertificate,
+  readCsr,
+  readPassword,
+} from './request.ts';
 import {
   certsOnly,
   type EstResponse,
   errorResponse,
+  forBearer,
   refusalResponse,
   respond,
   unavailable,
 } from './response.ts';
+import { verifyToken } from './token.ts';
 
 export interface EstOptions {
   readonly config: () => Config;
   readonly policy: () => Policy;
   /** `stopped` while the node must not serve clients. */
   readonly node: (sender: Sender | undefined) => OperatorView;
+  readonly issuerKeys: IssuerKeys;
   readonly observe: (exchange: Exchange, seconds: number) => void;
   readonly log: Log;
 }
@@ -64,11 +74,11 @@ export function estHandler(options: EstOptions): RequestListener {
     readBody(message, MAX_BODY_BYTES, async (body) => {
       if (reply.destroyed || isDisconnected(message)) return;
       const response = await answer(request, body);
-      if (response.status === 503)
-        notices.log('warn', 'request failed', undefined, { reason: response.body.trim() });
       const exchange = estExchange(request, response, options.config(), Date.now());
+      if (response.status === 503)
+        notices.log('warn', 'request failed', undefined, { reason: exchange.error?.detail });
       options.observe(exchange, (performance.now() - startedMs) / 1000);
-      respond(message, reply, response);
+      respond(message, reply, bearerToken(message) === undefined ? response : forBearer(response));
     });
   };
 }
@@ -106,15 +116,15 @@ async function enroll(
   request: EstRequest,
   body: string | BodyError,
 ): Promise<EstResponse> {
-  const { message, operation, label } = request;
+  const { message, label } = request;
   if (typeof body !== 'string' && body.fault === 'too large') {
     return errorResponse(413, `the request is larger than ${MAX_BODY_BYTES} bytes; send one CSR`);
   }
-  const credential = (operation === 'simpleenroll' ? readPassword : readClientCertificate)(message);
+  const credential = await credentialOf(options, request);
   if ('status' in credential) return credential;
   if (typeof body !== 'string')
     return errorResponse(400, 'send the CSR in base64 or PEM', 'badCSR');
-  const csr = readCsr(body);
+  const csr = readCsr(body, credential);
   if (!csr.ok) return errorResponse(400, csr.reason, 'badCSR');
   request.names = csr.value.identifiers;
   const config = options.config();
@@ -128,4 +138,14 @@ async function enroll(
   if (!result.ok) return refusalResponse(result);
   const der = Buffer.from(result.value.der, 'base64');
   return certsOnly(message, [der], 'application/pkcs7-mime; smime-type=certs-only');
+}
+
+async function credentialOf(
+  { config, issuerKeys }: EstOptions,
+  { message, operation, label = '' }: EstRequest,
+): Promise<Credential | EstResponse> {
+  if (operation === 'simplereenroll') return readClientCertificate(message);
+  const token = bearerToken(message);
+  if (token === undefined) return readPassword(message);
+  return verifyToken(token, config().tokens.get(label), issuerKeys);
 }

@@ -11,7 +11,7 @@ import type { EstResponse } from './response.ts';
 
 export function estExchange(
   { message, operation, names: identifiers }: EstRequest,
-  { status, body, problem, isAuthenticated = false }: EstResponse,
+  { status, body, explanation, problem, isAuthenticated = false }: EstResponse,
   config: Config,
   atMs: number,
 ): Exchange {
@@ -32,7 +32,7 @@ export function estExchange(
   const target = shorten(pathOf(message.url));
   const exchange = { route, status, target, atMs, isSigned: false, client: () => client };
   if (status < 400) return exchange;
-  const detail = body.trim();
+  const detail = explanation ?? body.trim();
   const text = shorten(`${status} ${detail}`);
   const isRefusal = problem !== undefined && status < 500;
   const stop = isRefusal

@@ -1,5 +1,10 @@
-// Enrollment over EST (RFC 7030). It has only a listener, which the composition root adds.
+// Enrollment over EST (RFC 7030), for devices and workloads. The composition root adds its listener.
 
 import type { Feature } from '../../feature.ts';
 
-export const enrollmentFeature: Feature = { name: 'enrollment' };
+export const enrollmentFeature: Feature = {
+  name: 'enrollment',
+  checks: async () => (await import('./checks.ts')).ENROLLMENT_CHECKS,
+  settings: async () => (await import('./settings.ts')).settings,
+  usesOutboundTls: ({ tokens }) => [...tokens.values()].some(({ jwksFile }) => !jwksFile),
+};

@@ -9,8 +9,10 @@ import { type Credential, passwordCredential } from '../../../core/features/enro
 import { toBase64Url, toUtf8 } from '../../../core/lib/bytes.ts';
 import type { Reading } from '../../../core/lib/json.ts';
 import type { Identifier } from '../../../core/lib/names/identifier.ts';
+import { NAME_TYPES } from '../../../core/lib/names/name-types.ts';
 import { hmac } from '../../../io/pki/crypto/primitives.ts';
-import { findCsr, readManualCsr } from '../../../io/pki/x509/manual-csr.ts';
+import { findCsr, type ManualCsr, readManualCsr } from '../../../io/pki/x509/manual-csr.ts';
+import type { LeafNames } from '../ca/authority/leaves/leaf-policy.ts';
 import { chooseNames } from '../ca/authority/leaves/manual-names.ts';
 import { CHALLENGE, type EstResponse, errorResponse } from './response.ts';
 
@@ -22,6 +24,12 @@ export interface EstRequest {
   readonly label: string | undefined;
   /** Those of the CSR, once it has been read. */
   names: readonly Identifier[];
+}
+
+/** Undefined if the request uses another scheme (RFC 6750 §2.1). */
+export function bearerToken({ headers }: IncomingMessage): string | undefined {
+  const { authorization = '' } = headers;
+  return /^bearer(?: |$)/i.test(authorization) ? authorization.slice(7).trim() : undefined;
 }
 
 export function readPassword({ headers }: IncomingMessage): Credential | EstResponse {
@@ -45,18 +53,36 @@ export function readClientCertificate({ socket }: IncomingMessage): Credential |
   return errorResponse(403, reason, 'unauthorized');
 }
 
-/** Only the key and the hosts count, as in a CSR that an operator brings from a device. */
-export function readCsr(body: string): Reading<DirectCommand> {
+/** Only the key and the names count. */
+export function readCsr(body: string, { type }: Credential): Reading<DirectCommand> {
   const der = findCsr(toUtf8(body));
   if (!der.ok) return der;
   const csr = readManualCsr(der.value);
   if (!csr.ok) return csr;
-  const names = chooseNames(csr.value, [], false);
-  if (names.identifiers.every(({ type }) => type === 'email')) {
-    const reason = 'the CSR has no hostname or IP address; put one in its CN or in a SAN';
-    return { ok: false, reason };
-  }
+  const names = (type === 'token' ? altNamesIn : hostsIn)(csr.value);
+  if (!names.ok) return names;
   const { spkiHash, thumbprint, keyType } = csr.value;
   const key = { spkiHash, thumbprint, keyType };
-  return { ok: true, value: { csr: toBase64Url(der.value), key, ...names } };
+  return { ok: true, value: { csr: toBase64Url(der.value), key, ...names.value } };
+}
+
+/** As in a CSR that an operator brings from a device. */
+function hostsIn(csr: ManualCsr): Reading<LeafNames> {
+  const value = chooseNames(csr, [], false);
+  if (value.identifiers.some(({ type }) => type !== 'email')) return { ok: true, value };
+  const reason = 'the CSR has no hostname or IP address; put one in its CN or in a SAN';
+  return { ok: false, reason };
+}
+
+/** A workload would not notice if a SAN were left out, so each must be a name. */
+function altNamesIn({ altNames, identities, otherAltNames }: ManualCsr): Reading<LeafNames> {
+  const identifiers = altNames.map(({ name }) => name);
+  const unusable = [...otherAltNames];
+  for (const { type, text, label } of identities.filter(({ type }) => type !== 'cn')) {
+    const name = NAME_TYPES[type].read(text);
+    if (name.ok) identifiers.push(name.value);
+    else unusable.push(label);
+  }
+  if (unusable.length === 0) return { ok: true, value: { identifiers } };
+  return { ok: false, reason: `the CSR asks for ${unusable[0]}; send a CSR without SANs` };
 }

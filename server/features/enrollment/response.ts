@@ -16,10 +16,13 @@ export interface EstResponse extends Pick<WebResponse, 'status' | 'headers' | 'p
   readonly body: string;
   /** Whether a device that was refused has proved its credential. */
   readonly isAuthenticated?: boolean;
+  /** Replaces the body for operators. It is never sent. */
+  readonly explanation?: string | undefined;
 }
 
 const TEXT = ['Content-Type', 'text/plain; charset=utf-8'] as const;
 const BASIC = ['WWW-Authenticate', 'Basic realm="est"'] as const;
+const BEARER = ['WWW-Authenticate', 'Bearer realm="est", error="invalid_token"'] as const;
 const RETRY_SECS = '5';
 const UNCONFIRMED =
   'no other node has confirmed the certificate; try again, with the same private key';
@@ -65,16 +68,21 @@ export function errorResponse(
   return { status, headers, body: `${printable(reason)}\n`, ...(problem && { problem }) };
 }
 
+/** A client that has sent a token is not asked for a password (RFC 6750 §3). */
+export function forBearer(response: EstResponse): EstResponse {
+  return { ...response, headers: response.headers.map((each) => (each === BASIC ? BEARER : each)) };
+}
+
 export function unavailable(reason: string): EstResponse {
   return errorResponse(503, `${reason}; try again`, 'serverInternal');
 }
 
 export function refusalResponse({ code, error, details }: Refusal): EstResponse {
-  const { problem, retryAfter, isAuthenticated = false } = details as Partial<RefusalDetails>;
+  const { problem, retryAfter, ...forOperators } = details as Partial<RefusalDetails>;
   // The runtime has refused the command, and its advice is for operators.
   if (code === 'not_replicated') return errorResponse(503, UNCONFIRMED, 'serverInternal');
   if (problem === undefined) return unavailable(error);
-  return { ...errorResponse(ERROR_STATUS[code], error, problem, retryAfter), isAuthenticated };
+  return { ...errorResponse(ERROR_STATUS[code], error, problem, retryAfter), ...forOperators };
 }
 
 export function respond(message: IncomingMessage, reply: ServerResponse, est: EstResponse): void {

@@ -14,6 +14,7 @@ import type { Path } from '../../config/locate.ts';
 import { certificateFileWarnings, fromFiles } from '../../http/tls.ts';
 import { rootFiles } from '../acme/attestation.ts';
 import type { ChainWarning } from '../ca/authority/chain/warnings.ts';
+import { readKeyFile } from '../enrollment/issuer-keys.ts';
 import { logChecks } from '../issuance-log/files.ts';
 import { breakageWarnings } from './breakage.ts';
 import { checkCas } from './ca-check.ts';
@@ -32,6 +33,8 @@ export async function checkNamedFiles(
     ...clientChecks(loaded),
     ...databaseCheck(loaded),
     ...attestationChecks(loaded),
+    // The node starts without them, and serves ACME.
+    ...(report.isStartOnly ? [] : jwksChecks(loaded)),
     ...logChecks(loaded),
   ];
   for (const { settings, run } of checks) {
@@ -80,6 +83,15 @@ function attestationChecks({ config: { attestation } }: LoadedConfig): FileCheck
     return rootFiles(attestation, format).map((file, index): FileCheck => {
       return certificatesCheck(['attestation', `${format}_roots`, index], file);
     });
+  });
+}
+
+function jwksChecks({ config: { tokens } }: LoadedConfig): FileCheck[] {
+  return [...tokens].flatMap(([name, { jwksFile: file }]): FileCheck[] => {
+    if (file === undefined) return [];
+    return [
+      { settings: [[['tokens', name, 'jwks_file'], file]], run: () => void readKeyFile(file) },
+    ];
   });
 }
 

@@ -1,7 +1,7 @@
 // The settings of [oidc]: the provider, Akamu's registration there, and who gets which role.
 
 import type { Role } from '../../../core/lib/role.ts';
-import { isLoopbackHost } from '../../../io/own-addresses.ts';
+import { isConfidential } from '../../../io/http/secure-fetch.ts';
 import type { Config, Settings } from '../../config/config.ts';
 import { UNLESS_DEFAULT } from '../../config/setting/restriction.ts';
 import type { Setting, SettingTable, Values } from '../../config/setting/setting.ts';
@@ -117,11 +117,6 @@ export const settings: Settings = {
   errors: [urlErrors, roleErrors],
   warnings: [claimWarnings],
 };
-
-/** Whether secrets that are sent to this URL are encrypted, or stay on the host. */
-export function isConfidential({ protocol, hostname }: URL): boolean {
-  return protocol === 'https:' || isLoopbackHost(hostname);
-}
 
 function valuesFor(role: Role, example: string) {
   return {

@@ -19,7 +19,7 @@ import { type Actor, audit } from '../events.ts';
 import type { Policy } from '../policy.ts';
 import { holderOf } from '../records/certificate-holder.ts';
 import { certificatePath } from '../records/creator.ts';
-import type { Enrollment } from '../records/enrolled.ts';
+import type { Enrollment, Workload } from '../records/enrolled.ts';
 import { CERTIFICATE } from '../records/kinds.ts';
 import {
   type CertificateSpec,
@@ -133,6 +133,7 @@ export function storeWithoutOrder(
   about: Pick<CertificateSpec, 'ca' | 'order' | 'account' | 'operator' | 'profile'> & {
     readonly renews?: readonly string[];
     readonly enrollment?: Enrollment;
+    readonly workload?: Workload;
     readonly client?: string;
   },
   names: readonly Identifier[],

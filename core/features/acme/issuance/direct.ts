@@ -1,10 +1,12 @@
 // Direct issuance: a command has a CSR signed, with no order and no challenge. It runs twice, first to
-// ask the signer, and then to store the certificate. Operators (manual.ts) and devices use it.
+// ask the signer, and then to store the certificate. Operators (manual.ts) and EST use it.
 // Invariant: nothing is stored here, so a signature that comes after a timeout or a restart never
 // leaves the node.
 
 import type { RecordKey } from '../../../crdt/record.ts';
+import { featureGate } from '../../../gossip/versions/gates.ts';
 import type { Identifier } from '../../../lib/names/identifier.ts';
+import { IDENTITY_TYPES } from '../../../lib/names/name-types.ts';
 import type { CsrInfo } from '../../../lib/primitives.ts';
 import { DAY_MS, formatDuration } from '../../../lib/time.ts';
 import { slot } from '../../../runtime/context.ts';
@@ -55,6 +57,12 @@ const waitingOf = slot((_: Context) => new Map<string, Signing>());
 export function requireDirectIssuer({ id, chainPem }: CaPolicy): void {
   if (id !== LOG_CA || chainPem !== '') return;
   throw problem('invalidProfile', 'Merkle Tree certificates can only be ordered through ACME');
+}
+
+/** An older node would not know a URI, a UPN or a common name, and could not renew it. */
+export function supportsNames({ node }: Transaction, names: readonly Identifier[]): boolean {
+  const hasIdentity = names.some(({ type }) => IDENTITY_TYPES.includes(type));
+  return !hasIdentity || featureGate(node, 'identity-names').enabled;
 }
 
 /**

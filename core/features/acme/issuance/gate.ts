@@ -28,6 +28,7 @@ import { aLabelError } from '../orders/a-label.ts';
 import { caForProfile, issuerDenial, profileDenial } from '../orders/profile.ts';
 import { imposedProfile, ruleViolation } from '../orders/rules.ts';
 import { type Policy, profileNamed } from '../policy.ts';
+import { workloadOf } from '../records/enrolled.ts';
 import type { AccountStatus } from '../records/records.ts';
 import {
   type Applicant,
@@ -141,8 +142,10 @@ function orderDenial(application: OrderApplication, nowMs: number): Denial | und
     return { problem: 'unauthorized', detail };
   }
   if (identifiers.length === 0) return rejected('the order has no identifiers');
+  // No challenge proves any of a workload's names, so each must match a pattern.
   const hasIdentities =
-    application.for === 'manual' && isForIdentities(identifiers, profileNamed(policy, profile));
+    workloadOf(account.record) !== undefined ||
+    (application.for === 'manual' && isForIdentities(identifiers, profileNamed(policy, profile)));
   const applicant = { policy, ca, account: account.record, profile };
   const denial = (hasIdentities ? identityDenial : nameDenial)(applicant, identifiers);
   if (denial !== undefined) return denial;

@@ -1,5 +1,5 @@
 // The gate's rules for identities: the names of people and workloads, which no challenge can prove.
-// Only an operator can request one, and only a profile's pattern can allow it.
+// Only an operator or a token can vouch for one, and only a profile's pattern can allow it.
 // Invariant: a common name gets no further as a hostname than a DNS name or an IP address would.
 
 import type { Draft } from '../../../crdt/record.ts';

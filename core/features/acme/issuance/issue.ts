@@ -79,10 +79,10 @@ export interface DirectRequest {
   readonly key: Omit<SubjectKey, 'isCompromised'>;
 }
 
-/** An account, and the EAB key whose grants stand in for challenges. */
+/** An account, and the EAB key whose grants stand in for challenges, unless a token does. */
 export interface Grantee {
   readonly account: Draft;
-  readonly grantedBy: string;
+  readonly grantedBy?: string;
 }
 
 /** Stands in for the account of a manual request. It is never stored. */

@@ -4,10 +4,8 @@
 // line commit together.
 
 import { heldRefusal } from '../../../admin/errors.ts';
-import { featureGate } from '../../../gossip/versions/gates.ts';
 import { isDevice } from '../../../lib/names/device.ts';
 import { type Identifier, sortIdentifiers } from '../../../lib/names/identifier.ts';
-import { IDENTITY_TYPES } from '../../../lib/names/name-types.ts';
 import { done, type Refusal, refusal } from '../../../runtime/result.ts';
 import { IMPORTED } from '../../ca/imported.ts';
 import { caById } from '../../ca/policy.ts';
@@ -27,6 +25,7 @@ import {
   requireApproved,
   type Signed,
   signerResult,
+  supportsNames,
 } from './direct.ts';
 import { isForIdentities } from './identities.ts';
 import { type DirectRequest, directDenial } from './issue.ts';
@@ -132,10 +131,8 @@ function planned(tx: Transaction, command: ManualCommand): DirectRequest {
   return planDirect(tx, { ...command, identifiers }, { ca, choice }, MANUAL, subjectFrom);
 }
 
-/** An older node would not know the names, and could not renew them. */
 function requireSupported(tx: Transaction, names: readonly Identifier[]): void {
-  const hasIdentity = names.some(({ type }) => IDENTITY_TYPES.includes(type));
-  if (!hasIdentity || featureGate(tx.node, 'identity-names').enabled) return;
+  if (supportsNames(tx, names)) return;
   const detail = {
     problem: 'some nodes may not support URIs, UPNs and common names',
     fix: 'see which nodes to upgrade or start with',

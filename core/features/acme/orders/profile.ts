@@ -15,6 +15,7 @@ import { caById, issuingCa } from '../../ca/policy.ts';
 import type { Profile, Scope } from '../../ca/profile.ts';
 import { LOG_CA } from '../../issuance-log/contract.ts';
 import type { Policy } from '../policy.ts';
+import { workloadOf } from '../records/enrolled.ts';
 import { eabRecordOf } from '../records/records.ts';
 import type { Call } from '../request.ts';
 import { type Problem, problem } from '../web/problem.ts';
@@ -121,7 +122,7 @@ export function chosenIssuer(
   const offered = profilesIn(policy, scope);
   const choice =
     name === undefined
-      ? (offered.find(({ profile }) => mayChoose(profile, account)) ?? offered[0]!)
+      ? (offered.find((each) => mayChoose(each, account)) ?? offered[0]!)
       : offered.find((each) => each.name === name);
   if (imposed !== undefined && (choice === undefined || (requested ?? imposed) !== imposed)) {
     const missing = choice === undefined ? ', which this directory does not offer' : '';
@@ -132,7 +133,7 @@ export function chosenIssuer(
     const detail = `unknown profile "${name!.slice(0, 100)}"; this ${where} offers ${namesOf(offered)}`;
     throw problem('invalidProfile', detail);
   }
-  if (mayChoose(choice.profile, account)) return { ca: caOfChoice(policy, choice), choice };
+  if (mayChoose(choice, account)) return { ca: caOfChoice(policy, choice), choice };
   throw problem('invalidProfile', notAdmitted(choice.name));
 }
 
@@ -189,7 +190,7 @@ export function profileDenial(
   const profile = profiles?.get(name);
   if (profile === undefined)
     return `the profile "${name}" is no longer offered; create a new order`;
-  if (!mayChoose(profile, account)) return notAdmitted(name);
+  if (!mayChoose({ name, profile }, account)) return notAdmitted(name);
   return profileMismatch({ name, profile }, identifiers)?.message;
 }
 
@@ -267,8 +268,8 @@ export function hasAcmeNames({ allowedIdentifiers: patterns, terms }: Profile): 
   return patterns.length === 0 || types.some((type) => hasPatternFor(patterns, type));
 }
 
-function mayChoose(profile: Profile, account: Draft): boolean {
-  if (!isRestricted(profile)) return true;
+function mayChoose({ name, profile }: Choice, account: Draft): boolean {
+  if (!isRestricted(profile) || workloadOf(account)?.profile === name) return true;
   const { allowedBindings, allowedAccounts } = profile;
   const kid = registerMember(account, 'eab', 'kid');
   const isBound = typeof kid === 'string' && allowedBindings.includes(kid);

@@ -18,6 +18,7 @@ import type { Transaction } from '../app.ts';
 import type { Rules } from '../contract/rules.ts';
 import { ACME_LIMITS } from '../limits.ts';
 import { type Policy, profileNamed } from '../policy.ts';
+import { workloadOf } from '../records/enrolled.ts';
 import { ACCOUNT, eabPolicyOf } from '../records/kinds.ts';
 import { nameRateKey, PREAUTH_PREFIX, type RateKey } from '../records/rates.ts';
 import { MANUAL } from '../records/records.ts';
@@ -52,7 +53,7 @@ export function imposedProfile(
   if (account.id === MANUAL && isOperatorsChoice(profileNamed(policy, requested))) return undefined;
   const own = rulesFor(policy, account).find((one) => one !== policy.rules && one.profile);
   const ofKey = ACCOUNT.read(account, 'eab')?.profile ?? eabPolicyOf(eabKey).profile;
-  return own?.profile ?? ofKey ?? policy.rules?.profile;
+  return own?.profile ?? ofKey ?? workloadOf(account)?.profile ?? policy.rules?.profile;
 }
 
 /** A profile for identities that lists operators would be useless if an imposed one ruled it out. */

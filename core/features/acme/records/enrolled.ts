@@ -3,10 +3,20 @@
 
 import { registerMember } from '../../../crdt/fields.ts';
 import type { Draft } from '../../../crdt/record.ts';
+import { object, string } from '../../../crdt/shape.ts';
 
 /** The protocol and the credential. An account has those of its first certificate. */
-export const ENROLLMENTS = ['est-password', 'est-certificate'] as const;
+export const ENROLLMENTS = ['est-password', 'est-certificate', 'est-token'] as const;
 export type Enrollment = (typeof ENROLLMENTS)[number];
+
+/** Whose token it was, and the profile whose `[tokens]` section accepted it. */
+export type Workload = {
+  readonly profile: string;
+  readonly issuer: string;
+  readonly subject: string;
+};
+
+const isWorkload = object({ profile: string, issuer: string, subject: string });
 
 /** The key of every enrolled account. No real key has this thumbprint, and it verifies no signature. */
 export const NO_KEY = { jwk: {}, thumbprint: 'none', spkiHash: 'none' } as const;
@@ -15,4 +25,10 @@ export const NO_KEY = { jwk: {}, thumbprint: 'none', spkiHash: 'none' } as const
 export function enrollmentOf(record: Draft): Enrollment | undefined {
   const stored = registerMember(record, 'made', 'enrollment');
   return ENROLLMENTS.find((known) => known === stored);
+}
+
+/** Undefined for an account or a certificate that did not come from a token. */
+export function workloadOf(record: Draft): Workload | undefined {
+  const stored = registerMember(record, 'made', 'workload');
+  return isWorkload(stored) ? stored : undefined;
 }

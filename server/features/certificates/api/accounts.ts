@@ -10,7 +10,7 @@ import { found, optionalDetail, PAGING, parsePaging } from '../../../api/search.
 import { optionalText } from '../../../api/shape.ts';
 import { findAccounts, showAccount } from '../queries/accounts.ts';
 import { addressFilter } from '../queries/clients.ts';
-import { findDevice, hasDevices } from '../queries/devices.ts';
+import { findEnrolled, hasDevices } from '../queries/devices.ts';
 import { findBindings } from '../queries/eab-keys.ts';
 import { refuseEabPolicy } from './eab-access.ts';
 import { ACCOUNT_QUERY, EAB_KEY_BODY } from './parameters.ts';
@@ -64,8 +64,8 @@ export const ACCOUNT_ROUTES = [
     run: async ({ node, params: { account }, server }) => {
       const result = await node.command({ kind: 'deactivate', account });
       if (!result?.ok) return result;
-      const device = await optionalDetail(findDevice(server.reader, account));
-      return done({ ...result.value, ...(device && { device }) });
+      const enrolled = await optionalDetail(findEnrolled(server.reader, account));
+      return done({ ...result.value, ...enrolled });
     },
   }),
   route({

@@ -10,7 +10,7 @@ import { BadRequest } from '../../../api/shape.ts';
 import { findAuthority, issuerStandings } from '../../ca/issuers.ts';
 import { showCertificate } from '../queries/certificates.ts';
 import { addressFilter } from '../queries/clients.ts';
-import { findDevice } from '../queries/devices.ts';
+import { findEnrolled } from '../queries/devices.ts';
 import { SharedHitCache } from '../queries/hit-cache.ts';
 import { withRequester } from '../queries/requesters.ts';
 import { findSameHolder } from '../queries/same-holder.ts';
@@ -118,7 +118,7 @@ export const CERTIFICATE_ROUTES = [
         const sameKey = await findSameKey(reader, record, Date.now(), cas);
         const sameHolder = await findSameHolder(reader, record, Date.now(), cas);
         // Accounts belong to no CA.
-        const device = cas === undefined && (await findDevice(reader, spec.account));
+        const { device } = cas === undefined ? await findEnrolled(reader, spec.account) : {};
         return { ...sameHolder, ...(sameKey && { sameKey }), ...(device && { device }) };
       });
       return found(lookup, UNKNOWN);

@@ -14,7 +14,7 @@ import { readRouteOptions } from '../../../cli/route-options.ts';
 import { formatDetails, formatTimestamp, search, showFound } from '../../../cli/search-results.ts';
 import { alreadySuffix, findServer, report, show } from '../../../cli/server-command.ts';
 import { ACCOUNT_QUERY, EAB_KEY_BODY, ORDER_QUERY } from '../api/parameters.ts';
-import { deviceAccess, enrollmentText } from '../device-text.ts';
+import { deviceAccess, enrollmentText, workloadBar } from '../device-text.ts';
 import type { BindingItem } from '../queries/eab-keys.ts';
 
 const ORDER_TITLES = ['ID', 'CREATED', 'STATE', 'NAMES'];
@@ -26,14 +26,10 @@ export async function listAccounts(values: OptionValues, context: Context): Prom
   const found = await search(values, context, 'GET /admin/accounts', query);
   const titles = ['ID', 'CREATED', 'STATE', 'CONTACT'];
   showFound(values, context, found, titles, (item) => {
-    return [
-      item.id,
-      formatDate(item.createdMs),
-      item.state,
-      item.enrollment
-        ? `(EST, EAB key ${item.binding})`
-        : item.contact.map(plainContact).join(', '),
-    ];
+    const { id, createdMs, state, contact, enrollment, workload, binding } = item;
+    const credential = workload ? `token of ${workload.subject}` : `EAB key ${binding}`;
+    const holder = enrollment ? `(EST, ${credential})` : contact.map(plainContact).join(', ');
+    return [id, formatDate(createdMs), state, holder];
   });
 }
 
@@ -107,6 +103,9 @@ export async function showAccount(values: OptionValues, context: Context): Promi
       ['contact', account.contact.map(plainContact).join(', ')],
       ['created', `${formatTimestamp(account.createdMs)} UTC`],
       ['enrolled', enrollmentText(account.enrollment)],
+      ['token subject', account.workload?.subject ?? null],
+      ['token issuer', account.workload?.issuer ?? null],
+      ['profile', account.workload?.profile ?? null],
       ['EAB key', account.binding],
       ['client', account.address ?? null],
       ['user agent', account.userAgent ?? null],
@@ -183,11 +182,12 @@ export async function deactivateAccount(values: OptionValues, context: Context):
   const input = { account: textOption(values, 'ID')! };
   const route = 'POST /admin/accounts/{account}/deactivate';
   const response = await callRoute(server, route, input, 'account');
-  report(values, context, response, ({ account, status, changed, device }) => {
+  report(values, context, response, ({ account, status, changed, device, workload }) => {
     const result = `account ${account} is ${status}${alreadySuffix(changed)}`;
-    if (device === undefined) return result;
+    const effect = workload ? workloadBar(workload) : device && deviceAccess(device).join(' ');
+    if (effect === undefined) return result;
     const revoke = `akamu cert revoke --account ${shellWord(account)}`;
-    return `${result}${deviceAccess(device).join(' ')}\nIts certificates stay valid. To revoke them, run: ${revoke}\n`;
+    return `${result}${effect}\nIts certificates stay valid. To revoke them, run: ${revoke}\n`;
   });
 }
 

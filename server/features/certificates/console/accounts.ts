@@ -14,6 +14,7 @@ import { heading, may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
 import { type Column, renderDetails, renderResults } from '../../../console/tables.ts';
+import { workloadBar } from '../device-text.ts';
 import type { AccountDetails, AccountItem } from '../queries/accounts.ts';
 import { contactText } from '../queries/requesters.ts';
 import { ACCOUNT_STATES } from '../queries/states.ts';
@@ -34,13 +35,13 @@ const STATES: readonly Choice[] = [
 export function accountsPage(found: Page<AccountItem>, viewer: Viewer): Html {
   const { query } = viewer;
   const results = renderResults(found, viewer, 'accounts', COLUMNS, (item) => [
-    html`<a href="${UI}/accounts/${encodeURIComponent(item.id)}">${contactText(item.contact) || (item.enrollment ? 'EST device' : 'No contact')}</a>`,
+    html`<a href="${UI}/accounts/${encodeURIComponent(item.id)}">${item.workload?.subject || contactText(item.contact) || (item.enrollment ? 'EST device' : 'No contact')}</a>`,
     badge(item.state),
     item.binding ?? '',
     mono(item.id),
     day(item.createdMs),
   ]);
-  return html`${heading('Accounts', { lead: 'Each ACME client creates an account before it orders certificates. A device gets one when it enrolls.' })}
+  return html`${heading('Accounts', { lead: 'Each ACME client creates an account before it orders certificates. A device or a workload gets one when it enrolls.' })}
 ${filterForm(
   searchField(query, 'contact', 'Contact', 'ops@example.com'),
   searchField(query, 'address', 'Client address', '10.0.0.7'),
@@ -55,7 +56,7 @@ export function accountPage(account: AccountDetails, viewer: Viewer): Html {
   const own = encodeURIComponent(id);
   const canDeactivate =
     state === 'valid' && may(viewer, 'POST /admin/accounts/{account}/deactivate');
-  const actions = canDeactivate ? deactivation(own, enrollment !== undefined) : undefined;
+  const actions = canDeactivate ? deactivation(own, account) : undefined;
   return html`${heading(contactText(contact) || `Account ${id}`, { parent: ['/accounts', 'Accounts'], actions })}
 ${renderDetails([
   ['Status', badge(state)],
@@ -76,8 +77,8 @@ ${renderDetails([
 ])}`;
 }
 
-function deactivation(encodedId: string, isDevice: boolean): Html {
-  const effect = isDevice
+function deactivation(encodedId: string, { enrollment, workload }: AccountDetails): Html {
+  const effect = enrollment
     ? 'The device can no longer renew over EST. If its EAB key is shared, that key can still enroll any other set of names.'
     : 'The account can no longer order or renew certificates.';
   return renderDialog({
@@ -85,7 +86,7 @@ function deactivation(encodedId: string, isDevice: boolean): Html {
     kind: 'destructive',
     button: 'Deactivate',
     title: 'Deactivate this account?',
-    text: `${effect} Its existing certificates stay valid. You cannot undo this.`,
+    text: `${workload ? workloadBar(workload) : effect} Its existing certificates stay valid. You cannot undo this.`,
     call: `POST /admin/accounts/${encodedId}/deactivate`,
   });
 }

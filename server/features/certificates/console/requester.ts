@@ -13,12 +13,13 @@ import { enrollmentText } from '../device-text.ts';
 import type { ClientDetails } from '../queries/clients.ts';
 import { contactText, type WithRequester } from '../queries/requesters.ts';
 
-/** The account's contact, or else its EAB key, the client's address or the account's ID. */
+/** The token's subject, or else the account's contact, its EAB key, the client's address or the account's ID. */
 export function renderRequester(
   {
     account,
     operator,
     address,
+    workload,
     requester,
   }: WithRequester<{ readonly account: string; readonly operator?: string } & ClientDetails>,
   viewer: Viewer,
@@ -28,18 +29,21 @@ export function renderRequester(
   if (account === IMPORTED) return html`<span class="note">imported by</span> ${operator}`;
   if (!may(viewer, 'GET /admin/accounts/{account}')) return mono(account);
   const { contact = [], binding = null } = requester ?? {};
-  const name = contactText(contact) || (binding && `EAB key ${binding}`) || address;
+  const name =
+    workload?.subject || contactText(contact) || (binding && `EAB key ${binding}`) || address;
   return html`<a class="quiet" href="${UI}/accounts/${encodeURIComponent(account)}" title="${name ?? account}">${name ?? mono(account)}</a>`;
 }
 
 /** How the client enrolled, and its address and user agent, each linked to a search at `path`. */
 export function clientRows(client: ClientDetails, path: string): readonly Detail[] {
-  const { enrollment, address, userAgent } = client;
+  const { enrollment, workload, address, userAgent } = client;
   const link = (name: string, value: string | undefined) =>
     value &&
     html`<a href="${UI}${path}?${new URLSearchParams([[name, value]]).toString()}">${value}</a>`;
   return [
     ['Enrolled', enrollment && capitalized(enrollmentText(enrollment)!)],
+    ['Token subject', workload?.subject],
+    ['Token issuer', workload?.issuer],
     ['Client address', link('address', address)],
     ['User agent', link('userAgent', userAgent)],
   ];

@@ -2,7 +2,12 @@
 // how it enrolled.
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
-import { type Enrollment, enrollmentOf } from '../../../../core/features/acme/records/enrolled.ts';
+import {
+  type Enrollment,
+  enrollmentOf,
+  type Workload,
+  workloadOf,
+} from '../../../../core/features/acme/records/enrolled.ts';
 import { storedSender } from '../../../../core/features/acme/records/records.ts';
 import { canonicalIp, mappedIpv4 } from '../../../../core/lib/names/ip-address.ts';
 import { BadRequest } from '../../../api/shape.ts';
@@ -11,6 +16,7 @@ export interface ClientDetails {
   readonly address?: string;
   readonly userAgent?: string;
   readonly enrollment?: Enrollment;
+  readonly workload?: Workload;
 }
 
 type ClientFilter = { readonly [name in 'address' | 'userAgent']?: string | undefined };
@@ -18,10 +24,12 @@ type ClientFilter = { readonly [name in 'address' | 'userAgent']?: string | unde
 export function clientDetails(record: StoredRecord): ClientDetails {
   const { from, agent } = storedSender(record) ?? {};
   const enrollment = enrollmentOf(record);
+  const workload = workloadOf(record);
   return {
     ...(from && { address: from }),
     ...(agent && { userAgent: agent }),
     ...(enrollment && { enrollment }),
+    ...(workload && { workload }),
   };
 }
 

@@ -1,8 +1,13 @@
-// What a device that has enrolled over EST can still do, for the commands that take something from it.
-// Invariant: it follows the rules of core/features/enrollment/holder.ts, by this node's database.
+// What a client that has enrolled over EST can still do, for the commands that take something from it.
 
-import { registerMember } from '../../../../core/crdt/fields.ts';
-import { enrollmentOf, NO_KEY } from '../../../../core/features/acme/records/enrolled.ts';
+import { registerObject } from '../../../../core/crdt/fields.ts';
+import { isGrantInForce } from '../../../../core/features/acme/accounts/grant.ts';
+import {
+  enrollmentOf,
+  NO_KEY,
+  type Workload,
+  workloadOf,
+} from '../../../../core/features/acme/records/enrolled.ts';
 import { ACCOUNT, EAB } from '../../../../core/features/acme/records/kinds.ts';
 import { accountStatus, externalKeyId } from '../../../../core/features/acme/records/records.ts';
 import { sha256 } from '../../../../io/pki/crypto/primitives.ts';
@@ -15,20 +20,21 @@ import { recordSource } from './record-reader.ts';
 
 export type Device = Infer<typeof DEVICE>;
 
-/** Undefined unless the account has enrolled. */
-export async function findDevice(reader: Reader, id: string): Promise<Device | undefined> {
+/** Empty unless the account has enrolled. */
+export async function findEnrolled(
+  reader: Reader,
+  id: string,
+): Promise<{ readonly device?: Device; readonly workload?: Workload }> {
   const account = (await loadRecords(reader, ACCOUNT.name, [id])).get(id);
-  const eabKey = account && enrollmentOf(account) && ACCOUNT.read(account, 'eab')?.kid;
-  if (account === undefined || eabKey === undefined) return undefined;
+  if (account === undefined || enrollmentOf(account) === undefined) return {};
+  const workload = workloadOf(account);
+  const { kid: eabKey, isShared } = registerObject(account.fields['eab']);
+  if (typeof eabKey !== 'string') return { ...(workload && { workload }) };
   const [key] = (await loadRecords(reader, EAB.name, [externalKeyId({ sha256 }, eabKey)])).values();
-  const isKeyActive = key !== undefined && EAB.read(key, 'status') === 'active';
+  const isGranted = isGrantInForce(eabKey, account, key);
   const isValid = accountStatus(recordSource(key ? [key] : [], Date.now()), account) === 'valid';
-  return {
-    account: id,
-    eabKey,
-    canRenew: isValid && isKeyActive,
-    canEnrollOthers: isKeyActive && registerMember(account, 'eab', 'isShared') === true,
-  };
+  const canEnrollOthers = isGranted && isShared === true;
+  return { device: { account: id, eabKey, canRenew: isGranted && isValid, canEnrollOthers } };
 }
 
 export async function hasDevices(reader: Reader, eabKey: string): Promise<boolean> {

@@ -3,6 +3,7 @@
 // Never here: what counts as a renewal (renewals.ts).
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
+import { workloadOf } from '../../../../core/features/acme/records/enrolled.ts';
 import { ACCOUNT } from '../../../../core/features/acme/records/kinds.ts';
 import {
   certificateSpec,
@@ -218,12 +219,16 @@ async function classify(
       notAfterMs,
       renewal: isExpired ? 'missed' : 'overdue',
       sinceMs: isExpired ? notAfterMs : overdueFromMs(notBeforeMs, notAfterMs),
-      // Akamu renews its own certificates, and leaves one behind when a node or a name is removed.
-      needsRenewal: account !== SERVER && !isClosed(accounts.get(account)) && !isLastOfOrder,
+      needsRenewal: !isLeftToExpire(record) && !isClosed(accounts.get(account)) && !isLastOfOrder,
       orderEndMs,
       ...namedAs(record),
     };
   });
+}
+
+/** Akamu leaves one of its own behind when a node or a name is removed, and so does each job or pod. */
+function isLeftToExpire(certificate: StoredRecord): boolean {
+  return certificateSpec(certificate).account === SERVER || workloadOf(certificate) !== undefined;
 }
 
 /** A manually issued certificate has no account, and still needs renewing. */

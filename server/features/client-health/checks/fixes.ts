@@ -33,7 +33,8 @@ const STEP_FIXES: { readonly [step in Step]: string } = {
   order: 'correct the error shown, in the clients, their accounts or a proxy',
   challenge: "check challenge_types, and the clients' challenge setup and logs",
   certificate: "check the clients' logs, and that the CA allows their keys and names",
-  enrollment: 'correct the error shown, in the devices or their EAB keys (see docs/topics/est.md)',
+  enrollment:
+    'correct the error shown, in the clients, their EAB keys or [tokens] (see docs/topics/est.md)',
 };
 
 /** Clients that knew another root get these from a node that has lost its data. */

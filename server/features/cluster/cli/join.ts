@@ -29,6 +29,7 @@ import {
   attestationRootPaths,
   type JoinSettings,
   joinedConfig,
+  jwksPaths,
   LOCAL_LOG_KEY,
   LOCAL_SECRET,
   localCaPaths,
@@ -160,6 +161,7 @@ function requireFiles(url: string, settings: JoinSettings): void {
   });
   if (logKey !== undefined) mappings.push({ here: LOCAL_LOG_KEY, there: logKey });
   mappings.push(...attestationRootPaths(settings).flatMap(([, files]) => files));
+  mappings.push(...jwksPaths(settings).values());
   if (mappings.some(({ here }) => !existsSync(here))) lacking(url, mappings);
 }
 

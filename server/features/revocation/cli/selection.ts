@@ -65,7 +65,7 @@ export function warnOfDevices(
   effect: string,
   advice: Advice,
 ): void {
-  const { length } = items.filter(({ enrollment }) => enrollment !== undefined);
+  const { length } = items.filter(({ enrollment, workload }) => enrollment && !workload);
   if (length === 0) return;
   const problem = `EST devices hold ${length} of these certificates, and ${effect}`;
   warn(context, { problem, ...advice });

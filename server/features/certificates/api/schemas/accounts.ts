@@ -10,7 +10,15 @@ export const CLIENT = {
 };
 
 export const ENROLLMENT = s.optional(
-  s.choice(ENROLLMENTS, 'Set if a device enrolled over EST: the credential that it sent.'),
+  s.choice(ENROLLMENTS, 'Set if the client enrolled over EST: the credential that it sent.'),
+);
+
+export const WORKLOAD = s.optional(
+  s.object('Workload', 'Set if the client enrolled with a token.', {
+    profile: s.text('The profile whose `[tokens]` section accepted the token.'),
+    issuer: s.text("The token's `iss` claim."),
+    subject: s.text("The token's `sub` claim."),
+  }),
 );
 
 export const DEVICE = s.object('Device', 'What a device that enrolled over EST can still do.', {
@@ -27,6 +35,7 @@ const ACCOUNT = {
   createdMs: s.time('Creation time'),
   binding: s.nullable(s.text('ID of the EAB key that the account registered with.')),
   enrollment: ENROLLMENT,
+  workload: WORKLOAD,
   ...CLIENT,
 };
 
@@ -34,7 +43,7 @@ export const ACCOUNT_PAGE = s.page(s.object('Account', 'An ACME account.', ACCOU
 
 export const ACCOUNT_DETAILS = s.object('AccountDetails', 'An ACME account.', {
   ...ACCOUNT,
-  thumbprint: s.text('Account key thumbprint (RFC 7638), in base64url, or `none` for a device.'),
+  thumbprint: s.text('Account key thumbprint (RFC 7638), in base64url, or `none` over EST.'),
   certificates: s.integer('Number of currently valid certificates.'),
 });
 
@@ -43,6 +52,7 @@ export const DEACTIVATED_ACCOUNT = s.object('DeactivatedAccount', 'The account i
   status: s.choice(['deactivated', 'revoked'], 'Account state.'),
   changed: s.flag('False if the account was already inactive.'),
   device: s.optional(DEVICE),
+  workload: WORKLOAD,
 });
 
 const KID = s.text('Key ID.');

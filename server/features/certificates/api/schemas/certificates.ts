@@ -3,7 +3,7 @@
 import * as s from '../../../../api/schema.ts';
 import { X509_MEMBERS } from '../../../ca/api/x509-schemas.ts';
 import { CERTIFICATE_STATES } from '../../queries/states.ts';
-import { CLIENT, DEVICE, ENROLLMENT, REQUESTER } from './accounts.ts';
+import { CLIENT, DEVICE, ENROLLMENT, REQUESTER, WORKLOAD } from './accounts.ts';
 
 export const CERTIFICATE_MEMBERS = {
   serial: s.text('Serial number, in lowercase hex.'),
@@ -25,6 +25,7 @@ export const CERTIFICATE_MEMBERS = {
   account: s.text('ID of the account that ordered the certificate, or `manual`, or `server`.'),
   operator: s.optional(s.text('Name of the operator who issued the certificate manually.')),
   enrollment: ENROLLMENT,
+  workload: WORKLOAD,
   requester: s.optional(REQUESTER),
   ...CLIENT,
   ca: s.text('ID of the issuing CA. After a key change, a dot and a key tag follow the ID.'),

@@ -1,0 +1,107 @@
+// Judges the claims of a workload's JWT (RFC 7519) by its profile's rule, and derives its names.
+// Invariant: a refusal names the claim or the check. Only its `explanation`, which is for operators,
+// has the configured value. Never here: the signature, which the host has verified.
+
+import { rawValuesOf, valuesOf } from '../../lib/claims.ts';
+import type { Json, JsonObject } from '../../lib/json.ts';
+import { type Identifier, identifierKey, sortIdentifiers } from '../../lib/names/identifier.ts';
+import type { Transaction } from '../acme/app.ts';
+import type { Workload } from '../acme/records/enrolled.ts';
+import { Problem } from '../acme/web/problem.ts';
+import { matchesPattern } from '../ca/name-patterns.ts';
+import { NO_TOKENS, type TokenRule } from './contract.ts';
+import { ENROLLMENT_LIMITS } from './limits.ts';
+import { fillTemplate } from './name-template.ts';
+
+/** A token that its profile's rule admits. */
+export interface AcceptedToken {
+  readonly workload: Workload;
+  readonly claims: JsonObject;
+  readonly rule: TokenRule;
+}
+
+export class TokenProblem extends Problem {
+  readonly explanation: string;
+
+  constructor(status: 401 | 403, detail: string, explanation: string) {
+    super('unauthorized', detail, { status });
+    this.explanation = explanation;
+  }
+}
+
+/** Throws a Problem: 401 if the token is invalid, and 403 if it is another workload's. */
+export function acceptToken(
+  { policy, now }: Pick<Transaction, 'policy' | 'now'>,
+  profile: string | undefined,
+  claims: JsonObject,
+): AcceptedToken {
+  const rule = profile === undefined ? undefined : policy.tokens?.get(profile);
+  if (profile === undefined || rule === undefined)
+    throw new TokenProblem(401, NO_TOKENS, NO_TOKENS);
+  const subject = validSubject(rule, claims, now.wallMs / 1000);
+  for (const [claim, required] of rule.claims) {
+    const flags = rawValuesOf([claims], claim).filter((value) => typeof value === 'boolean');
+    if ([...valuesOf([claims], claim), ...flags.map(String)].includes(required)) continue;
+    const must = claim === 'email' ? 'be verified, and have' : 'have';
+    throw claimProblem(403, claims, claim, `must ${must} the configured value`, required);
+  }
+  return { workload: { profile, issuer: rule.issuer, subject }, claims, rule };
+}
+
+/** Every template's name, sorted. `requested` are the CSR's SANs. Throws a Problem. */
+export function namesFor(
+  { policy }: Pick<Transaction, 'policy'>,
+  { workload: { profile }, claims, rule }: AcceptedToken,
+  requested: readonly Identifier[],
+): readonly Identifier[] {
+  const denied = (detail: string) => new TokenProblem(403, detail, explained(detail, claims));
+  const patterns = policy.profiles?.get(profile)?.allowedIdentifiers ?? [];
+  const names = rule.names.map((template) => {
+    const name = fillTemplate(template, claims);
+    if (!name.ok && name.claim) throw claimProblem(403, claims, name.claim, name.reason);
+    if (!name.ok) throw denied(`the token's claims give an invalid name: ${name.reason}`);
+    if (matchesPattern(patterns, name.value)) return name.value;
+    throw denied(`the profile's allowed_identifiers do not allow "${name.value.value}"`);
+  });
+  const other = requested.find((name) => !names.map(identifierKey).includes(identifierKey(name)));
+  if (other === undefined) return sortIdentifiers(names);
+  throw denied(`the token does not give the name "${other.value}"; send a CSR without SANs`);
+}
+
+/** Checks the registered claims (§4.1), and returns `sub`. */
+function validSubject(rule: TokenRule, claims: JsonObject, nowSecs: number): string {
+  const { iss, aud, exp, nbf = 0, sub } = claims;
+  const { clockToleranceSecs: tolerance, subjectCharacters } = ENROLLMENT_LIMITS;
+  const invalid = (claim: string, reason: string, expected?: Json) =>
+    claimProblem(401, claims, claim, reason, expected);
+  if (iss !== rule.issuer) throw invalid('iss', 'must be the configured issuer', rule.issuer);
+  if (![aud].flat().includes(rule.audience)) {
+    throw invalid('aud', 'must have the configured audience', rule.audience);
+  }
+  if (typeof exp !== 'number' || !Number.isFinite(exp)) throw invalid('exp', 'must be a time');
+  if (exp <= nowSecs - tolerance) throw invalid('exp', 'shows that it has expired; get a new one');
+  if (typeof nbf !== 'number' || nbf > nowSecs + tolerance) {
+    throw invalid('nbf', 'shows that it is not valid yet; check the clocks');
+  }
+  const isText = typeof sub === 'string' && /^[^\p{Cc}\p{Cs}]+$/u.test(sub);
+  if (isText && sub.length <= subjectCharacters) return sub;
+  throw invalid('sub', `must be a line of at most ${subjectCharacters} characters`);
+}
+
+function claimProblem(
+  status: 401 | 403,
+  claims: JsonObject,
+  claim: string,
+  reason: string,
+  expected?: Json,
+): TokenProblem {
+  const detail = `the token's claim "${claim}" ${reason}`;
+  const wanted = expected === undefined ? '' : `expected ${JSON.stringify(expected)}, `;
+  const sent = rawValuesOf([claims], claim).map((value) => JSON.stringify(value));
+  const values = `${wanted}got ${sent.join(' and ') || 'none'}`;
+  return new TokenProblem(status, detail, explained(`${detail} (${values})`, claims));
+}
+
+function explained(detail: string, { sub }: JsonObject): string {
+  return typeof sub === 'string' ? `${detail}; subject: ${sub}` : detail;
+}

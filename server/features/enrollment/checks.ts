@@ -1,0 +1,36 @@
+// The check that this node has the keys of each token issuer. It also keeps them fresh.
+
+import { type Check, check } from '../../health/check.ts';
+
+const issuers = check({
+  finds: {
+    'token-keys-unavailable': {
+      severity: 'warning',
+      scope: 'node',
+      canBeTransient: true,
+      doc: 'The node cannot load the keys of a [token issuer](tokens.md#the-issuers-keys), so workloads get 503, at once or when its copy is too old. ACME still works.',
+    },
+  },
+  // An issuer that hangs must delay neither the start nor every status request.
+  isCostly: true,
+  run: async ({ config: { tokens, estListenAddr }, issuerKeys, self }) => {
+    if (estListenAddr === undefined) return [];
+    const found = [...tokens].map(async ([name, section]) => {
+      const keys = await issuerKeys.latest(section);
+      if (!(keys instanceof Error)) return [];
+      const suspects = section.jwksFile
+        ? 'jwks_file'
+        : 'the issuer, and issuer, jwks_url and proxy';
+      return {
+        code: 'token-keys-unavailable',
+        subject: name,
+        message: `The issuer's keys for [tokens.${name}] are unavailable on ${self.name}`,
+        details: [keys.message],
+        fix: `check ${suspects} in that section`,
+      } as const;
+    });
+    return (await Promise.all(found)).flat();
+  },
+});
+
+export const ENROLLMENT_CHECKS: readonly Check[] = [issuers];

@@ -1,0 +1,204 @@
+// The settings of [tokens]: whose tokens can enroll with a profile, and for which names.
+// Invariant: a section admits only workloads that the operator has identified by a claim.
+
+import { combinationError } from '../../../core/features/acme/issuance/identities.ts';
+import { hasPatternFor } from '../../../core/features/ca/name-patterns.ts';
+import type { TokenRule } from '../../../core/features/enrollment/contract.ts';
+import {
+  type NameTemplate,
+  readTemplate,
+  sampleOf,
+} from '../../../core/features/enrollment/name-template.ts';
+import { isConfidential } from '../../../io/http/secure-fetch.ts';
+import { quote } from '../../../io/printable.ts';
+import type { Config, Settings } from '../../config/config.ts';
+import type { Diagnostic } from '../../config/error.ts';
+import type { Path } from '../../config/locate.ts';
+import type { SettingTable, Values } from '../../config/setting/setting.ts';
+import { type Violation, violation } from '../../config/violation.ts';
+import { profilesIn } from '../ca/settings/profiles.ts';
+
+const TOKENS = {
+  issuer: {
+    type: 'text',
+    scope: 'cluster',
+    format: 'text',
+    required: true,
+    example: 'https://gitlab.example.com',
+    doc: 'The exact "iss" claim. Without jwks_url or jwks_file, its keys are discovered from it.',
+  },
+  audience: {
+    type: 'text',
+    scope: 'cluster',
+    format: 'text',
+    required: true,
+    example: 'https://ca.example.com',
+    doc: 'A value that the "aud" claim must have.',
+    breaks: 'Any other service that receives tokens for this audience can enroll with them.',
+  },
+  jwks_url: {
+    type: 'text',
+    scope: 'cluster',
+    format: 'url',
+    optional: true,
+    example: 'https://gitlab.example.com/oauth/discovery/keys',
+    doc: "Where to fetch the issuer's public keys.",
+  },
+  jwks_file: {
+    type: 'text',
+    scope: 'node',
+    format: 'path',
+    optional: true,
+    example: '/etc/akamu/jwks.json',
+    doc: "A file with the issuer's public keys. A change to it applies at once.",
+  },
+  proxy: {
+    type: 'text',
+    scope: 'node',
+    format: 'proxy-url',
+    optional: true,
+    example: 'http://proxy.example.com:3128',
+    doc: 'HTTP proxy for fetching the keys. The URL may include a user name and password.',
+  },
+  names: {
+    type: 'texts',
+    scope: 'cluster',
+    format: 'text',
+    min: 1,
+    max: 16,
+    required: true,
+    example: ['dns:{project_id}.ci.example.com'],
+    doc: "Templates of the certificate's names, with claims in braces.",
+    breaks: 'Anyone who can choose such a claim can choose that part of the name.',
+  },
+  claims: {
+    type: 'text-map',
+    scope: 'cluster',
+    nameFormat: 'text',
+    format: 'text',
+    max: 16,
+    required: true,
+    example: { namespace_id: '42' },
+    doc: 'Claims that a token must have, with their exact values. Removing one needs a restart.',
+    breaks: 'A public issuer signs tokens for anyone, so these must identify your organization.',
+  },
+} satisfies SettingTable;
+
+const SECTIONS = {
+  tokens: {
+    type: 'section-map',
+    nameFormat: 'profile-name',
+    exampleName: 'tlsserver',
+    onlyPermits: true,
+    reloadable: true,
+    max: 64,
+    doc: 'Lets workloads enroll at est_listen_addr with an OIDC token, for the profile of this name.',
+    keys: TOKENS,
+  },
+} satisfies SettingTable;
+
+/** Issuers that sign tokens for anyone, and their claims that no one else can ever have. */
+const PUBLIC_ISSUERS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['token.actions.githubusercontent.com', ['repository_owner_id', 'repository_id']],
+  ['gitlab.com', ['namespace_id', 'project_id']],
+]);
+
+export interface TokenConfig extends Values<typeof TOKENS> {}
+
+declare module '../../config/config.ts' {
+  interface Config extends Values<typeof SECTIONS> {}
+}
+
+export const settings: Settings = {
+  groups: [{ order: 85, keys: SECTIONS }],
+  errors: [claimErrors, keyErrors, nameErrors].map((check) => (config) => {
+    return [...config.tokens].flatMap(([name, section]) => check(name, section, config));
+  }),
+  warnings: [listenerWarnings],
+  reloadErrors: removedClaims,
+};
+
+/** The sections as the core uses them. */
+export function tokenRules({ tokens }: Config): ReadonlyMap<string, TokenRule> {
+  const rules = [...tokens].map(([profile, { issuer, audience, claims, names }]) => {
+    return [profile, { issuer, audience, claims, names: names.flatMap(validTemplate) }] as const;
+  });
+  return new Map(rules);
+}
+
+function claimErrors(name: string, { issuer, claims }: TokenConfig): readonly Violation[] {
+  const paths = [['tokens', name, 'claims']];
+  const host = URL.canParse(issuer) ? new URL(issuer).hostname : issuer;
+  const ids = PUBLIC_ISSUERS.get(host.replace(/\.$/, ''));
+  if (ids && !ids.some((id) => /^\d+$/.test(claims.get(id) ?? ''))) {
+    const message = `${host} signs tokens for anyone, and a name there can pass to a new owner`;
+    return violation(paths, message, `require your numeric ${ids.join(' or ')} in claims`);
+  }
+  if (claims.size > 0) return [];
+  return violation(paths, 'every token of this issuer could enroll', 'require at least one claim');
+}
+
+function keyErrors(name: string, { issuer, jwksUrl, jwksFile }: TokenConfig): readonly Violation[] {
+  const at = (key: string) => [['tokens', name, key]];
+  if (jwksFile !== undefined) {
+    if (jwksUrl === undefined) return [];
+    return violation(at('jwks_file'), 'jwks_file and jwks_url are both set', 'remove one of them');
+  }
+  const url = jwksUrl ?? issuer;
+  if (URL.canParse(url) && isConfidential(new URL(url))) return [];
+  return violation(
+    at(jwksUrl === undefined ? 'issuer' : 'jwks_url'),
+    `the keys cannot be fetched securely from ${quote(url)}`,
+    'set jwks_url to an https:// URL, or use jwks_file',
+  );
+}
+
+function nameErrors(name: string, { names }: TokenConfig, config: Config): readonly Violation[] {
+  const path: Path = ['tokens', name, 'names'];
+  const profile = profilesIn(config).find((each) => each.name === name)?.profile;
+  if (profile === undefined) {
+    const fix = 'name this section after a profile, or add that profile';
+    return violation([['tokens', name]], `there is no profile ${quote(name)}`, fix);
+  }
+  const conflict = combinationError(names.flatMap(validTemplate).map(sampleOf));
+  if (conflict !== undefined) return violation([path], conflict, 'keep only one URI');
+  return names.flatMap((text, index) => {
+    const template = readTemplate(text);
+    const paths = [[...path, index]];
+    if (!template.ok) {
+      const fix = 'correct it (see docs/topics/tokens.md)';
+      return violation(paths, `this template is invalid: ${template.reason}`, fix);
+    }
+    const { type } = template.value;
+    if (hasPatternFor(profile.allowedIdentifiers, type)) return [];
+    const message = `the profile ${quote(name)} has no "${type}:" pattern to limit this name`;
+    return violation(paths, message, 'add one to its allowed_identifiers');
+  });
+}
+
+function validTemplate(text: string): readonly NameTemplate[] {
+  const reading = readTemplate(text);
+  return reading.ok ? [reading.value] : [];
+}
+
+function listenerWarnings({ tokens, estListenAddr }: Config): readonly Violation[] {
+  const [name] = tokens.keys();
+  if (name === undefined || estListenAddr !== undefined) return [];
+  const message = 'this node accepts no tokens, because EST is off';
+  return violation([['tokens', name]], message, 'set est_listen_addr, and restart');
+}
+
+/** A truncated file can lose a claim, and no value of a claim could confirm its removal. */
+function removedClaims(current: Config, loaded: Config): readonly Diagnostic[] {
+  return [...loaded.tokens].flatMap(([name, { claims }]) => {
+    const before = [...(current.tokens.get(name)?.claims.keys() ?? [])];
+    return before
+      .filter((claim) => !claims.has(claim))
+      .map((claim) => ({
+        path: ['tokens', name, 'claims'],
+        at: 'key',
+        message: `deleting the claim ${quote(claim)} would lift a restriction`,
+        fix: 'restore it, or confirm the change by restarting the node',
+      }));
+  });
+}

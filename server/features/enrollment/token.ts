@@ -1,0 +1,73 @@
+// Verifies the signature of a workload's JWT (RFC 7519) with its issuer's keys, through jose.
+// Invariant: the library is loaded on first use, and no part of a signature leaves this file.
+// Never here: judging the claims (core/features/enrollment/token.ts).
+
+import type { CompactVerifyGetKey, JSONWebKeySet } from 'jose';
+import { type Credential, NO_TOKENS } from '../../../core/features/enrollment/contract.ts';
+import { errorMessage } from '../../../core/lib/errors.ts';
+import { isJsonObject, parseJson } from '../../../core/lib/json.ts';
+import type { IssuerKeys } from './issuer-keys.ts';
+import { type EstResponse, errorResponse, unavailable } from './response.ts';
+import type { TokenConfig } from './settings.ts';
+
+const JWT = /^[\w-]+\.([\w-]+)\.[\w-]*$/;
+/** No HMAC: its key would be the public one. */
+const ALGORITHMS = 'RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 EdDSA Ed25519'.split(' ');
+/** Other keys could change these results. */
+const KEY_ERRORS: ReadonlyMap<unknown, string> = new Map([
+  ['ERR_JWKS_NO_MATCHING_KEY', 'the token\'s "kid" and "alg" match no key of its issuer'],
+  ['ERR_JWKS_MULTIPLE_MATCHING_KEYS', 'the token has no "kid" that selects one key of its issuer'],
+  ['ERR_JWS_SIGNATURE_VERIFICATION_FAILED', "the token's signature is invalid"],
+]);
+
+/** Importing a key costs more than verifying with it. */
+const IMPORTED = new WeakMap<JSONWebKeySet, CompactVerifyGetKey>();
+
+export async function verifyToken(
+  token: string,
+  section: TokenConfig | undefined,
+  issuerKeys: IssuerKeys,
+): Promise<Credential | EstResponse> {
+  if (section === undefined) return invalid(NO_TOKENS);
+  const claims = parseJson(Buffer.from(JWT.exec(token)?.[1] ?? '', 'base64url').toString());
+  if (!isJsonObject(claims))
+    return invalid('the token is not a JWT; send only that after "Bearer"');
+  if (claims['iss'] !== section.issuer) {
+    const reason = 'the token\'s claim "iss" must be the configured issuer';
+    const values = `expected "${section.issuer}", got ${JSON.stringify(claims['iss']) ?? 'none'}`;
+    return { ...invalid(reason), explanation: `${reason} (${values})` };
+  }
+  const known = await issuerKeys.known(section);
+  if (known instanceof Error) return outage(known);
+  let error = await signatureError(token, known);
+  if (KEY_ERRORS.has(error?.code)) {
+    // The issuer may have rotated its keys.
+    const latest = await issuerKeys.latest(section);
+    if (latest instanceof Error) return outage(latest);
+    if (latest !== known) error = await signatureError(token, latest);
+  }
+  if (error === undefined) return { type: 'token', claims };
+  return invalid(KEY_ERRORS.get(error.code) ?? `the token is invalid: ${errorMessage(error)}`);
+}
+
+async function signatureError(
+  token: string,
+  keys: JSONWebKeySet,
+): Promise<{ readonly code?: unknown } | undefined> {
+  const { compactVerify, createLocalJWKSet } = await import('jose');
+  const getKey = IMPORTED.get(keys) ?? createLocalJWKSet(keys);
+  IMPORTED.set(keys, getKey);
+  return compactVerify(token, getKey, { algorithms: ALGORITHMS }).then(
+    () => undefined,
+    (error: Error) => error as { readonly code?: unknown },
+  );
+}
+
+function invalid(reason: string): EstResponse {
+  return errorResponse(401, reason, 'unauthorized');
+}
+
+function outage({ message }: Error): EstResponse {
+  const reason = "the keys of the token's issuer are unavailable";
+  return { ...unavailable(reason), explanation: `${reason}: ${message}` };
+}
