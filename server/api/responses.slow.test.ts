@@ -19,6 +19,7 @@ import { subordinateOf } from '../features/ca/authority/testing/subordinate.ts';
 import { plainConfig } from '../features/ca/plain-config.ts';
 import { readCsr } from '../features/enrollment/request.ts';
 import { Device } from '../features/enrollment/testing/device.ts';
+import { Issuer, PROFILE, section } from '../features/enrollment/testing/issuer.ts';
 import type { OperatorSide } from '../node/engine.ts';
 import { ROUTES } from '../routes.ts';
 import { AcmeClient } from '../testing/acme-client.ts';
@@ -52,15 +53,22 @@ function poll(api: ApiClient, target: string, holds: (body: Loose) => boolean): 
   return until(check, () => `${target}: ${JSON.stringify(body)}`);
 }
 
-async function withdrawDevice(node: Member, api: ApiClient): Promise<void> {
-  const { kid, secret } = await api.ok('POST', '/admin/eab', { grants: ['r1.example.com'] });
-  const credential = passwordCredential({ hmac }, kid, secret);
-  const { value: csr } = readCsr(new Device('r1.example.com').csr) as Loose;
-  const { value } = await (node.engine.operator() as Loose)['command']({
-    kind: 'enroll',
-    credential,
-    ...csr,
+async function withdrawEnrolled(node: Member, api: ApiClient): Promise<void> {
+  const { kid, secret } = await api.ok('POST', '/admin/eab', { grants: ['r1.ci.test'] });
+  await withdraw(node, api, { credential: passwordCredential({ hmac }, kid, secret) });
+  await api.ok('POST', `/admin/eab/${kid}/revoke`);
+  const claims = { ...new Issuer().claims(), iss: 'https://issuer.test' };
+  await withdraw(node, api, {
+    credential: { type: 'token', claims },
+    label: 'ci',
+    identifiers: [],
   });
+}
+
+async function withdraw(node: Member, api: ApiClient, enrollment: object): Promise<void> {
+  const { value: csr } = readCsr(new Device('r1.ci.test').csr, 'password') as Loose;
+  const command = { kind: 'enroll', ...csr, commonName: undefined, ...enrollment };
+  const { value } = await (node.engine.operator() as Loose)['command'](command);
   const { account } = await api.ok('GET', `/admin/certs/${value.serial}`);
   for (const path of [
     'certs',
@@ -71,7 +79,6 @@ async function withdrawDevice(node: Member, api: ApiClient): Promise<void> {
     await api.ok('GET', `/admin/${path}`);
   }
   await api.ok('POST', `/admin/accounts/${account}/deactivate`);
-  await api.ok('POST', `/admin/eab/${kid}/revoke`);
 }
 
 /** `samples` has a value for each path parameter. */
@@ -102,7 +109,13 @@ test('the checker reports missing, undocumented and mistyped members', () => {
 test('responses about certificates, accounts, orders and the logs match their schemas', () => {
   return withMembers(async (start, _, directory) => {
     const auditFile = join(directory, 'audit.jsonl');
-    const node = await start('a', { gossip: {}, validate, auditFile, logFounder: 'a' });
+    const node = await start('a', {
+      gossip: {},
+      validate,
+      auditFile,
+      logFounder: 'a',
+      settings: PROFILE + section('https://issuer.test'),
+    });
     const api = await administratorOf(node);
 
     const client = new AcmeClient();
@@ -190,7 +203,7 @@ test('responses about certificates, accounts, orders and the logs match their sc
     await api.ok('POST', '/admin/recalls/incident/end');
     await api.ok('POST', '/admin/revoke', { serial, reason: 1 });
     await api.ok('POST', '/admin/eab/single/revoke');
-    await withdrawDevice(node, api);
+    await withdrawEnrolled(node, api);
     await api.ok('POST', `/admin/accounts/${account}/deactivate`);
     await getEverything(api, samples);
   });

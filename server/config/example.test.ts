@@ -70,11 +70,13 @@ test('a setting in an enabled section appears with its default', () => {
 });
 
 test('with every commented setting switched on, only the example secret is refused', () => {
-  const result = readConfig(UNCOMMENTED, 'akamu.toml');
+  // It is an alternative to jwks_url.
+  const text = UNCOMMENTED.replace(/^jwks_file = .*$/m, '');
+  const result = readConfig(text, 'akamu.toml');
   assert.is(result.ok, false);
   const messages = result.ok ? [] : result.errors.map(({ message }) => message);
   assert.equal(messages, ['this is the example key, which is public']);
-  const mended = UNCOMMENTED.replace(/^("client-1" = ).*$/m, `$1"${'A'.repeat(43)}"`);
+  const mended = text.replace(/^("client-1" = ).*$/m, `$1"${'A'.repeat(43)}"`);
   const again = readConfig(mended, 'akamu.toml');
   assert.ok(again.ok, again.ok ? '' : renderErrors(again.errors));
 });

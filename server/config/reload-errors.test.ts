@@ -152,6 +152,8 @@ const UNRESTRICTING = {
   notices: 'webhook_url webhook_format webhook_token webhook_proxy smtp_url mail_from mail_to',
   oidc: 'issuer client_id client_secret client_auth_method console_url proxy scopes',
   'oidc.roles': 'administrator ca_operations ca_ra auditor',
+  // The feature's own `reloadErrors` guards `claims`.
+  'tokens.*': 'issuer audience jwks_url jwks_file proxy names claims',
   log: 'level',
 };
 

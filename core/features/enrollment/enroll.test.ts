@@ -8,14 +8,14 @@ import { throttleOf } from '../../runtime/throttle.ts';
 import { Client, type Reply, read } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { accepted, refused } from '../../testing/expect.ts';
-import { POLICY, plainIssue, Rig } from '../../testing/rig.ts';
+import { POLICY, Rig } from '../../testing/rig.ts';
 import type { OrderRules } from '../acme/contract/rules.ts';
 import { ACME_LIMITS } from '../acme/limits.ts';
 import { boundClient, KID } from '../acme/testing/eab-key.ts';
-import type { IssueAnswer, IssueRequest } from '../ca/issuance.ts';
-import type { Credential } from './contract.ts';
 import {
+  auditText,
   command,
+  count,
   enroll,
   enrollCommand,
   enrolled,
@@ -23,44 +23,17 @@ import {
   holding,
   password,
   refuses,
+  slowly,
   specOf,
-  type Wanted,
 } from './testing/device.ts';
 
 const [CA] = POLICY.cas;
 const SINGLE = { isShared: false };
-let requests = 1000;
+let requests = 5000;
 
 function rigWith(rules: Partial<OrderRules>): Rig {
   const none = { excluded: {}, bindings: new Map(), accounts: new Map() };
   return grant(new Rig({ policy: { rules: { ...none, ...rules } } }));
-}
-
-/** Starts an enrollment whose signer answers only when the returned function is called. */
-function slowly(
-  rig: Rig,
-  credential: Credential,
-  wanted?: Wanted,
-): (answer?: IssueAnswer) => Reply {
-  const request = ++requests;
-  const asked: IssueRequest[] = [];
-  rig.issuer = (each) => void asked.push(each);
-  rig.submit({ kind: 'command', request, command: enrollCommand(credential, wanted) });
-  rig.issuer = plainIssue;
-  return (result = plainIssue(asked[0]!)) => {
-    rig.submit({ kind: 'issued', ...asked[0]!, result });
-    return read(rig.response(request)!);
-  };
-}
-
-function count(rig: Rig, kind: string): number {
-  return rig.select({ kind, limit: 1000 }).length;
-}
-
-function auditText(rig: Rig): string {
-  return rig.effects
-    .flatMap((each) => (each.kind === 'audited' ? each.passage.lines : []))
-    .join('\n');
 }
 
 test('the account, the use of its key, the certificate and the audit lines are one commit', () => {

@@ -71,7 +71,8 @@ export function namesFor(
 /** Checks the registered claims (§4.1), and returns `sub`. */
 function validSubject(rule: TokenRule, claims: JsonObject, nowSecs: number): string {
   const { iss, aud, exp, nbf = 0, sub } = claims;
-  const { clockToleranceSecs: tolerance, subjectCharacters } = ENROLLMENT_LIMITS;
+  const tolerance = ENROLLMENT_LIMITS.clockToleranceSecs;
+  const maxLength = ENROLLMENT_LIMITS.subjectCharacters;
   const invalid = (claim: string, reason: string, expected?: Json) =>
     claimProblem(401, claims, claim, reason, expected);
   if (iss !== rule.issuer) throw invalid('iss', 'must be the configured issuer', rule.issuer);
@@ -84,8 +85,8 @@ function validSubject(rule: TokenRule, claims: JsonObject, nowSecs: number): str
     throw invalid('nbf', 'shows that it is not valid yet; check the clocks');
   }
   const isText = typeof sub === 'string' && /^[^\p{Cc}\p{Cs}]+$/u.test(sub);
-  if (isText && sub.length <= subjectCharacters) return sub;
-  throw invalid('sub', `must be a line of at most ${subjectCharacters} characters`);
+  if (isText && sub.length <= maxLength) return sub;
+  throw invalid('sub', `must be a line of at most ${maxLength} characters`);
 }
 
 function claimProblem(

@@ -121,17 +121,12 @@ test('a request without a password gets a challenge without a body', async () =>
   assert.equal([status, headers['www-authenticate'], body], [401, 'Basic realm="est"', '']);
 });
 
-test('only Basic authentication with an EAB key enrolls', async () => {
+test('without [tokens], only Basic authentication with an EAB key enrolls', async () => {
   const basic = (credentials: string) => `Basic ${Buffer.from(credentials).toString('base64')}`;
   const post = (authorization: string) =>
     send(node, 'simpleenroll', { headers: { authorization } }, base64(DER));
-  const malformed = [
-    'Basic',
-    'Basic !',
-    basic('no colon'),
-    basic(':secret'),
-    basic(shared.auth).replace('Basic', 'Bearer'),
-  ];
+  const malformed = ['Basic', 'Basic !', basic('no colon'), basic(':secret'), 'Digest a'];
+  refused(await post(basic(shared.auth).replace('Basic', 'Bearer')), 401, /accepts no tokens/);
   for (const header of malformed) refused(await post(header), 401, /HTTP Basic/);
   for (const auth of [`${shared.auth}x`, `${shared.kid}:`, `${shared.kid}:${'é'.repeat(43)}`]) {
     refused(await post(basic(auth)), 401, /wrong user name or password/);

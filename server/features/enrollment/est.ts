@@ -124,7 +124,7 @@ async function enroll(
   if ('status' in credential) return credential;
   if (typeof body !== 'string')
     return errorResponse(400, 'send the CSR in base64 or PEM', 'badCSR');
-  const csr = readCsr(body, credential);
+  const csr = readCsr(body, credential.type);
   if (!csr.ok) return errorResponse(400, csr.reason, 'badCSR');
   request.names = csr.value.identifiers;
   const config = options.config();

@@ -54,12 +54,12 @@ export function readClientCertificate({ socket }: IncomingMessage): Credential |
 }
 
 /** Only the key and the names count. */
-export function readCsr(body: string, { type }: Credential): Reading<DirectCommand> {
+export function readCsr(body: string, credential: Credential['type']): Reading<DirectCommand> {
   const der = findCsr(toUtf8(body));
   if (!der.ok) return der;
   const csr = readManualCsr(der.value);
   if (!csr.ok) return csr;
-  const names = (type === 'token' ? altNamesIn : hostsIn)(csr.value);
+  const names = (credential === 'token' ? altNamesIn : hostsIn)(csr.value);
   if (!names.ok) return names;
   const { spkiHash, thumbprint, keyType } = csr.value;
   const key = { spkiHash, thumbprint, keyType };

@@ -10,6 +10,7 @@ import { parseTaggedTarget } from '../../../core/features/acme/records/creator.t
 import { readSerialEntry } from '../../../core/features/acme/records/serial-entry.ts';
 import { parseOuter, parsePayload } from '../../../core/features/acme/web/jws.ts';
 import { CHAIN_LABEL } from '../../../core/features/ca/files.ts';
+import { readTemplate } from '../../../core/features/enrollment/name-template.ts';
 import { parseOrderName, readLogged } from '../../../core/features/issuance-log/rows.ts';
 import { readTrustAnchorId } from '../../../core/features/issuance-log/trust-anchor.ts';
 import { fromHex, fromUtf8, toBase64Url, toUtf8 } from '../../../core/lib/bytes.ts';
@@ -100,7 +101,8 @@ const HASH = `${'A'.repeat(43)}=`;
 export const TEXT_PARSERS: readonly Parser[] = [
   text('PEM', fromPem, PEM),
   utf8('pasted CSR', (bytes) => findCsr(bytes).ok || 'none', PEM),
-  text('CSR over EST', (body) => readCsr(body).ok || 'none', PEM),
+  text('CSR over EST', (body) => readCsr(body, 'token').ok || 'none', PEM),
+  text('name template', readTemplate, 'uri:a://«b.»test«/{c}»/«d»{«e:»f:path}'),
   utf8('CSR of a subordinate CA', (bytes) => readRequest(bytes).ok || 'none', PEM),
   text('hex', fromHex, '«00»'),
   text('time', parseTime, '2026-01-01T00:00:00.«0»Z'),

@@ -1,4 +1,4 @@
-// Enrolls and renews as a device does, on a `Rig`.
+// Enrolls and renews as a device or a workload does, on a `Rig`.
 
 import * as assert from 'uvu/assert';
 import { toBase64Url } from '../../../lib/bytes.ts';
@@ -6,13 +6,15 @@ import type { Identifier } from '../../../lib/names/identifier.ts';
 import type { Command } from '../../../modules.ts';
 import { type Reply, read } from '../../../testing/client.ts';
 import { accepted } from '../../../testing/expect.ts';
-import { encodeCsr, PRIMITIVES, type Rig } from '../../../testing/rig.ts';
+import { encodeCsr, PRIMITIVES, plainIssue, type Rig } from '../../../testing/rig.ts';
 import type { NewEabKey } from '../../acme/accounts/commands.ts';
 import { certificateSpec } from '../../acme/records/records.ts';
 import { createKey, KID, SECRET } from '../../acme/testing/eab-key.ts';
+import type { IssueAnswer, IssueRequest } from '../../ca/issuance.ts';
 import { type Credential, passwordCredential } from '../contract.ts';
 
 export const PASSWORD: string = toBase64Url(SECRET);
+let requests = 1000;
 
 export interface Wanted {
   readonly names?: readonly string[];
@@ -78,4 +80,31 @@ export function specOf(rig: Rig, { body }: Reply): ReturnType<typeof certificate
 
 export function command(rig: Rig, sent: Command): Reply {
   return accepted(read(rig.administer(sent)!));
+}
+
+/** Starts an enrollment whose signer answers only when the returned function is called. */
+export function slowly(
+  rig: Rig,
+  credential: Credential,
+  wanted?: Wanted,
+): (answer?: IssueAnswer) => Reply {
+  const request = ++requests;
+  const asked: IssueRequest[] = [];
+  rig.issuer = (each) => void asked.push(each);
+  rig.submit({ kind: 'command', request, command: enrollCommand(credential, wanted) });
+  rig.issuer = plainIssue;
+  return (result = plainIssue(asked[0]!)) => {
+    rig.submit({ kind: 'issued', ...asked[0]!, result });
+    return read(rig.response(request)!);
+  };
+}
+
+export function count(rig: Rig, kind: string): number {
+  return rig.select({ kind, limit: 1000 }).length;
+}
+
+export function auditText(rig: Rig): string {
+  return rig.effects
+    .flatMap((each) => (each.kind === 'audited' ? each.passage.lines : []))
+    .join('\n');
 }

@@ -186,7 +186,10 @@ async function unrenewedAmong(
     const serials = candidates.slice(at, at + LONG_LIST);
     const records = await loadRecords(reader, 'certificate', serials);
     // Keeping the candidates' order, which is by expiry, makes the result cheap to sort.
-    const ordered = serials.flatMap((serial) => records.get(serial) ?? []);
+    const ordered = serials
+      .flatMap((serial) => records.get(serial) ?? [])
+      // A job or a pod leaves its certificate to expire.
+      .filter((record) => workloadOf(record) === undefined);
     const valid = ordered.filter((record) => certificateSpec(record).notAfterMs > nowMs);
     const expired = ordered.filter((record) => certificateSpec(record).notAfterMs <= nowMs);
     const left = [
@@ -219,16 +222,12 @@ async function classify(
       notAfterMs,
       renewal: isExpired ? 'missed' : 'overdue',
       sinceMs: isExpired ? notAfterMs : overdueFromMs(notBeforeMs, notAfterMs),
-      needsRenewal: !isLeftToExpire(record) && !isClosed(accounts.get(account)) && !isLastOfOrder,
+      // Akamu renews its own certificates, and leaves one behind when a node or a name is removed.
+      needsRenewal: account !== SERVER && !isClosed(accounts.get(account)) && !isLastOfOrder,
       orderEndMs,
       ...namedAs(record),
     };
   });
-}
-
-/** Akamu leaves one of its own behind when a node or a name is removed, and so does each job or pod. */
-function isLeftToExpire(certificate: StoredRecord): boolean {
-  return certificateSpec(certificate).account === SERVER || workloadOf(certificate) !== undefined;
 }
 
 /** A manually issued certificate has no account, and still needs renewing. */

@@ -1,0 +1,180 @@
+import * as fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import type { Json, JsonObject } from '../../lib/json.ts';
+import { runs } from '../../testing/property-runs.ts';
+import { fillTemplate, type NameTemplate, readTemplate } from './name-template.ts';
+
+function template(text: string): NameTemplate {
+  const reading = readTemplate(text);
+  if (!reading.ok) throw new Error(`${text} must be valid: ${reading.reason}`);
+  return reading.value;
+}
+
+function filled(text: string, claims: JsonObject): string {
+  const reading = fillTemplate(template(text), claims);
+  return reading.ok ? reading.value.value : `refused: ${reading.claim} ${reading.reason}`;
+}
+
+test('a template must fix the domain, and keep its claims apart', () => {
+  const invalid = {
+    'start with': [
+      '{a}.example.test',
+      'ip:10.0.0.{a}',
+      'cn:{a}',
+      'upn:{a}@example.test',
+      'DNS:a.b',
+    ],
+    'fixed domain': [
+      ...['dns:{a}', 'dns:web.{a}', 'dns:web.x{a}', 'dns:*.{a}.test', 'dns:{a}.Example.test'],
+      ...['dns:{}.test', 'dns:{a.test', 'dns:a}.test', 'dns:{{a}}.test', 'dns:{ a }.test'],
+      ...['uri:{a}', 'uri:spiffe://{a}/x', 'uri:spiffe://a.test{a}', 'uri:spiffe://{a}.test/x'],
+      ...['uri:{a}://a.test/x', 'uri:https://a.test/?q={a}', 'uri:urn:x:{a}', 'uri:a://u@b/{a}'],
+      ...['email:{a}', 'email:x@{a}', 'email:x@{a}.test', 'email:{a:user}'],
+    ],
+    'only a URI': [
+      ...[
+        'dns:{a:path}.test',
+        'email:{a:path}@a.test',
+        'uri:a://b/{a:user}',
+        'uri:a://b/{a:lower}',
+      ],
+      'uri:a://b/{a:path}/x/{b:path}',
+    ],
+    'two claims': [
+      'dns:{a}-{b}.test',
+      'dns:{a}{b}.test',
+      'uri:a://b/{a}.{b}',
+      'email:{a}.{b}@a.test',
+    ],
+    '"': ['dns:{a}..test', 'dns:{a}.1', 'uri:spiffe://a.test/{a}/', 'uri:a://b/../{a}'],
+  };
+  for (const [reason, texts] of Object.entries(invalid)) {
+    for (const text of texts) {
+      const reading = readTemplate(text);
+      assert.ok(
+        !reading.ok && reading.reason.includes(reason),
+        `${text}: ${JSON.stringify(reading)}`,
+      );
+    }
+  }
+});
+
+test('a value that does not fit is refused, and never repaired', () => {
+  const unfit: { [text: string]: Json[] } = {
+    'dns:{a}.example.test': ['a.b', 'Web', '*', 'a_b', 'a b', 'a\n', 'ü', '\u212a', '{a}'],
+    'uri:spiffe://example.test/{a}': ['a/b', '.', '..', '...', '%2f', 'a?b', 'a#b', 'a:b', 'a\n'],
+    'uri:spiffe://example.test/{a:path}': ['/a', 'a/', 'a//b', 'a/../b', 'a/./b', 'a\\b'],
+    'email:{a}@example.test': ['a@evil.test', 'a+b', '"a"', 'a,b'],
+    'email:{a:user}@example.test': [
+      ...['a', 'a@evil.test', 'a@x.example.test', 'a@Example.test', 'a@example.test.evil.test'],
+      ...['a@evil.test@example.test', '@example.test'],
+    ],
+  };
+  for (const [text, values] of Object.entries(unfit)) {
+    for (const a of [...values, '', null, true, 1.5, 2 ** 53, {}, [], ['a', 'b'], ['a', null]]) {
+      assert.match(filled(text, { a }), /^refused: a must /, `${text} with ${JSON.stringify(a)}`);
+    }
+    assert.match(filled(text, {}), 'must have exactly one value');
+  }
+  assert.match(filled('dns:{a}.test', { a: 'a'.repeat(64) }), 'not a valid DNS name');
+  assert.match(filled('dns:{constructor}.test', {}), 'must have exactly one value');
+});
+
+test('a value is copied as it is, also from a number or a nested claim', () => {
+  const claims = {
+    id: 42,
+    repo: 'Acme/web.app',
+    'k8s.io': { ns: 'prod' },
+    'https://a.test/t': 'x',
+  };
+  assert.is(filled('dns:p{id}.{k8s.io.ns}.svc', claims), 'p42.prod.svc');
+  assert.is(filled('uri:a://b/{repo:path}/{https://a.test/t}', claims), 'a://b/Acme/web.app/x');
+});
+
+test('an email address counts only if it is verified', () => {
+  const name = (more: JsonObject) =>
+    filled('email:{email:user}@example.test', { email: 'A.b@example.test', ...more });
+  assert.is(name({ email_verified: true }), 'A.b@example.test');
+  for (const more of [{}, { email_verified: false }, { email_verified: 'false' }]) {
+    assert.match(name(more), 'must be one verified address');
+  }
+});
+
+// With few characters, values often imitate the separators and each other.
+const text = (characters: string, minLength = 0) =>
+  fc.string({ unit: fc.constantFrom(...characters), minLength, maxLength: 4 });
+
+/** Any valid template with the claims a, b and c. */
+const templates = fc
+  .oneof(
+    shape('dns:', 'x-.', ['', '', ''], '.example.test'),
+    shape('uri:spiffe://example.test/', 'x-./', ['', '', ':path'], ''),
+    shape('email:', 'x-.', ['', ':user'], '@example.test'),
+  )
+  .filter((written) => readTemplate(written).ok);
+
+function shape(start: string, characters: string, modifiers: readonly string[], end: string) {
+  const part = fc.tuple(text(characters), fc.constantFrom(...modifiers));
+  return fc
+    .tuple(fc.array(part, { minLength: 1, maxLength: 3 }), text(characters))
+    .map(([parts, last]) => {
+      const inner = parts.map(([before, modifier], at) => `${before}{${'abc'[at]}${modifier}}`);
+      return start + inner.join('') + last + end;
+    });
+}
+
+const value = fc.oneof(
+  { arbitrary: text('xy', 1), weight: 6 },
+  { arbitrary: text('x-./', 1), weight: 3 },
+  fc
+    .tuple(text('x.@', 1), fc.constantFrom('@example.test', '@evil.test'))
+    .map((each) => each.join('')),
+  text('xX./@:?#%*\\\n\u0000\u212a{}'),
+  fc.jsonValue({ maxDepth: 1 }) as fc.Arbitrary<Json>,
+);
+
+test('whatever the claims, a name has the structure of its template', () => {
+  let issued = 0;
+  const claims = fc.record({ a: value, b: value, c: value });
+  const law = fc.property(templates, claims, (written, sent) => {
+    const name = fillTemplate(template(written), sent);
+    if (!name.ok) return;
+    issued++;
+    const outline = written.slice(written.indexOf(':') + 1);
+    const pattern = outline
+      .replace(/\./g, '\\.')
+      .replace(/\{\w:path\}/, '[\\w./-]+')
+      .replace(/\{\w(?::user)?\}/g, written.startsWith('dns:') ? '[a-z0-9-]+' : '[\\w.-]+');
+    assert.ok(written.startsWith(`${name.value.type}:`));
+    assert.match(name.value.value, new RegExp(`^${pattern}$`));
+    assert.not.match(name.value.value, /\/\.{1,2}(?:\/|$)|[^:]\/\//);
+  });
+  fc.assert(law, runs(2_000));
+  assert.ok(issued > 0, 'some claims must fit');
+});
+
+test('within one template, different values never give the same name', () => {
+  const plain = ['x', 'X', '-', '.', 'x.x', 'x-x', 'x/x', 'x/', 'x/x/x', 'x@example.test'];
+  const law = fc.property(
+    templates,
+    fc.array(text('x-./', 1), { maxLength: 2 }),
+    (written, more) => {
+      const parsed = template(written);
+      const values = [...new Set([...plain, ...more])];
+      const combinations = parsed.placeholders.reduce<readonly JsonObject[]>(
+        (all, { claim }) =>
+          all.flatMap((some) => values.map((each) => ({ ...some, [claim]: each }))),
+        [{}],
+      );
+      const names = combinations.flatMap((claims) => {
+        const name = fillTemplate(parsed, claims);
+        return name.ok ? name.value.value : [];
+      });
+      assert.is(new Set(names).size, names.length);
+    },
+  );
+  fc.assert(law, runs(150));
+});
+
+test.run();

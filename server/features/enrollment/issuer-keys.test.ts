@@ -1,0 +1,159 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { withProxy } from '../../../io/http/testing/proxy.ts';
+import { tempDir } from '../../../io/testing/temp-dir.ts';
+import type { Config } from '../../config/config.ts';
+import { IssuerKeys, MAX_AGE_MS, MIN_PAUSE_MS } from './issuer-keys.ts';
+import type { TokenConfig } from './settings.ts';
+import { Issuer, IssuerKey } from './testing/issuer.ts';
+import { verifyToken } from './token.ts';
+
+const DISCOVERY = '/.well-known/openid-configuration';
+
+async function setUp(more: Partial<TokenConfig> = {}) {
+  const issuer = await new Issuer().start();
+  const clock = { ms: 0 };
+  const keys = new IssuerKeys(
+    () => ({}) as never,
+    () => clock.ms,
+  );
+  const section = { issuer: issuer.url, ...more } as TokenConfig;
+  /** The status, and the reason that operators get. */
+  const verify = async (token = issuer.token(), own = section): Promise<string> => {
+    const result = await verifyToken(token, own, keys);
+    return 'status' in result ? `${result.status} ${result.explanation ?? result.body}` : 'valid';
+  };
+  return { issuer, clock, keys, section, verify };
+}
+
+test('unknown keys and forged tokens cause one fetch for each pause, however many arrive', async () => {
+  const { issuer, clock, verify } = await setUp();
+  const flood = async () => {
+    const forged = (_: unknown, at: number) =>
+      new IssuerKey(at % 2 ? `unknown-${at}` : 'first').sign(issuer.claims());
+    const results = await Promise.all(
+      Array.from({ length: 20 }, forged).map((each) => verify(each)),
+    );
+    for (const result of results) assert.match(result, /^401 the token's (?:"kid"|signature)/);
+  };
+  for (const [ms, fetches] of [
+    [0, 1],
+    [MIN_PAUSE_MS - 1, 1],
+    [MIN_PAUSE_MS, 2],
+  ] as const) {
+    clock.ms = ms;
+    await flood();
+    assert.is(issuer.requests.length, 2 * fetches);
+  }
+  assert.is(await verify(), 'valid');
+});
+
+test("another issuer's token causes no fetch", async () => {
+  const { issuer, verify } = await setUp();
+  assert.match(
+    await verify(issuer.token({ iss: 'https://b.test' })),
+    /^401 .*got "https:..b.test"/,
+  );
+  assert.equal(issuer.requests, []);
+});
+
+test('a new key works after the pause, even under the same ID, and the old one then stops', async () => {
+  const { issuer, clock, verify } = await setUp();
+  for (const kid of ['second', 'second']) {
+    const old = issuer.token();
+    assert.is(await verify(old), 'valid');
+    issuer.keys = [new IssuerKey(kid)];
+    clock.ms += MIN_PAUSE_MS;
+    assert.is(await verify(), 'valid');
+    assert.match(await verify(old), /^401/);
+  }
+});
+
+test('a withdrawn key stops working, even if no token has the new one', async () => {
+  const { issuer, clock, verify } = await setUp();
+  const old = issuer.token();
+  assert.is(await verify(old), 'valid');
+  issuer.keys = [new IssuerKey('second')];
+  clock.ms = MAX_AGE_MS;
+  assert.match(await verify(old), /^401/);
+});
+
+test('in an outage, known keys work for a while, and the issuer is not flooded', async () => {
+  const { issuer, clock, verify } = await setUp();
+  assert.is(await verify(), 'valid');
+  issuer.responses.set(DISCOVERY, 500);
+  clock.ms = MAX_AGE_MS - 1;
+  assert.match(await verify(new IssuerKey('second').sign(issuer.claims())), /^503 .*HTTP 500/);
+  assert.is(await verify(), 'valid');
+  clock.ms = MAX_AGE_MS;
+  for (const _ of [1, 2, 3]) assert.match(await verify(), /^503/);
+  assert.is(issuer.requests.length, 3);
+  issuer.responses.clear();
+  clock.ms += MIN_PAUSE_MS;
+  assert.is(await verify(), 'valid');
+});
+
+test('any response but a key set is an outage, and no redirect is followed', async () => {
+  const { issuer, clock, verify } = await setUp();
+  for (const [path, response, reason] of [
+    [
+      DISCOVERY,
+      { issuer: 'https://b.test', jwks_uri: `${issuer.url}/jwks` },
+      'is for "https://b.test"',
+    ],
+    [DISCOVERY, { issuer: issuer.url }, 'has no jwks_uri'],
+    [DISCOVERY, { issuer: issuer.url, jwks_uri: 'http://keys.invalid/' }, 'does not use HTTPS'],
+    [DISCOVERY, 302, 'HTTP 302'],
+    ['/jwks', '<html>', 'did not return a JSON object'],
+    ['/jwks', { keys: [] }, 'has no JSON Web Key Set'],
+    ['/jwks', { keys: [null] }, 'has no JSON Web Key Set'],
+    ['/jwks', ' '.repeat(2 ** 20 + 1), 'larger than 1 MiB'],
+  ] as const) {
+    issuer.responses.clear();
+    issuer.responses.set(path, response);
+    clock.ms += MIN_PAUSE_MS;
+    assert.match(await verify(), new RegExp(`^503 .*${reason}`));
+  }
+  assert.not.ok(issuer.requests.includes('/elsewhere'));
+});
+
+test('a reload keeps the keys, unless their source has changed', async () => {
+  const { issuer, keys, section, verify } = await setUp();
+  const reload = (own: TokenConfig) => {
+    keys.configure({ tokens: new Map([['ci', own]]) } as unknown as Config);
+    return verify(undefined, own);
+  };
+  assert.is(await verify(), 'valid');
+  assert.is(await reload({ ...section, audience: 'other' }), 'valid');
+  assert.is(await reload({ ...section, jwksUrl: `${issuer.url}/jwks` }), 'valid');
+  assert.equal(issuer.requests, [DISCOVERY, '/jwks', '/jwks']);
+});
+
+test('a change to the file applies at once, however it was saved', async () => {
+  const jwksFile = join(tempDir(), 'jwks.json');
+  const { issuer, verify } = await setUp({ jwksFile });
+  assert.match(await verify(), /^503 .*no such file/);
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    const old = issuer.token();
+    issuer.keys = [new IssuerKey(encoding)];
+    writeFileSync(jwksFile, `\ufeff${JSON.stringify(issuer.jwks)}\r\n`, encoding);
+    assert.equal([await verify(), (await verify(old)).slice(0, 3)], ['valid', '401']);
+  }
+  assert.equal(issuer.requests, []);
+});
+
+test("HTTPS goes through the section's proxy, with the node's trust", () =>
+  withProxy(async ({ urlWith, tls, seen }) => {
+    const fetchBy = async (proxy: string, trust = tls) => {
+      const section = { issuer: 'a', jwksUrl: 'https://localhost/keys', proxy } as TokenConfig;
+      return String(await new IssuerKeys(trust).latest(section));
+    };
+    assert.match(await fetchBy(urlWith('wrong')), '(HTTP 407); check proxy in [tokens]');
+    assert.match(await fetchBy(urlWith('right'), () => ({}) as never), /certificate/);
+    assert.match(await fetchBy(urlWith('right')), 'did not return a JSON object');
+    assert.equal(seen.slice(-2), ['CONNECT localhost:443', 'GET localhost/keys']);
+  }));
+
+test.run();

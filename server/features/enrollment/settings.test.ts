@@ -1,0 +1,138 @@
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { comparedText } from '../../config/compared-text.ts';
+import { fingerprints } from '../../config/fingerprints.ts';
+import type { LoadedConfig } from '../../config/load.ts';
+import { reloadChanges, reloadErrors } from '../../config/reload.ts';
+import { collectWarnings } from '../../config/warnings.ts';
+import { readConfig } from '../../testing/config.ts';
+import { joinedConfig } from '../cluster/joined-config.ts';
+import { sharedSettings } from '../cluster/shared-settings.ts';
+import { PROFILE, section } from './testing/issuer.ts';
+
+const ISSUER = 'https://issuer.test';
+const GOOD = section(ISSUER);
+
+function read(text: string) {
+  return readConfig(`est_listen_addr = "127.0.0.1:9443"\n${PROFILE}${text}`, 'akamu.toml');
+}
+
+function errors(text: string): string {
+  const result = read(text);
+  return result.ok ? '' : result.errors.map(({ message, fix }) => `${message}: ${fix}`).join('\n');
+}
+
+function loaded(text: string): LoadedConfig {
+  const result = read(text);
+  assert.ok(result.ok, errors(text));
+  return { ...result, file: 'akamu.toml', text: PROFILE + text };
+}
+
+test('a dangerous or useless section is refused', () => {
+  const names = (...templates: string[]) =>
+    GOOD.replace(/^names.*/m, `names = ${JSON.stringify(templates)}`);
+  for (const [text, error] of [
+    [section(ISSUER, '', ''), 'every token of this issuer could enroll'],
+    [GOOD.replace(/^claims.*/m, ''), 'claims'],
+    [GOOD.replace(/^audience.*/m, ''), 'audience'],
+    [GOOD.replace('hidden-audience', ''), 'audience'],
+    [section(ISSUER, '', 'owner = ""'), 'owner'],
+    [section(ISSUER, '', 'a.io.namespace = "prod"'), 'put it in quotes'],
+    [GOOD.replace('tokens.ci', 'tokens.cd'), 'there is no profile "cd"'],
+    [section('http://issuer.test'), 'cannot be fetched securely'],
+    [section('issuer.test'), 'cannot be fetched securely'],
+    [section('ftp://127.0.0.1'), 'cannot be fetched securely'],
+    [section(ISSUER, 'jwks_url = "http://10.0.0.1/keys"'), 'cannot be fetched securely'],
+    [section(ISSUER, 'jwks_url = "https://a.test"\njwks_file = "a"'), 'are both set'],
+    [names(), 'has 0 elements'],
+    [names('dns:{a}'), 'fixed domain'],
+    [names('email:{a}@ci.test'), 'has no "email:" pattern'],
+    [names('uri:spiffe://ci.test/{a}', 'uri:https://ci.test/{a}'), 'no other URI'],
+  ] as const) {
+    assert.match(errors(text), error, text);
+  }
+  assert.is(errors(section('kubernetes/serviceaccount', 'jwks_file = "jwks.json"')), '');
+  assert.is(errors(section('http://[::1]:7000')), '');
+});
+
+test('a public issuer needs a numeric ID that no one else can have', () => {
+  const github = 'https://token.actions.githubusercontent.com';
+  const keys = 'jwks_file = "jwks.json"';
+  const weak = [
+    'ref = "main"',
+    'repository_owner = "acme"',
+    'project_path = "a/b"',
+    'actor_id = "1"',
+  ];
+  for (const [issuers, ids] of [
+    [
+      [github, `${github}/`, `${github}/acme`, github.toUpperCase()],
+      ['repository_owner_id', 'repository_id'],
+    ],
+    [
+      ['https://gitlab.com', 'https://gitlab.com.:443/', 'gitlab.com'],
+      ['namespace_id', 'project_id'],
+    ],
+  ] as const) {
+    for (const issuer of issuers) {
+      for (const claims of [...weak, `${ids[0]} = "acme"`]) {
+        assert.match(errors(section(issuer, keys, claims)), `numeric ${ids.join(' or ')}`);
+      }
+      for (const id of ids) assert.is(errors(section(issuer, keys, `${id} = "42"`)), '');
+    }
+  }
+  assert.match(errors(section(github, '', 'project_id = "42"')), 'repository_id');
+  assert.is(errors(section('https://gitlab.com.example.test', '', weak[0])), '');
+});
+
+test('a section without the EST listener gets a warning', () => {
+  const withEst = loaded(GOOD);
+  const without = { ...withEst, config: { ...withEst.config, estListenAddr: undefined } };
+  assert.match(JSON.stringify(collectWarnings(without)), 'accepts no tokens');
+  assert.not.match(JSON.stringify(collectWarnings(withEst)), 'accepts no tokens');
+});
+
+test('a reload applies every change, except that it never drops a required claim', () => {
+  const { config } = loaded(section(ISSUER, '', 'owner = "1", ref = "main"'));
+  const truncated = `${GOOD.replace(/^claims.*/m, '')}[tokens.ci.claims]\nowner = "1"\n`;
+  for (const text of [truncated, section(ISSUER, '', 'owner = "1", other = "main"')]) {
+    const [error] = reloadErrors(config, loaded(text));
+    assert.is(error?.message, 'deleting the claim "ref" would lift a restriction');
+  }
+  for (const text of ['', section('https://b.test', '', 'owner = "2", ref = "x", more = "y"')]) {
+    const next = loaded(text);
+    assert.equal(reloadErrors(config, next), []);
+    const { changed, needRestart } = reloadChanges(config, next.config);
+    assert.equal([changed, needRestart], [['tokens'], []]);
+  }
+});
+
+test('nodes compare their sections, but not their files and proxies', () => {
+  const differing = (a: string, b: string) => {
+    const [ours, theirs] = [a, b].map((text) =>
+      fingerprints(loaded(text).config, new Uint8Array(32)),
+    );
+    return Object.keys(ours!).filter((name) => ours![name] !== theirs![name]);
+  };
+  assert.equal(differing(GOOD, GOOD.replace('hidden-42', '43')), ['tokens.*.claims']);
+  assert.equal(differing(GOOD, GOOD.replace('{repo:', '{ref:')), ['tokens.*.names']);
+  assert.ok(differing(GOOD, '').includes('tokens'));
+  const own = section(ISSUER, 'jwks_file = "a"\nproxy = "http://a.test"', 'a = "1", b = "2"');
+  assert.equal(differing(own, section(ISSUER, 'jwks_file = "b"', 'b = "2", a = "1"')), []);
+  assert.equal(comparedText(loaded(GOOD).config, 'tokens.*.claims'), [
+    '["owner","hidden-42"] in tokens.ci',
+  ]);
+});
+
+test('a node that joins by URL also takes its keys from a file', () => {
+  const { config } = loaded(section('kubernetes', 'jwks_file = "/etc/jwks.json"'));
+  const route = { url: 'http://192.0.2.1:8082', ownAddress: '192.0.2.2' };
+  const text = joinedConfig({ ...sharedSettings(config), urls: [route.url] }, route);
+  const joined = readConfig(text, 'joined');
+  assert.equal(joined.ok && joined.config.tokens.get('ci'), {
+    ...config.tokens.get('ci'),
+    jwksFile: 'data/tokens/jwks-1.json',
+  });
+});
+
+test.run();

@@ -1,0 +1,192 @@
+// Workloads at a running node, and what its operators see of them.
+
+import { createHmac, randomBytes } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as assert from 'uvu/assert';
+import type { Identifier } from '../../../core/lib/names/identifier.ts';
+import { generateCaKey } from '../../../io/pki/x509/keys.ts';
+import { makeCsr } from '../../../io/pki/x509/make-csr.ts';
+import { runCommand } from '../../cli/testing/command.ts';
+import { fixSuite, singleNode, skipTime } from '../../testing/fixes.ts';
+import type { FileNode } from '../cluster/testing/file-node.ts';
+import { MIN_PAUSE_MS } from './issuer-keys.ts';
+import { akamu, certificatesIn, json, type Reply, send, withEst } from './testing/device.ts';
+import { encode, Issuer, IssuerKey, PROFILE, section } from './testing/issuer.ts';
+
+const test = fixSuite();
+const KEY = generateCaKey('ec:P-256', randomBytes);
+const SPIFFE_ID = 'spiffe://ci.test/acme/web';
+
+async function setUp(more = '', before: (issuer: Issuer) => unknown = () => {}) {
+  const issuer = await new Issuer().start();
+  before(issuer);
+  const node = await withEst(await singleNode(), PROFILE + section(issuer.url, more));
+  const enroll = (token = issuer.token(), names: readonly Identifier[] = [], label = 'ci/') => {
+    const csr = Buffer.from(makeCsr({ key: KEY, names, commonName: 'ignored.ci.test' }));
+    const headers = { authorization: `Bearer ${token}` };
+    return send(node, `${label}simpleenroll`, { headers }, csr.toString('base64'));
+  };
+  return { issuer, node: await node.start(), enroll };
+}
+
+function refused({ status, headers, body }: Reply, wanted: number, reason: RegExp): void {
+  assert.is(status, wanted, body);
+  assert.match(body, reason);
+  assert.not.match(body, /hidden-|127\.0\.0\.1/, 'a response must have no configured value');
+  const challenge = wanted === 401 ? 'Bearer realm="est", error="invalid_token"' : undefined;
+  assert.is(headers['www-authenticate'], challenge);
+}
+
+async function problems(node: FileNode): Promise<readonly string[]> {
+  await node.server.health.refresh();
+  const found = node.server.health.findings.filter(({ severity }) => severity !== 'advice');
+  // These come from the machine, and from a base_url that no client uses.
+  const unrelated = ['disk-low', 'config-blocks-clients'];
+  return found.map(({ code }) => code).filter((code) => !unrelated.includes(code));
+}
+
+test("RFC 8725 §3: only a signature by one of the issuer's keys counts", async () => {
+  const { issuer, enroll } = await setUp();
+  const claims = issuer.claims();
+  const [header, , signature] = issuer.token().split('.');
+  const stranger = new IssuerKey('first');
+  const unsigned = (alg: string) => `${encode({ alg, kid: 'first' })}.${encode(claims)}`;
+  const publicKey = issuer.keys[0]!.publicKey.export({ type: 'spki', format: 'pem' });
+  const mac = createHmac('sha256', publicKey).update(unsigned('HS256')).digest('base64url');
+  for (const [token, reason] of [
+    ['', /not a JWT/],
+    [`"${issuer.token()}"`, /not a JWT/],
+    [`${header}.${encode([])}.${signature}`, /not a JWT/],
+    [`${unsigned('none')}.`, /"alg"/],
+    [`${unsigned('HS256')}.${mac}`, /"alg"/],
+    [`${unsigned('ES256')}.`, /signature is invalid/],
+    [`${header}.${encode(issuer.claims({ repo: 'other' }))}.${signature}`, /signature is invalid/],
+    [stranger.sign(claims, { jwk: stranger.jwk, kid: undefined }), /signature is invalid/],
+    [stranger.sign(claims, { jku: `${issuer.url}/own` }), /signature is invalid/],
+    [issuer.keys[0]!.sign(claims, { crit: ['x'], x: 1 }), /not recognized/],
+    [issuer.token({ iss: 'https://other.test' }), /claim "iss"/],
+    [issuer.token({ aud: 'other' }), /claim "aud"/],
+  ] as const) {
+    refused(await enroll(token), 401, reason);
+  }
+  refused(await enroll(undefined, [], ''), 401, /accepts no tokens/);
+  assert.not.ok(issuer.requests.includes('/own'));
+});
+
+test("a CSR's subject is ignored, and any SAN that the token does not give is refused", async () => {
+  const { enroll } = await setUp();
+  for (const names of [[], [{ type: 'uri', value: SPIFFE_ID }]] as const) {
+    const [certificate] = certificatesIn(await enroll(undefined, names));
+    assert.is(certificate!.subjectAltName, `URI:${SPIFFE_ID}`);
+    assert.not.match(certificate!.subject ?? '', 'ignored');
+  }
+  for (const [type, value, status] of [
+    ['dns', 'a.ci.test', 403],
+    ['ip', '10.0.0.1', 403],
+    ['email', 'a@ci.test', 403],
+    ['upn', 'a@ci.test', 403],
+    ['uri', `${SPIFFE_ID}/more`, 403],
+    ['uri', `${SPIFFE_ID}/../other`, 400],
+    ['dns', 'not a name', 400],
+  ] as const) {
+    refused(await enroll(undefined, [{ type, value }]), status, /send a CSR without SANs/);
+  }
+});
+
+test('the log has the detail of a refusal, no file has a token, and the recording replays', async () => {
+  const { issuer, node, enroll } = await setUp('[debug]\nrecord_dir = "recordings"');
+  const tokens = [issuer.token({ owner: '43' }), issuer.token()];
+  refused(await enroll(tokens[0]), 403, /claim "owner" must have the configured value\n/);
+  certificatesIn(await enroll(tokens[1]));
+  const audit = await akamu(node, 'audit', 'list', '--json', '--limit', '200');
+  await node.stop();
+  const file = join('recordings', readdirSync('recordings')[0]!);
+  const log = node.lines.join('');
+  assert.match(log, /expected \W+hidden-42\W+ got \W+43\W+ subject: repo:acme\/web:main/);
+  for (const text of [log, audit, readFileSync(file, 'utf8')]) {
+    assert.match(text, 'repo:acme/web:main');
+    for (const token of tokens) assert.not.match(text, token.split('.')[2]!);
+  }
+  const replay = await runCommand(['sim', '--capsule', file]);
+  assert.is(replay.code, 0, replay.out + replay.err);
+});
+
+test('operators see the subject as text, and deactivation says what it leaves open', async () => {
+  const { issuer, node, enroll } = await setUp();
+  const sub = 'repo:<b>acme</b>';
+  const serial = certificatesIn(await enroll(issuer.token({ sub })))[0]!.serialNumber.toLowerCase();
+  const { account, enrollment, workload } = await json(node, 'cert', 'show', serial);
+  assert.equal(
+    [enrollment, workload],
+    ['est-token', { profile: 'ci', issuer: issuer.url, subject: sub }],
+  );
+  for (const args of [
+    ['cert', 'show', serial],
+    ['account', 'show', account],
+    ['account', 'list'],
+  ]) {
+    assert.match(await akamu(node, ...args), sub);
+  }
+  const { token } = await json(node, 'operator', 'create', 'jane', '--role', 'administrator');
+  for (const path of [
+    'certificates',
+    `certificates/${serial}`,
+    'accounts',
+    `accounts/${account}`,
+  ]) {
+    const headers = { Authorization: `Bearer ${token}` };
+    const page = await (await fetch(`${node.url}/admin/ui/${path}`, { headers })).text();
+    assert.match(page, 'repo:&lt;b&gt;acme', path);
+    assert.not.match(page, sub);
+  }
+  assert.match(
+    (await akamu(node, 'account', 'deactivate', account)).replace(/\s+/g, ' '),
+    `The subject "${sub}" can never enroll with the profile "ci" again. Other subjects, such as another branch, may still get the same names.`,
+  );
+  refused(await enroll(issuer.token({ sub })), 403, /is deactivated/);
+  certificatesIn(await enroll());
+});
+
+test('a certificate from a token is never overdue or missed', async () => {
+  const { node, enroll } = await setUp();
+  certificatesIn(await enroll());
+  for (const minutes of [55, 10]) {
+    skipTime(minutes * 60_000);
+    assert.equal(await problems(node), []);
+    const { overdue, missed } = await json(node, 'stats');
+    assert.equal([overdue, missed], [0, 0]);
+    const metrics = await (await fetch(`${node.url}/metrics`)).text();
+    assert.match(metrics, /^akamu_certificates_renewal_overdue 0$/m);
+  }
+});
+
+test('an outage of the issuer gives 503 and a finding, and the node stays ready', async () => {
+  const { issuer, node, enroll } = await setUp('', ({ responses }) => responses.set('/jwks', 500));
+  const reply = await enroll();
+  refused(reply, 503, /keys of the token's issuer are unavailable; try again/);
+  assert.ok(reply.headers['retry-after']);
+  assert.equal(await problems(node), ['token-keys-unavailable']);
+  assert.match(node.lines.join(''), '/jwks returned HTTP 500');
+  assert.is((await fetch(`${node.url}/readyz`)).status, 200);
+  issuer.responses.clear();
+  skipTime(MIN_PAUSE_MS);
+  assert.equal(await problems(node), []);
+  certificatesIn(await enroll());
+});
+
+test('a missing key file fails `config check`, but not a start, and a reload can fix it', async () => {
+  const { node, enroll } = await setUp('jwks_file = "missing.json"');
+  const { code, out, err } = await node.run('config', 'check');
+  assert.ok(code !== 0 && /missing\.json: no such file/.test(out + err), out + err);
+  refused(await enroll(), 503, /unavailable/);
+  assert.equal(await problems(node), ['token-keys-unavailable']);
+  node.edit((text) => text.replace(/^jwks_file.*/m, ''));
+  await akamu(node, 'reload');
+  certificatesIn(await enroll());
+  node.edit((text) => text.replace('hidden-42', 'hidden-43'));
+  await akamu(node, 'reload');
+  refused(await enroll(), 403, /claim "owner"/);
+});
+
+test.run();
