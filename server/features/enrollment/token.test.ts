@@ -150,9 +150,9 @@ test('operators see the subject as text, and deactivation says what it leaves op
 
 test('a certificate from a token is never overdue or missed', async () => {
   const { node, enroll } = await setUp();
-  certificatesIn(await enroll());
-  for (const minutes of [55, 10]) {
-    skipTime(minutes * 60_000);
+  const expiryMs = Date.parse(certificatesIn(await enroll())[0]!.validTo);
+  for (const minutes of [-5, 5]) {
+    skipTime(expiryMs + minutes * 60_000 - Date.now());
     assert.equal(await problems(node), []);
     const { overdue, missed } = await json(node, 'stats');
     assert.equal([overdue, missed], [0, 0]);
