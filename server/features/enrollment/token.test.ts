@@ -128,6 +128,10 @@ test('operators see the subject as text, and deactivation says what it leaves op
   ]) {
     assert.match(await akamu(node, ...args), sub);
   }
+  assert.match(
+    (await akamu(node, 'audit', 'list', '--type', 'certificate')).replace(/\s+/g, ' '),
+    `account ${account} was granted ${SPIFFE_ID} by a token for ${sub}`,
+  );
   const { token } = await json(node, 'operator', 'create', 'jane', '--role', 'administrator');
   for (const path of [
     'certificates',
