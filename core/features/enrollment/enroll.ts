@@ -27,7 +27,7 @@ import { authenticate, type Proof } from './authenticate.ts';
 import type { EnrollCommand, RefusalDetails } from './contract.ts';
 import { areSameNames, type Holder, holderFor } from './holder.ts';
 import { issuerFor } from './label.ts';
-import { namesFor, TokenProblem } from './token.ts';
+import { explainRefusal, namesFor } from './token.ts';
 
 /** By the type of a problem, or else by its HTTP status. Any other is a denial. */
 const CODES = new Map<ProblemType | number, Refusal['code']>([
@@ -59,7 +59,7 @@ export function enroll(tx: Transaction, sent: EnrollCommand) {
   } catch (error) {
     // Anything but a Problem, such as a cache miss, is for the runtime.
     if (!(error instanceof Problem)) throw error;
-    return refusalFor(error, isAuthenticated);
+    return refusalFor(error, sent, isAuthenticated);
   }
 }
 
@@ -132,14 +132,18 @@ function store(tx: Transaction, command: EnrollCommand, holder: Holder, signed: 
 }
 
 /** It is not audited here, because a device may retry without end. The host reports a sample. */
-function refusalFor(error: Problem, isAuthenticated: boolean): Refusal {
+function refusalFor(
+  error: Problem,
+  { credential }: EnrollCommand,
+  isAuthenticated: boolean,
+): Refusal {
   const { type, status, message, extras } = error;
   const retryAfter = extras.headers?.['Retry-After'];
   const details: RefusalDetails = {
     problem: type,
     isAuthenticated,
     ...(retryAfter && { retryAfter }),
-    ...(error instanceof TokenProblem && { explanation: error.explanation }),
+    ...(credential.type === 'token' && { explanation: explainRefusal(error, credential.claims) }),
   };
   return refusal(CODES.get(type) ?? CODES.get(status) ?? 'permission_denied', message, '', details);
 }

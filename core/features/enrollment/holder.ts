@@ -67,7 +67,7 @@ function workloadHolder(tx: Transaction, workload: Workload, command: EnrollComm
   const id = accountId(tx, ['token', profile, issuer, subject]);
   const account = tx.get(ACCOUNT.name, id);
   if (account !== undefined && accountStatus(tx, account) !== 'valid') {
-    throw denied(`the account ${id} of the token's subject "${subject}" is deactivated`);
+    throw denied(`the account ${id} of the token's subject is deactivated`);
   }
   if (!supportsNames(tx, command.identifiers)) throw unsupported('URIs');
   if (account !== undefined) return { account };

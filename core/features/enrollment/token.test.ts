@@ -163,7 +163,7 @@ test('deactivation bars that subject on every node, and no other', () => {
   for (const rig of [a, b]) configure(rig, policyWith());
   const { account } = specOf(a, enrolled(a, token(a), CI));
   command(a, { kind: 'deactivate', account });
-  assert.match(enroll(b, token(b), CI).body['error'], 'subject "repo:a" is deactivated');
+  assert.match(enroll(b, token(b), CI).body['error'], 'subject is deactivated');
   enrolled(b, token(b, { sub: 'repo:b' }), CI);
 });
 
@@ -181,7 +181,8 @@ test('rate limits apply to each subject and each name', () => {
   ] as const) {
     const rig = rigWith(rules);
     enrolled(rig, token(rig), CI);
-    refuses(rig, 429, /rate limit of 1/, token(rig, same), CI);
+    const { body } = refuses(rig, 429, /rate limit of 1/, token(rig, same), CI);
+    assert.match(body['explanation'], '; subject: repo:');
     enrolled(rig, token(rig, { sub: 'repo:b', job: 'b' }), CI);
     rig.advance(DAY_MS);
     enrolled(rig, token(rig), CI);

@@ -1,13 +1,13 @@
 // Judges the claims of a workload's JWT (RFC 7519) by its profile's rule, and derives its names.
-// Invariant: a refusal names the claim or the check. Only its `explanation`, which is for operators,
-// has the configured value. Never here: the signature, which the host has verified.
+// Invariant: a refusal names the claim or the check. Only `explainRefusal`, which is for operators,
+// gives the configured value. Never here: the signature, which the host has verified.
 
 import { rawValuesOf, valuesOf } from '../../lib/claims.ts';
-import type { Json, JsonObject } from '../../lib/json.ts';
+import type { JsonObject } from '../../lib/json.ts';
 import { type Identifier, identifierKey, sortIdentifiers } from '../../lib/names/identifier.ts';
 import type { Transaction } from '../acme/app.ts';
 import type { Workload } from '../acme/records/enrolled.ts';
-import { Problem } from '../acme/web/problem.ts';
+import { Problem, problem } from '../acme/web/problem.ts';
 import { matchesPattern } from '../ca/name-patterns.ts';
 import { NO_TOKENS, type TokenRule } from './contract.ts';
 import { ENROLLMENT_LIMITS } from './limits.ts';
@@ -20,12 +20,21 @@ export interface AcceptedToken {
   readonly rule: TokenRule;
 }
 
-export class TokenProblem extends Problem {
-  readonly explanation: string;
+class ClaimProblem extends Problem {
+  /** The expected value and the token's. */
+  readonly values: string;
 
-  constructor(status: 401 | 403, detail: string, explanation: string) {
-    super('unauthorized', detail, { status });
-    this.explanation = explanation;
+  constructor(
+    status: 401 | 403,
+    claims: JsonObject,
+    claim: string,
+    reason: string,
+    expected?: string,
+  ) {
+    super('unauthorized', `the token's claim "${claim}" ${reason}`, { status });
+    const wanted = expected === undefined ? '' : `expected ${JSON.stringify(expected)}, `;
+    const sent = rawValuesOf([claims], claim).map((value) => JSON.stringify(value));
+    this.values = `${wanted}got ${sent.join(' and ') || 'none'}`;
   }
 }
 
@@ -37,13 +46,13 @@ export function acceptToken(
 ): AcceptedToken {
   const rule = profile === undefined ? undefined : policy.tokens?.get(profile);
   if (profile === undefined || rule === undefined)
-    throw new TokenProblem(401, NO_TOKENS, NO_TOKENS);
+    throw problem('unauthorized', NO_TOKENS, { status: 401 });
   const subject = validSubject(rule, claims, now.wallMs / 1000);
   for (const [claim, required] of rule.claims) {
     const flags = rawValuesOf([claims], claim).filter((value) => typeof value === 'boolean');
     if ([...valuesOf([claims], claim), ...flags.map(String)].includes(required)) continue;
     const must = claim === 'email' ? 'be verified, and have' : 'have';
-    throw claimProblem(403, claims, claim, `must ${must} the configured value`, required);
+    throw new ClaimProblem(403, claims, claim, `must ${must} the configured value`, required);
   }
   return { workload: { profile, issuer: rule.issuer, subject }, claims, rule };
 }
@@ -54,11 +63,11 @@ export function namesFor(
   { workload: { profile }, claims, rule }: AcceptedToken,
   requested: readonly Identifier[],
 ): readonly Identifier[] {
-  const denied = (detail: string) => new TokenProblem(403, detail, explained(detail, claims));
+  const denied = (detail: string) => problem('unauthorized', detail);
   const patterns = policy.profiles?.get(profile)?.allowedIdentifiers ?? [];
   const names = rule.names.map((template) => {
     const name = fillTemplate(template, claims);
-    if (!name.ok && name.claim) throw claimProblem(403, claims, name.claim, name.reason);
+    if (!name.ok && name.claim) throw new ClaimProblem(403, claims, name.claim, name.reason);
     if (!name.ok) throw denied(`the token's claims give an invalid name: ${name.reason}`);
     if (matchesPattern(patterns, name.value)) return name.value;
     throw denied(`the profile's allowed_identifiers do not allow "${name.value.value}"`);
@@ -68,13 +77,19 @@ export function namesFor(
   throw denied(`the token does not give the name "${other.value}"; send a CSR without SANs`);
 }
 
+/** Describes any refusal of a token for operators. */
+export function explainRefusal(error: Problem, { sub }: JsonObject): string {
+  const values = error instanceof ClaimProblem ? ` (${error.values})` : '';
+  return `${error.message}${values}${typeof sub === 'string' ? `; subject: ${sub}` : ''}`;
+}
+
 /** Checks the registered claims (§4.1), and returns `sub`. */
 function validSubject(rule: TokenRule, claims: JsonObject, nowSecs: number): string {
   const { iss, aud, exp, nbf = 0, sub } = claims;
   const tolerance = ENROLLMENT_LIMITS.clockToleranceSecs;
   const maxLength = ENROLLMENT_LIMITS.subjectCharacters;
-  const invalid = (claim: string, reason: string, expected?: Json) =>
-    claimProblem(401, claims, claim, reason, expected);
+  const invalid = (claim: string, reason: string, expected?: string) =>
+    new ClaimProblem(401, claims, claim, reason, expected);
   if (iss !== rule.issuer) throw invalid('iss', 'must be the configured issuer', rule.issuer);
   if (![aud].flat().includes(rule.audience)) {
     throw invalid('aud', 'must have the configured audience', rule.audience);
@@ -87,22 +102,4 @@ function validSubject(rule: TokenRule, claims: JsonObject, nowSecs: number): str
   const isText = typeof sub === 'string' && /^[^\p{Cc}\p{Cs}]+$/u.test(sub);
   if (isText && sub.length <= maxLength) return sub;
   throw invalid('sub', `must be a line of at most ${maxLength} characters`);
-}
-
-function claimProblem(
-  status: 401 | 403,
-  claims: JsonObject,
-  claim: string,
-  reason: string,
-  expected?: Json,
-): TokenProblem {
-  const detail = `the token's claim "${claim}" ${reason}`;
-  const wanted = expected === undefined ? '' : `expected ${JSON.stringify(expected)}, `;
-  const sent = rawValuesOf([claims], claim).map((value) => JSON.stringify(value));
-  const values = `${wanted}got ${sent.join(' and ') || 'none'}`;
-  return new TokenProblem(status, detail, explained(`${detail} (${values})`, claims));
-}
-
-function explained(detail: string, { sub }: JsonObject): string {
-  return typeof sub === 'string' ? `${detail}; subject: ${sub}` : detail;
 }

@@ -18,15 +18,14 @@ const issuers = check({
     const found = [...tokens].map(async ([name, section]) => {
       const keys = await issuerKeys.latest(section);
       if (!(keys instanceof Error)) return [];
-      const suspects = section.jwksFile
-        ? 'jwks_file'
-        : 'the issuer, and issuer, jwks_url and proxy';
       return {
         code: 'token-keys-unavailable',
         subject: name,
         message: `The issuer's keys for [tokens.${name}] are unavailable on ${self.name}`,
         details: [keys.message],
-        fix: `check ${suspects} in that section`,
+        fix: section.jwksFile
+          ? 'correct that file, or jwks_file'
+          : 'check that the issuer is up, and the URL and proxy in that section',
       } as const;
     });
     return (await Promise.all(found)).flat();

@@ -74,7 +74,7 @@ test('each withdrawal says what a device with its own key can still do', async (
   await device.enroll(node, key);
   assert.match(
     await said(node, 'account', 'deactivate', account),
-    `can no longer renew over EST, or enroll with its EAB key. Its certificates stay valid. To revoke them, run: akamu cert revoke --account ${account}`,
+    `can no longer renew over EST, or enroll with its EAB key. The account's certificates stay valid. To revoke them, run: akamu cert revoke --account ${account}`,
   );
   assert.is((await device.tryRenewal(node)).status, 403);
   assert.match(await said(node, 'revoke', device.serial), 'can no longer renew');

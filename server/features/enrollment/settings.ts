@@ -78,7 +78,7 @@ const TOKENS = {
     format: 'text',
     max: 16,
     required: true,
-    example: { namespace_id: '42' },
+    example: { namespace_id: '42', ref_protected: 'true' },
     doc: 'Claims that a token must have, with their exact values. Removing one needs a restart.',
     breaks: 'A public issuer signs tokens for anyone, so these must identify your organization.',
   },

@@ -58,7 +58,7 @@ export function clientAuthCheck(): Check {
       'client-auth-open': {
         severity: 'warning',
         scope: 'cluster',
-        doc: 'This CA seems to admit clients to a VPN or a similar server, because it has certificates that are only for TLS clients, from an import, an operator or EST. But any ACME client can also get a certificate that such a server accepts. [Prevent that](vpn.md#keep-acme-clients-out-of-a-vpn). Then list the earlier ACME certificates with `akamu cert list --source acme --state valid`, and recall them. That list also has those of EST devices.',
+        doc: 'This CA seems to admit clients to a VPN or a similar server, because it has certificates that are only for TLS clients, from an import, an operator or EST. But any ACME client can also get a certificate that such a server accepts. [Prevent that](vpn.md#keep-acme-clients-out-of-a-vpn). Then list the earlier ACME certificates with `akamu cert list --source acme --state valid`, and recall them. That list also has those from EST.',
       },
     },
     isCostly: true,

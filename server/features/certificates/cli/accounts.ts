@@ -187,7 +187,7 @@ export async function deactivateAccount(values: OptionValues, context: Context):
     const effect = workload ? workloadBar(workload) : device && deviceAccess(device).join(' ');
     if (effect === undefined) return result;
     const revoke = `akamu cert revoke --account ${shellWord(account)}`;
-    return `${result}${effect}\nIts certificates stay valid. To revoke them, run: ${revoke}\n`;
+    return `${result}${effect}\nThe account's certificates stay valid. To revoke them, run: ${revoke}\n`;
   });
 }
 

@@ -86,7 +86,7 @@ function deactivation(encodedId: string, { enrollment, workload }: AccountDetail
     kind: 'destructive',
     button: 'Deactivate',
     title: 'Deactivate this account?',
-    text: `${workload ? workloadBar(workload) : effect} Its existing certificates stay valid. You cannot undo this.`,
+    text: `${workload ? workloadBar(workload) : effect} The account's existing certificates stay valid. You cannot undo this.`,
     call: `POST /admin/accounts/${encodedId}/deactivate`,
   });
 }
