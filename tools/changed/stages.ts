@@ -86,6 +86,7 @@ export const RULES: readonly Rule[] = [
       'server/serve/est-listener.ts',
       'tools/interop/',
       'tools/rig/',
+      '.ci/clients',
     ],
     stages: ['clients'],
   },

@@ -26,6 +26,7 @@ import { PERSISTENT_SCENARIOS } from './scenarios/persistent.ts';
 import { PROFILE_SCENARIOS } from './scenarios/profile.ts';
 import { RELYING_PARTY_SCENARIOS } from './scenarios/relying-party.ts';
 import { SERVER_SCENARIOS } from './scenarios/server.ts';
+import { WORKLOAD_SCENARIOS } from './scenarios/workload.ts';
 
 const AT_A_TIME = 2;
 
@@ -35,6 +36,7 @@ const scenarios = [
   ...CLUSTER_SCENARIOS,
   ...CLIENT_SCENARIOS,
   ...EST_SCENARIOS,
+  ...WORKLOAD_SCENARIOS,
   ...CERTBOT_SCENARIOS,
   ...LEGO_SCENARIOS,
   ...SERVER_SCENARIOS,

@@ -13,6 +13,7 @@ import { runAkamu } from './akamu-command.ts';
 import type { AkamuProcess } from './akamu-process.ts';
 import { unexpected } from './session.ts';
 import { SigningKey } from './signing-key.ts';
+import type { Token } from './token-issuer.ts';
 
 export interface EabKey {
   readonly kid: string;
@@ -40,6 +41,15 @@ export function enroll(node: AkamuProcess, name: string, eab: EabKey): Promise<E
   return post(node, 'simpleenroll', name, { auth: `${eab.kid}:${eab.secret}` });
 }
 
+/** Rejects as `enroll` does. */
+export function enrollWithToken(
+  node: AkamuProcess,
+  { profile, jwt, name }: Token,
+): Promise<Enrolled> {
+  const headers = { Authorization: `Bearer ${jwt}` };
+  return post(node, `${profile}/simpleenroll`, name, { headers });
+}
+
 /** Renews with a new key. Rejects as `enroll` does. */
 export function renew(node: AkamuProcess, { name, key, certificate }: Enrolled): Promise<Enrolled> {
   return post(node, 'simplereenroll', name, { cert: certificate.toString(), key: key.toPem() });
@@ -56,7 +66,7 @@ async function post(
   const sent = request(`https://127.0.0.1:${estPort}/.well-known/est/${operation}`, {
     ...credential,
     method: 'POST',
-    headers: { 'Content-Type': 'application/pkcs10' },
+    headers: { ...credential.headers, 'Content-Type': 'application/pkcs10' },
     agent: false,
     rejectUnauthorized: false,
     signal: AbortSignal.timeout(TIMEOUT_MS),

@@ -60,6 +60,6 @@ export class SigningKey {
   }
 }
 
-function encodeJson(value: unknown): string {
+export function encodeJson(value: unknown): string {
   return Buffer.from(JSON.stringify(value)).toString('base64url');
 }

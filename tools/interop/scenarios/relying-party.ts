@@ -2,14 +2,13 @@
 // OpenSSL, Java, nginx and curl. Also covers issuance from a constrained CA.
 // Invariant: every verdict comes from the external program.
 
-import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AkamuProcess, ENTRY_POINT } from '../../rig/akamu-process.ts';
 import { freeStablePorts } from '../../rig/ports.ts';
-import { atExit } from '../../rig/scope.ts';
 import { holdsWithin } from '../../rig/until.ts';
 import { JAVA_OPTIONS } from '../checks/java.ts';
+import { startNginx } from '../checks/nginx.ts';
 import { leafOf, verifyChain } from '../checks/openssl.ts';
 import { Certbot } from '../clients/certbot.ts';
 import { Lego } from '../clients/lego.ts';
@@ -109,8 +108,7 @@ public class Pkix {
 }`;
 
 async function otherPrograms(fixture: Fixture): Promise<void> {
-  const all = await held(fixture);
-  const { akamu, good, revoked, file, lists } = all;
+  const { akamu, good, revoked, file, lists } = await held(fixture);
   await succeed('curl', [
     '-fsS',
     '--cacert',
@@ -125,51 +123,18 @@ async function otherPrograms(fixture: Fixture): Promise<void> {
   await succeed('java', [...java, file(good, 'crt')]);
   await fail(/CertificateRevoked/, 'java', [...java, file(revoked, 'crt')]);
 
-  const url = await nginx(fixture, all);
+  const server = { certificateFile: file(good, 'crt'), keyFile: file(good, 'key') };
+  const port = await startNginx(fixture, server, akamu.rootFile, lists);
+  const url = `https://${good}:${port}/`;
   const curl = ['-sS', '--cacert', akamu.rootFile, '--crlfile', lists, '-o', '/dev/null'];
   const seen = (name: string): Promise<string> => {
     const own = ['--cert', file(name, 'crt')];
     const key = ['--key', file(name, 'key')];
-    const to = ['--resolve', `${good}:${new URL(url).port}:127.0.0.1`];
+    const to = ['--resolve', `${good}:${port}:127.0.0.1`];
     return succeed('curl', [...curl, ...own, ...key, ...to, '-w', '%{http_code}', url]);
   };
   expect('the status for a good certificate', await seen(good), '200');
   expect('the status for a revoked one', await seen(revoked), '400');
-}
-
-/** Starts a server that requires client certificates and has our CRLs. Returns its URL. */
-async function nginx(fixture: Fixture, { akamu, good, file, lists }: Held): Promise<string> {
-  const [port = 0] = await freeStablePorts(1);
-  const folder = fixture.path('nginx');
-  mkdirSync(folder);
-  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'];
-  const settings = [
-    `listen 127.0.0.1:${port} ssl`,
-    `ssl_certificate ${file(good, 'crt')}`,
-    `ssl_certificate_key ${file(good, 'key')}`,
-    `ssl_client_certificate ${akamu.rootFile}`,
-    'ssl_verify_client on',
-    'ssl_verify_depth 3',
-    `ssl_crl ${lists}`,
-    'return 200',
-  ];
-  const text = [
-    `daemon off; master_process off; pid ${folder}/pid; error_log ${folder}/log; events {}`,
-    `http { access_log off; ${temporary.map((part) => `${part}_temp_path ${folder}/${part};`).join(' ')}`,
-    `server { ${settings.join('; ')}; } }`,
-  ].join('\n');
-  writeFileSync(join(folder, 'nginx.conf'), text);
-  const args = ['-p', folder, '-c', join(folder, 'nginx.conf')];
-  const child = spawn('nginx', args, { stdio: 'ignore' });
-  const forget = atExit(() => child.kill());
-  child.once('exit', forget);
-  fixture.onEnd(() => child.kill());
-  const url = `https://${good}:${port}/`;
-  await succeed('curl', [
-    ...['-s', '-o', '/dev/null', '--retry', '60', '--retry-connrefused', '--retry-delay', '1'],
-    ...['--cacert', akamu.rootFile, '--resolve', `${good}:${port}:127.0.0.1`, url],
-  ]);
-  return url;
 }
 
 async function renewal(fixture: Fixture): Promise<void> {

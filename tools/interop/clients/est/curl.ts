@@ -17,6 +17,13 @@ export const CURL: EstProgram = {
   }),
 };
 
+/** Returns the certificate and then the CAs, in PEM. */
+export async function enrollWithToken(call: Call, csrFile: string, token: string): Promise<string> {
+  const credential = ['--header', `Authorization: Bearer ${token}`];
+  const certificate = await post(call, 'simpleenroll', csrFile, credential);
+  return certificate + (await request(call, 'cacerts', []));
+}
+
 async function post(
   call: Call,
   operation: string,
