@@ -1,5 +1,5 @@
-// Release 0.8 knows nothing of EST, but stores and relays the records of devices, whose accounts all
-// have the same placeholder for a key. Its operators can list, revoke and deactivate them.
+// Release 0.8 knows nothing of EST, but stores and relays the records of devices and workloads, whose
+// accounts all have the same placeholder for a key. Its operators can list, revoke and deactivate them.
 
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -7,11 +7,19 @@ import * as assert from 'uvu/assert';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { type AkamuOptions, AkamuProcess } from '../rig/akamu-process.ts';
 import { untilEqual } from '../rig/cluster-status.ts';
-import { createFleetKey, type EabKey, type Enrolled, enroll, renew } from '../rig/est-client.ts';
+import {
+  createFleetKey,
+  type EabKey,
+  type Enrolled,
+  enroll,
+  enrollWithToken,
+  renew,
+} from '../rig/est-client.ts';
 import { installRelease } from '../rig/release-build.ts';
 import { releaseNamed } from '../rig/releases.ts';
 import { connectTo, Session } from '../rig/session.ts';
 import { openTestbed } from '../rig/testbed.ts';
+import { startTokenIssuer, type TokenIssuer } from '../rig/token-issuer.ts';
 
 const DOMAIN = 'devices.example.test';
 /** Findings that every test installation has. */
@@ -22,6 +30,7 @@ const TRANSIENT = /^(?:clock-skew|disk-low|node-unreachable|node-unstable|one-wa
 interface Listed {
   readonly state: string;
   readonly enrollment?: string;
+  readonly workload?: { readonly subject: string };
 }
 type Account = Listed & { readonly id: string };
 type Certificate = Listed & { readonly serial: string; readonly account: string };
@@ -134,10 +143,10 @@ async function expectNoErrors(node: AkamuProcess): Promise<void> {
 }
 
 async function expectMarked(node: AkamuProcess, { devices }: Fleet): Promise<void> {
-  assert.equal(
-    (await accountsAt(node)).map(({ enrollment }) => enrollment),
-    Object.values(devices).map(() => 'est-password'),
-  );
+  assert.equal((await accountsAt(node)).map(({ enrollment }) => enrollment).sort(), [
+    ...Object.values(devices).map(() => 'est-password'),
+    'est-token',
+  ]);
   const certificates = await certificatesAt(node);
   for (const [name, device] of Object.entries(devices)) {
     const listed = certificates.find(({ serial }) => serial === serialOf(device));
@@ -145,7 +154,32 @@ async function expectMarked(node: AkamuProcess, { devices }: Fleet): Promise<voi
   }
 }
 
-async function play(first: AkamuProcess, old: AkamuProcess, third: AkamuProcess): Promise<void> {
+/** Release 0.8 shows and revokes a workload's certificate, and deactivates its account. */
+async function barWorkload(old: AkamuProcess, workload: Enrolled): Promise<void> {
+  const serial = serialOf(workload);
+  assert.match(await old.command('cert', 'show', serial), workload.name);
+  assert.match(await old.command('revoke', serial), 'is revoked');
+  const { account } = await get<Certificate>(old, `certs/${serial}`);
+  assert.match(await old.command('account', 'deactivate', account), 'deactivated');
+}
+
+async function expectBarred(
+  node: AkamuProcess,
+  issuer: TokenIssuer,
+  barred: Enrolled,
+): Promise<void> {
+  const { state, workload } = await get<Certificate>(node, `certs/${serialOf(barred)}`);
+  assert.equal([state, workload?.subject], ['revoked', 'barred']);
+  const again = enrollWithToken(node, issuer.token('barred'));
+  assert.match(await outcomeOf(again), /HTTP 403 .*subject "barred" is deactivated/);
+}
+
+async function play(
+  issuer: TokenIssuer,
+  first: AkamuProcess,
+  old: AkamuProcess,
+  third: AkamuProcess,
+): Promise<void> {
   const pair = [first, old];
   await first.setPeers(pair).startListening();
   old.copyCa(first.caDirectory);
@@ -157,12 +191,16 @@ async function play(first: AkamuProcess, old: AkamuProcess, third: AkamuProcess)
   await untilEqual(pair);
   await expectAcmeRefused(old, enrolled);
   await expectListed(old, fleet);
+  const workload = await enrollWithToken(first, issuer.token('barred'));
+  await untilEqual(pair);
   await expectNoErrors(old);
 
+  await barWorkload(old, workload);
   assert.match(await old.command('revoke', serialOf(revoked)), 'is revoked');
   assert.match(await old.command('account', 'deactivate', deactivated.account), 'deactivated');
   await untilEqual(pair);
   await expectOnlyTwoLockedOut(first, fleet);
+  await expectBarred(first, issuer, workload);
 
   // After this restart, the third node can only get what release 0.8 has read from its database.
   await old.stop();
@@ -175,11 +213,14 @@ async function play(first: AkamuProcess, old: AkamuProcess, third: AkamuProcess)
   await untilEqual([old, third], 3);
   await expectMarked(third, fleet);
   await expectOnlyTwoLockedOut(third, fleet);
+  await expectBarred(third, issuer, workload);
+  assert.is(await outcomeOf(enrollWithToken(third, issuer.token('other'))), 'issued');
 }
 
-test('release 0.8 lists, revokes, deactivates and relays the records of devices', async () => {
+test('release 0.8 lists, revokes, deactivates and relays the records of devices and workloads', async () => {
   const program = await installRelease(releaseNamed('0.8'), tempDir());
   const testbed = await openTestbed();
+  const issuer = await startTokenIssuer('jobs.example.test');
   const create = (name: string, more: Partial<AkamuOptions>): Promise<AkamuProcess> =>
     AkamuProcess.create({
       directory: join(testbed.directory, name),
@@ -191,14 +232,16 @@ test('release 0.8 lists, revokes, deactivates and relays the records of devices'
       ...more,
     });
   const nodes = [
-    await create('first', { hasEst: true }),
-    await create('old', { program }),
-    await create('third', { hasEst: true }),
+    await create('first', { hasEst: true, more: issuer.settings }),
+    // It would reject `[tokens]`, but needs the same profiles.
+    await create('old', { program, more: issuer.settings.split('[tokens.')[0]! }),
+    await create('third', { hasEst: true, more: issuer.settings }),
   ] as const;
   try {
-    await play(...nodes);
+    await play(issuer, ...nodes);
   } finally {
     await Promise.all(nodes.map((node) => node.kill()));
+    issuer.close();
     testbed.close();
   }
 });
