@@ -1,7 +1,8 @@
 // The enrollment benchmark: the servers' CPU time for a certificate over EST, relative to ACME.
 // Invariant: the workloads take turns on the same nodes, so that a busy machine slows them alike.
 // ACME has its cheapest case: clients keep their account, their connection and their node. A device
-// gets a new account when it enrolls, and makes a TLS handshake for every request.
+// gets a new account when it enrolls, and makes a TLS handshake for every request. So does a
+// workload with a token.
 
 import { join } from 'node:path';
 import { startCluster } from '../load/akamu.ts';
@@ -9,9 +10,16 @@ import { CsrPool } from '../load/csr-pool.ts';
 import { type Load, openClients, runFlows } from '../load/load.ts';
 import { AkamuProcess } from '../rig/akamu-process.ts';
 import { untilEqual } from '../rig/cluster-status.ts';
-import { createFleetKey, type Enrolled, enroll, renew } from '../rig/est-client.ts';
+import {
+  createFleetKey,
+  type Enrolled,
+  enroll,
+  enrollWithToken,
+  renew,
+} from '../rig/est-client.ts';
 import { threadUsageOf } from '../rig/process-usage.ts';
 import { openTestbed, type Testbed } from '../rig/testbed.ts';
+import { startTokenIssuer, type TokenIssuer } from '../rig/token-issuer.ts';
 import type { Benchmark } from './benchmark.ts';
 import { DIRECTORY, integer, type Values } from './options.ts';
 import { figure, median, table } from './report.ts';
@@ -32,7 +40,7 @@ type EnrollmentOptions = Values<typeof OPTIONS>;
 
 export const enrollmentBenchmark: Benchmark<typeof OPTIONS, readonly EnrollmentRow[]> = {
   name: 'enrollment',
-  summary: 'CPU time of an enrollment and a renewal over EST, relative to an ACME order',
+  summary: 'CPU time of EST with a password, a certificate and a token, relative to an ACME order',
   options: OPTIONS,
   run: runEnrollment,
   render: renderEnrollment,
@@ -45,9 +53,11 @@ export interface EnrollmentRow {
   readonly cpuMsPerCert: number;
   /** The median of the rounds' ratios to an ACME order. */
   readonly ratio: number;
+  /** Likewise, to an enrollment with a password. */
+  readonly ratioToPassword: number;
 }
 
-const WORKLOADS = ['ACME order', 'EST enrollment', 'EST renewal'] as const;
+const WORKLOADS = ['ACME order', 'EST enrollment', 'EST renewal', 'EST with a token'] as const;
 const LOAD: Load = { name: '10 clients', workers: 10, accounts: 10, isSticky: true };
 const DOMAIN = 'devices.bench.test';
 
@@ -56,36 +66,41 @@ async function runEnrollment(
   print: (line: string) => void,
 ): Promise<readonly EnrollmentRow[]> {
   const testbed = await openTestbed(options.directory);
+  const issuer = await startTokenIssuer(DOMAIN);
   let servers: Awaited<ReturnType<typeof startNodes>> | undefined;
   try {
-    servers = await startNodes(testbed, options.nodes);
-    const rounds = await measureRounds(testbed, servers.nodes, options, print);
+    servers = await startNodes(testbed, options.nodes, issuer.settings);
+    const rounds = await measureRounds(testbed, issuer, servers.nodes, options, print);
     return WORKLOADS.map((name, i) => ({
       name,
       cpuMsPerCert: median(rounds.map((round) => round[i]!)),
       ratio: median(rounds.map((round) => round[i]! / round[0]!)),
+      ratioToPassword: median(rounds.map((round) => round[i]! / round[1]!)),
     }));
   } finally {
     await servers?.close();
+    issuer.close();
     testbed.close();
   }
 }
 
 function renderEnrollment(rows: readonly EnrollmentRow[]): string {
-  const lines = rows.map(({ name, cpuMsPerCert, ratio }) => [
+  const lines = rows.map(({ name, cpuMsPerCert, ratio, ratioToPassword }) => [
     name,
     figure(cpuMsPerCert),
     figure(ratio),
+    figure(ratioToPassword),
   ]);
-  const header = [`Node.js ${process.versions.node}`, 'CPU ms a certificate', 'ratio to ACME'];
+  const ratios = ['ratio to ACME', 'ratio to a password'];
+  const header = [`Node.js ${process.versions.node}`, 'CPU ms a certificate', ...ratios];
   return `${table([header, ...lines])}\n`;
 }
 
-async function startNodes(testbed: Testbed, size: number) {
-  if (size > 1) return startCluster(testbed, size, { hasEst: true }, { isTls: true });
+async function startNodes(testbed: Testbed, size: number, more: string) {
+  if (size > 1) return startCluster(testbed, size, { hasEst: true, more }, { isTls: true });
   const directory = join(testbed.directory, 'akamu');
   const { validation } = testbed;
-  const node = await AkamuProcess.create({ directory, validation, hasEst: true });
+  const node = await AkamuProcess.create({ directory, validation, hasEst: true, more });
   await node.start();
   return { nodes: [node], close: () => node.stop() };
 }
@@ -93,6 +108,7 @@ async function startNodes(testbed: Testbed, size: number) {
 /** For each round after the warm-up, the CPU time per certificate of each of `WORKLOADS`. */
 async function measureRounds(
   { responder }: Testbed,
+  issuer: TokenIssuer,
   nodes: readonly AkamuProcess[],
   { rounds, flows }: EnrollmentOptions,
   print: (line: string) => void,
@@ -121,10 +137,12 @@ async function measureRounds(
       const enrollOne = async (i: number): Promise<void> => {
         devices[i] = await enroll(nodeAt(i), `d${round}-${i}.${DOMAIN}`, eabKey);
       };
+      const tokens = Array.from({ length: flows }, (_, i) => issuer.token(`w${round}-${i}`));
       const sample = [
         await measure(order),
         await measure(() => runConcurrently(flows, enrollOne)),
         await measure(() => runConcurrently(flows, (i) => renew(nodeAt(i + 1), devices[i]!))),
+        await measure(() => runConcurrently(flows, (i) => enrollWithToken(nodeAt(i), tokens[i]!))),
       ];
       print(`${round < rounds ? 'warm-up' : 'round'}: ${sample.map(figure).join(', ')} ms`);
       samples.push(sample);
