@@ -319,7 +319,6 @@ export class ServerNode {
     this.validator.allowPrivateIps(allowedBy(config.server));
     this.validator.sendBy(createMailTransport(config, this.#outbound.to('smtp'), this.log));
     this.#outbound.reload();
-    this.issuerKeys.configure(config);
     this.#preloadRevocations(config);
     this.onConfigure(config);
   }

@@ -87,7 +87,7 @@ function begin(tx: Transaction, command: EnrollCommand, holder: Holder) {
   const { account, renewed } = holder;
   const issuer = issuerFor(tx, command.label, account, renewed && certificateSpec(renewed));
   const direct = planDirect(tx, command, issuer, 'est');
-  // If its confirmation timed out, the device would get no certificate, but would use up its EAB key.
+  // Under overload, a confirmation could time out after a device has used up its EAB key.
   if (throttleOf(tx.node).tryAdmit(tx.memory)) return askSigner(tx, direct, holder);
   // Every refusal comes before the queue.
   requireApproved(directDenial(tx, direct, holder));

@@ -8,6 +8,6 @@ export const ENROLLMENT_LIMITS = {
   lockoutMs: 60_000,
   /** How far the clock of a token's issuer may be off. */
   clockToleranceSecs: 60,
-  /** The longest `sub` claim (OpenID Connect Core §2). */
-  subjectCharacters: 255,
+  /** The longest `sub` claim. Kubernetes can exceed the 255 of OpenID Connect. */
+  subjectCharacters: 512,
 } as const;

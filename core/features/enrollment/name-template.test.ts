@@ -25,7 +25,8 @@ test('a template must fix the domain, and keep its claims apart', () => {
       'upn:{a}@example.test',
       'DNS:a.b',
     ],
-    'fixed domain': [
+    'lower-case domain': [
+      ...['dns:{a}example.test', 'dns:{a}-example.test'],
       ...['dns:{a}', 'dns:web.{a}', 'dns:web.x{a}', 'dns:*.{a}.test', 'dns:{a}.Example.test'],
       ...['dns:{}.test', 'dns:{a.test', 'dns:a}.test', 'dns:{{a}}.test', 'dns:{ a }.test'],
       ...['uri:{a}', 'uri:spiffe://{a}/x', 'uri:spiffe://a.test{a}', 'uri:spiffe://{a}.test/x'],

@@ -27,7 +27,8 @@ const SEGMENT = {
 /** An `outline` has `{}` for each placeholder. Two placeholders need the `separator` between them. */
 const FORMS = {
   dns: {
-    outline: /^[a-z0-9.{}-]+\.[a-z0-9-]+$/,
+    // `{CLAIM}example.com` would seem to stay under example.com.
+    outline: /^(?!.*\}[a-z0-9-]+\.[a-z0-9-]+$)[a-z0-9.{}-]+\.[a-z0-9-]+$/,
     example: 'dns:{CLAIM}.example.com',
     separator: '.',
     modifier: '',
@@ -59,7 +60,9 @@ export function readTemplate(written: string): Reading<NameTemplate> {
   const literals = parts.filter((_, at) => at % 2 === 0);
   const placeholders = parts.filter((_, at) => at % 2 === 1).map(readPlaceholder);
   if (/[{}]/.test(literals.join('')) || !outline.test(literals.join('{}'))) {
-    return invalid(`it must have a fixed domain in lower case, as in ${example}`);
+    return invalid(
+      `it must have a fixed, lower-case domain and no special characters, as in ${example}`,
+    );
   }
   const modifiers = placeholders.flatMap((each) => each.modifier || []);
   if (modifiers.length > 1 || modifiers.some((each) => each !== modifier)) {

@@ -75,7 +75,7 @@ test('RFC 7519 §4.1: a token needs the issuer, the audience, a subject and a cu
     aud: [undefined, 'other', 'secret-audience2', ['other'], [['secret-audience']], {}],
     exp: [undefined, -60, '9999999999', null, Infinity],
     nbf: [62, '0', null],
-    sub: [undefined, '', 7, ['a'], 'a\nb', '\ud800', 'a'.repeat(256)],
+    sub: [undefined, '', 7, ['a'], 'a\nb', '\ud800', 'a'.repeat(513)],
   };
   for (const [claim, values] of Object.entries(invalid)) {
     for (const value of values) {

@@ -101,5 +101,5 @@ function validSubject(rule: TokenRule, claims: JsonObject, nowSecs: number): str
   }
   const isText = typeof sub === 'string' && /^[^\p{Cc}\p{Cs}]+$/u.test(sub);
   if (isText && sub.length <= maxLength) return sub;
-  throw invalid('sub', `must be a line of at most ${maxLength} characters`);
+  throw invalid('sub', `must be text of 1 to ${maxLength} printable characters`);
 }

@@ -16,7 +16,7 @@ const issuers = check({
   run: async ({ config: { tokens, estListenAddr }, issuerKeys, self }) => {
     if (estListenAddr === undefined) return [];
     const found = [...tokens].map(async ([name, section]) => {
-      const keys = await issuerKeys.latest(section);
+      const keys = await issuerKeys.refresh(section, 'routine');
       if (!(keys instanceof Error)) return [];
       return {
         code: 'token-keys-unavailable',

@@ -4,7 +4,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { withProxy } from '../../../io/http/testing/proxy.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
-import type { Config } from '../../config/config.ts';
 import { IssuerKeys, MAX_AGE_MS, MIN_PAUSE_MS } from './issuer-keys.ts';
 import type { TokenConfig } from './settings.ts';
 import { Issuer, IssuerKey } from './testing/issuer.ts';
@@ -39,9 +38,9 @@ test('unknown keys and forged tokens cause one fetch for each pause, however man
     for (const result of results) assert.match(result, /^401 the token's (?:"kid"|signature)/);
   };
   for (const [ms, fetches] of [
-    [0, 1],
-    [MIN_PAUSE_MS - 1, 1],
-    [MIN_PAUSE_MS, 2],
+    [0, 2],
+    [MIN_PAUSE_MS - 1, 2],
+    [MIN_PAUSE_MS, 3],
   ] as const) {
     clock.ms = ms;
     await flood();
@@ -86,10 +85,11 @@ test('in an outage, known keys work for a while, and the issuer is not flooded',
   issuer.responses.set(DISCOVERY, 500);
   clock.ms = MAX_AGE_MS - 1;
   assert.match(await verify(new IssuerKey('second').sign(issuer.claims())), /^503 .*HTTP 500/);
+  assert.match(await verify(new IssuerKey('first').sign(issuer.claims())), /^401 /);
   assert.is(await verify(), 'valid');
   clock.ms = MAX_AGE_MS;
   for (const _ of [1, 2, 3]) assert.match(await verify(), /^503/);
-  assert.is(issuer.requests.length, 3);
+  assert.is(issuer.requests.length, 4);
   issuer.responses.clear();
   clock.ms += MIN_PAUSE_MS;
   assert.is(await verify(), 'valid');
@@ -107,8 +107,9 @@ test('any response but a key set is an outage, and no redirect is followed', asy
     [DISCOVERY, { issuer: issuer.url, jwks_uri: 'http://keys.invalid/' }, 'does not use HTTPS'],
     [DISCOVERY, 302, 'HTTP 302'],
     ['/jwks', '<html>', 'did not return a JSON object'],
-    ['/jwks', { keys: [] }, 'has no JSON Web Key Set'],
-    ['/jwks', { keys: [null] }, 'has no JSON Web Key Set'],
+    ['/jwks', { keys: [] }, 'has no public key'],
+    ['/jwks', { keys: [{ kty: 'oct' }, { kty: 'EC', d: 'a' }, {}] }, 'has no public key'],
+    ['/jwks', { keys: [null] }, 'has no public key'],
     ['/jwks', ' '.repeat(2 ** 20 + 1), 'larger than 1 MiB'],
   ] as const) {
     issuer.responses.clear();
@@ -119,15 +120,18 @@ test('any response but a key set is an outage, and no redirect is followed', asy
   assert.not.ok(issuer.requests.includes('/elsewhere'));
 });
 
-test('a reload keeps the keys, unless their source has changed', async () => {
+test('a routine fetch does not delay a new key', async () => {
   const { issuer, keys, section, verify } = await setUp();
-  const reload = (own: TokenConfig) => {
-    keys.configure({ tokens: new Map([['ci', own]]) } as unknown as Config);
-    return verify(undefined, own);
-  };
+  await keys.refresh(section, 'routine');
+  issuer.keys = [new IssuerKey('second')];
   assert.is(await verify(), 'valid');
-  assert.is(await reload({ ...section, audience: 'other' }), 'valid');
-  assert.is(await reload({ ...section, jwksUrl: `${issuer.url}/jwks` }), 'valid');
+});
+
+test('a changed section keeps the keys, unless their source has changed', async () => {
+  const { issuer, section, verify } = await setUp();
+  for (const change of [{}, { audience: 'other' }, { jwksUrl: `${issuer.url}/jwks` }]) {
+    assert.is(await verify(undefined, { ...section, ...change }), 'valid');
+  }
   assert.equal(issuer.requests, [DISCOVERY, '/jwks', '/jwks']);
 });
 
@@ -148,7 +152,7 @@ test("HTTPS goes through the section's proxy, with the node's trust", () =>
   withProxy(async ({ urlWith, tls, seen }) => {
     const fetchBy = async (proxy: string, trust = tls) => {
       const section = { issuer: 'a', jwksUrl: 'https://localhost/keys', proxy } as TokenConfig;
-      return String(await new IssuerKeys(trust).latest(section));
+      return String(await new IssuerKeys(trust).refresh(section, 'routine'));
     };
     assert.match(await fetchBy(urlWith('wrong')), '(HTTP 407); check proxy in [tokens]');
     assert.match(await fetchBy(urlWith('right'), () => ({}) as never), /certificate/);

@@ -1,6 +1,6 @@
 // The public keys of the issuers in [tokens]: from a file, a URL or OpenID Connect discovery.
 // Invariant: the settings alone say where keys come from, never a token. Whatever clients send, a
-// node asks an issuer at most once in `MIN_PAUSE_MS`.
+// node fetches an issuer's keys at most twice in `MIN_PAUSE_MS`.
 
 import type { JSONWebKeySet } from 'jose';
 import { errorMessage } from '../../../core/lib/errors.ts';
@@ -10,7 +10,6 @@ import { secureFetch } from '../../../io/http/secure-fetch.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { ClientTls } from '../../../io/pki/client-tls.ts';
 import { quote } from '../../../io/printable.ts';
-import type { Config } from '../../config/config.ts';
 import type { TokenConfig } from './settings.ts';
 
 declare module '../../health/check.ts' {
@@ -19,17 +18,18 @@ declare module '../../health/check.ts' {
   }
 }
 
-/** The keys, or why they are unavailable. */
-export type Keys = JSONWebKeySet | Error;
+export type KeysOrError = JSONWebKeySet | Error;
+/** Each has its own pause, so that a routine fetch cannot delay the use of a new key. */
+type Cause = 'routine' | 'unknown key';
 
-/** What is known of one source of keys. */
+/** The cached state of one URL or issuer. */
 interface Source {
-  latest?: { readonly keys: Promise<Keys>; readonly atMs: number };
+  readonly startedMs: Map<Cause, number>;
+  latest?: Promise<KeysOrError>;
   /** The latest fetch that has succeeded. */
   good?: { readonly keys: JSONWebKeySet; readonly atMs: number };
 }
 
-/** Longer than two timeouts, so fetches never overlap. */
 export const MIN_PAUSE_MS = 10_000;
 /** For how long a key works after its issuer has withdrawn it, at worst. */
 export const MAX_AGE_MS = 600_000;
@@ -39,8 +39,9 @@ const TIMEOUT_MS = 4_000;
 export class IssuerKeys {
   readonly #tls: ClientTls;
   readonly #monoMs: () => number;
-  /** By `sourceOf`, so that sections share a fetch, and a reload keeps it. */
   readonly #sources = new Map<string, Source>();
+  /** An unchanged file gives the same object, so its keys are imported only once. */
+  readonly #files = new Map<string, { readonly text: string; readonly keys: JSONWebKeySet }>();
 
   constructor(tls: ClientTls, monoMs: () => number = () => performance.now()) {
     this.#tls = tls;
@@ -48,47 +49,51 @@ export class IssuerKeys {
   }
 
   /** Keys that are recent enough to trust, also during a short outage. */
-  async known(section: TokenConfig): Promise<Keys> {
-    const good = this.#sources.get(sourceOf(section))?.good;
-    return good && this.#monoMs() - good.atMs < MAX_AGE_MS ? good.keys : this.latest(section);
+  async cached(section: TokenConfig): Promise<KeysOrError> {
+    const { good } = this.#sourceOf(section);
+    const isRecent = good !== undefined && this.#monoMs() - good.atMs < MAX_AGE_MS;
+    return isRecent ? good.keys : this.refresh(section, 'routine');
   }
 
-  /** Fetches the keys again, unless that was just tried. */
-  async latest(section: TokenConfig): Promise<Keys> {
-    const { jwksFile } = section;
-    if (jwksFile !== undefined) return orError(async () => readKeyFile(jwksFile));
-    const source = this.#sources.get(sourceOf(section)) ?? {};
-    this.#sources.set(sourceOf(section), source);
+  /** Loads the keys again, unless they were just fetched for this cause. */
+  async refresh(section: TokenConfig, cause: Cause): Promise<KeysOrError> {
+    if (section.jwksFile !== undefined) return this.#read(section.jwksFile).catch(toError);
+    const source = this.#sourceOf(section);
     const atMs = this.#monoMs();
-    if (source.latest && atMs - source.latest.atMs < MIN_PAUSE_MS) return source.latest.keys;
-    const keys = orError(async () => {
-      source.good = { keys: await fetchKeys(section, this.#tls), atMs };
-      return source.good.keys;
-    });
-    source.latest = { keys, atMs };
+    const pauseMs = atMs - (source.startedMs.get(cause) ?? -Infinity);
+    if (source.latest !== undefined && pauseMs < MIN_PAUSE_MS) return source.latest;
+    source.startedMs.set(cause, atMs);
+    source.latest = fetchKeys(section, this.#tls).then((keys) => {
+      source.good = { keys, atMs };
+      return keys;
+    }, toError);
+    return source.latest;
+  }
+
+  async #read(file: string): Promise<JSONWebKeySet> {
+    const text = readTextFile(file);
+    const previous = this.#files.get(file);
+    const keys = previous?.text === text ? previous.keys : keySetIn(parseJson(text), file);
+    this.#files.set(file, { text, keys });
     return keys;
   }
 
-  /** Forgets the keys that no section uses any more. */
-  configure({ tokens }: Config): void {
-    const used = [...tokens.values()].map(sourceOf);
-    for (const source of this.#sources.keys()) {
-      if (!used.includes(source)) this.#sources.delete(source);
-    }
+  /** Sections with the same source share it, and a reload keeps it. */
+  #sourceOf({ issuer, jwksUrl, jwksFile, proxy }: TokenConfig): Source {
+    const id = JSON.stringify([issuer, jwksUrl, jwksFile, proxy]);
+    const source = this.#sources.get(id) ?? { startedMs: new Map() };
+    this.#sources.set(id, source);
+    return source;
   }
 }
 
 /** Throws an OperatorError. */
-export function readKeyFile(file: string): JSONWebKeySet {
-  return keySetIn(parseJson(readTextFile(file)), file);
+export function checkKeyFile(file: string): undefined {
+  keySetIn(parseJson(readTextFile(file)), file);
 }
 
-function sourceOf({ issuer, jwksUrl, jwksFile, proxy }: TokenConfig): string {
-  return JSON.stringify([issuer, jwksUrl, jwksFile, proxy]);
-}
-
-function orError(load: () => Promise<JSONWebKeySet>): Promise<Keys> {
-  return load().catch((error: unknown) => new Error(errorMessage(error)));
+function toError(thrown: unknown): Error {
+  return new Error(errorMessage(thrown));
 }
 
 async function fetchKeys(section: TokenConfig, tls: ClientTls): Promise<JSONWebKeySet> {
@@ -125,9 +130,11 @@ async function fetchObject(
 /** RFC 7517 §5. The library checks each key when a token needs it. */
 function keySetIn(document: unknown, source: string): JSONWebKeySet {
   const keys = isJsonObject(document) ? document['keys'] : undefined;
-  if (Array.isArray(keys) && keys.length > 0 && keys.every(isJsonObject)) return { keys };
+  const isPublic = ({ kty, d }: JsonObject) =>
+    kty !== undefined && kty !== 'oct' && d === undefined;
+  if (Array.isArray(keys) && keys.every(isJsonObject) && keys.some(isPublic)) return { keys };
   throw new OperatorError({
-    problem: `${source} has no JSON Web Key Set`,
+    problem: `${source} has no public key in a JSON Web Key Set`,
     fix: 'use the issuer\'s public keys, in the form {"keys": [...]}',
   });
 }

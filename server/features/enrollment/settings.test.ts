@@ -33,6 +33,7 @@ test('a dangerous or useless section is refused', () => {
     GOOD.replace(/^names.*/m, `names = ${JSON.stringify(templates)}`);
   for (const [text, error] of [
     [section(ISSUER, '', ''), 'every token of this issuer could enroll'],
+    [section(ISSUER, '', 'aud = "a", iss = "b"'), 'every token of this issuer could enroll'],
     [GOOD.replace(/^claims.*/m, ''), 'claims'],
     [GOOD.replace(/^audience.*/m, ''), 'audience'],
     [GOOD.replace('hidden-audience', ''), 'audience'],
@@ -45,7 +46,7 @@ test('a dangerous or useless section is refused', () => {
     [section(ISSUER, 'jwks_url = "http://10.0.0.1/keys"'), 'cannot be fetched securely'],
     [section(ISSUER, 'jwks_url = "https://a.test"\njwks_file = "a"'), 'are both set'],
     [names(), 'has 0 elements'],
-    [names('dns:{a}'), 'fixed domain'],
+    [names('dns:{a}'), 'lower-case domain'],
     [names('email:{a}@ci.test'), 'has no "email:" pattern'],
     [names('uri:spiffe://ci.test/{a}', 'uri:https://ci.test/{a}'), 'no other URI'],
   ] as const) {

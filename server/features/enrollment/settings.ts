@@ -134,8 +134,12 @@ function claimErrors(name: string, { issuer, claims }: TokenConfig): readonly Vi
     const message = `${host} signs tokens for anyone, and a name there can pass to a new owner`;
     return violation(paths, message, `require your numeric ${ids.join(' or ')} in claims`);
   }
-  if (claims.size > 0) return [];
-  return violation(paths, 'every token of this issuer could enroll', 'require at least one claim');
+  if ([...claims.keys()].some((claim) => claim !== 'iss' && claim !== 'aud')) return [];
+  return violation(
+    paths,
+    'every token of this issuer could enroll',
+    'require a claim that identifies your workloads',
+  );
 }
 
 function keyErrors(name: string, { issuer, jwksUrl, jwksFile }: TokenConfig): readonly Violation[] {

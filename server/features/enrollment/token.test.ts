@@ -183,6 +183,7 @@ test('a missing key file fails `config check`, but not a start, and a reload can
   const { node, enroll } = await setUp('jwks_file = "missing.json"');
   const { code, out, err } = await node.run('config', 'check');
   assert.ok(code !== 0 && /missing\.json: no such file/.test(out + err), out + err);
+  await akamu(node, 'config', 'check', '--start-only');
   refused(await enroll(), 503, /unavailable/);
   assert.equal(await problems(node), ['token-keys-unavailable']);
   node.edit((text) => text.replace(/^jwks_file.*/m, ''));

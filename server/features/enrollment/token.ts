@@ -13,9 +13,13 @@ import type { TokenConfig } from './settings.ts';
 const JWT = /^[\w-]+\.([\w-]+)\.[\w-]*$/;
 /** No HMAC: its key would be the public one. */
 const ALGORITHMS = 'RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 EdDSA Ed25519'.split(' ');
+const UNKNOWN_KEY = 'ERR_JWKS_NO_MATCHING_KEY';
 /** Other keys could change these results. */
 const KEY_ERRORS: ReadonlyMap<unknown, string> = new Map([
-  ['ERR_JWKS_NO_MATCHING_KEY', 'the token\'s "kid" and "alg" match no key of its issuer'],
+  [
+    UNKNOWN_KEY,
+    'the token\'s "kid" and "alg" match no key of its issuer; if the key is new, try again',
+  ],
   ['ERR_JWKS_MULTIPLE_MATCHING_KEYS', 'the token has no "kid" that selects one key of its issuer'],
   ['ERR_JWS_SIGNATURE_VERIFICATION_FAILED', "the token's signature is invalid"],
 ]);
@@ -37,14 +41,14 @@ export async function verifyToken(
     const values = `expected "${section.issuer}", got ${JSON.stringify(claims['iss']) ?? 'none'}`;
     return { ...invalid(reason), explanation: `${reason} (${values})` };
   }
-  const known = await issuerKeys.known(section);
-  if (known instanceof Error) return outage(known);
-  let error = await signatureError(token, known);
+  const cached = await issuerKeys.cached(section);
+  if (cached instanceof Error) return outage(cached);
+  let error = await signatureError(token, cached);
   if (KEY_ERRORS.has(error?.code)) {
     // The issuer may have rotated its keys.
-    const latest = await issuerKeys.latest(section);
-    if (latest instanceof Error) return outage(latest);
-    if (latest !== known) error = await signatureError(token, latest);
+    const latest = await issuerKeys.refresh(section, 'unknown key');
+    if (!(latest instanceof Error)) error = await signatureError(token, latest);
+    else if (error?.code === UNKNOWN_KEY) return outage(latest);
   }
   if (error === undefined) return { type: 'token', claims };
   return invalid(KEY_ERRORS.get(error.code) ?? `the token is invalid: ${errorMessage(error)}`);

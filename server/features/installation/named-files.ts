@@ -14,7 +14,7 @@ import type { Path } from '../../config/locate.ts';
 import { certificateFileWarnings, fromFiles } from '../../http/tls.ts';
 import { rootFiles } from '../acme/attestation.ts';
 import type { ChainWarning } from '../ca/authority/chain/warnings.ts';
-import { readKeyFile } from '../enrollment/issuer-keys.ts';
+import { checkKeyFile } from '../enrollment/issuer-keys.ts';
 import { logChecks } from '../issuance-log/files.ts';
 import { breakageWarnings } from './breakage.ts';
 import { checkCas } from './ca-check.ts';
@@ -89,9 +89,7 @@ function attestationChecks({ config: { attestation } }: LoadedConfig): FileCheck
 function jwksChecks({ config: { tokens } }: LoadedConfig): FileCheck[] {
   return [...tokens].flatMap(([name, { jwksFile: file }]): FileCheck[] => {
     if (file === undefined) return [];
-    return [
-      { settings: [[['tokens', name, 'jwks_file'], file]], run: () => void readKeyFile(file) },
-    ];
+    return [{ settings: [[['tokens', name, 'jwks_file'], file]], run: () => checkKeyFile(file) }];
   });
 }
 

@@ -54,7 +54,8 @@ function settingAccess(config: Config, { path, file, use }: FileSetting): readon
   const read: Access = { path, file, mode: 'read' };
   const create: Access = { path, file: dirname(file), mode: 'create' };
   if ((section === 'tls' || section === 'mtc') && !config[section].enabled) return [];
-  if (use === 'input') return isNextKeySetting(path) ? ifPresent(path, file, 'read') : [read];
+  if (isNextKeySetting(path) || section === 'tokens') return ifPresent(path, file, 'read');
+  if (use === 'input') return [read];
   if (isJournalSetting(path)) return [];
   if (isDirectorySetting(path)) return [{ ...create, file }];
   if (use === 'output')

@@ -9,7 +9,7 @@ import { object, string } from '../../../crdt/shape.ts';
 export const ENROLLMENTS = ['est-password', 'est-certificate', 'est-token'] as const;
 export type Enrollment = (typeof ENROLLMENTS)[number];
 
-/** Whose token it was, and the profile whose `[tokens]` section accepted it. */
+/** A token's issuer and subject, and the profile whose `[tokens]` section accepted it. */
 export type Workload = {
   readonly profile: string;
   readonly issuer: string;

@@ -14,7 +14,7 @@ import { readRouteOptions } from '../../../cli/route-options.ts';
 import { formatDetails, formatTimestamp, search, showFound } from '../../../cli/search-results.ts';
 import { alreadySuffix, findServer, report, show } from '../../../cli/server-command.ts';
 import { ACCOUNT_QUERY, EAB_KEY_BODY, ORDER_QUERY } from '../api/parameters.ts';
-import { deviceAccess, enrollmentText, workloadBar } from '../device-text.ts';
+import { deactivationEffect, deviceAccess, enrollmentText } from '../enrollment-text.ts';
 import type { BindingItem } from '../queries/eab-keys.ts';
 
 const ORDER_TITLES = ['ID', 'CREATED', 'STATE', 'NAMES'];
@@ -184,7 +184,9 @@ export async function deactivateAccount(values: OptionValues, context: Context):
   const response = await callRoute(server, route, input, 'account');
   report(values, context, response, ({ account, status, changed, device, workload }) => {
     const result = `account ${account} is ${status}${alreadySuffix(changed)}`;
-    const effect = workload ? workloadBar(workload) : device && deviceAccess(device).join(' ');
+    const effect = workload
+      ? deactivationEffect(workload)
+      : device && deviceAccess(device).join(' ');
     if (effect === undefined) return result;
     const revoke = `akamu cert revoke --account ${shellWord(account)}`;
     return `${result}${effect}\nThe account's certificates stay valid. To revoke them, run: ${revoke}\n`;

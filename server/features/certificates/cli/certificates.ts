@@ -30,7 +30,7 @@ import { findServer, note, show } from '../../../cli/server-command.ts';
 import { refuseSubordinate } from '../../ca/cli/subordinate-serial.ts';
 import { isBlankName } from '../api/name-filters.ts';
 import { CERTIFICATE_QUERY } from '../api/parameters.ts';
-import { enrollmentText } from '../device-text.ts';
+import { enrollmentText } from '../enrollment-text.ts';
 import type { CertificateDetails, CertificateItem } from '../queries/certificates.ts';
 import { findName } from '../queries/exact-name.ts';
 import { shownNames } from '../queries/names.ts';

@@ -14,7 +14,7 @@ import { heading, may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
 import { type Column, renderDetails, renderResults } from '../../../console/tables.ts';
-import { workloadBar } from '../device-text.ts';
+import { deactivationEffect } from '../enrollment-text.ts';
 import type { AccountDetails, AccountItem } from '../queries/accounts.ts';
 import { contactText } from '../queries/requesters.ts';
 import { ACCOUNT_STATES } from '../queries/states.ts';
@@ -86,7 +86,7 @@ function deactivation(encodedId: string, { enrollment, workload }: AccountDetail
     kind: 'destructive',
     button: 'Deactivate',
     title: 'Deactivate this account?',
-    text: `${workload ? workloadBar(workload) : effect} The account's existing certificates stay valid. You cannot undo this.`,
+    text: `${workload ? deactivationEffect(workload) : effect} The account's existing certificates stay valid. You cannot undo this.`,
     call: `POST /admin/accounts/${encodedId}/deactivate`,
   });
 }

@@ -9,7 +9,7 @@ import { may, type Viewer } from '../../../console/frame.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
 import type { Detail } from '../../../console/tables.ts';
-import { enrollmentText } from '../device-text.ts';
+import { enrollmentText } from '../enrollment-text.ts';
 import type { ClientDetails } from '../queries/clients.ts';
 import { contactText, type WithRequester } from '../queries/requesters.ts';
 

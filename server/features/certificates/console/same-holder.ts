@@ -6,7 +6,7 @@ import { dateTime } from '../../../console/format.ts';
 import { type Html, html } from '../../../console/html.ts';
 import { UI } from '../../../console/paths.ts';
 import { renderTable } from '../../../console/tables.ts';
-import { deviceAccess } from '../device-text.ts';
+import { deviceAccess } from '../enrollment-text.ts';
 import type { SameHolder } from '../queries/same-holder.ts';
 
 /** Sentences to append to another. Empty if the holder has no other certificates, and is no device. */

@@ -34,7 +34,7 @@ const STEP_FIXES: { readonly [step in Step]: string } = {
   challenge: "check challenge_types, and the clients' challenge setup and logs",
   certificate: "check the clients' logs, and that the CA allows their keys and names",
   enrollment:
-    'correct the error shown, in the clients, their EAB keys or [tokens] (see docs/topics/est.md)',
+    'correct the error shown, in the clients, their EAB keys or [tokens] (see docs/topics/est.md and docs/topics/tokens.md)',
 };
 
 /** Clients that knew another root get these from a node that has lost its data. */

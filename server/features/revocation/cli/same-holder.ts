@@ -8,7 +8,7 @@ import type { Context } from '../../../cli/command.ts';
 import { formatTimestamp } from '../../../cli/search-results.ts';
 import { warn } from '../../../cli/server-command.ts';
 import { exactNameOption } from '../../certificates/cli/filters.ts';
-import { deviceAccess } from '../../certificates/device-text.ts';
+import { deviceAccess } from '../../certificates/enrollment-text.ts';
 import type { SameHolder } from '../../certificates/queries/same-holder.ts';
 
 export async function fetchSameHolder(

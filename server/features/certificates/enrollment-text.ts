@@ -15,7 +15,7 @@ export function enrollmentText(enrollment: Enrollment | undefined): string | nul
 }
 
 /** What deactivating a workload's account does, and what it does not. */
-export function workloadBar({ profile, subject }: Workload): string {
+export function deactivationEffect({ profile, subject }: Workload): string {
   return (
     `The subject "${subject}" can never enroll with the profile "${profile}" again. ` +
     'Other subjects, such as another branch, may still get the same names. ' +
