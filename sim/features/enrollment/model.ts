@@ -51,6 +51,7 @@ export function denialsOf(command: Enroll, view: View, enrolled: Enrolled): read
     const account = enrolled.accounts.get(identityOf(command, key));
     return [...holderDenials(command, key, account, view)];
   }
+  if (credential.type === 'token') return [ungranted('no profile accepts tokens')];
   const old = enrolled.certificates.get(credential.der);
   if (old === undefined) return [ungranted('its certificate descends from no enrollment')];
   return [

@@ -208,7 +208,7 @@ function issuersOf({ command, policies }: Open, enrolled: Enrolled) {
 
 function descentOf({ credential }: Enroll, { certificates }: Enrolled) {
   if (credential.type === 'password') return { key: keyWithId(credential.kid)!, old: undefined };
-  const old = certificates.get(credential.der);
+  const old = credential.type === 'certificate' ? certificates.get(credential.der) : undefined;
   return old && { key: old.key, old: old.spec };
 }
 
