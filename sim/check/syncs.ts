@@ -61,18 +61,37 @@ export class Link {
   }
 }
 
+const SHARED = new WeakMap<Observed<'start'>, Syncs>();
+
+/** The syncs of one process. All checkers share them, so another may have seen the step already. */
+export function syncsOf(start: Observed<'start'>): Syncs {
+  const syncs = SHARED.get(start) ?? new Syncs();
+  SHARED.set(start, syncs);
+  return syncs;
+}
+
 export class Syncs {
   now = 0;
   /** One for each member, as the node has told its host. */
   links: readonly Link[] = [];
+  /** Before the current step: the links, whether all were steady, and whether a sync was unanswered. */
+  formerLinks: readonly Link[] = [];
+  wasSteady = true;
+  wasWaiting = false;
+  #step: Observed<'step'> | undefined;
 
   to(peer: unknown): Link | undefined {
     return this.links.find((link) => link.peer === peer);
   }
 
-  /** Call this first in each step. */
+  /** Call this first in each step, even an idle one. Only the first call counts. */
   see(step: Observed<'step'>): void {
+    if (step === this.#step) return;
+    this.#step = step;
     this.now++;
+    this.formerLinks = this.links;
+    this.wasSteady = this.links.every(({ isSteady }) => isSteady);
+    this.wasWaiting = this.links.some(({ requested, answered }) => requested > answered);
     for (const link of this.links) {
       const isLong = step.now.monoMs - link.respondedMonoMs >= LIMITS.recentlyGoneMs;
       if (isLong) link.longGoneAt = this.now;

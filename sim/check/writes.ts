@@ -39,9 +39,13 @@ export interface WriteJudge {
 const MERGED = 'records merged from a peer';
 
 /** `start` creates the judge of one process. It skips idle steps, unless its checker overrides that. */
-export function perWrite(start: (node: number, world: WorldView) => WriteJudge): Hooks {
+export function perWrite(
+  start: (node: number, world: WorldView, seen: Observed<'start'>) => WriteJudge,
+): Hooks {
   const hooks = perProcess(
-    ({ node, disk }, world) => ({ judge: start(node, world), open: new Map(), ...overlayOn(disk) }),
+    (seen, world) => {
+      return { judge: start(seen.node, world, seen), open: new Map(), ...overlayOn(seen.disk) };
+    },
     ({ judge, open, store, held }, step) => {
       let finding = judge.step?.(step, held) ?? undefined;
       const { input, effects } = step;

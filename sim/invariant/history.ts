@@ -11,7 +11,7 @@ import type { WebResponse } from '../../core/lib/web.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { CONTRACT } from '../check/contract.ts';
 import { nodeFinding, recordFinding, recordText } from '../check/explanation.ts';
-import { Syncs } from '../check/syncs.ts';
+import { type Syncs, syncsOf } from '../check/syncs.ts';
 import { type Overlay, overlayOn } from '../check/writes.ts';
 import { endUs } from '../plan/plan.ts';
 import { durabilityOf } from '../world/build.ts';
@@ -89,7 +89,11 @@ export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checke
     observe: (seen, world) => {
       if (seen.kind === 'step' || seen.kind === 'visible') {
         const server = processes[seen.node]!;
-        if (server.syncs.links.some(({ isSteady }) => !isSteady)) disturb(seen.atUs);
+        const { syncs } = server;
+        if (seen.kind === 'step') syncs.see(seen);
+        const isSteady =
+          seen.kind === 'step' ? syncs.wasSteady : syncs.links.every((link) => link.isSteady);
+        if (!isSteady) disturb(seen.atUs);
         if (!hasFeature(world.nodes[seen.node]!, 'replicated-acknowledgements'))
           past.olderUs = seen.atUs;
         return seen.kind === 'step'
@@ -98,7 +102,7 @@ export function historyChecker(acknowledges: Acknowledges, reads?: Rule): Checke
       }
       disturb(seen.kind === 'fault' ? Math.max(seen.atUs, endUs(seen.decision)) : seen.atUs);
       if (seen.kind === 'start') {
-        const empty = { syncs: new Syncs(), open: new Map(), unsent: new Map() };
+        const empty = { syncs: syncsOf(seen), open: new Map(), unsent: new Map() };
         processes[seen.node] = { ...empty, ...overlayOn(seen.disk), startUs: seen.atUs };
       }
       return undefined;
@@ -115,7 +119,6 @@ function follow(
   const { syncs, open } = server;
   const { node, input, atUs } = step;
   const { monoMs } = step.now;
-  syncs.see(step);
   if (input.kind === 'request' || input.kind === 'command')
     open.set(input.request, { input, arrived: { atUs, monoMs, step: syncs.now } });
   if (input.kind === 'abandon') open.delete(input.request);

@@ -6,7 +6,7 @@ import { sameJson } from '../../../../core/crdt/canonical.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { recordFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
-import { Syncs } from '../../../check/syncs.ts';
+import { syncsOf } from '../../../check/syncs.ts';
 import { perWrite, type Reply } from '../../../check/writes.ts';
 import { isDisplaced } from '../../../invariant/history.ts';
 import { authorizationIn } from '../mail.ts';
@@ -14,8 +14,8 @@ import { authorizationIn } from '../mail.ts';
 const INVARIANT = 'a command finds a record missing only after fresh answers from all members';
 
 export function absence(): Checker {
-  const hooks = perWrite((node, world) => {
-    const syncs = new Syncs();
+  const hooks = perWrite((node, world, start) => {
+    const syncs = syncsOf(start);
     /** The step in which each command arrived. */
     const arrivals = new WeakMap<object, number>();
     return {

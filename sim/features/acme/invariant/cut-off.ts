@@ -4,7 +4,7 @@
 
 import { type Checker, type Finding, on } from '../../../check/checker.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
-import { Syncs } from '../../../check/syncs.ts';
+import { type Syncs, syncsOf } from '../../../check/syncs.ts';
 import { isDisplaced } from '../../../invariant/history.ts';
 import { durabilityOf } from '../../../world/build.ts';
 import { hasBehaviour } from '../../../world/release.ts';
@@ -16,14 +16,13 @@ const INVARIANT = 'a strict node refuses clients exactly while it is cut off';
 export function cutOff(): Checker {
   const syncs: Syncs[] = [];
   const hooks = on({
-    start: ({ node }) => void (syncs[node] = new Syncs()),
+    start: (start) => void (syncs[start.node] = syncsOf(start)),
     step: (step, world) => {
       if (world.options.listenOnlyWhenReady === 0) return undefined;
       const { node, input } = step;
-      const isClient = input.kind === 'request' && input.via === undefined;
-      const finding = isClient ? judgeAccepted(syncs[node]!, node, world) : undefined;
       syncs[node]!.see(step);
-      return finding;
+      const isClient = input.kind === 'request' && input.via === undefined;
+      return isClient ? judgeAccepted(syncs[node]!, node, world) : undefined;
     },
     mark: ({ name, node }, world) =>
       name === CUT_OFF ? judgeRefused(syncs[node]!, node, world) : undefined,

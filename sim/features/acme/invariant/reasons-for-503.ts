@@ -11,7 +11,7 @@ import type { Input } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
 import { isQueueMark } from '../../../check/hold-ups.ts';
-import { Syncs } from '../../../check/syncs.ts';
+import { type Syncs, syncsOf } from '../../../check/syncs.ts';
 import { isDisplaced } from '../../../invariant/history.ts';
 import type { Allowance } from '../../../world/allowances.ts';
 import { durabilityOf } from '../../../world/build.ts';
@@ -75,13 +75,14 @@ export function reasonsFor503(): Checker {
   const start = (seen: Observed<'start'>, world: WorldView): AtNode => {
     const model = createStore(seen, world);
     const idle = { signerFailedMs: -Infinity, parked: 0, pending: { loads: 0, signatures: 0 } };
-    return { model, open: new Map(), syncs: new Syncs(), ...idle };
+    return { model, open: new Map(), syncs: syncsOf(seen), ...idle };
   };
   return { name: 'reasons-for-503', assumesHonestPeers: true, ...perProcess(start, judge) };
 }
 
 function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
   const { node, effects } = step;
+  at.syncs.see(step);
   noteDelays(at, step, world);
   follow(at, step, world);
   countPending(at, step);
@@ -123,7 +124,7 @@ function noteDelays(
     if (waitedMs >= options.finalizeWaitMs)
       each.isSignerLate ||= pending.signatures + pending.loads > 0;
     if (waitedMs < options.barrierMs) continue;
-    each.isPeerOut ||= pending.loads > 0 || syncs.links.some((to) => to.requested > to.answered);
+    each.isPeerOut ||= pending.loads > 0 || syncs.wasWaiting;
   }
 }
 
@@ -139,8 +140,6 @@ function countPending({ pending }: AtNode, { input, effects }: Observed<'step'>)
 function follow(at: AtNode, step: Observed<'step'>, { options }: WorldView): void {
   const { input, now } = step;
   const { kind } = input;
-  const { links } = at.syncs;
-  at.syncs.see(step);
   if (kind === 'request' || kind === 'command')
     at.open.set(input.request, { input, sinceMs: now.monoMs, sinceStep: at.syncs.now });
   if (kind === 'abandon') at.open.delete(input.request);
@@ -156,7 +155,7 @@ function follow(at: AtNode, step: Observed<'step'>, { options }: WorldView): voi
       routeOf(open) === 'new-order' ? open.sinceMs - options.recentlyGoneMs : -Infinity;
     open.isPeerOut ||=
       kind === 'unreachable' ||
-      links.some(({ peer }) => !at.syncs.to(peer)) ||
+      at.syncs.formerLinks.some(({ peer }) => !at.syncs.to(peer)) ||
       // The first response after a failure, or one to a reverse sync, may still be waiting for the disk.
       (at.parked > 0 && at.syncs.links.some(({ streak }) => streak <= 1)) ||
       at.syncs.links.some(

@@ -15,7 +15,7 @@ import type { Now } from '../../../../core/lib/time.ts';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { SHUTDOWN_LIMITS } from '../../../../core/shutdown.ts';
 import { type Finding, type Hooks, type Observed, perProcess } from '../../../check/checker.ts';
-import { Syncs } from '../../../check/syncs.ts';
+import { type Syncs, syncsOf } from '../../../check/syncs.ts';
 import { type Overlay, overlayOn } from '../../../check/writes.ts';
 import type { Options } from '../../../plan/options.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
@@ -35,13 +35,14 @@ export interface Watched {
 
 export class ProcessView {
   readonly watcher: WatchedWork;
-  readonly syncs = new Syncs();
+  readonly syncs: Syncs;
   /** The records before the current step. */
   readonly #records: Overlay;
   #step: Observed<'step'> | undefined;
 
   constructor(start: Observed<'start'>, world: WorldView) {
     this.watcher = new WatchedWork(start, world);
+    this.syncs = syncsOf(start);
     this.#records = overlayOn(start.disk);
   }
 
