@@ -158,6 +158,7 @@ const REQUIRED_MARKS: readonly MarkName[] = [
   'a device renewed on another node',
   'a device was served while a peer was unreachable',
   "a device's credential was withdrawn during signing",
+  'a workload was served while a peer was unreachable',
   'an operator was authenticated',
   'an operator was refused',
   'an account needed an external account key',

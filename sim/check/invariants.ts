@@ -218,8 +218,16 @@ export const SYMPTOMS = {
     'Two devices or clients could keep getting certificates with one single-use EAB key.',
   'no ACME request succeeds for a keyless account':
     "Anyone could act as a device's account over ACME.",
+  'a workload gets exactly the names of a token that its rule admits':
+    'A workload could get a certificate from {node} that its token does not allow.',
+  'no node signs for a subject that it knows to be deactivated':
+    'A workload would get a certificate from {node} after an operator has barred it.',
+  'each device and each subject has one account of its own':
+    'A deactivation would miss a device or a workload, or would lock out another.',
+  "a token's certificate never renews":
+    'A workload could keep getting certificates from {node} without a token.',
   'a device is refused only for a reason':
-    'A device would give up on a good credential, or {node} would not throttle wrong passwords.',
+    'A device or a workload would give up on a good credential, or {node} would not throttle wrong passwords.',
 
   // CA keys and revocation
   'a new CA key takes over when it is due, on the nodes that have it':

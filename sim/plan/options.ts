@@ -82,7 +82,8 @@ export const RUN_OPTIONS = {
     min: 0,
     max: 36_000,
     swarm: [0, 0, 600],
-    about: 'Rate of manual issuance and of revocations by operators. Devices enroll at half of it.',
+    about:
+      'Rate of manual issuance and of revocations by operators. Devices enroll at half of it, and workloads at a quarter.',
   },
   ssoPerHour: {
     default: 0,

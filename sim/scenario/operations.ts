@@ -14,7 +14,13 @@ import { CHOICES, KEYED } from '../features/acme/profiles.ts';
 import { TEAM_SECRETS } from '../features/acme/team-key.ts';
 import { KEY_KINDS } from '../features/enrollment/keys.ts';
 import { WITHDRAWALS } from '../features/enrollment/operations.ts';
-import { ENROLLMENT_MISTAKES, LABELS, RENEWAL_MISTAKES } from '../features/enrollment/requests.ts';
+import {
+  LABELS,
+  PASSWORD_MISTAKES,
+  RENEWAL_MISTAKES,
+  TOKEN_MISTAKES,
+} from '../features/enrollment/requests.ts';
+import { TOKEN_RULES } from '../features/enrollment/tokens.ts';
 import { FEATURES } from '../features.ts';
 import {
   COUNT,
@@ -79,8 +85,8 @@ const DEVICE_KEY: Operation = {
 };
 const EST_REQUEST: Operation = {
   device: PICK,
-  label: { notation: oneOf(LABELS), default: 'none' },
-  withdraws: { notation: oneOf(WITHDRAWALS), default: 'none' },
+  label: noneOr(LABELS),
+  withdraws: noneOr(WITHDRAWALS),
   of: OF,
 };
 
@@ -211,9 +217,10 @@ export const OPERATIONS: {
     enroll: {
       ...EST_REQUEST,
       ...DEVICE_KEY,
-      mistake: { notation: oneOf(ENROLLMENT_MISTAKES), default: 'none' },
+      mistake: noneOr([...PASSWORD_MISTAKES, ...TOKEN_MISTAKES]),
+      token: noneOr([...TOKEN_RULES.keys()]),
     },
-    reenroll: { ...EST_REQUEST, mistake: { notation: oneOf(RENEWAL_MISTAKES), default: 'none' } },
+    reenroll: { ...EST_REQUEST, mistake: noneOr(RENEWAL_MISTAKES) },
     impersonate: { device: PICK, pick: PICK },
     'edge-case': { feature: FEATURE, row: PICK, pick: PICK },
   },
@@ -247,4 +254,8 @@ export function refuseOperation(
     if (value === undefined) continue;
     readAs(member.notation, value, world, (message) => fail(`with.${name}`, message));
   }
+}
+
+function noneOr(choices: readonly string[]): OperationMember {
+  return { notation: oneOf(['none', ...choices]), default: 'none' };
 }

@@ -18,7 +18,7 @@ export const CHOICES = ['none', 'short', 'closed', 'unknown'] as const;
 /** In runs with `rules`: a profile restricted to DNS names and to `KEY_TYPES`. */
 export const KEYED = 'keyed';
 export const KEY_TYPES: readonly string[] = ['ec:P-256', 'ed25519'];
-/** The profiles for identities, which only operators may choose. */
+/** The profiles for identities, which only operators and tokens may choose. */
 export const PEOPLE = 'people';
 export const WORKLOADS = 'workloads';
 export const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';

@@ -10,6 +10,7 @@ export const KEY_KINDS = ['single', 'shared', 'profile'] as const;
 export type KeyKind = (typeof KEY_KINDS)[number];
 
 export interface DeviceKey {
+  readonly site: number;
   readonly kid: string;
   readonly secret: Uint8Array;
   readonly isShared: boolean;
@@ -25,6 +26,7 @@ export function deviceKey(site: number, kind: KeyKind): DeviceKey {
   const kid = `site-${site}-${kind}`;
   const domain = `site-${site}.lab.example`;
   return {
+    site,
     kid,
     secret: toUtf8(kid.padEnd(32, '+')),
     isShared: kind === 'shared',

@@ -1,79 +1,117 @@
-// The reference model for enrollment: the reasons for which a node must refuse a device, given its
-// records and its policy.
-// Invariant: grants come from the key's ID, and a certificate's descent from the responses of the run,
-// never from the records that the core has written about them.
+// The reference model for enrollment: what a request is for, and the reasons for which a node must
+// refuse it, given the node's records and its policy.
+// Invariant: grants come from the key's ID, a token's names from its claims, and a certificate's
+// descent from the responses of the run, never from the records that the core has written about them.
 
 import { CERTIFICATE, EAB } from '../../../core/features/acme/records/kinds.ts';
 import type { CertificateSpec } from '../../../core/features/acme/records/records.ts';
 import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
+import type { JsonObject } from '../../../core/lib/json.ts';
 import type { Invariant } from '../../check/invariants.ts';
 import { readField } from '../../check/read-field.ts';
 import { accountStatusOf } from '../acme/model/model.ts';
 import { grantCovers, nameKeys } from '../acme/model/names.ts';
+import { PEOPLE, WORKLOADS } from '../acme/profiles.ts';
 import type { Scene } from '../outcome.ts';
 import { type DeviceKey, keyWithId } from './keys.ts';
 import { type Enroll, isRightPassword } from './requests.ts';
+import { AUDIENCE, ISSUER, OWNER } from './tokens.ts';
 
 export const WITHIN_GRANTS = 'a device gets only granted names, and a renewal changes nothing';
 export const WITHDRAWN = 'no node signs for a device whose credential it knows to be withdrawn';
 export const SINGLE_USE = 'a single-use key has at most one valid account';
+export const ADMITTED = 'a workload gets exactly the names of a token that its rule admits';
+export const DEACTIVATED = 'no node signs for a subject that it knows to be deactivated';
+const NEVER_RENEWS = "a token's certificate never renews";
+const TOLERANCE_SECS = 60;
 
-/** What the nodes have issued to devices so far. */
+/** What the nodes have issued so far. */
 export interface Enrolled {
   /** By DER. */
   readonly certificates: Map<string, Certified>;
-  /** Account IDs by `identityOf`. */
+  /** Account IDs by identity. */
   readonly accounts: Map<string, string>;
 }
 
-export interface Certified {
+interface Certified {
   readonly serial: string;
   readonly spec: CertificateSpec;
-  /** The key of the password enrollment from which it descends. */
-  readonly key: DeviceKey;
+  readonly applicant: Applicant;
+}
+
+/** Whom a request's credential stands for. */
+export interface Applicant {
+  /** Requests with the same identity share an account. */
+  readonly identity: string;
+  /** The names that the certificate must have, as `nameKeys`. */
+  readonly names: readonly string[];
+  /** The key of the password enrollment from which it descends, or else whose token it is. */
+  readonly key?: DeviceKey;
+  readonly workload?: JsonObject;
+  readonly renewed?: Certified;
 }
 
 export interface Denial {
   readonly invariant: Invariant;
   readonly reason: string;
-  /** The node lacks a record, which a peer may have. */
-  readonly isAbsence?: true;
+  /** The credential is `invalid`, which is a 401, or a record is `absent`, which a peer may have. */
+  readonly kind: 'invalid' | 'forbidden' | 'absent';
 }
 
 export type View = Pick<Scene, 'world' | 'before' | 'nowMs'>;
 
+/** Undefined for a certificate that descends from no enrollment. */
+export function applicantOf(command: Enroll, { certificates }: Enrolled): Applicant | undefined {
+  const { credential, label: profile = '' } = command;
+  if (credential.type === 'certificate') {
+    const renewed = certificates.get(credential.der);
+    return renewed && { ...renewed.applicant, renewed };
+  }
+  if (credential.type === 'password') {
+    const key = keyWithId(credential.kid)!;
+    const names = nameKeys(command.identifiers);
+    return { identity: `${key.kid} ${key.isShared ? names : command.key.spkiHash}`, names, key };
+  }
+  const { sub, job, repository } = credential.claims;
+  const names =
+    profile === PEOPLE
+      ? [`email:${job}@corp.example`]
+      : [`dns:${job}.ci.example`, `uri:spiffe://corp.example/ci/${repository}`];
+  const workload = { profile, issuer: ISSUER, subject: String(sub) };
+  return { identity: `${profile} ${sub}`, names, workload };
+}
+
 /** The reasons that depend on the credential and the names. */
 export function denialsOf(command: Enroll, view: View, enrolled: Enrolled): readonly Denial[] {
   const { credential } = command;
-  if (credential.type === 'password') {
-    const key = keyWithId(credential.kid)!;
-    if (!isRightPassword(view.world, key, credential)) return [ungranted('its password is wrong')];
-    const account = enrolled.accounts.get(identityOf(command, key));
-    return [...holderDenials(command, key, account, view)];
-  }
-  if (credential.type === 'token') return [ungranted('no profile accepts tokens')];
-  const old = enrolled.certificates.get(credential.der);
-  if (old === undefined) return [ungranted('its certificate descends from no enrollment')];
-  return [
-    ...certificateDenials(command, old, view),
-    ...holderDenials(command, old.key, old.spec.account, view),
+  const applicant = applicantOf(command, enrolled);
+  if (applicant === undefined) return [denial('its certificate descends from no enrollment')];
+  const { identity, names, key, renewed } = applicant;
+  if (credential.type === 'password' && !isRightPassword(view.world, key!, credential))
+    return [denial('its password is wrong', WITHIN_GRANTS, 'invalid')];
+  const account = enrolled.accounts.get(identity);
+  const holder = view.before('account', account ?? '');
+  const denials = [
+    ...(credential.type === 'token' ? tokenDenials(command, credential.claims, names, view) : []),
+    ...(renewed ? certificateDenials(command, renewed, view) : []),
+    ...(key ? keyDenials(command, key, account, view) : []),
   ];
-}
-
-/** Requests with the same identity share an account. */
-export function identityOf({ key, identifiers }: Enroll, { kid, isShared }: DeviceKey): string {
-  return `${kid} ${isShared ? nameKeys(identifiers).join() : key.spkiHash}`;
+  if (holder !== undefined && accountStatusOf({ get: view.before }, holder) !== 'valid')
+    denials.push(denial(`its account ${account} is not valid`, key ? WITHDRAWN : DEACTIVATED));
+  if (view.before('compromised-key', command.key.spkiHash))
+    denials.push(denial("its CSR's key is compromised", WITHDRAWN));
+  return denials;
 }
 
 /** The CA and the profile that a request must get; undefined if the policy does not offer them. */
 export function issuerOf(
   { label }: Enroll,
-  key: DeviceKey,
-  old: CertificateSpec | undefined,
+  { key, renewed }: Applicant,
   { profiles, cas }: Scene['policy'],
 ): { readonly ca: string; readonly profile: string | undefined } | undefined {
+  const old = renewed?.spec;
   const isProfile = label !== undefined && profiles?.has(label) === true;
-  const profile = old ? old.profile : (key.profile ?? (isProfile ? label : undefined));
+  const profile = old ? old.profile : (key?.profile ?? (isProfile ? label : undefined));
   const offered = profiles?.get(profile ?? '');
   const ca = configuredCa(offered?.terms ?? old ?? { ca: label ?? 'default' });
   const isAsLabelled = label === undefined || label === (isProfile ? profile : ca);
@@ -88,54 +126,70 @@ export function configuredCa({ ca }: Pick<CertificateSpec, 'ca'>): string {
   return ca.split(/[.:]/)[0]!;
 }
 
+function* tokenDenials(
+  { label, identifiers }: Enroll,
+  { iss, aud, exp, nbf = 0, owner, job, repository }: JsonObject,
+  names: readonly string[],
+  { nowMs }: View,
+): Generator<Denial> {
+  const invalid = (reason: string) => denial(reason, ADMITTED, 'invalid');
+  if (label !== WORKLOADS && label !== PEOPLE) yield invalid(`${label} accepts no tokens`);
+  if (iss !== ISSUER || ![aud].flat().includes(AUDIENCE)) yield invalid('its token is foreign');
+  if (Number(exp) + TOLERANCE_SECS <= nowMs / 1000) yield invalid('its token has expired');
+  if (Number(nbf) - TOLERANCE_SECS > nowMs / 1000) yield invalid('its token is not valid yet');
+  if (owner !== OWNER) yield denial(`its owner is ${owner}`, ADMITTED);
+  const fits =
+    label === PEOPLE
+      ? /^[\w.-]+$/.test(String(job))
+      : /^[a-z0-9-]+$/.test(String(job)) && !String(repository).split('/').includes('..');
+  if (!fits) yield denial(`its claims change the structure of ${names}`, ADMITTED);
+  const other = nameKeys(identifiers).find((name) => !names.includes(name));
+  if (other !== undefined) yield denial(`its token does not give ${other}`, ADMITTED);
+}
+
 function* certificateDenials(
   { identifiers }: Enroll,
-  { serial, spec }: Certified,
+  { serial, spec, applicant }: Certified,
   { before, nowMs }: View,
 ): Generator<Denial> {
   const record = before('certificate', serial);
+  if (applicant.workload) yield denial(`its certificate ${serial} is from a token`, NEVER_RENEWS);
   if (record?.fields['status'] === 'revoked' || before('revoked-serial', serial))
-    yield withdrawn(`its certificate ${serial} is revoked`);
-  if (before('compromised-key', spec.spkiHash)) yield withdrawn('its key is compromised');
-  if (spec.notAfterMs <= nowMs) yield ungranted(`its certificate ${serial} has expired`);
-  if (nameKeys(identifiers).join() !== nameKeys(spec.identifiers).join())
-    yield ungranted('it changes its names');
+    yield denial(`its certificate ${serial} is revoked`, WITHDRAWN);
+  if (before('compromised-key', spec.spkiHash)) yield denial('its key is compromised', WITHDRAWN);
+  if (spec.notAfterMs <= nowMs) yield denial(`its certificate ${serial} has expired`);
+  if (nameKeys(identifiers).join() !== applicant.names.join()) yield denial('it changes its names');
   if (readField(CERTIFICATE, record, 'made') === undefined) yield absent('certificate');
   if (before('account', spec.account) === undefined) yield absent('account');
 }
 
 /** `account` is undefined if no node has created it yet. */
-function* holderDenials(
-  { identifiers, credential, key: requested }: Enroll,
+function* keyDenials(
+  { identifiers, credential }: Enroll,
   { kid, grant, isShared }: DeviceKey,
   account: string | undefined,
   { before }: View,
 ): Generator<Denial> {
   const key = before('eab', kid);
-  const holder = before('account', account ?? '');
   const user = readField(EAB, key, 'used')?.account;
   const other = identifiers.find((name) => !grantCovers(grant, name));
-  if (other !== undefined) yield ungranted(`${kid} does not grant ${other.value}`);
-  if (key?.fields['status'] === 'revoked') yield withdrawn(`${kid} is revoked`);
-  if (before('compromised-key', requested.spkiHash))
-    yield withdrawn("its CSR's key is compromised");
+  if (other !== undefined) yield denial(`${kid} does not grant ${other.value}`);
+  if (key?.fields['status'] === 'revoked') yield denial(`${kid} is revoked`, WITHDRAWN);
   if (!isShared && user !== undefined && user !== account)
-    yield { invariant: SINGLE_USE, reason: `the account ${user} has used ${kid}` };
-  if (holder !== undefined && accountStatusOf({ get: before }, holder) !== 'valid')
-    yield withdrawn(`its account ${account} is not valid`);
+    yield denial(`the account ${user} has used ${kid}`, SINGLE_USE);
   // A journal brings back the use of a key, but not its secret.
   const needed = credential.type === 'password' ? 'secret' : 'status';
   if (key?.fields[needed] === undefined) yield absent('EAB key');
 }
 
-function ungranted(reason: string): Denial {
-  return { invariant: WITHIN_GRANTS, reason };
+function denial(
+  reason: string,
+  invariant: Invariant = WITHIN_GRANTS,
+  kind: Denial['kind'] = 'forbidden',
+): Denial {
+  return { invariant, reason, kind };
 }
 
-function withdrawn(reason: string): Denial {
-  return { invariant: WITHDRAWN, reason };
-}
-
-function absent(what: string): Denial {
-  return { ...ungranted(`the node lacks its ${what}`), isAbsence: true };
+function absent(record: string): Denial {
+  return denial(`the node lacks its ${record}`, WITHIN_GRANTS, 'absent');
 }

@@ -1,4 +1,5 @@
-// What devices do: they enroll, renew and make mistakes, while operators withdraw their credentials.
+// What devices and workloads do: they enroll, renew and make mistakes, one request at a time, while
+// operators withdraw their credentials.
 // Invariant: after a mistake, a device sends the correct request, which shows that a refusal has
 // consumed nothing.
 
@@ -11,11 +12,11 @@ import type { World } from '../../world/world.ts';
 import { act } from '../acme/operations.ts';
 import type { Operator, OperatorActions } from '../operator.ts';
 import { impersonate, register } from './acme-requests.ts';
-import { type Device, type Fleet, fleetOf, type Issued } from './fleet.ts';
+import { type Device, enqueue, fleetOf, type Issued, send, senderOf, withKey } from './fleet.ts';
 import { type DeviceKey, deviceKey, type KeyKind } from './keys.ts';
-import { type Choices, enrollmentOf, type Mistake, renewalOf } from './requests.ts';
+import { certificateCredential, type Enroll, passwordOrToken, requestOf } from './requests.ts';
 
-export const WITHDRAWALS = ['none', 'key', 'certificate', 'account'] as const;
+export const WITHDRAWALS = ['key', 'certificate', 'account'] as const;
 
 type Action = Pick<OperatorDecision, 'node' | 'with'>;
 
@@ -27,18 +28,16 @@ const WITHDRAWAL_DELAY_US = 200 * MS;
 
 export const DEVICE_OPERATIONS: NonNullable<OperatorActions['operations']> = {
   'create-device-key': (operator, { node, with: what }) => {
-    fleetOf(operator).withKey(node, keyIn(what), () => {});
+    withKey(operator, node, keyIn(what), () => {});
   },
   'register-device-key': (operator, { node, with: what }) => {
     const key = keyIn(what);
-    fleetOf(operator).withKey(node, key, () => register(operator, operator.member(node), key));
+    withKey(operator, node, key, () => register(operator, operator.member(node), key));
   },
   enroll,
   reenroll,
   impersonate: (operator, { node, with: what }) => {
-    const fleet = fleetOf(operator);
-    inTurn(fleet, what, (device, finish) => {
-      const account = accountOf(operator.world, device);
+    withCertificate(operator, what, (_, { account }, finish) => {
       if (account) impersonate(operator, operator.member(node), account, Number(what['pick'] ?? 0));
       finish();
     });
@@ -49,76 +48,98 @@ export const DEVICE_OPERATIONS: NonNullable<OperatorActions['operations']> = {
 export function renewAfterFaults(operator: Operator): void {
   const devices = [...fleetOf(operator).devices.values()];
   for (const { tasks } of devices) tasks.splice(1);
-  for (const { index } of devices.slice(-LAST_RENEWALS))
-    reenroll(operator, { node: index % operator.world.nodes.length, with: { device: index } });
+  for (const { index, tokenProfile } of devices.slice(-LAST_RENEWALS)) {
+    const renew = tokenProfile ? enroll : reenroll;
+    renew(operator, { node: index % operator.world.nodes.length, with: { device: index } });
+  }
 }
 
-function enroll(operator: Operator, { node, with: what }: Action): void {
-  const { world } = operator;
-  const fleet = fleetOf(operator);
-  const device = fleet.device(Number(what['device'] ?? 0), keyIn(what));
-  const mistakes = mistakesIn(what);
-  const attempt = (finish: () => void): void => {
-    const choices = choicesOf(world, device, what, mistakes.shift());
-    if (choices.mistake === 'none') withdrawSoon(operator, device, what);
-    fleet.send(node, enrollmentOf(world, device, choices), (issued) => {
-      if (issued !== undefined) {
-        world.mark('a device enrolled', issued.node);
-        device.certificate = issued;
-      }
-      if (choices.mistake === 'none' || world.phase !== 'safety') finish();
-      else attempt(finish);
-    });
+/** A device keeps the EAB key, or the subject and the profile, with which it first appears. */
+function enroll(operator: Operator, action: Action): void {
+  const { node, with: what } = action;
+  const { devices } = fleetOf(operator);
+  const index = Number(what['device'] ?? 0);
+  const tokenProfile = choiceIn(what, 'token');
+  const device = devices.get(index) ?? {
+    index,
+    key: keyIn(what),
+    tokenProfile,
+    tasks: [],
+    keyPairs: 0,
   };
-  fleet.enqueue(device, (finish) => fleet.withKey(node, device.key, () => attempt(finish)));
+  devices.set(index, device);
+  const credentialFor = (mistake: string) => passwordOrToken(operator.world, device, mistake);
+  enqueue(device.tasks, (finish) => {
+    const start = (): void => request(operator, device, action, credentialFor, finish);
+    if (device.tokenProfile) start();
+    else withKey(operator, node, device.key, start);
+  });
 }
 
-function reenroll(operator: Operator, { node, with: what }: Action): void {
-  const { world } = operator;
-  const fleet = fleetOf(operator);
-  const mistakes = mistakesIn(what);
-  const attempt = (device: Device, finish: () => void): void => {
-    const old = device.certificate;
-    if (old === undefined) {
-      finish();
-      return;
-    }
-    const choices = choicesOf(world, device, what, mistakes.shift());
-    if (choices.mistake === 'none') withdrawSoon(operator, device, what);
-    const isForeign = choices.mistake === 'a certificate without an enrollment';
-    const der = (isForeign && foreignCertificate(world, node)) || old.der;
-    fleet.send(node, renewalOf(world, device, choices, der), (issued) => {
-      if (issued !== undefined) {
-        markRenewal(world, old, issued);
-        device.certificate = issued;
-      }
-      if (choices.mistake === 'none') finish();
-      else attempt(device, finish);
-    });
-  };
-  inTurn(fleet, what, attempt);
+function reenroll(operator: Operator, action: Action): void {
+  withCertificate(operator, action.with, (device, { der }, finish) => {
+    const credentialFor = (mistake: string) => {
+      const isForeign = mistake === 'a certificate without an enrollment';
+      const foreign = isForeign ? foreignCertificate(operator.world, action.node) : undefined;
+      return certificateCredential(foreign ?? der, mistake);
+    };
+    request(operator, device, action, credentialFor, finish);
+  });
 }
 
-/** Does nothing if the device has never tried to enroll. */
-function inTurn(
-  fleet: Fleet,
-  what: JsonObject,
-  task: (device: Device, finish: () => void) => void,
+/** Sends the requests with the action's mistake, if it has one, and then the correct request. */
+function request(
+  operator: Operator,
+  device: Device,
+  { node, with: what }: Action,
+  credentialFor: (mistake: string) => Enroll['credential'],
+  finish: () => void,
 ): void {
-  const device = fleet.devices.get(Number(what['device'] ?? 0));
-  if (device !== undefined) fleet.enqueue(device, (finish) => task(device, finish));
+  const { world } = operator;
+  const planned = String(what['mistake'] ?? 'none');
+  const mistakes: string[] = Array(planned === 'many wrong passwords' ? GUESSES : 1).fill(planned);
+  const attempt = (): void => {
+    const mistake = mistakes.shift() ?? 'none';
+    if (mistake === 'none') withdrawSoon(operator, device, what);
+    const label = choiceIn(what, 'label');
+    const command = requestOf(world, device, credentialFor(mistake), label, mistake);
+    send(operator, node, command, (issued) => {
+      if (issued !== undefined) {
+        if (command.credential.type === 'certificate')
+          markRenewal(world, device.certificate!, issued);
+        else world.mark(`${senderOf(command)} enrolled`, issued.node);
+        device.certificate = issued;
+      }
+      if (mistake === 'none' || world.phase !== 'safety') finish();
+      else attempt();
+    });
+  };
+  attempt();
+}
+
+/** Does nothing unless the device has a certificate when its turn comes. */
+function withCertificate(
+  operator: Operator,
+  what: JsonObject,
+  task: (device: Device, certificate: Issued, finish: () => void) => void,
+): void {
+  const device = fleetOf(operator).devices.get(Number(what['device'] ?? 0));
+  if (device === undefined) return;
+  enqueue(device.tasks, (finish) => {
+    if (device.certificate === undefined) finish();
+    else task(device, device.certificate, finish);
+  });
 }
 
 function withdrawSoon(operator: Operator, device: Device, what: JsonObject): void {
-  const { withdraws = 'none', of = 0 } = what;
-  if (withdraws === 'none') return;
+  const withdraws = choiceIn(what, 'withdraws');
+  if (withdraws === undefined) return;
   const { world } = operator;
-  const serial = device.certificate?.serial;
-  const account = accountOf(world, device);
+  const { serial, account } = device.certificate ?? {};
   // keyCompromise and superseded.
   const reason = device.index % 2 === 0 ? 1 : 4;
   world.schedule(world.nowUs + WITHDRAWAL_DELAY_US, () => {
-    const at = Number(of);
+    const at = Number(what['of'] ?? 0);
     if (withdraws === 'key') act(operator, at, { kind: 'revoke-eab', kid: device.key.kid });
     if (withdraws === 'certificate' && serial)
       act(operator, at, { kind: 'revoke', serial, reason });
@@ -137,25 +158,9 @@ function keyIn({ site = 0, key = 'single' }: JsonObject): DeviceKey {
   return deviceKey(Number(site), key as KeyKind);
 }
 
-/** The mistakes of the requests that precede the correct one. */
-function mistakesIn({ mistake = 'none' }: JsonObject): Mistake[] {
-  return Array(mistake === 'many wrong passwords' ? GUESSES : 1).fill(mistake);
-}
-
-function choicesOf(
-  { crypto }: World,
-  device: Device,
-  { label = 'none' }: JsonObject,
-  mistake: Mistake = 'none',
-): Choices {
-  const pair = crypto.newKey(`device-${device.index}-key-${device.keyPairs++}`);
-  return { pair, label: label === 'none' ? undefined : String(label), mistake };
-}
-
-/** An operator would look it up by the device's certificate. */
-function accountOf({ ledger }: World, { certificate }: Device): string | undefined {
-  const [write] = ledger.writesOf({ kind: 'certificate', id: certificate?.serial ?? '' });
-  return readField(CERTIFICATE, write?.record, 'made')?.account;
+function choiceIn(what: JsonObject, member: string): string | undefined {
+  const choice = String(what[member] ?? 'none');
+  return choice === 'none' ? undefined : choice;
 }
 
 function foreignCertificate({ nodes }: World, node: number): string | undefined {

@@ -6,66 +6,70 @@ import { passwordCredential } from '../../../core/features/enrollment/contract.t
 import { fromBase64, toBase64, toBase64Url } from '../../../core/lib/bytes.ts';
 import type { Identifier } from '../../../core/lib/names/identifier.ts';
 import type { WorldView } from '../../world/world.ts';
-import type { SimKey } from '../acme/crypto.ts';
 import type { CommandOf } from '../results.ts';
+import type { Device } from './fleet.ts';
 import type { DeviceKey } from './keys.ts';
+import { claimsOf, WRONG_CLAIMS } from './tokens.ts';
 
 export type Enroll = CommandOf<'enroll'>;
+type Credential = Enroll['credential'];
 
 /** `short` and `closed` are profiles, and `default` and `lab` are CAs. */
-export const LABELS = ['none', 'short', 'closed', 'default', 'lab', 'unknown'] as const;
-export const ENROLLMENT_MISTAKES = [
-  'none',
+export const LABELS = ['short', 'closed', 'default', 'lab', 'unknown'] as const;
+export const PASSWORD_MISTAKES = [
   'a wrong password',
   'a short password',
   'many wrong passwords',
   'a name without a grant',
 ] as const;
+export const TOKEN_MISTAKES: readonly string[] = [...Object.keys(WRONG_CLAIMS), 'an extra name'];
 export const RENEWAL_MISTAKES = [
-  'none',
   'an extra name',
   'a missing name',
   'a forged certificate',
   'a certificate without an enrollment',
 ] as const;
-export type Mistake = (typeof ENROLLMENT_MISTAKES | typeof RENEWAL_MISTAKES)[number];
 
 /** The shortest start of a secret that is a password. */
-export const PASSWORD_CHARACTERS = 24;
+const PASSWORD_CHARACTERS = 24;
 
-export interface Applicant {
-  readonly index: number;
-  readonly key: DeviceKey;
-}
-
-/** The key pair in the CSR, and the other choices of one request. */
-export interface Choices {
-  readonly pair: SimKey;
-  readonly label: string | undefined;
-  readonly mistake: Mistake;
+/** Each request has a new key pair. */
+export function requestOf(
+  { crypto }: WorldView,
+  device: Device,
+  credential: Credential,
+  label: string | undefined,
+  mistake: string,
+): Enroll {
+  const pair = crypto.newKey(`device-${device.index}-key-${device.keyPairs++}`);
+  const { spkiHash, thumbprint, keyType } = pair;
+  const identifiers = namesOf(device, credential, mistake);
+  return {
+    kind: 'enroll',
+    csr: crypto.encodeCsr(identifiers, pair),
+    key: { spkiHash, thumbprint, keyType },
+    identifiers,
+    label: label ?? device.tokenProfile,
+    client: `203.0.113.${device.index % 256}`,
+    credential,
+  };
 }
 
 /** Devices with an odd number cut their password to the shortest length. */
-export function enrollmentOf(world: WorldView, device: Applicant, choices: Choices): Enroll {
-  const { kid, secret } = device.key;
-  const { mistake } = choices;
+export function passwordOrToken(world: WorldView, device: Device, mistake: string): Credential {
+  const { kid, secret, site } = device.key;
+  if (device.tokenProfile) return { type: 'token', claims: claimsOf(site, mistake, world.nowUs) };
   const whole = toBase64Url(secret);
   const usual = device.index % 2 === 0 ? whole.length : PASSWORD_CHARACTERS;
   const start = whole.slice(0, mistake === 'a short password' ? PASSWORD_CHARACTERS - 1 : usual);
   const password = mistake.includes('wrong password') ? `${start.slice(0, -1)}!` : start;
-  const credential = passwordCredential(world.crypto.primitives, kid, password);
-  return { ...requestOf(world, device, choices), credential };
+  return passwordCredential(world.crypto.primitives, kid, password);
 }
 
-export function renewalOf(
-  world: WorldView,
-  device: Applicant,
-  choices: Choices,
-  own: string,
-): Enroll {
-  const { mistake } = choices;
-  const der = mistake === 'a forged certificate' ? forged(own) : own;
-  return { ...requestOf(world, device, choices), credential: { type: 'certificate', der } };
+/** A forgery keeps the serial number. */
+export function certificateCredential(der: string, mistake: string): Credential {
+  if (mistake !== 'a forged certificate') return { type: 'certificate', der };
+  return { type: 'certificate', der: toBase64(Uint8Array.of(...fromBase64(der)!, 0x20)) };
 }
 
 export function isRightPassword(
@@ -77,32 +81,15 @@ export function isRightPassword(
   return length >= PASSWORD_CHARACTERS && mac === right.mac;
 }
 
-function requestOf({ crypto }: WorldView, device: Applicant, { pair, label, mistake }: Choices) {
-  const { spkiHash, thumbprint, keyType } = pair;
-  const identifiers = namesOf(device, mistake);
-  return {
-    kind: 'enroll',
-    csr: crypto.encodeCsr(identifiers, pair),
-    key: { spkiHash, thumbprint, keyType },
-    identifiers,
-    label,
-    client: `203.0.113.${device.index % 256}`,
-  } as const;
-}
-
 /** They are not sorted. The key grants an extra name, so only the rule for renewals can refuse it. */
-function namesOf({ index, key }: Applicant, mistake: Mistake): readonly Identifier[] {
+function namesOf(device: Device, { type }: Credential, mistake: string): readonly Identifier[] {
+  const { index, key, tokenProfile, certificate } = device;
   const host = `d${index}.${key.domain}`;
-  const values = [
-    ...(mistake === 'a missing name' ? [] : [`vpn.${host}`]),
-    host,
-    ...(mistake === 'an extra name' ? [`www.${host}`] : []),
-    ...(mistake === 'a name without a grant' ? [key.domain] : []),
-  ];
-  return values.map((value) => ({ type: 'dns', value }));
-}
-
-/** It keeps the serial number. */
-function forged(der: string): string {
-  return toBase64(Uint8Array.of(...fromBase64(der)!, 0x20));
+  const dns = (value: string): Identifier => ({ type: 'dns', value });
+  // A workload's CSR needs no SANs. One with an odd number repeats those of its last certificate.
+  const repeated = type === 'certificate' || index % 2 === 1 ? certificate?.names : undefined;
+  const usual = tokenProfile ? (repeated ?? []) : [dns(`vpn.${host}`), dns(host)];
+  if (mistake === 'a missing name') return usual.slice(1);
+  if (mistake === 'an extra name') return [...usual, dns(`www.${host}`)];
+  return mistake === 'a name without a grant' ? [...usual, dns(key.domain)] : usual;
 }

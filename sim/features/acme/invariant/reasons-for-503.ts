@@ -21,6 +21,7 @@ import { type CommandOf, isGateClosed } from '../../results.ts';
 import { metadataOf, type RequestMetadata } from '../client/exchange-metadata.ts';
 import { certificateOf, validOutcomes } from '../model/model.ts';
 import { modelStores, type NodeModelStore } from '../model/store.ts';
+import { WORKLOADS } from '../profiles.ts';
 import { serialOfRenewal } from '../serial-number.ts';
 
 /** How long a node avoids a signer that has failed. */
@@ -191,14 +192,21 @@ function findReason(
   const isSignerOut = at.signerFailedMs + SIGNER_BACKOFF_MS >= open.sinceMs || open.isSignerLate;
   if (SIGNING.has(route) && isSignerOut) return 'cannot-sign';
   if (lacksCaKey(at, open)) return 'cannot-sign';
-  if (route === 'enroll' && isGateClosed(world.nodes[node]!, 'eab-policy'))
-    return 'earlier-release';
+  if (meetsClosedGate(open, world.nodes[node]!)) return 'earlier-release';
   if (meetsHeldEntry(at, open)) return 'held-entry';
   // An email reply also waits for a listed peer that is not a member.
   open.isPeerOut ||= route === 'mail-reply' && lacksMember(at, node, world);
   if (peerMayKnow(at, open, now.wallMs, world.nodes[node]!)) return 'peer-may-know';
   if (NEW_WORK.has(route) && isQueueFull(at, open, waitedMs, world)) return 'overloaded';
   return Math.max(at.parked, parked) >= parkedInputs ? 'overloaded' : undefined;
+}
+
+/** A device needs grants, and a token needs URIs if its profile's templates give one. */
+function meetsClosedGate({ input }: Open, node: NodeView): boolean {
+  if (input.kind !== 'command' || input.command.kind !== 'enroll') return false;
+  const { credential, label } = input.command;
+  if (credential.type !== 'token') return isGateClosed(node, 'eab-policy');
+  return label === WORKLOADS && isGateClosed(node, 'identity-names');
 }
 
 /** A node stops calling a displaced member, so that link can look steady although the peer is lost. */
@@ -243,6 +251,7 @@ function lacksCredential({ credential }: CommandOf<'enroll'>, model: NodeModelSt
   if (credential.type === 'password')
     return model.get('eab', credential.kid)?.fields['secret'] === undefined;
   const certificate = certificateOf(model, toBase64Url(fromBase64(credential.der)!));
+  if (certificate && registerMember(certificate, 'made', 'workload')) return false;
   const account = certificate && model.get('account', certificateSpec(certificate).account);
   return !account || !model.get('eab', String(registerMember(account, 'eab', 'kid')));
 }

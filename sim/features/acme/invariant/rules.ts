@@ -66,7 +66,8 @@ function judgeOf(node: number, world: WorldView): WriteJudge {
         // A journal brings back records that were admitted long ago.
         const isNew =
           record.dot.origin === originOf(disk) && world.ledger.writesOf(record).length === 0;
-        const isEnrolled = registerMember(record, 'made', 'enrollment') === 'est-password';
+        const enrollment = registerMember(record, 'made', 'enrollment');
+        const isEnrolled = enrollment === 'est-password' || enrollment === 'est-token';
         const isJudged = isNew && (record.kind !== 'certificate' || isEnrolled);
         if (isJudged) world.judged();
         const error = isJudged && errorIn(at, record, now, model(held));

@@ -1,197 +1,190 @@
-// Checks every request of a device against the reference model (../model.ts): when the node asks its
-// signer, when it stores the certificate, and when it refuses (refusals.ts).
+// Checks every request of a device or a workload against the reference model (../model.ts): when the
+// node asks its signer, when it stores the certificate, and when it refuses (refusals.ts).
 // Other checkers cover the rest: the second disk (history, durability), the survival of audit lines
 // (kept-audit-lines), 503s (reasons-for-503) and rate limits (rules).
 
-import type { StoredRecord } from '../../../../core/crdt/record.ts';
-import { ACCOUNT, CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
+import { registerMember } from '../../../../core/crdt/fields.ts';
+import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import type { CertificateSpec } from '../../../../core/features/acme/records/records.ts';
-import type { Effect, EffectOf } from '../../../../core/modules.ts';
-import type { Checker, Finding, Observed } from '../../../check/checker.ts';
+import type { EffectOf } from '../../../../core/modules.ts';
+import type { Checker } from '../../../check/checker.ts';
 import { difference } from '../../../check/difference.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
 import type { Invariant } from '../../../check/invariants.ts';
 import type { MarkName } from '../../../check/marks.ts';
 import { readField } from '../../../check/read-field.ts';
 import { bodyOf } from '../../../check/response-body.ts';
-import { Syncs } from '../../../check/syncs.ts';
+import { type Syncs, syncsOf } from '../../../check/syncs.ts';
 import { type Held, perWrite, type Reply, type WriteJudge } from '../../../check/writes.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { nameKeys } from '../../acme/model/names.ts';
 import { linesIn } from '../../audit/lines.ts';
 import { isUnknownCommand } from '../../results.ts';
-import { keyWithId } from '../keys.ts';
+import { senderOf } from '../fleet.ts';
 import {
+  ADMITTED,
+  type Applicant,
+  applicantOf,
   configuredCa,
+  DEACTIVATED,
   denialsOf,
   type Enrolled,
-  identityOf,
   issuerOf,
-  type View,
   WITHDRAWN,
   WITHIN_GRANTS,
 } from '../model.ts';
-import type { Enroll } from '../requests.ts';
 import { type Open, Refusals, SERVED } from './refusals.ts';
 
 const TOGETHER = "a device's certificate commits with its account and its audit lines";
+const ONE_ACCOUNT = 'each device and each subject has one account of its own';
 
 type Wrong = readonly [Invariant, string] | undefined;
 
+/** What the judges of all processes share. */
+interface Run extends Enrolled {
+  readonly marks: Map<MarkName, number>;
+}
+
 export function enrollments(): Checker {
-  const enrolled: Enrolled = { certificates: new Map(), accounts: new Map() };
-  const marks = new Map<string, number>();
-  const mark = (name: MarkName): void => void marks.set(name, (marks.get(name) ?? 0) + 1);
-  const hooks = perWrite((node, world) => new Judge(world.nodes[node]!, world, enrolled, mark));
-  // `Syncs` counts idle steps too.
+  const run: Run = { certificates: new Map(), accounts: new Map(), marks: new Map() };
+  const hooks = perWrite((node, world, start) => {
+    return judgeOf(world.nodes[node]!, world, syncsOf(start), run);
+  });
+  const marks = () => run.marks;
+  return { name: 'enrollments', assumesHonestPeers: true, ...hooks, skipsIdleSteps: false, marks };
+}
+
+function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): WriteJudge {
+  const requests = new Map<number, Open>();
+  const refusals = new Refusals(world, syncs);
+  let { policy } = node;
+  let nowMs = 0;
+  /** The latest commit of this step. */
+  let commit: EffectOf<'persist'> | undefined;
+  const mark = (name: MarkName) => run.marks.set(name, (run.marks.get(name) ?? 0) + 1);
+  const found = (wrong: Wrong) => wrong && nodeFinding(world, wrong[0], node.index, wrong[1]);
+  const denialsIn = (held: Held, { command }: Open) =>
+    denialsOf(command, { world, nowMs, before: (kind, id) => held({ kind, id }) }, run);
+
+  const wrongSuccess = (open: Open, reply: Reply): Wrong => {
+    if (syncs.links.some(({ isDown }) => isDown))
+      mark(`${senderOf(open.command)} was served while a peer was unreachable`);
+    const [denial] = denialsIn(reply.before, open);
+    if (denial) return [denial.invariant, `issues a certificate, although ${denial.reason}`];
+    return wrongCertificate(open, reply, commit, run);
+  };
+
+  const wrongRefusal = (open: Open, { response, after }: Reply, monoMs: number): Wrong => {
+    const denials = denialsIn(after, open);
+    for (const { invariant } of open.signer === 'signed' ? denials : []) {
+      if (invariant === WITHDRAWN) mark("a device's credential was withdrawn during signing");
+      if (invariant === DEACTIVATED) mark('a subject was deactivated during signing');
+    }
+    const stray = commit?.records.find((record) => {
+      const spec = record.kind === 'certificate' && readField(CERTIFICATE, record, 'made');
+      return spec && spec.spkiHash === open.command.key.spkiHash && !run.certificates.has(spec.der);
+    });
+    if (stray) return [TOGETHER, `refuses, but stores the certificate ${stray.id}`];
+    const hasIssuer = issuersOf(open, applicantOf(open.command, run)).every(Boolean);
+    const wrong = refusals.wrong(open, response, { denials, hasIssuer, monoMs });
+    return wrong === undefined ? undefined : [SERVED, wrong];
+  };
+
   return {
-    name: 'enrollments',
-    assumesHonestPeers: true,
-    ...hooks,
-    skipsIdleSteps: false,
-    marks: () => marks,
+    step: (step) => {
+      const { input } = step;
+      syncs.see(step);
+      nowMs = step.now.wallMs;
+      commit = undefined;
+      if (input.kind === 'configure') policy = input.policy;
+      if (input.kind === 'command' && input.command.kind === 'enroll') {
+        const { command, request } = input;
+        if (isUnknownCommand(node, command)) return;
+        requests.set(request, { command, arrived: syncs.now, policies: [policy] });
+      }
+      for (const open of requests.values()) {
+        if (input.kind === 'configure') open.policies.push(policy);
+        if (input.kind === 'issued' && input.csr === open.command.csr)
+          open.signer = input.result.ok && open.signer !== 'refused' ? 'signed' : 'refused';
+        refusals.noteOpen(open.command);
+      }
+    },
+    effect: (effect, held) => {
+      if (effect.kind === 'persist') commit = effect;
+      if (effect.kind !== 'issue') return undefined;
+      const { request, caa } = effect;
+      const open = [...requests.values()].find(({ command }) => command.csr === request.csr);
+      if (open === undefined) return undefined;
+      world.judged();
+      const [denial] = denialsIn(held, open);
+      if (denial) return found([denial.invariant, `asks the signer, although ${denial.reason}`]);
+      const isChecked =
+        caa.length >= request.identifiers.filter(({ type }) => type === 'dns').length;
+      return isChecked ? undefined : found([WITHIN_GRANTS, 'signs without checking CAA']);
+    },
+    reply: (reply, { now }) => {
+      const open = requests.get(reply.input.request);
+      if (open === undefined) return undefined;
+      requests.delete(reply.input.request);
+      world.judged();
+      const isIssued = reply.response.status === 200;
+      return found(isIssued ? wrongSuccess(open, reply) : wrongRefusal(open, reply, now.monoMs));
+    },
   };
 }
 
-/** Follows one process. */
-class Judge implements WriteJudge {
-  readonly #node: NodeView;
-  readonly #world: WorldView;
-  readonly #enrolled: Enrolled;
-  readonly #mark: (name: MarkName) => void;
-  readonly #open = new Map<number, Open>();
-  readonly #syncs = new Syncs();
-  readonly #refusals: Refusals;
-  #policy: NodeView['policy'];
-  #nowMs = 0;
-  /** The commit since the last response of this step. */
-  #commit: EffectOf<'persist'> | undefined;
-
-  constructor(
-    node: NodeView,
-    world: WorldView,
-    enrolled: Enrolled,
-    mark: (name: MarkName) => void,
-  ) {
-    this.#node = node;
-    this.#world = world;
-    this.#enrolled = enrolled;
-    this.#mark = mark;
-    this.#policy = node.policy;
-    this.#refusals = new Refusals(world, this.#syncs);
-  }
-
-  step(step: Observed<'step'>): void {
-    const { input } = step;
-    this.#syncs.see(step);
-    this.#nowMs = step.now.wallMs;
-    this.#commit = undefined;
-    if (input.kind === 'configure') this.#policy = input.policy;
-    if (input.kind === 'command' && input.command.kind === 'enroll') {
-      const { command, request } = input;
-      if (isUnknownCommand(this.#node, command)) return;
-      this.#open.set(request, { command, arrived: this.#syncs.now, policies: [this.#policy] });
-    }
-    for (const open of this.#open.values()) {
-      if (input.kind === 'configure') open.policies.push(input.policy);
-      if (input.kind === 'issued' && input.csr === open.command.csr)
-        open.signer = input.result.ok && open.signer !== 'refused' ? 'signed' : 'refused';
-      this.#refusals.noteOpen(open.command);
-    }
-  }
-
-  effect(effect: Effect, held: Held): Finding | undefined {
-    if (effect.kind === 'persist') this.#commit = effect;
-    if (effect.kind !== 'issue') return undefined;
-    const { request, caa } = effect;
-    const open = [...this.#open.values()].find(({ command }) => command.csr === request.csr);
-    if (open === undefined) return undefined;
-    this.#world.judged();
-    const [denial] = denialsOf(open.command, this.#view(held), this.#enrolled);
-    if (denial)
-      return this.#found([denial.invariant, `asks the signer, although ${denial.reason}`]);
-    const isChecked = caa.length === request.identifiers.length;
-    return isChecked ? undefined : this.#found([WITHIN_GRANTS, 'signs without checking CAA']);
-  }
-
-  reply(reply: Reply, { now }: Observed<'step'>): Finding | undefined {
-    const { input, response, after } = reply;
-    const open = this.#open.get(input.request);
-    if (open === undefined) return undefined;
-    this.#open.delete(input.request);
-    this.#world.judged();
-    if (response.status === 200) return this.#found(this.#wrongSuccess(open, reply));
-    const denials = denialsOf(open.command, this.#view(after), this.#enrolled);
-    if (open.signer === 'signed' && denials.some(({ invariant }) => invariant === WITHDRAWN))
-      this.#mark("a device's credential was withdrawn during signing");
-    const stray = this.#commit?.records.find((record) => isStray(record, open, this.#enrolled));
-    if (stray) return this.#found([TOGETHER, `refuses, but stores the certificate ${stray.id}`]);
-    const hasIssuer = issuersOf(open, this.#enrolled).every(Boolean);
-    const wrong = this.#refusals.wrong(open, response, { denials, hasIssuer, monoMs: now.monoMs });
-    return this.#found(wrong === undefined ? undefined : [SERVED, wrong]);
-  }
-
-  #wrongSuccess(open: Open, reply: Reply): Wrong {
-    const { serial, der } = bodyOf(reply.response);
-    const record = this.#commit?.records.find(({ id }) => id === serial);
-    const spec = readField(CERTIFICATE, record, 'made');
-    if (!record || !spec || spec.der !== der)
-      return [TOGETHER, `returns ${serial} without storing it`];
-    if (this.#syncs.links.some(({ isDown }) => isDown))
-      this.#mark('a device was served while a peer was unreachable');
-    const [denial] = denialsOf(open.command, this.#view(reply.before), this.#enrolled);
-    if (denial) return [denial.invariant, `issues ${serial}, although ${denial.reason}`];
-    const terms = wrongTerms(open, record.id, spec, this.#enrolled);
-    if (terms) return [WITHIN_GRANTS, `issues ${serial}: ${terms}`];
-    const missing = missingCompanion(record.id, spec, this.#commit!, reply);
-    return missing === undefined ? undefined : [TOGETHER, `stores ${serial} without ${missing}`];
-  }
-
-  #view(held: Held): View {
-    return { world: this.#world, nowMs: this.#nowMs, before: (kind, id) => held({ kind, id }) };
-  }
-
-  #found(wrong: Wrong): Finding | undefined {
-    return wrong && nodeFinding(this.#world, wrong[0], this.#node.index, wrong[1]);
-  }
-}
-
-/** Compares a new certificate with its request and its predecessor, and remembers it. */
-function wrongTerms(open: Open, serial: string, spec: CertificateSpec, enrolled: Enrolled) {
-  const { command } = open;
-  const { key, old } = descentOf(command, enrolled)!;
+/** Compares a new certificate with its request and with the earlier ones, and remembers it. */
+function wrongCertificate(
+  open: Open,
+  reply: Reply,
+  commit: EffectOf<'persist'> | undefined,
+  enrolled: Enrolled,
+): Wrong {
+  const { serial, der } = bodyOf(reply.response);
+  const record = commit?.records.find(({ id }) => id === serial);
+  const spec = readField(CERTIFICATE, record, 'made');
+  if (!commit || !record || !spec || spec.der !== der)
+    return [TOGETHER, `returns ${serial} without storing it`];
+  const applicant = applicantOf(open.command, enrolled)!;
+  const { identity, names, key, workload } = applicant;
   const { accounts, certificates } = enrolled;
-  const identity = identityOf(command, key);
-  const account = old?.account ?? accounts.get(identity);
-  if (account === undefined && [...accounts.values()].includes(spec.account))
-    return `the account ${spec.account} belongs to another device`;
-  if (old === undefined) accounts.set(identity, spec.account);
-  certificates.set(spec.der, { serial, spec, key });
-  const ca = configuredCa(spec);
-  const isOffered = issuersOf(open, enrolled).some((issuer) => {
-    return issuer?.ca === ca && issuer.profile === spec.profile;
-  });
-  if (!isOffered) return `it must not have the CA ${ca} and the profile ${spec.profile}`;
-  return (
-    difference('names', nameKeys(spec.identifiers), nameKeys(command.identifiers)) ??
-    difference('key', spec.spkiHash, command.key.spkiHash) ??
-    difference('account', spec.account, account ?? spec.account)
-  );
+  const isOwn = accounts.has(identity)
+    ? accounts.get(identity) === spec.account
+    : ![...accounts.values()].includes(spec.account);
+  if (!isOwn) return [ONE_ACCOUNT, `issues ${serial} to ${spec.account}, and not to ${identity}`];
+  accounts.set(identity, spec.account);
+  certificates.set(spec.der, { serial: record.id, spec, applicant });
+  const issuer = { ca: configuredCa(spec), profile: spec.profile };
+  const issuers = issuersOf(open, applicant).map((each) => difference('issuer', issuer, each));
+  const terms =
+    (issuers.includes(undefined) ? undefined : issuers[0]) ??
+    difference('names', nameKeys(spec.identifiers), names) ??
+    difference('key', spec.spkiHash, open.command.key.spkiHash) ??
+    difference('workload', registerMember(record, 'made', 'workload'), workload);
+  if (terms) return [key ? WITHIN_GRANTS : ADMITTED, `issues ${serial}: ${terms}`];
+  const missing = missingCompanion(record.id, spec, applicant, linesIn(commit), reply);
+  return missing === undefined ? undefined : [TOGETHER, `stores ${serial} without ${missing}`];
 }
 
 /** What the commit of a certificate lacks, if anything. */
 function missingCompanion(
   serial: string,
   { account: id, order }: CertificateSpec,
-  commit: EffectOf<'persist'>,
+  { key, workload }: Applicant,
+  lines: readonly string[],
   { before, after }: Reply,
 ): string | undefined {
-  const account = { kind: 'account', id };
-  if (readField(ACCOUNT, after(account), 'eab') === undefined) return `its account ${id}`;
-  const lines = linesIn(commit);
+  const account = after({ kind: 'account', id });
+  const isTheirs =
+    account !== undefined &&
+    registerMember(account, 'eab', 'kid') === key?.kid &&
+    !difference('workload', registerMember(account, 'made', 'workload'), workload);
+  if (!isTheirs) return `its account ${id}`;
   const wanted = [
     ['certificate issued', serial],
-    ['names authorized by a grant', order],
+    workload
+      ? ['names authorized by a token', serial, `"${workload['subject']}"`]
+      : ['names authorized by a grant', order],
     ...(before(account) === undefined ? [['account created', id]] : []),
   ];
   const lacking = wanted.find((parts) => {
@@ -201,19 +194,6 @@ function missingCompanion(
 }
 
 /** Under each policy since the request arrived. As for an order, an early one fixes the terms. */
-function issuersOf({ command, policies }: Open, enrolled: Enrolled) {
-  const descent = descentOf(command, enrolled);
-  return policies.map((policy) => descent && issuerOf(command, descent.key, descent.old, policy));
-}
-
-function descentOf({ credential }: Enroll, { certificates }: Enrolled) {
-  if (credential.type === 'password') return { key: keyWithId(credential.kid)!, old: undefined };
-  const old = credential.type === 'certificate' ? certificates.get(credential.der) : undefined;
-  return old && { key: old.key, old: old.spec };
-}
-
-/** Whether this is a certificate for the request's key that no response has carried. */
-function isStray(record: StoredRecord, { command }: Open, { certificates }: Enrolled): boolean {
-  const spec = record.kind === 'certificate' ? readField(CERTIFICATE, record, 'made') : undefined;
-  return spec?.spkiHash === command.key.spkiHash && !certificates.has(spec.der);
+function issuersOf({ command, policies }: Open, applicant: Applicant | undefined) {
+  return policies.map((policy) => applicant && issuerOf(command, applicant, policy));
 }

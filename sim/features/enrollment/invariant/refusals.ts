@@ -7,6 +7,7 @@ import { bodyOf } from '../../../check/response-body.ts';
 import type { Syncs } from '../../../check/syncs.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { unansweredLink } from '../../acme/invariant/history.ts';
+import { senderOf } from '../fleet.ts';
 import { keyWithId } from '../keys.ts';
 import type { Denial } from '../model.ts';
 import { type Enroll, isRightPassword } from '../requests.ts';
@@ -57,18 +58,17 @@ export class Refusals {
     const { denials, hasIssuer, monoMs } = circumstances;
     const { status } = response;
     const { error, problem } = bodyOf(response);
-    const refusal = `refuses a device with ${status} "${error}"`;
+    const refusal = `refuses ${senderOf(command)} with ${status} "${error}"`;
     if (problem === 'rateLimited')
       return policies.at(-1)!.rules?.ordersPerHour === undefined ? refusal : undefined;
     const throttling = this.#wrongThrottling(command, status, monoMs);
     if (throttling !== undefined || status === 503) return throttling;
-    const isWrongPassword =
-      command.credential.type === 'password' && !this.#hasRightPassword(command);
-    if (isWrongPassword) return status === 401 || status === 429 ? undefined : refusal;
-    const isDenied = denials.some(({ isAbsence }) => !isAbsence) || !hasIssuer;
-    if ((status === 400 || status === 403) && (isDenied || signer === 'refused')) return undefined;
-    if (!denials.some(({ isAbsence }) => isAbsence)) return refusal;
-    if (status === 429) return undefined;
+    const has = (kind: Denial['kind']): boolean => denials.some((each) => each.kind === kind);
+    if (status === 429) return has('invalid') || has('absent') ? undefined : refusal;
+    if (has('invalid')) return status === 401 ? undefined : refusal;
+    const isDenied = has('forbidden') || !hasIssuer || signer === 'refused';
+    if ((status === 400 || status === 403) && isDenied) return undefined;
+    if (!has('absent')) return refusal;
     const link = unansweredLink(this.#syncs, arrived, true, this.#world);
     return link && `${refusal}, but ${link.peer} has not fully answered a sync request since then`;
   }

@@ -1,0 +1,44 @@
+// The tokens of workloads, and the rules by which nodes accept them. A token is only its claims,
+// because the host verifies the signature.
+
+import type { TokenRule } from '../../../core/features/enrollment/contract.ts';
+import { readTemplate } from '../../../core/features/enrollment/name-template.ts';
+import type { JsonObject } from '../../../core/lib/json.ts';
+import { EPOCH_MS, SECOND } from '../../lib/clock.ts';
+import { PEOPLE, WORKLOADS } from '../acme/profiles.ts';
+
+export const ISSUER = 'https://issuer.sim';
+export const AUDIENCE = 'https://ca.sim';
+export const OWNER = '42';
+
+/** By profile. `people` has no URI, so it works while the feature gate for URIs is closed. */
+export const TOKEN_RULES: ReadonlyMap<string, TokenRule> = new Map([
+  [WORKLOADS, ruleFor('dns:{job}.ci.example', 'uri:spiffe://corp.example/ci/{repository:path}')],
+  [PEOPLE, ruleFor('email:{job}@corp.example')],
+]);
+
+/** The claims that each mistake changes. Nodes tolerate 60 seconds, so the times are at the limit. */
+export const WRONG_CLAIMS: { readonly [mistake: string]: (nowSecs: number) => JsonObject } = {
+  'another issuer': () => ({ iss: `${ISSUER}.example` }),
+  'another audience': () => ({ aud: [ISSUER] }),
+  'another owner': () => ({ owner: `${OWNER}0` }),
+  'an expired token': (nowSecs) => ({ exp: nowSecs - 60 }),
+  'an expiring token': (nowSecs) => ({ exp: nowSecs - 59 }),
+  'an early token': (nowSecs) => ({ nbf: nowSecs + 61 }),
+  'a dot in a claim': () => ({ job: 'www.admin' }),
+  'a claim with two values': () => ({ job: ['build', 'admin'] }),
+  'a path that leaves its prefix': () => ({ repository: 'team/../../admin' }),
+};
+
+/** Each site is one subject. The issuer's clock is correct. */
+export function claimsOf(site: number, mistake: string, nowUs: number): JsonObject {
+  const nowSecs = EPOCH_MS / 1000 + Math.floor(nowUs / SECOND);
+  const registered = { iss: ISSUER, aud: [AUDIENCE], sub: `site:${site}`, exp: nowSecs + 300 };
+  const own = { owner: OWNER, job: `job-${site}`, repository: `team/site-${site}` };
+  return { ...registered, ...own, ...WRONG_CLAIMS[mistake]?.(nowSecs) };
+}
+
+function ruleFor(...templates: readonly string[]): TokenRule {
+  const names = templates.map(readTemplate).flatMap((read) => (read.ok ? [read.value] : []));
+  return { issuer: ISSUER, audience: AUDIENCE, claims: new Map([['owner', OWNER]]), names };
+}
