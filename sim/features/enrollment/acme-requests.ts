@@ -1,6 +1,7 @@
 // ACME requests that concern devices: one registers an account with a device's EAB key, and one claims
 // to come from a device's keyless account. Each is sent once.
 
+import { fromBase64Url } from '../../../core/lib/bytes.ts';
 import type { WebRequest } from '../../../core/lib/web.ts';
 import type { Reply } from '../../world/observation.ts';
 import { boundBy } from '../acme/client/account.ts';
@@ -19,8 +20,8 @@ export function register(operator: Operator, node: number, { kid, secret }: Devi
   const { world } = operator;
   const key = world.crypto.newKey(`rival-${kid}`);
   const payload = { termsOfServiceAgreed: true };
-  const spec = boundBy(world, { target: '/acme/new-account', payload, bareKey: key }, kid, secret);
-  sendSigned(operator, node, { key }, spec);
+  const spec: RequestSpec = { target: '/acme/new-account', payload, bareKey: key };
+  sendSigned(operator, node, { key }, boundBy(world, spec, kid, fromBase64Url(secret)!));
 }
 
 /** `pick` selects what the request would do. */

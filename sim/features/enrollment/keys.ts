@@ -12,7 +12,8 @@ export type KeyKind = (typeof KEY_KINDS)[number];
 export interface DeviceKey {
   readonly site: number;
   readonly kid: string;
-  readonly secret: Uint8Array;
+  /** In base64url. */
+  readonly secret: string;
   readonly isShared: boolean;
   /** It is within the name constraints of the CA `lab`. */
   readonly domain: string;
@@ -28,7 +29,7 @@ export function deviceKey(site: number, kind: KeyKind): DeviceKey {
   return {
     site,
     kid,
-    secret: toUtf8(kid.padEnd(32, '+')),
+    secret: toBase64Url(toUtf8(kid.padEnd(32, '+'))),
     isShared: kind === 'shared',
     domain,
     grant: `*.${domain}`,
@@ -46,12 +47,5 @@ export function keyWithId(kid: string | undefined): DeviceKey | undefined {
 export function creationOf(key: DeviceKey): CommandOf<'create-eab'> {
   const { kid, secret, isShared, grant, profile } = key;
   const imposed = profile !== undefined && { profile };
-  return {
-    kind: 'create-eab',
-    kid,
-    secret: toBase64Url(secret),
-    isShared,
-    grants: [grant],
-    ...imposed,
-  };
+  return { kind: 'create-eab', kid, secret, isShared, grants: [grant], ...imposed };
 }

@@ -87,7 +87,7 @@ export function denialsOf(command: Enroll, view: View, enrolled: Enrolled): read
   const applicant = applicantOf(command, enrolled);
   if (applicant === undefined) return [denial('its certificate descends from no enrollment')];
   const { identity, names, key, renewed } = applicant;
-  if (credential.type === 'password' && !isRightPassword(view.world, key!, credential))
+  if (credential.type === 'password' && !isRightPassword(view.world, credential))
     return [denial('its password is wrong', WITHIN_GRANTS, 'invalid')];
   const account = enrolled.accounts.get(identity);
   const holder = view.before('account', account ?? '');
@@ -182,7 +182,7 @@ function* keyDenials(
   if (key?.fields[needed] === undefined) yield absent('EAB key');
 }
 
-function denial(
+export function denial(
   reason: string,
   invariant: Invariant = WITHIN_GRANTS,
   kind: Denial['kind'] = 'forbidden',

@@ -3,12 +3,12 @@
 // request the signer works for.
 
 import { passwordCredential } from '../../../core/features/enrollment/contract.ts';
-import { fromBase64, toBase64, toBase64Url } from '../../../core/lib/bytes.ts';
+import { fromBase64, toBase64 } from '../../../core/lib/bytes.ts';
 import type { Identifier } from '../../../core/lib/names/identifier.ts';
 import type { WorldView } from '../../world/world.ts';
 import type { CommandOf } from '../results.ts';
 import type { Device } from './fleet.ts';
-import type { DeviceKey } from './keys.ts';
+import { keyWithId } from './keys.ts';
 import { claimsOf, WRONG_CLAIMS } from './tokens.ts';
 
 export type Enroll = CommandOf<'enroll'>;
@@ -59,9 +59,8 @@ export function requestOf(
 export function passwordOrToken(world: WorldView, device: Device, mistake: string): Credential {
   const { kid, secret, site } = device.key;
   if (device.tokenProfile) return { type: 'token', claims: claimsOf(site, mistake, world.nowUs) };
-  const whole = toBase64Url(secret);
-  const usual = device.index % 2 === 0 ? whole.length : PASSWORD_CHARACTERS;
-  const start = whole.slice(0, mistake === 'a short password' ? PASSWORD_CHARACTERS - 1 : usual);
+  const usual = device.index % 2 === 0 ? secret.length : PASSWORD_CHARACTERS;
+  const start = secret.slice(0, mistake === 'a short password' ? PASSWORD_CHARACTERS - 1 : usual);
   const password = mistake.includes('wrong password') ? `${start.slice(0, -1)}!` : start;
   return passwordCredential(world.crypto.primitives, kid, password);
 }
@@ -72,12 +71,11 @@ export function certificateCredential(der: string, mistake: string): Credential 
   return { type: 'certificate', der: toBase64(Uint8Array.of(...fromBase64(der)!, 0x20)) };
 }
 
-export function isRightPassword(
-  { crypto }: WorldView,
-  { kid, secret }: DeviceKey,
-  { length, mac }: { readonly length: number; readonly mac: string },
-): boolean {
-  const right = passwordCredential(crypto.primitives, kid, toBase64Url(secret).slice(0, length));
+export function isRightPassword({ crypto }: WorldView, credential: Credential): boolean {
+  if (credential.type !== 'password') return false;
+  const { kid, length, mac } = credential;
+  const password = keyWithId(kid)!.secret.slice(0, length);
+  const right = passwordCredential(crypto.primitives, kid, password);
   return length >= PASSWORD_CHARACTERS && mac === right.mac;
 }
 

@@ -27,15 +27,19 @@ import {
   applicantOf,
   configuredCa,
   DEACTIVATED,
+  type Denial,
+  denial,
   denialsOf,
   type Enrolled,
   issuerOf,
   WITHDRAWN,
   WITHIN_GRANTS,
 } from '../model.ts';
-import { type Open, Refusals, SERVED } from './refusals.ts';
+import { isRightPassword } from '../requests.ts';
+import { Guesses, type Open, wrongRefusal } from './refusals.ts';
 
 const TOGETHER = "a device's certificate commits with its account and its audit lines";
+const SERVED = 'a device is refused only for a reason';
 const ONE_ACCOUNT = 'each device and each subject has one account of its own';
 
 type Wrong = readonly [Invariant, string] | undefined;
@@ -56,7 +60,7 @@ export function enrollments(): Checker {
 
 function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): WriteJudge {
   const requests = new Map<number, Open>();
-  const refusals = new Refusals(world, syncs);
+  const guesses = new Guesses();
   let { policy } = node;
   let nowMs = 0;
   /** The latest commit of this step. */
@@ -69,12 +73,11 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
   const wrongSuccess = (open: Open, reply: Reply): Wrong => {
     if (syncs.links.some(({ isDown }) => isDown))
       mark(`${senderOf(open.command)} was served while a peer was unreachable`);
-    const [denial] = denialsIn(reply.before, open);
-    if (denial) return [denial.invariant, `issues a certificate, although ${denial.reason}`];
-    return wrongCertificate(open, reply, commit, run);
+    const denied = wrongDespite(denialsIn(reply.before, open), 'issues a certificate');
+    return denied ?? wrongCertificate(open, reply, commit, run);
   };
 
-  const wrongRefusal = (open: Open, { response, after }: Reply, monoMs: number): Wrong => {
+  const wrongFailure = (open: Open, { response, after }: Reply, monoMs: number): Wrong => {
     const denials = denialsIn(after, open);
     for (const { invariant } of open.signer === 'signed' ? denials : []) {
       if (invariant === WITHDRAWN) mark("a device's credential was withdrawn during signing");
@@ -86,7 +89,10 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
     });
     if (stray) return [TOGETHER, `refuses, but stores the certificate ${stray.id}`];
     const hasIssuer = issuersOf(open, applicantOf(open.command, run)).every(Boolean);
-    const wrong = refusals.wrong(open, response, { denials, hasIssuer, monoMs });
+    const reasons = hasIssuer ? denials : [...denials, denial('no issuer is offered')];
+    const wrong =
+      guesses.count(open.command, response, monoMs) ??
+      wrongRefusal(open, response, reasons, syncs, world);
     return wrong === undefined ? undefined : [SERVED, wrong];
   };
 
@@ -106,7 +112,10 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
         if (input.kind === 'configure') open.policies.push(policy);
         if (input.kind === 'issued' && input.csr === open.command.csr)
           open.signer = input.result.ok && open.signer !== 'refused' ? 'signed' : 'refused';
-        refusals.noteOpen(open.command);
+        // A right password may reset the count of its address in any step before its response.
+        const { client, credential } = open.command;
+        if (guesses.streaks.has(client) && isRightPassword(world, credential))
+          guesses.streaks.delete(client);
       }
     },
     effect: (effect, held) => {
@@ -116,8 +125,8 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
       const open = [...requests.values()].find(({ command }) => command.csr === request.csr);
       if (open === undefined) return undefined;
       world.judged();
-      const [denial] = denialsIn(held, open);
-      if (denial) return found([denial.invariant, `asks the signer, although ${denial.reason}`]);
+      const denied = wrongDespite(denialsIn(held, open), 'asks the signer');
+      if (denied) return found(denied);
       const isChecked =
         caa.length >= request.identifiers.filter(({ type }) => type === 'dns').length;
       return isChecked ? undefined : found([WITHIN_GRANTS, 'signs without checking CAA']);
@@ -128,9 +137,13 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
       requests.delete(reply.input.request);
       world.judged();
       const isIssued = reply.response.status === 200;
-      return found(isIssued ? wrongSuccess(open, reply) : wrongRefusal(open, reply, now.monoMs));
+      return found(isIssued ? wrongSuccess(open, reply) : wrongFailure(open, reply, now.monoMs));
     },
   };
+}
+
+function wrongDespite([first]: readonly Denial[], action: string): Wrong {
+  return first && [first.invariant, `${action}, although ${first.reason}`];
 }
 
 /** Compares a new certificate with its request and with the earlier ones, and remembers it. */
