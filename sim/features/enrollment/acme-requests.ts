@@ -16,12 +16,13 @@ import { BASE_URL } from '../acme/policy.ts';
 import type { Operator } from '../operator.ts';
 import type { DeviceKey } from './keys.ts';
 
-export function register(operator: Operator, node: number, { kid, secret }: DeviceKey): void {
+export function register(operator: Operator, node: number, { site, kid, secret }: DeviceKey): void {
   const { world } = operator;
   const key = world.crypto.newKey(`rival-${kid}`);
   const payload = { termsOfServiceAgreed: true };
   const spec: RequestSpec = { target: '/acme/new-account', payload, bareKey: key };
-  sendSigned(operator, node, { key }, boundBy(world, spec, kid, fromBase64Url(secret)!));
+  const signer = { key, address: `192.0.2.${site % 256}` };
+  sendSigned(operator, node, signer, boundBy(world, spec, kid, fromBase64Url(secret)!));
 }
 
 /** `pick` selects what the request would do. */

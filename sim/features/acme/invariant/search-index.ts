@@ -107,6 +107,7 @@ function certificate(record: StoredRecord): Entries {
     new RegExp(`^subgroup:${group}-[0-9a-f]{6}$`),
     isRevoked && new RegExp(`^revoked-group:${group}$`),
     ...(owner === 'imported' || spec.operator !== undefined ? holderTerms(spec) : []),
+    ...(registerMember(record, 'made', 'enrollment') ? clientTerms(spec) : []),
   ];
   return {
     columns: { owner, name: names.join(), expiresMs: notAfterMs },
@@ -117,24 +118,26 @@ function certificate(record: StoredRecord): Entries {
 }
 
 /** A common name or a UPN has a second term if a search by name would not find it. */
-function holderTerms({ identifiers, der, ca }: CertificateSpec): readonly string[] {
-  const texts = identifiers.filter(({ type, value }) => {
+function holderTerms(spec: CertificateSpec): readonly string[] {
+  const texts = spec.identifiers.filter(({ type, value }) => {
     return (type === 'cn' || type === 'upn') && /[^ -~]|\.$/.test(value);
   });
   // An exact name has no trailing dot.
   const aliases = texts
     .filter(({ value }) => value.endsWith('.'))
     .map(({ value }) => termOf('alias', value.slice(0, -1)));
-  // Only real certificates have an EKU.
-  const isClientOnly = fromBase64(der)?.join().includes(CLIENT_ONLY_EKU);
-  const client = isClientOnly ? [`client:${ca}`] : [];
   return [
     ...texts.map(({ value }) => termOf('cn', value)),
-    ...client,
+    ...clientTerms(spec),
     'holder',
     'holder-2',
     ...aliases,
   ];
+}
+
+/** Only real certificates have an EKU. */
+function clientTerms({ der, ca }: CertificateSpec): readonly string[] {
+  return fromBase64(der)?.join().includes(CLIENT_ONLY_EKU) ? [`client:${ca}`] : [];
 }
 
 /** Statistics count failures by their problem type, even after their records are deleted. */
