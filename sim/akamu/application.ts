@@ -18,6 +18,7 @@ import { hasCaChanges } from '../features/ca/files.ts';
 import { watchCa, withCaKeys } from '../features/ca/watch.ts';
 import { rotationPorts } from '../features/cluster/ports.ts';
 import { followSecret } from '../features/cluster/rekey.ts';
+import { TOKEN_RULES } from '../features/enrollment/tokens.ts';
 import { signLog } from '../features/issuance-log/key.ts';
 import { LOG_LIES } from '../features/issuance-log/lies.ts';
 import { withLog, withVoteFile } from '../features/issuance-log/policy.ts';
@@ -68,7 +69,7 @@ export const APPLICATION: Application = {
       fillArchive(first!.disk, crypto, options.nodes > 1 ? hash : undefined, expiries);
   },
   rehearse,
-  policyOf,
+  policyOf: (index, options) => ({ ...policyOf(index, options), tokens: TOKEN_RULES }),
   // Standings are derived, so those of an earlier release must not survive an upgrade.
   inEffect: ({ issuers: _, held: __, ...policy }, machine, options) => {
     const current = hasCaChanges(options) ? withCaKeys(policy, machine) : policy;

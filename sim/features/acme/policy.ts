@@ -6,7 +6,6 @@ import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import type { Options } from '../../plan/options.ts';
 import { withNewerChallenge } from '../../release/policy.ts';
-import { TOKEN_RULES } from '../enrollment/tokens.ts';
 import { hasLogCa, withLog } from '../issuance-log/policy.ts';
 import { profilesOf } from './profiles.ts';
 import { withRules } from './rules.ts';
@@ -57,7 +56,6 @@ export const POLICY: Policy = {
   termsOfServiceUrl: `${BASE_URL}/terms`,
   websiteUrl: `${BASE_URL}/`,
   profiles: profilesOf(160),
-  tokens: TOKEN_RULES,
   autoRenewal: { minLifetimeMs: 10_000, maxDurationMs: DAY_MS },
 };
 

@@ -8,8 +8,8 @@ import { readField } from '../../check/read-field.ts';
 import { bodyOf } from '../../check/response-body.ts';
 import type { World } from '../../world/world.ts';
 import { type Operator, statusIn } from '../operator.ts';
+import type { CommandOf } from '../results.ts';
 import { creationOf, type DeviceKey } from './keys.ts';
-import type { Enroll } from './requests.ts';
 
 export interface Issued {
   readonly serial: string;
@@ -89,7 +89,7 @@ export function withKey(operator: Operator, at: number, key: DeviceKey, next: ()
 export function send(
   operator: Operator,
   at: number,
-  command: Enroll,
+  command: CommandOf<'enroll'>,
   done: (issued?: Issued) => void,
   attempt = 1,
 ): void {
@@ -116,7 +116,7 @@ export function send(
   });
 }
 
-export function senderOf({ credential }: Enroll): 'a device' | 'a workload' {
+export function senderOf({ credential }: CommandOf<'enroll'>): 'a device' | 'a workload' {
   return credential.type === 'token' ? 'a workload' : 'a device';
 }
 
