@@ -10,8 +10,10 @@ export const KEY_KINDS = ['single', 'shared', 'profile'] as const;
 export type KeyKind = (typeof KEY_KINDS)[number];
 
 export interface DeviceKey {
+  readonly site: number;
   readonly kid: string;
-  readonly secret: Uint8Array;
+  /** In base64url. */
+  readonly secret: string;
   readonly isShared: boolean;
   /** It is within the name constraints of the CA `lab`. */
   readonly domain: string;
@@ -25,8 +27,9 @@ export function deviceKey(site: number, kind: KeyKind): DeviceKey {
   const kid = `site-${site}-${kind}`;
   const domain = `site-${site}.lab.example`;
   return {
+    site,
     kid,
-    secret: toUtf8(kid.padEnd(32, '+')),
+    secret: toBase64Url(toUtf8(kid.padEnd(32, '+'))),
     isShared: kind === 'shared',
     domain,
     grant: `*.${domain}`,
@@ -44,12 +47,5 @@ export function keyWithId(kid: string | undefined): DeviceKey | undefined {
 export function creationOf(key: DeviceKey): CommandOf<'create-eab'> {
   const { kid, secret, isShared, grant, profile } = key;
   const imposed = profile !== undefined && { profile };
-  return {
-    kind: 'create-eab',
-    kid,
-    secret: toBase64Url(secret),
-    isShared,
-    grants: [grant],
-    ...imposed,
-  };
+  return { kind: 'create-eab', kid, secret, isShared, grants: [grant], ...imposed };
 }

@@ -11,7 +11,7 @@ import type { Input } from '../../../../core/modules.ts';
 import { type Checker, type Observed, perProcess } from '../../../check/checker.ts';
 import { nodeFinding } from '../../../check/explanation.ts';
 import { isQueueMark } from '../../../check/hold-ups.ts';
-import { Syncs } from '../../../check/syncs.ts';
+import { type Syncs, syncsOf } from '../../../check/syncs.ts';
 import { isDisplaced } from '../../../invariant/history.ts';
 import type { Allowance } from '../../../world/allowances.ts';
 import { durabilityOf } from '../../../world/build.ts';
@@ -21,6 +21,7 @@ import { type CommandOf, isGateClosed } from '../../results.ts';
 import { metadataOf, type RequestMetadata } from '../client/exchange-metadata.ts';
 import { certificateOf, validOutcomes } from '../model/model.ts';
 import { modelStores, type NodeModelStore } from '../model/store.ts';
+import { WORKLOADS } from '../profiles.ts';
 import { serialOfRenewal } from '../serial-number.ts';
 
 /** How long a node avoids a signer that has failed. */
@@ -75,13 +76,14 @@ export function reasonsFor503(): Checker {
   const start = (seen: Observed<'start'>, world: WorldView): AtNode => {
     const model = createStore(seen, world);
     const idle = { signerFailedMs: -Infinity, parked: 0, pending: { loads: 0, signatures: 0 } };
-    return { model, open: new Map(), syncs: new Syncs(), ...idle };
+    return { model, open: new Map(), syncs: syncsOf(seen), ...idle };
   };
   return { name: 'reasons-for-503', assumesHonestPeers: true, ...perProcess(start, judge) };
 }
 
 function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
   const { node, effects } = step;
+  at.syncs.see(step);
   noteDelays(at, step, world);
   follow(at, step, world);
   countPending(at, step);
@@ -123,7 +125,7 @@ function noteDelays(
     if (waitedMs >= options.finalizeWaitMs)
       each.isSignerLate ||= pending.signatures + pending.loads > 0;
     if (waitedMs < options.barrierMs) continue;
-    each.isPeerOut ||= pending.loads > 0 || syncs.links.some((to) => to.requested > to.answered);
+    each.isPeerOut ||= pending.loads > 0 || syncs.wasWaiting;
   }
 }
 
@@ -139,8 +141,6 @@ function countPending({ pending }: AtNode, { input, effects }: Observed<'step'>)
 function follow(at: AtNode, step: Observed<'step'>, { options }: WorldView): void {
   const { input, now } = step;
   const { kind } = input;
-  const { links } = at.syncs;
-  at.syncs.see(step);
   if (kind === 'request' || kind === 'command')
     at.open.set(input.request, { input, sinceMs: now.monoMs, sinceStep: at.syncs.now });
   if (kind === 'abandon') at.open.delete(input.request);
@@ -156,7 +156,7 @@ function follow(at: AtNode, step: Observed<'step'>, { options }: WorldView): voi
       routeOf(open) === 'new-order' ? open.sinceMs - options.recentlyGoneMs : -Infinity;
     open.isPeerOut ||=
       kind === 'unreachable' ||
-      links.some(({ peer }) => !at.syncs.to(peer)) ||
+      at.syncs.formerLinks.some(({ peer }) => !at.syncs.to(peer)) ||
       // The first response after a failure, or one to a reverse sync, may still be waiting for the disk.
       (at.parked > 0 && at.syncs.links.some(({ streak }) => streak <= 1)) ||
       at.syncs.links.some(
@@ -192,14 +192,21 @@ function findReason(
   const isSignerOut = at.signerFailedMs + SIGNER_BACKOFF_MS >= open.sinceMs || open.isSignerLate;
   if (SIGNING.has(route) && isSignerOut) return 'cannot-sign';
   if (lacksCaKey(at, open)) return 'cannot-sign';
-  if (route === 'enroll' && isGateClosed(world.nodes[node]!, 'eab-policy'))
-    return 'earlier-release';
+  if (meetsClosedGate(open, world.nodes[node]!)) return 'earlier-release';
   if (meetsHeldEntry(at, open)) return 'held-entry';
   // An email reply also waits for a listed peer that is not a member.
   open.isPeerOut ||= route === 'mail-reply' && lacksMember(at, node, world);
   if (peerMayKnow(at, open, now.wallMs, world.nodes[node]!)) return 'peer-may-know';
   if (NEW_WORK.has(route) && isQueueFull(at, open, waitedMs, world)) return 'overloaded';
   return Math.max(at.parked, parked) >= parkedInputs ? 'overloaded' : undefined;
+}
+
+/** A device needs grants, and a token needs URIs if its profile's templates give one. */
+function meetsClosedGate({ input }: Open, node: NodeView): boolean {
+  if (input.kind !== 'command' || input.command.kind !== 'enroll') return false;
+  const { credential, label } = input.command;
+  if (credential.type !== 'token') return isGateClosed(node, 'eab-policy');
+  return label === WORKLOADS && isGateClosed(node, 'identity-names');
 }
 
 /** A node stops calling a displaced member, so that link can look steady although the peer is lost. */
@@ -240,9 +247,11 @@ function peerMayKnow({ syncs, model }: AtNode, open: Open, wallMs: number, node:
 
 /** Whether the node lacks a device's EAB key, or the certificate that it renews, or its account. */
 function lacksCredential({ credential }: CommandOf<'enroll'>, model: NodeModelStore): boolean {
+  if (credential.type === 'token') return false;
   if (credential.type === 'password')
     return model.get('eab', credential.kid)?.fields['secret'] === undefined;
   const certificate = certificateOf(model, toBase64Url(fromBase64(credential.der)!));
+  if (certificate && registerMember(certificate, 'made', 'workload')) return false;
   const account = certificate && model.get('account', certificateSpec(certificate).account);
   return !account || !model.get('eab', String(registerMember(account, 'eab', 'kid')));
 }
