@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { type Claims, matchRole } from './claims.ts';
+import type { Claims } from '../../lib/claims.ts';
+import { matchRole } from './claims.ts';
 
 const EMAIL = 'jane@example.com';
 const roles = { administrator: ['admins', EMAIL], auditor: ['staff', 'Object', '7'] };
