@@ -127,6 +127,22 @@ test('a routine fetch does not delay a new key', async () => {
   assert.is(await verify(), 'valid');
 });
 
+test('a slow fetch does not bring back a key that a later one has withdrawn', async () => {
+  const { issuer, clock, keys, section, verify } = await setUp();
+  const direct = { ...section, jwksUrl: `${issuer.url}/jwks` };
+  const old = issuer.token();
+  assert.is(await verify(old, direct), 'valid');
+  issuer.beforeResponse = async () => {
+    issuer.beforeResponse = undefined;
+    issuer.keys = [new IssuerKey('second')];
+    clock.ms++;
+    await verify(issuer.token(), direct);
+  };
+  clock.ms = MIN_PAUSE_MS;
+  await keys.refresh(direct, 'routine');
+  assert.match(await verify(old, direct), /^401/);
+});
+
 test('a changed section keeps the keys, unless their source has changed', async () => {
   const { issuer, section, verify } = await setUp();
   for (const change of [{}, { audience: 'other' }, { jwksUrl: `${issuer.url}/jwks` }]) {

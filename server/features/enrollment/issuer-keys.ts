@@ -26,7 +26,7 @@ type Cause = 'routine' | 'unknown key';
 interface Source {
   readonly startedMs: Map<Cause, number>;
   latest?: Promise<KeysOrError>;
-  /** The latest fetch that has succeeded. */
+  /** Of the fetches that have succeeded, the one that started last. */
   good?: { readonly keys: JSONWebKeySet; readonly atMs: number };
 }
 
@@ -64,8 +64,9 @@ export class IssuerKeys {
     if (source.latest !== undefined && pauseMs < MIN_PAUSE_MS) return source.latest;
     source.startedMs.set(cause, atMs);
     source.latest = fetchKeys(section, this.#tls).then((keys) => {
-      source.good = { keys, atMs };
-      return keys;
+      // A later fetch may have finished first.
+      if (source.good === undefined || source.good.atMs <= atMs) source.good = { keys, atMs };
+      return source.good.keys;
     }, toError);
     return source.latest;
   }

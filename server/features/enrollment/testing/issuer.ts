@@ -57,10 +57,13 @@ export class Issuer {
   readonly responses: Map<string, number | object | string> = new Map();
   readonly requests: string[] = [];
   url = '';
-  readonly #server = createServer(({ url = '' }, reply) => {
+  /** Runs between choosing a response and sending it. */
+  beforeResponse: (() => Promise<void>) | undefined;
+  readonly #server = createServer(async ({ url = '' }, reply) => {
     this.requests.push(url);
     const discovery = { issuer: this.url, jwks_uri: `${this.url}/jwks` };
     const body = this.responses.get(url) ?? (url === '/jwks' ? this.jwks : discovery);
+    await this.beforeResponse?.();
     if (typeof body === 'number') reply.writeHead(body, { Location: '/elsewhere' }).end();
     else reply.end(typeof body === 'string' ? body : JSON.stringify(body));
   });
