@@ -159,6 +159,7 @@ const REQUIRED_MARKS: readonly MarkName[] = [
   'a device was served while a peer was unreachable',
   "a device's credential was withdrawn during signing",
   'a workload was served while a peer was unreachable',
+  'a subject was deactivated during signing',
   'an operator was authenticated',
   'an operator was refused',
   'an account needed an external account key',

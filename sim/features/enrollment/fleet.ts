@@ -109,7 +109,8 @@ export function send(
       return;
     }
     if (status === 401 || status === 403) world.mark(`${senderOf(command)} was refused`, node);
-    if (status === 429) world.mark('a device was throttled', node);
+    if (status === 429 && command.credential.type === 'password')
+      world.mark('a device was throttled', node);
     done(
       status === 200 ? issuedBy(world, node, `${body?.['serial']}`, `${body?.['der']}`) : undefined,
     );

@@ -99,7 +99,7 @@ export function denialsOf(command: Enroll, view: View, enrolled: Enrolled): read
   if (holder !== undefined && accountStatusOf({ get: view.before }, holder) !== 'valid')
     denials.push(denial(`its account ${account} is not valid`, key ? WITHDRAWN : DEACTIVATED));
   if (view.before('compromised-key', command.key.spkiHash))
-    denials.push(denial("its CSR's key is compromised", WITHDRAWN));
+    denials.push(denial("its CSR's key is compromised", key ? WITHDRAWN : ADMITTED));
   return denials;
 }
 
@@ -138,11 +138,10 @@ function* tokenDenials(
   if (Number(exp) + TOLERANCE_SECS <= nowMs / 1000) yield invalid('its token has expired');
   if (Number(nbf) - TOLERANCE_SECS > nowMs / 1000) yield invalid('its token is not valid yet');
   if (owner !== OWNER) yield denial(`its owner is ${owner}`, ADMITTED);
-  const fits =
-    label === PEOPLE
-      ? /^[\w.-]+$/.test(String(job))
-      : /^[a-z0-9-]+$/.test(String(job)) && !String(repository).split('/').includes('..');
-  if (!fits) yield denial(`its claims change the structure of ${names}`, ADMITTED);
+  const form = label === PEOPLE ? /^[\w.-]+$/ : /^[a-z0-9-]+$/;
+  const leavesPrefix = label !== PEOPLE && String(repository).split('/').includes('..');
+  if (typeof job !== 'string' || !form.test(job) || leavesPrefix)
+    yield denial(`its claims change the structure of ${names}`, ADMITTED);
   const other = nameKeys(identifiers).find((name) => !names.includes(name));
   if (other !== undefined) yield denial(`its token does not give ${other}`, ADMITTED);
 }

@@ -4,6 +4,7 @@
 // consumed nothing.
 
 import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
+import { assert } from '../../../core/lib/assert.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import { readField } from '../../check/read-field.ts';
 import { MS } from '../../lib/clock.ts';
@@ -14,7 +15,13 @@ import type { Operator, OperatorActions } from '../operator.ts';
 import { impersonate, register } from './acme-requests.ts';
 import { type Device, enqueue, fleetOf, type Issued, send, senderOf, withKey } from './fleet.ts';
 import { type DeviceKey, deviceKey, type KeyKind } from './keys.ts';
-import { certificateCredential, type Enroll, passwordOrToken, requestOf } from './requests.ts';
+import {
+  certificateCredential,
+  type Enroll,
+  passwordOrToken,
+  requestOf,
+  TOKEN_MISTAKES,
+} from './requests.ts';
 
 export const WITHDRAWALS = ['key', 'certificate', 'account'] as const;
 
@@ -68,6 +75,12 @@ function enroll(operator: Operator, action: Action): void {
     keyPairs: 0,
   };
   devices.set(index, device);
+  const planned = choiceIn(what, 'mistake');
+  const isForTokens = planned !== undefined && TOKEN_MISTAKES.includes(planned);
+  assert(
+    planned === undefined || isForTokens === (device.tokenProfile !== undefined),
+    `the mistake "${planned}" must suit the credential of device ${index}`,
+  );
   const credentialFor = (mistake: string) => passwordOrToken(operator.world, device, mistake);
   enqueue(device.tasks, (finish) => {
     const start = (): void => request(operator, device, action, credentialFor, finish);

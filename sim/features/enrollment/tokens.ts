@@ -3,6 +3,7 @@
 
 import type { TokenRule } from '../../../core/features/enrollment/contract.ts';
 import { readTemplate } from '../../../core/features/enrollment/name-template.ts';
+import { assert } from '../../../core/lib/assert.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import { EPOCH_MS, SECOND } from '../../lib/clock.ts';
 import { PEOPLE, WORKLOADS } from '../acme/profiles.ts';
@@ -39,6 +40,9 @@ export function claimsOf(site: number, mistake: string, nowUs: number): JsonObje
 }
 
 function ruleFor(...templates: readonly string[]): TokenRule {
-  const names = templates.map(readTemplate).flatMap((read) => (read.ok ? [read.value] : []));
+  const names = templates.map(readTemplate).map((reading) => {
+    assert(reading.ok, 'a template must be valid');
+    return reading.value;
+  });
   return { issuer: ISSUER, audience: AUDIENCE, claims: new Map([['owner', OWNER]]), names };
 }

@@ -1,7 +1,7 @@
 // Checks every request of a device or a workload against the reference model (../model.ts): when the
 // node asks its signer, when it stores the certificate, and when it refuses (refusals.ts).
 // Other checkers cover the rest: the second disk (history, durability), the survival of audit lines
-// (kept-audit-lines), 503s (reasons-for-503) and rate limits (rules).
+// (kept-audit-lines), 503s (reasons-for-503), rate limits (rules) and CAA (manual-issuance).
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
@@ -35,7 +35,6 @@ import {
   WITHDRAWN,
   WITHIN_GRANTS,
 } from '../model.ts';
-import { isRightPassword } from '../requests.ts';
 import { Guesses, type Open, wrongRefusal } from './refusals.ts';
 
 const TOGETHER = "a device's certificate commits with its account and its audit lines";
@@ -112,24 +111,16 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
         if (input.kind === 'configure') open.policies.push(policy);
         if (input.kind === 'issued' && input.csr === open.command.csr)
           open.signer = input.result.ok && open.signer !== 'refused' ? 'signed' : 'refused';
-        // A right password may reset the count of its address in any step before its response.
-        const { client, credential } = open.command;
-        if (guesses.streaks.has(client) && isRightPassword(world, credential))
-          guesses.streaks.delete(client);
+        guesses.seeOpen(open.command, world);
       }
     },
     effect: (effect, held) => {
       if (effect.kind === 'persist') commit = effect;
       if (effect.kind !== 'issue') return undefined;
-      const { request, caa } = effect;
-      const open = [...requests.values()].find(({ command }) => command.csr === request.csr);
+      const open = [...requests.values()].find(({ command }) => command.csr === effect.request.csr);
       if (open === undefined) return undefined;
       world.judged();
-      const denied = wrongDespite(denialsIn(held, open), 'asks the signer');
-      if (denied) return found(denied);
-      const isChecked =
-        caa.length >= request.identifiers.filter(({ type }) => type === 'dns').length;
-      return isChecked ? undefined : found([WITHIN_GRANTS, 'signs without checking CAA']);
+      return found(wrongDespite(denialsIn(held, open), 'asks the signer'));
     },
     reply: (reply, { now }) => {
       const open = requests.get(reply.input.request);

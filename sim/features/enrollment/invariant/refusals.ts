@@ -8,7 +8,7 @@ import type { Syncs } from '../../../check/syncs.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { unansweredLink } from '../../acme/invariant/history.ts';
 import type { Denial } from '../model.ts';
-import type { Enroll } from '../requests.ts';
+import { type Enroll, isRightPassword } from '../requests.ts';
 
 const WRONG_PASSWORDS = 10;
 const LOCKOUT_MS = 60_000;
@@ -51,7 +51,13 @@ export function wrongRefusal(
 /** By address: how many passwords were refused, and the times of the 401s since a right one. */
 export class Guesses {
   readonly #failures = new Map<string | undefined, number>();
-  readonly streaks = new Map<string | undefined, readonly number[]>();
+  readonly #streaks = new Map<string | undefined, readonly number[]>();
+
+  /** A right password may reset the count of its address in any step before its response. */
+  seeOpen({ credential, client }: Enroll, world: WorldView): void {
+    if (this.#streaks.has(client) && isRightPassword(world, credential))
+      this.#streaks.delete(client);
+  }
 
   /** Counts a refusal. Describes what is wrong with its throttling, if anything. */
   count({ credential, client }: Enroll, response: WebResponse, monoMs: number): string | undefined {
@@ -61,8 +67,8 @@ export class Guesses {
       return failures < WRONG_PASSWORDS ? `throttles ${client} after ${failures}` : undefined;
     this.#failures.set(client, failures + 1);
     if (response.status !== 401) return undefined;
-    const recent = (this.streaks.get(client) ?? []).filter((atMs) => atMs > monoMs - LOCKOUT_MS);
-    this.streaks.set(client, [...recent, monoMs]);
+    const recent = (this.#streaks.get(client) ?? []).filter((atMs) => atMs > monoMs - LOCKOUT_MS);
+    this.#streaks.set(client, [...recent, monoMs]);
     return recent.length < WRONG_PASSWORDS ? undefined : `does not throttle ${client}`;
   }
 }
