@@ -18,7 +18,7 @@ const WITHOUT_CHANGE = `
   node-unstable not-ready ocsp-url-unserved oidc-unavailable one-way-link own-url-broken
   profile-unavailable recall-deadline requests-denied requests-failing revocations-unlisted
   revocations-unpublished root-key-online secret-outdated settings-differ strict-without-peer
-  task-failing unknown-accounts validations-failing
+  task-failing token-keys-unavailable unknown-accounts validations-failing
 `.match(/\S+/g)!;
 
 const READ_ONLY = ['list', 'show', 'status', 'check'];

@@ -153,7 +153,8 @@ function marked(value: unknown, [key, ...rest]: readonly string[]): unknown {
 }
 
 test('every shared setting arrives, as a value or as a file to copy', () => {
-  const everything = exampleConfig(SCHEMA).replace(/^#(?! )/gm, '');
+  // jwks_file is an alternative to jwks_url.
+  const everything = exampleConfig(SCHEMA).replace(/^#(?! |jwks_file)/gm, '');
   const config = configOf(everything.replace(/^("client-1" = ).*$/m, `$1"${SECRET}"`));
   const lost = settingNames(SCHEMA.keys, 'cluster').filter((name) => {
     const shared = sharedSettings(marked(config, name.split('.')) as Config);
