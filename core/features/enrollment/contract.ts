@@ -45,7 +45,7 @@ export interface TokenCredential {
 
 export type Credential = PasswordCredential | CertificateCredential | TokenCredential;
 
-/** With a token, `identifiers` has only the CSR's SANs, and may be empty. */
+/** With a token, `identifiers` has only the CSR's SANs. */
 export interface EnrollCommand extends Omit<DirectCommand, 'days'> {
   readonly credential: Credential;
   /** A profile or a CA: see label.ts. */

@@ -39,6 +39,12 @@ const LOST = "this CA has lost the device's account or EAB key; enroll with a ne
 /** The names are sorted. Throws a Problem. */
 export function holderFor(tx: Transaction, proof: Proof, command: EnrollCommand): Holder {
   if ('workload' in proof) return workloadHolder(tx, proof.workload, command);
+  if ('certificate' in proof && enrollmentOf(proof.certificate) === 'est-token') {
+    throw denied('a certificate from a token cannot renew itself; send a token to simpleenroll');
+  }
+  if (command.identifiers.every(({ type }) => type === 'email')) {
+    throw problem('badCSR', 'the CSR has no hostname or IP address; put one in its CN or in a SAN');
+  }
   const holder =
     'kid' in proof
       ? passwordHolder(tx, proof.kid, command)
@@ -124,9 +130,6 @@ function renewingHolder(
   names: readonly Identifier[],
 ): DeviceHolder {
   const spec = certificateSpec(renewed);
-  if (enrollmentOf(renewed) === 'est-token') {
-    throw denied('a certificate from a token cannot renew itself; send a token to simpleenroll');
-  }
   if (enrollmentOf(renewed) === undefined) {
     throw denied(`the client certificate was not issued over EST; ${ENROLL_AGAIN}`);
   }

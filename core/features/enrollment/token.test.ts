@@ -99,9 +99,10 @@ test('a required claim matches exactly, or as a member of a list', () => {
   const right = { id: 42, 'a.io': { on: true }, groups: ['all', 'ops'], email: 'a@b.test' };
   const sent = (change: object) => token(rig, { ...right, email_verified: true, ...change });
   enrolled(rig, sent({}), CI);
-  for (const id of [undefined, '042', '42 ', '421', 42.5, null, { 42: 42 }, [[42]]]) {
+  for (const id of ['042', '42 ', '421', 42.5, null, { 42: 42 }, [[42]]]) {
     refuses(rig, 403, /claim "id" must have the configured value/, sent({ id }), CI);
   }
+  refuses(rig, 403, /claim "id" is missing/, sent({ id: undefined }), CI);
   refuses(rig, 403, /claim "groups"/, sent({ groups: 'all ops' }), CI);
   refuses(rig, 403, /claim "a.io.on"/, sent({ 'a.io': { on: false } }), CI);
   refuses(rig, 403, /claim "email" must be verified/, sent({ email_verified: false }), CI);
@@ -171,7 +172,9 @@ test('a certificate from a token cannot renew itself', () => {
   const rig = rigWith();
   configure(rig, policyWith({}, 'dns:{job}.ci.test'));
   const certificate = holding(enrolled(rig, token(rig), CI));
-  refuses(rig, 403, /cannot renew itself/, certificate, { names: ['a.ci.test'] });
+  for (const names of [['a.ci.test'], []]) {
+    refuses(rig, 403, /cannot renew itself/, certificate, { names });
+  }
 });
 
 test('rate limits apply to each subject and each name', () => {

@@ -31,9 +31,10 @@ class ClaimProblem extends Problem {
     reason: string,
     expected?: string,
   ) {
-    super('unauthorized', `the token's claim "${claim}" ${reason}`, { status });
-    const wanted = expected === undefined ? '' : `expected ${JSON.stringify(expected)}, `;
     const sent = rawValuesOf([claims], claim).map((value) => JSON.stringify(value));
+    const detail = `the token's claim "${claim}" ${sent.length > 0 ? reason : 'is missing'}`;
+    super('unauthorized', detail, { status });
+    const wanted = expected === undefined ? '' : `expected ${JSON.stringify(expected)}, `;
     this.values = `${wanted}got ${sent.join(' and ') || 'none'}`;
   }
 }

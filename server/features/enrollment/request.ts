@@ -39,17 +39,20 @@ export function readPassword({ headers }: IncomingMessage): Credential | EstResp
   // A key ID can have a colon, and a secret cannot.
   const [, kid, password = ''] = /^([!-~]{1,255}):([^:]*)$/.exec(text) ?? [];
   if (kid !== undefined) return passwordCredential({ hmac }, kid, password);
-  const reason = "send an EAB key's ID and HMAC key with HTTP Basic authentication";
+  const reason =
+    'send an EAB key\'s ID and HMAC key with HTTP Basic authentication, or a token after "Bearer"';
   return errorResponse(401, reason, 'unauthorized');
 }
 
 /** Never 401: a challenge would make the device send a password, which a renewal does not take. */
-export function readClientCertificate({ socket }: IncomingMessage): Credential | EstResponse {
-  const der = (socket as TLSSocket).getPeerX509Certificate()?.raw.toString('base64');
+export function readClientCertificate(message: IncomingMessage): Credential | EstResponse {
+  const der = (message.socket as TLSSocket).getPeerX509Certificate()?.raw.toString('base64');
   if (der !== undefined) return { type: 'certificate', der };
-  const reason =
-    'a renewal needs the current certificate as the TLS client certificate; ' +
-    'any load balancer must pass TLS through';
+  const fix =
+    bearerToken(message) === undefined
+      ? 'any load balancer must pass TLS through'
+      : 'send a token to simpleenroll instead';
+  const reason = `a renewal needs the current certificate as the TLS client certificate; ${fix}`;
   return errorResponse(403, reason, 'unauthorized');
 }
 
@@ -59,19 +62,14 @@ export function readCsr(body: string, credential: Credential['type']): Reading<D
   if (!der.ok) return der;
   const csr = readManualCsr(der.value);
   if (!csr.ok) return csr;
-  const names = (credential === 'token' ? altNamesIn : hostsIn)(csr.value);
+  const names: Reading<LeafNames> =
+    credential === 'token'
+      ? altNamesIn(csr.value)
+      : { ok: true, value: chooseNames(csr.value, [], false) };
   if (!names.ok) return names;
   const { spkiHash, thumbprint, keyType } = csr.value;
   const key = { spkiHash, thumbprint, keyType };
   return { ok: true, value: { csr: toBase64Url(der.value), key, ...names.value } };
-}
-
-/** As in a CSR that an operator brings from a device. */
-function hostsIn(csr: ManualCsr): Reading<LeafNames> {
-  const value = chooseNames(csr, [], false);
-  if (value.identifiers.some(({ type }) => type !== 'email')) return { ok: true, value };
-  const reason = 'the CSR has no hostname or IP address; put one in its CN or in a SAN';
-  return { ok: false, reason };
 }
 
 /** A workload would not notice if a SAN were left out, so each must be a name. */

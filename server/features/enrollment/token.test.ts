@@ -55,10 +55,10 @@ test("RFC 8725 §3: only a signature by one of the issuer's keys counts", async 
   const publicKey = issuer.keys[0]!.publicKey.export({ type: 'spki', format: 'pem' });
   const mac = createHmac('sha256', publicKey).update(unsigned('HS256')).digest('base64url');
   for (const [token, reason] of [
-    ['', /not a JWT/],
+    ['', /is empty/],
     [`"${issuer.token()}"`, /not a JWT/],
     [`${header}.${encode([])}.${signature}`, /not a JWT/],
-    [`${unsigned('none')}.`, /"alg"/],
+    [`${unsigned('none')}.`, /"alg" must be/],
     [`${unsigned('HS256')}.${mac}`, /"alg"/],
     [`${unsigned('ES256')}.`, /signature is invalid/],
     [`${header}.${encode(issuer.claims({ repo: 'other' }))}.${signature}`, /signature is invalid/],
@@ -67,6 +67,7 @@ test("RFC 8725 §3: only a signature by one of the issuer's keys counts", async 
     [issuer.keys[0]!.sign(claims, { crit: ['x'], x: 1 }), /not recognized/],
     [issuer.token({ iss: 'https://other.test' }), /claim "iss"/],
     [issuer.token({ aud: 'other' }), /claim "aud"/],
+    [issuer.token({ exp: undefined }), /claim "exp" is missing/],
   ] as const) {
     refused(await enroll(token), 401, reason);
   }
@@ -91,6 +92,18 @@ test("a CSR's subject is ignored, and any SAN that the token does not give is re
     ['dns', 'not a name', 400],
   ] as const) {
     refused(await enroll(undefined, [{ type, value }]), status, /send a CSR without SANs/);
+  }
+});
+
+test('a token in the wrong header or operation is told where it belongs', async () => {
+  const { issuer, node } = await setUp();
+  const csr = Buffer.from(makeCsr({ key: KEY, names: [] })).toString('base64');
+  for (const [operation, scheme, fix] of [
+    ['simpleenroll', 'token', 'a token after "Bearer"'],
+    ['simplereenroll', 'Bearer', 'send a token to simpleenroll'],
+  ] as const) {
+    const headers = { authorization: `${scheme} ${issuer.token()}` };
+    assert.match((await send(node, `ci/${operation}`, { headers }, csr)).body, fix);
   }
 });
 

@@ -33,9 +33,10 @@ export async function verifyToken(
   issuerKeys: IssuerKeys,
 ): Promise<Credential | EstResponse> {
   if (section === undefined) return invalid(NO_TOKENS);
+  if (token === '') return invalid('the token is empty; check the step that gets it');
   const claims = parseJson(Buffer.from(JWT.exec(token)?.[1] ?? '', 'base64url').toString());
   if (!isJsonObject(claims))
-    return invalid('the token is not a JWT; send only that after "Bearer"');
+    return invalid('the token is not a JWT; send it without quotes or other text');
   if (claims['iss'] !== section.issuer) {
     const reason = 'the token\'s claim "iss" must be the configured issuer';
     const values = `expected "${section.issuer}", got ${JSON.stringify(claims['iss']) ?? 'none'}`;
@@ -51,6 +52,9 @@ export async function verifyToken(
     else if (error?.code === UNKNOWN_KEY) return outage(latest);
   }
   if (error === undefined) return { type: 'token', claims };
+  if (error.code === 'ERR_JOSE_ALG_NOT_ALLOWED') {
+    return invalid('the token\'s "alg" must be an RSA, ECDSA or Ed25519 signature');
+  }
   return invalid(KEY_ERRORS.get(error.code) ?? `the token is invalid: ${errorMessage(error)}`);
 }
 
