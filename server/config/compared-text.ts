@@ -35,5 +35,7 @@ function entriesOf(value: unknown, pattern: string, section = ''): readonly stri
       return entriesOf(each, rest.join('.*'), `${section}${head}.${name}`);
     });
   }
-  return [value].flat().map((each) => JSON.stringify(each) + (section && ` in ${section}`));
+  const textOf = (entry: unknown): string =>
+    Array.isArray(entry) ? `${entry[0]} = ${JSON.stringify(entry[1])}` : JSON.stringify(entry);
+  return [value].flat().map((each) => textOf(each) + (section && ` in ${section}`));
 }

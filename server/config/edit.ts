@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parse, stringify } from 'smol-toml';
 import { indexToml, type Path } from './locate.ts';
+import type { LeafValue } from './setting/setting.ts';
 
 export type Table = { [key: string]: unknown };
 export type Change = readonly [path: Path, value: string | number | boolean | readonly string[]];
@@ -67,8 +68,12 @@ function editLines(text: string, changes: readonly Change[]): string | undefined
   }
 }
 
-function valueText(value: Change[1]): string {
-  return typeof value === 'object' ? `[${value.map(valueText).join(', ')}]` : JSON.stringify(value);
+/** A value in TOML, on one line. */
+export function valueText(value: LeafValue): string {
+  if (Array.isArray(value)) return `[${value.map(valueText).join(', ')}]`;
+  if (typeof value !== 'object') return JSON.stringify(value);
+  const entries = Object.entries(value).map(([name, each]) => [name, each].map(valueText));
+  return `{ ${entries.map((entry) => entry.join(' = ')).join(', ')} }`;
 }
 
 function lineEnding(text: string): string {

@@ -5,6 +5,7 @@
 
 import { wrap } from '../../io/printable.ts';
 import type { Schema } from './config.ts';
+import { valueText } from './edit.ts';
 import { isSecret } from './secrets.ts';
 import {
   type Common,
@@ -65,7 +66,7 @@ function leaf(setting: Leaf, path: readonly string[], key: string, active: boole
   if (setting.type === 'text-map') {
     const entries = Object.entries((example ?? {}) as Readonly<Record<string, string>>);
     const header = `[${[...path, key].join('.')}]`;
-    const lines = entries.map(([name, text]) => `${JSON.stringify(name)} = ${toml(text)}`);
+    const lines = entries.map(([name, text]) => `${JSON.stringify(name)} = ${valueText(text)}`);
     return [header, ...lines].map((line) => mark(line, false));
   }
   if (active && fallback !== undefined) return assign(key, fallback, true);
@@ -74,14 +75,10 @@ function leaf(setting: Leaf, path: readonly string[], key: string, active: boole
 }
 
 function assign(key: string, value: LeafValue, active: boolean): string[] {
-  const line = `${key} = ${toml(value)}`;
+  const line = `${key} = ${valueText(value)}`;
   if (line.length < WIDTH || !Array.isArray(value)) return [mark(line, active)];
-  const elements = value.map((element) => mark(`  ${toml(element)},`, active));
+  const elements = value.map((element) => mark(`  ${valueText(element)},`, active));
   return [mark(`${key} = [`, active), ...elements, mark(']', active)];
-}
-
-function toml(value: LeafValue): string {
-  return Array.isArray(value) ? `[${value.map(toml).join(', ')}]` : JSON.stringify(value);
 }
 
 function mark(line: string, active: boolean): string {
@@ -98,16 +95,16 @@ function attributes(setting: Leaf): readonly string[] {
   const found: string[] = [];
   if (derived !== undefined) found.push(`Default: ${derived}.`);
   if (fallback !== undefined && setting.type !== 'text-map') {
-    found.push(`Default: ${toml(fallback)}.`);
+    found.push(`Default: ${valueText(fallback)}.`);
   }
   if (setting.type === 'integer') {
     const unit = setting.unit === 'count' || setting.unit === 'port' ? '' : ` ${setting.unit}`;
     found.push(`Range: ${setting.min} to ${setting.max}${unit}.`);
   }
-  if ('values' in setting) found.push(`Choices: ${setting.values.map(toml).join(', ')}.`);
+  if ('values' in setting) found.push(`Choices: ${setting.values.map(valueText).join(', ')}.`);
   if (isSecret(setting)) found.push('Secret: also accepts { file = "PATH" } or { env = "NAME" }.');
   const shown = fallback !== undefined && example !== undefined && setting.type !== 'text-map';
-  if (shown) found.push(`Example: ${toml(example)}`);
+  if (shown) found.push(`Example: ${valueText(example)}`);
   return found.length === 0 ? [] : [found.join(' ')];
 }
 

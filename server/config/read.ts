@@ -8,6 +8,7 @@ import { quote } from '../../io/printable.ts';
 import { checkValue, isTable, tomlType } from './check.ts';
 import type { Config, ExternalSecret, Schema } from './config.ts';
 import { DiagnosticLocator } from './diagnostic-locator.ts';
+import { valueText } from './edit.ts';
 import type { ConfigError, Diagnostic } from './error.ts';
 import { MAX_DEPTH, type Path } from './locate.ts';
 import { checkRustSettings } from './rust-settings.ts';
@@ -94,7 +95,7 @@ function parseToml(text: string): Parsed {
 class SectionReader {
   readonly diagnostics: Diagnostic[] = [];
   readonly externalSecrets: ExternalSecret[] = [];
-  /** External secrets that the caller did not request. */
+  /** Settings whose value is a stand-in: invalid ones, and secrets that the caller did not request. */
   readonly unread: Path[] = [];
   readonly #root: SettingTable;
   readonly #wanted: WantedSecrets;
@@ -131,7 +132,7 @@ class SectionReader {
     if (value === undefined) {
       if (setting.required === true) {
         const message = `${label} is missing ${key}`;
-        const fix = `add ${key} = ${JSON.stringify(setting.example)}`;
+        const fix = `add ${key} = ${valueText(setting.example!)}`;
         this.#report(path.slice(0, -1), 'key', { message, fix });
       }
       return internal(setting, setting.default ?? (setting.required ? setting.example : undefined));
@@ -144,7 +145,10 @@ class SectionReader {
     for (const { within, at, message, fix } of diagnostics) {
       this.#report([...path, ...within], at ?? 'value', { message, fix });
     }
-    if (diagnostics.length > 0) return internal(setting, setting.default ?? setting.example);
+    if (diagnostics.length > 0) {
+      this.unread.push(path);
+      return internal(setting, setting.default ?? setting.example);
+    }
     if (!takesSource || setting.type !== 'text-map') return internal(setting, value);
     return new Map(
       Object.entries(value).map(([name, each]) => {

@@ -84,6 +84,8 @@ test('an error excerpt shows no secret, whatever is wrong around it', () => {
     '[notices]\nwebhook_url = """\nhttps://h/\\qhunter2"""',
     '[notices]\nmail_to = ["a@b.test",\nwebhook_url = "https://h/hunter2"',
     '[notices]\nmail_from = {\nwebhook_url = "https://h/hunter2" x',
+    '[tokens.a]\nclaims = { a = "b"\n[oidc]\nclient_secret = "hunter2" }',
+    '[tokens.a]\nclaims = { a = "b",\nclient_secret = "hunter2" x',
     '[notices]\nmail_from = "a" webhook_url = "https://h/hunter2"',
     '[notices]\n\u00a0webhook_url = "https://h/hunter2"',
   ]) {

@@ -68,9 +68,10 @@ export function visibleOffsets(
   for (const { 0: header, index: start } of text.matchAll(TABLE_HEADER)) {
     shown.push({ start, end: start + header.length });
   }
+  const tables = closedTables(keys, text, index);
   for (const [id, { key, value }] of index.locations) {
     const path = JSON.parse(id) as Path;
-    const setting = settingAt(keys, path);
+    const setting = tables.get(JSON.stringify(path.slice(0, -1))) ?? settingAt(keys, path);
     const isPublic = setting !== undefined && !isSecret(setting);
     const written = value === undefined ? '' : text.slice(value.start, value.end);
     // An unknown word without a value may be a secret that was wrapped onto its own line.
@@ -87,6 +88,17 @@ export function visibleOffsets(
   for (const { start, end } of shown) marks.fill(1, start, end);
   for (const { start, end } of hidden) marks.fill(-1, start, end);
   return (at) => marks[at] === 1 || (marks[at] === 0 && PUNCTUATION.test(text[at]!));
+}
+
+/** The text maps that are written on one line, by path. No other setting can be among their entries. */
+function closedTables(keys: SettingTable, text: string, { locations }: TomlIndex) {
+  const tables = new Map<string, Setting>();
+  for (const [id, { value }] of locations) {
+    const setting = settingAt(keys, JSON.parse(id) as Path);
+    if (setting?.type !== 'text-map' || value === undefined) continue;
+    if (/^\{.*\}$/.test(text.slice(value.start, value.end))) tables.set(id, setting);
+  }
+  return tables;
 }
 
 function isWithin(inner: Span, outer: Span | undefined): boolean {

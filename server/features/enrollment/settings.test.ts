@@ -86,6 +86,18 @@ test('a public issuer needs a numeric ID that no one else can have', () => {
   assert.is(errors(section('https://gitlab.com.example.test', '', weak[0])), '');
 });
 
+test('an invalid claim causes one error, which shows its line', () => {
+  const result = read(section('https://gitlab.com', '', 'project_id = "7", protected = true'));
+  const found = result.ok ? [] : result.errors;
+  assert.is(found.length, 1);
+  assert.match(found[0]!.excerpt[0]!, 'project_id = "7", protected = true');
+});
+
+test('the fix for missing claims is valid TOML', () => {
+  const text = GOOD.replace(/^claims.*/m, '');
+  assert.is(errors(text + errors(text).split(': add ')[1]), '');
+});
+
 test('a section without the EST listener gets a warning', () => {
   const withEst = loaded(GOOD);
   const without = { ...withEst, config: { ...withEst.config, estListenAddr: undefined } };
@@ -121,7 +133,7 @@ test('nodes compare their sections, but not their files and proxies', () => {
   const own = section(ISSUER, 'jwks_file = "a"\nproxy = "http://a.test"', 'a = "1", b = "2"');
   assert.equal(differing(own, section(ISSUER, 'jwks_file = "b"', 'b = "2", a = "1"')), []);
   assert.equal(comparedText(loaded(GOOD).config, 'tokens.*.claims'), [
-    '["owner","hidden-42"] in tokens.ci',
+    'owner = "hidden-42" in tokens.ci',
   ]);
 });
 
