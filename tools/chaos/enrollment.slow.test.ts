@@ -171,7 +171,7 @@ async function expectBarred(
   const { state, workload } = await get<Certificate>(node, `certs/${serialOf(barred)}`);
   assert.equal([state, workload?.subject], ['revoked', 'barred']);
   const again = enrollWithToken(node, issuer.token('barred'));
-  assert.match(await outcomeOf(again), /HTTP 403 .*subject "barred" is deactivated/);
+  assert.match(await outcomeOf(again), /HTTP 403 .*token's subject is deactivated/);
 }
 
 async function play(
