@@ -28,7 +28,7 @@ export function withComment(text: string, path: Path, comment: string): string {
 
 /** The change as a line of its section. */
 export function settingLine([path, value]: Change): string {
-  return `${path.at(-1)} = ${valueText(value)}`;
+  return `${path.at(-1)} = ${tomlText(value)}`;
 }
 
 /** The file as plain data, with `[ca]` in the form of `[[ca]]`. */
@@ -69,10 +69,10 @@ function editLines(text: string, changes: readonly Change[]): string | undefined
 }
 
 /** A value in TOML, on one line. */
-export function valueText(value: LeafValue): string {
-  if (Array.isArray(value)) return `[${value.map(valueText).join(', ')}]`;
+export function tomlText(value: LeafValue): string {
+  if (Array.isArray(value)) return `[${value.map(tomlText).join(', ')}]`;
   if (typeof value !== 'object') return JSON.stringify(value);
-  const entries = Object.entries(value).map(([name, each]) => [name, each].map(valueText));
+  const entries = Object.entries(value).map(([name, each]) => [name, each].map(tomlText));
   return `{ ${entries.map((entry) => entry.join(' = ')).join(', ')} }`;
 }
 
@@ -82,7 +82,7 @@ function lineEnding(text: string): string {
 
 function withSetting(text: string, [path, value]: Change): string {
   const index = indexToml(text);
-  const written = valueText(value);
+  const written = tomlText(value);
   const span = index.find(path)?.value;
   if (span !== undefined) return text.slice(0, span.start) + written + text.slice(span.end);
   const section = path.slice(0, -1);

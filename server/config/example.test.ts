@@ -76,8 +76,8 @@ test('with every commented setting switched on, only the example secret is refus
   assert.is(result.ok, false);
   const messages = result.ok ? [] : result.errors.map(({ message }) => message);
   assert.equal(messages, ['this is the example key, which is public']);
-  const mended = text.replace(/^("client-1" = ).*$/m, `$1"${'A'.repeat(43)}"`);
-  const again = readConfig(mended, 'akamu.toml');
+  const withOwnKey = text.replace(/^("client-1" = ).*$/m, `$1"${'A'.repeat(43)}"`);
+  const again = readConfig(withOwnKey, 'akamu.toml');
   assert.ok(again.ok, again.ok ? '' : renderErrors(again.errors));
 });
 

@@ -5,7 +5,7 @@
 
 import { wrap } from '../../io/printable.ts';
 import type { Schema } from './config.ts';
-import { valueText } from './edit.ts';
+import { tomlText } from './edit.ts';
 import { isSecret } from './secrets.ts';
 import {
   type Common,
@@ -66,7 +66,7 @@ function leaf(setting: Leaf, path: readonly string[], key: string, active: boole
   if (setting.type === 'text-map') {
     const entries = Object.entries((example ?? {}) as Readonly<Record<string, string>>);
     const header = `[${[...path, key].join('.')}]`;
-    const lines = entries.map(([name, text]) => `${JSON.stringify(name)} = ${valueText(text)}`);
+    const lines = entries.map(([name, text]) => `${JSON.stringify(name)} = ${tomlText(text)}`);
     return [header, ...lines].map((line) => mark(line, false));
   }
   if (active && fallback !== undefined) return assign(key, fallback, true);
@@ -75,9 +75,9 @@ function leaf(setting: Leaf, path: readonly string[], key: string, active: boole
 }
 
 function assign(key: string, value: LeafValue, active: boolean): string[] {
-  const line = `${key} = ${valueText(value)}`;
+  const line = `${key} = ${tomlText(value)}`;
   if (line.length < WIDTH || !Array.isArray(value)) return [mark(line, active)];
-  const elements = value.map((element) => mark(`  ${valueText(element)},`, active));
+  const elements = value.map((element) => mark(`  ${tomlText(element)},`, active));
   return [mark(`${key} = [`, active), ...elements, mark(']', active)];
 }
 
@@ -95,16 +95,16 @@ function attributes(setting: Leaf): readonly string[] {
   const found: string[] = [];
   if (derived !== undefined) found.push(`Default: ${derived}.`);
   if (fallback !== undefined && setting.type !== 'text-map') {
-    found.push(`Default: ${valueText(fallback)}.`);
+    found.push(`Default: ${tomlText(fallback)}.`);
   }
   if (setting.type === 'integer') {
     const unit = setting.unit === 'count' || setting.unit === 'port' ? '' : ` ${setting.unit}`;
     found.push(`Range: ${setting.min} to ${setting.max}${unit}.`);
   }
-  if ('values' in setting) found.push(`Choices: ${setting.values.map(valueText).join(', ')}.`);
+  if ('values' in setting) found.push(`Choices: ${setting.values.map(tomlText).join(', ')}.`);
   if (isSecret(setting)) found.push('Secret: also accepts { file = "PATH" } or { env = "NAME" }.');
   const shown = fallback !== undefined && example !== undefined && setting.type !== 'text-map';
-  if (shown) found.push(`Example: ${valueText(example)}`);
+  if (shown) found.push(`Example: ${tomlText(example)}`);
   return found.length === 0 ? [] : [found.join(' ')];
 }
 

@@ -8,7 +8,7 @@ import { quote } from '../../io/printable.ts';
 import { checkValue, isTable, tomlType } from './check.ts';
 import type { Config, ExternalSecret, Schema } from './config.ts';
 import { DiagnosticLocator } from './diagnostic-locator.ts';
-import { valueText } from './edit.ts';
+import { tomlText } from './edit.ts';
 import type { ConfigError, Diagnostic } from './error.ts';
 import { MAX_DEPTH, type Path } from './locate.ts';
 import { checkRustSettings } from './rust-settings.ts';
@@ -50,7 +50,7 @@ export function readConfig(
   const reader = new SectionReader(schema.keys, secrets);
   // The walk yields a value of the right type for every key of the schema, whatever it found.
   const fields = reader.section(schema.keys, parsed.table, [], '');
-  const { externalSecrets, unread } = reader;
+  const { externalSecrets, standIns } = reader;
   const config = schema.parts.reduce((draft, { complete }) => complete?.(draft) ?? draft, {
     ...fields,
     externalSecrets,
@@ -61,7 +61,7 @@ export function readConfig(
   // To the reader, these were unknown keys.
   const explained = new Set([...rust.errors, ...rust.warnings].map(({ path }) => path.join('\n')));
   const invalid = reader.diagnostics.filter(({ path }) => !explained.has(path.join('\n')));
-  const unusable = [...invalid.map(({ path }) => path), ...unread];
+  const unusable = [...invalid.map(({ path }) => path), ...standIns];
   const checks = schema.parts.flatMap(({ errors = [] }) => errors);
   const wrong = checks.flatMap((check) => check(config)).filter((each) => !touches(each, unusable));
   const diagnostics = [
@@ -96,7 +96,7 @@ class SectionReader {
   readonly diagnostics: Diagnostic[] = [];
   readonly externalSecrets: ExternalSecret[] = [];
   /** Settings whose value is a stand-in: invalid ones, and secrets that the caller did not request. */
-  readonly unread: Path[] = [];
+  readonly standIns: Path[] = [];
   readonly #root: SettingTable;
   readonly #wanted: WantedSecrets;
 
@@ -132,7 +132,7 @@ class SectionReader {
     if (value === undefined) {
       if (setting.required === true) {
         const message = `${label} is missing ${key}`;
-        const fix = `add ${key} = ${valueText(setting.example!)}`;
+        const fix = `add ${key} = ${tomlText(setting.example!)}`;
         this.#report(path.slice(0, -1), 'key', { message, fix });
       }
       return internal(setting, setting.default ?? (setting.required ? setting.example : undefined));
@@ -146,7 +146,7 @@ class SectionReader {
       this.#report([...path, ...within], at ?? 'value', { message, fix });
     }
     if (diagnostics.length > 0) {
-      this.unread.push(path);
+      this.standIns.push(path);
       return internal(setting, setting.default ?? setting.example);
     }
     if (!takesSource || setting.type !== 'text-map') return internal(setting, value);
@@ -173,7 +173,7 @@ class SectionReader {
     if ('fix' in source) return refuse(source.message, source.fix);
     this.externalSecrets.push({ path, source });
     if (this.#wanted !== 'all' && this.#wanted !== path[0]) {
-      this.unread.push(path);
+      this.standIns.push(path);
       return '';
     }
     const secret = readSecret(source);
