@@ -53,7 +53,7 @@ export async function verifyToken(
   }
   if (error === undefined) return { type: 'token', claims };
   if (error.code === 'ERR_JOSE_ALG_NOT_ALLOWED') {
-    return invalid('the token\'s "alg" must be an RSA, ECDSA or Ed25519 signature');
+    return invalid('the token\'s "alg" must be an RSA, ECDSA or Ed25519 algorithm');
   }
   return invalid(KEY_ERRORS.get(error.code) ?? `the token is invalid: ${errorMessage(error)}`);
 }
