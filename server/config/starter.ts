@@ -6,6 +6,7 @@
 import { NEW_CLUSTER_TTL_SECS } from '../../core/lease/leases.ts';
 import { listenText } from '../../io/address.ts';
 import { isLoopbackHost } from '../../io/own-addresses.ts';
+import { tomlText } from './edit.ts';
 
 export interface Answers {
   /** A DNS name or an IP address by which clients reach the server. */
@@ -89,18 +90,18 @@ export function starterConfig(answers: Answers): string {
   return `# Settings not listed here use their defaults. To see all of them, run:
 # akamu init --full --config full.toml
 
-listen_addr = ${toml(`${listener}:${ownPort}`)}
-base_url = ${toml(`https://${name}${acmeSuffix}`)}
+listen_addr = ${tomlText(`${listener}:${ownPort}`)}
+base_url = ${tomlText(`https://${name}${acmeSuffix}`)}
 ${isTrial ? '' : plainListener(`${listener}:${ownPlainPort}`)}
 [[ca]]
-${nameLines(answers)}${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : `crl_url = ${toml(`http://${name}${plainSuffix}/ca/default/crl`)}\n`}
+${nameLines(answers)}${constraintLines(answers)}${passwordLines(answers)}${isTrial ? '' : `crl_url = ${tomlText(`http://${name}${plainSuffix}/ca/default/crl`)}\n`}
 # Certificate lifetime. ACME clients renew automatically.
 #validity_days = 90
 
 [server]
 # Private networks that the CA may connect to when it validates a host.
 # Public addresses are always allowed.
-validation_networks = [${networks.map(toml).join(', ')}]
+validation_networks = [${networks.map(tomlText).join(', ')}]
 ${isTrial ? trialPort() : ''}
 # Require an EAB key to register. Create keys with: akamu eab create
 #external_account_required = true
@@ -122,20 +123,20 @@ function nameLines({ caName, organization, takenOver }: Answers): string {
     ? 'This CA was taken over. Its name and key type come from its certificate.'
     : 'The CA is created on the first start. Its name cannot be changed afterwards.';
   const settings = Object.entries(takenOver?.settings ?? { common_name: caName, organization });
-  return `# ${comment}\n${settings.map(([name, value]) => `${name} = ${toml(value)}\n`).join('')}`;
+  return `# ${comment}\n${settings.map(([name, value]) => `${name} = ${tomlText(value)}\n`).join('')}`;
 }
 
 function constraintLines({ nameConstraints = [] }: Answers): string {
   if (nameConstraints.length === 0) return '';
   return `# Clients reject certificates for other names. Adding one later takes a new root.
-name_constraints = [${nameConstraints.map(toml).join(', ')}]
+name_constraints = [${nameConstraints.map(tomlText).join(', ')}]
 `;
 }
 
 function passwordLines({ keyPasswordFile }: Answers): string {
   if (!keyPasswordFile) return '';
   return `# The CA keys are encrypted with the password in this file.
-key_password_file = ${toml(keyPasswordFile)}
+key_password_file = ${tomlText(keyPasswordFile)}
 require_encrypted_key = true
 `;
 }
@@ -161,17 +162,17 @@ ${takenOver.allowsClients ? MANUAL_PROFILE : ''}`;
 function plainListener(listener: string): string {
   return `
 # Plain HTTP listener for CRLs, OCSP and CA certificates.
-ca_listen_addr = ${toml(listener)}
+ca_listen_addr = ${tomlText(listener)}
 `;
 }
 
 function clusterSections(address: string): string {
   // The nodes of a trial share a machine, so each needs its own address for every listener.
-  const admin = `\n[admin]\nlisten_addr = ${toml(listenText(address, ADMIN_PORT))}\n`;
+  const admin = `\n[admin]\nlisten_addr = ${tomlText(listenText(address, ADMIN_PORT))}\n`;
   return `${isLoopbackHost(address) ? admin : ''}
 [gossip]
 # Other nodes connect to this address. To add one, run: akamu cluster invite
-listen_addr = ${toml(listenText(address, GOSSIP_PORT))}
+listen_addr = ${tomlText(listenText(address, GOSSIP_PORT))}
 discovery = true
 # If a node crashes, another takes over its work after about this long.
 ownership_ttl_secs = ${NEW_CLUSTER_TTL_SECS}
@@ -184,8 +185,4 @@ function trialPort(): string {
   return `
 # Unprivileged ports, for testing without root. Remove these in production.
 ${TRIAL_PORTS}`;
-}
-
-function toml(value: string): string {
-  return JSON.stringify(value);
 }
