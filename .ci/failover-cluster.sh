@@ -17,7 +17,6 @@ create_cluster() {
   done
   extract_blocks docs/guide/{install,cluster}.md docs/topics/load-balancers.md
   follow node1 install/as-a-service.{1,2}
-  add_settings node1 cluster/invite-the-other-nodes.1
   follow node1 cluster/invite-the-other-nodes.1 | tee "$scratch/invitation"
   join node2
   follow node1 cluster/mark-the-first-node.1

@@ -1,5 +1,7 @@
 # The parts of the guide that .ci/guide and .ci/systemd follow alike, on node1. Sourced after procedures.sh.
 
+backups=/var/backups/akamu
+
 follow_operators() {
   paste_on node1 operators/create-the-first-administrator.1
   check 'the console asks for the token' contains "$(on node1 curl -sSL http://127.0.0.1:8081/)" 'name="token"'
@@ -34,10 +36,23 @@ follow_revocation() {
   check 'OCSP reports the revocation' grep -q 'printer.crt: revoked' "$scratch/ocsp"
 }
 
+take_root_key_offline() {
+  paste_on node1 keys/{take-the-root-key-offline.1,verify-an-offline-copy.1}
+  delete_earlier_backups keys/take-the-root-key-offline.2
+}
+
 encrypt_key_files() {
   paste_on node1 keys/encrypt-the-key-files.1
   add_settings node1 keys/encrypt-the-key-files.1
   paste_on node1 keys/encrypt-the-key-files.2
+}
+
+# delete_earlier_backups BLOCK
+delete_earlier_backups() {
+  on node1 touch "$backups/akamu-2020-01-01T000000Z.backup"
+  paste_on node1 "$1"
+  check 'only the new backup is left' test "$(on node1 find "$backups" -name '*Z.backup' -printf '%i')" = \
+    "$(on node1 stat -c %i "$backups/akamu.backup")"
 }
 
 renew_intermediate() {

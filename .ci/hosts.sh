@@ -65,28 +65,37 @@ overlay() {
 
 install_akamu() {
   local host=$1 package=${2-/usr/local/lib/node_modules/akamu} runtime=${3-$node}
-  on "$host" install -d "$package"
+  on "$host" install -d "$package" /run/systemd/system
+  # `akamu service install` looks there before it searches PATH.
+  on "$host" mount --bind "$scratch/bin/systemctl" /usr/bin/systemctl
   on "$host" mount --bind -o ro "$scratch/checkout" "$package"
   on "$host" install /dev/stdin bin/akamu <<<"#!/bin/sh
 exec $runtime $package/dist/server/main.js \"\$@\""
+  on "$host" tee .npmrc >/dev/null <<<prefix=/usr/local
 }
 
 # Hides what the unit's ProtectHome and PrivateTmp hide. As with Type=notify, a start returns once the
-# node is listening.
+# node is listening. The backup job runs when it is started, but its timer never fires.
 write_systemctl() {
   install /dev/stdin "$scratch/bin/systemctl" <<'END'
 #!/bin/bash
 set -eu
-if [[ $* == 'stop akamu' ]]; then
-  kill "$(<"$LOG.pid")"
-  exec tail --pid "$(<"$LOG.pid")" -s 0.2 -f /dev/null
-fi
-if [[ $* == 'restart akamu' ]]; then
-  systemctl stop akamu
-  exec systemctl start akamu
-fi
-[[ $* == 'enable --now akamu' || $* == 'start akamu' ]]
-setting() { sed -n "s/^$1=//p" /etc/systemd/system/akamu.service; }
+setting() { sed -n "s/^$1=//p" "/etc/systemd/system/${2-akamu}.service"; }
+case $* in
+  daemon-reload | 'enable akamu') exit ;;
+  'enable --now akamu-backup.timer') exec test -e /etc/systemd/system/akamu-backup.timer ;;
+  'start akamu-backup')
+    cd "$(setting WorkingDirectory akamu-backup)"
+    exec env $(setting Environment akamu-backup) sh -ec "$(setting ExecStart akamu-backup | sed 's/\([$%]\)\1/\1/g')"
+    ;;
+  'stop akamu')
+    kill "$(<"$LOG.pid")"
+    exec tail --pid "$(<"$LOG.pid")" -s 0.2 -f /dev/null
+    ;;
+  'restart akamu') [[ ! -e $LOG.pid ]] || ! kill -0 "$(<"$LOG.pid")" 2>/dev/null || systemctl stop akamu ;;
+  'enable --now akamu' | 'start akamu') ;;
+  *) exit 1 ;;
+esac
 cd "$(setting WorkingDirectory)"
 umask "$(setting UMask)"
 : >"$LOG"

@@ -43,16 +43,19 @@ export async function showReadiness(values: OptionValues, context: Context): Pro
   for (const warning of explanation ? [explanation] : details) warn(context, warning);
 }
 
+/** A download postpones the timeout for up to `downloadMs`. */
 export async function pollReadiness(
   server: AdminServer,
   draw: (line: string) => void,
   timeoutMs: number = TIMEOUT_MS,
+  downloadMs: number = Infinity,
 ): Promise<Readiness> {
-  for (let sinceMs = performance.now(); ; await sleep(POLL_MS)) {
+  const beganMs = performance.now();
+  for (let sinceMs = beganMs; ; await sleep(POLL_MS)) {
     const readiness = await fetchReadiness(server, MAINTENANCE_HEALTH);
-    if (readiness.state === 'downloading') sinceMs = performance.now();
-    else if (readiness.state === 'ready' || performance.now() - sinceMs >= timeoutMs)
-      return readiness;
+    const nowMs = performance.now();
+    if (readiness.state === 'downloading' && nowMs - beganMs < downloadMs) sinceMs = nowMs;
+    else if (readiness.state === 'ready' || nowMs - sinceMs >= timeoutMs) return readiness;
     draw(readiness.text.split('\n')[0]!.slice(0, MAX_COLUMNS));
   }
 }

@@ -94,7 +94,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
       "Run this as root in the node's directory, while the node is stopped. It creates the user",
       'akamu and the unit, and moves the config file to /etc/akamu and the data to /var/lib/akamu.',
       'If the service could not read Akamu or Node.js, they are copied to /usr/local/lib/akamu. Run',
-      'it again after an upgrade, or to repair permissions. It does not start the service.',
+      'it again after an upgrade, or to repair permissions. Only --now starts the service.',
     ],
     options: [
       {
@@ -104,7 +104,11 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
         writes: 'always',
         doc: 'Config file. Default: ./akamu.toml if it exists, otherwise /etc/akamu/akamu.toml.',
       },
-      { name: 'force', doc: 'Replace a unit file that this command did not write.' },
+      { name: 'force', doc: 'Replace an akamu.service that this command did not write.' },
+      {
+        name: 'now',
+        doc: 'Also start or restart the service, wait until it is ready, set up nightly backups, and make one.',
+      },
     ],
     run: lazy(async () => (await import('./service.ts')).installAsService),
   },

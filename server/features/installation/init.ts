@@ -57,7 +57,7 @@ export async function initialize(values: OptionValues, context: Context): Promis
   const next = [
     'review it; the CA name cannot be changed after the first start',
     `then${needsRoot(answers) ? ', as root' : ''}: ${program} serve${file.option}`,
-    `or, as root: ${program} service install${file.option}`,
+    `or, as root: ${program} service install --now${file.option}`,
     ...(answers.nodeAddress ? [`to add nodes once it runs: ${program} cluster invite`] : []),
   ];
   write(starterConfig(answers), next.join('\n'));

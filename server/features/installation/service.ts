@@ -1,4 +1,5 @@
-// `akamu service install`: finds the node's config file and installs it as a systemd service.
+// `akamu service install`: finds the node's config file, installs it as a systemd service, and with
+// --now starts it.
 // Never here: the steps of the installation (server/features/installation/systemd/service.ts).
 
 import { existsSync } from 'node:fs';
@@ -10,7 +11,8 @@ import { requireConfig } from '../../cli/server-command.ts';
 import { DEFAULT_CONFIG_FILE, type LoadedConfig, loadConfig } from '../../config/load.ts';
 import { thisMachine } from '../../host/machine.ts';
 import { installService } from './systemd/service.ts';
-import { type System, servicePaths, thisSystem } from './systemd/system.ts';
+import { startWithBackups } from './systemd/start.ts';
+import { hasSystemd, type System, servicePaths, thisSystem } from './systemd/system.ts';
 
 export async function installAsService(values: OptionValues, context: Context): Promise<void> {
   if (process.platform !== 'linux') throw new OperatorError('this needs Linux with systemd');
@@ -22,8 +24,14 @@ export async function installAsService(values: OptionValues, context: Context): 
 export async function installOn(
   system: System,
   values: OptionValues,
-  context: Pick<Context, 'stderr' | 'schema'>,
+  context: Context,
 ): Promise<void> {
+  if (values.has('now') && !hasSystemd(system)) {
+    throw new OperatorError({
+      problem: 'systemd is not running here, so it cannot start the service',
+      fix: 'leave out --now to install it for the next boot, or run the node with akamu serve',
+    });
+  }
   const paths = servicePaths(system);
   const usual = [DEFAULT_CONFIG_FILE, paths.config].find((path) => existsSync(path));
   const file = textOption(values, 'config') ?? usual;
@@ -45,6 +53,7 @@ export async function installOn(
   for (const { source } of loaded.config.externalSecrets) {
     if ('env' in source) report(`set ${source.env} for the service with: systemctl edit akamu`);
   }
+  if (values.has('now')) return startWithBackups(system, context);
   report(`next: systemctl ${isEnabled ? 'restart' : 'enable --now'} akamu`);
 }
 

@@ -1,11 +1,10 @@
 // `akamu cluster invite`: writes an encrypted invitation, and first makes a single node a cluster
 // of one. Invariant: nothing is written until all checks have passed.
-// Never here: what an invitation carries (server/features/cluster/setup/invitation.ts).
+// Never here: what an invitation carries (../setup/invitation.ts), or the settings (cluster-settings.ts).
 
 import { hostname } from 'node:os';
 import { basename } from 'node:path';
-import { NEW_CLUSTER_TTL_SECS } from '../../../../core/lease/leases.ts';
-import { isLoopback, listenText, parseListenAddress } from '../../../../io/address.ts';
+import { isLoopback, parseListenAddress } from '../../../../io/address.ts';
 import { MAX_FILE_BYTES } from '../../../../io/files/operator-file.ts';
 import { readPassphrase, requireLength } from '../../../../io/files/passphrase.ts';
 import { replaceFiles } from '../../../../io/files/replace.ts';
@@ -24,19 +23,14 @@ import {
   warnIfGiven,
 } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
-import { type Change, withSettings } from '../../../config/edit.ts';
-import { renderErrors } from '../../../config/error.ts';
-import type { LoadedConfig } from '../../../config/load.ts';
-import { callsPeers } from '../../../config/node/gossip.ts';
-import { readConfig } from '../../../config/read.ts';
-import { GOSSIP_PORT } from '../../../config/starter.ts';
+import { settingLine } from '../../../config/edit.ts';
 import { machineName, thisMachine } from '../../../host/machine.ts';
 import { auditKeyExport } from '../../ca/cli/key-export.ts';
 import { advertisedUrl } from '../options.ts';
 import { invitationContent } from '../setup/invitation.ts';
 import { formatUtcTime, sealBundle } from '../setup/invitation-file.ts';
+import { clusterSettings, withChanges } from './cluster-settings.ts';
 import { nodeUrls } from './node-urls.ts';
-import { addressQuestion, requireAnswer } from './questions.ts';
 
 const UNIT_MS = new Map([
   ['m', 60_000],
@@ -60,7 +54,8 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
       command: 'akamu init --cluster',
     });
   }
-  const loaded = clustered(before, values);
+  const changes = await clusterSettings(before, values, context);
+  const loaded = changes.length === 0 ? before : withChanges(before, changes);
   if (loaded.config.gossip?.listenAddr === before.config.gossip?.listenAddr)
     warnIfGiven(values, context, ['address'], `${before.file} already sets this node's address`);
   const content = invitationContent(loaded);
@@ -74,9 +69,11 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
   }
   if (loaded !== before) {
     replaceFiles({ path: before.file, content: loaded.text });
+    const lines = changes.map((change) => `  [${change[0][0]}] ${settingLine(change)}\n`);
+    context.stderr(`added to ${before.file}:\n${lines.join('')}`);
     note(
       context,
-      `updated [gossip] in ${before.file}: other nodes will connect to ${urls[0]}\n` +
+      `other nodes will connect to ${urls[0]}\n` +
         'if that address is wrong or floating, change it in [gossip] and invite again\n' +
         'restart this node before others join, for example with: systemctl restart akamu',
     );
@@ -100,28 +97,6 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
       'next: copy the file to each new host, and run there:\n' +
       `  akamu cluster join ${shellWord(basename(output.path))}`,
   );
-}
-
-/** The configuration with which this node accepts new nodes and gossips with them. */
-function clustered(loaded: LoadedConfig, values: OptionValues): LoadedConfig {
-  const { gossip, listenAddr } = loaded.config;
-  if (callsPeers(gossip)) return loaded;
-  const changes: Change[] = [[['gossip', 'discovery'], true]];
-  // A node that has the section may have peers already, and must keep the value that they share.
-  if (gossip === undefined) changes.push([['gossip', 'ownership_ttl_secs'], NEW_CLUSTER_TTL_SECS]);
-  const isReachable =
-    gossip && !isLoopbackHost(new URL(advertisedUrl(loaded.config, 'host')).hostname);
-  if (!isReachable && (gossip?.listenAddr ?? gossip?.advertiseUrl) === undefined) {
-    const listener = parseListenAddress(listenAddr);
-    const own = thisMachine().addresses;
-    const bound = own.filter((each) => listener?.kind === 'tcp' && each === listener.host);
-    const address = requireAnswer(addressQuestion([...bound, ...own]), 'address', values);
-    changes.push([['gossip', 'listen_addr'], listenText(address, GOSSIP_PORT)]);
-  }
-  const text = withSettings(loaded.text, changes);
-  const read = readConfig(loaded.config.schema, text, loaded.file!, 'none');
-  if (read.ok) return { ...loaded, text, config: read.config };
-  throw new OperatorError(`cannot add a [gossip] section\n${renderErrors(read.errors)}`);
 }
 
 /** This node's URL, then the others: from the server if it runs, otherwise from the file. */

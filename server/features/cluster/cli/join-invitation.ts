@@ -76,7 +76,7 @@ export async function join(values: OptionValues, context: Context): Promise<void
   }
   context.stderr(
     `next: delete the invitation, and run: ${program} serve${file.option}\n` +
-      `or, as root: ${program} service install${file.option}\n`,
+      `or, as root: ${program} service install --now${file.option}\n`,
   );
   context.stderr(downloadHint(program, file));
 }

@@ -182,7 +182,7 @@ function textOf(file: string): string {
 }
 
 /** The words of each setting. Assignments add up, and an empty one resets the setting. */
-function readUnit(unit: string, unitText: string): ReadonlyMap<string, readonly string[]> {
+export function readUnit(unit: string, unitText: string): ReadonlyMap<string, readonly string[]> {
   const names = ifReadable(() => readdirSync(`${unit}.d`).sort()) ?? [];
   const dropIns = names
     .filter((name) => name.endsWith('.conf'))

@@ -15,17 +15,11 @@ import { dirname, join, resolve } from 'node:path';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { adviceText, explainError, withAdvice } from '../../../../core/lib/explanation.ts';
 import { parseListenAddress } from '../../../../io/address.ts';
-import {
-  dropPending,
-  pendingPath,
-  readIfPresent,
-  settle,
-  writePending,
-} from '../../../../io/files/durable-files.ts';
+import { readIfPresent } from '../../../../io/files/durable-files.ts';
 import { isSameInode } from '../../../../io/files/links.ts';
 import { type FileUse, permissionAdvice } from '../../../../io/files/permission-advice.ts';
 import { hasAcl, replaceFiles } from '../../../../io/files/replace.ts';
-import { makeDurable, syncInode } from '../../../../io/files/sync.ts';
+import { makeDurable } from '../../../../io/files/sync.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
@@ -43,6 +37,9 @@ import { mountUnitsFor, writablePathFor } from './journal-volume.ts';
 import { earlierCopyNote, installProgram, MAIN, type Program } from './program.ts';
 import { copyFiles, type Move, planRelocation, requireNothingLeftBehind } from './relocation.ts';
 import {
+  bytesOf,
+  hasSystemd,
+  installFile,
   isCredential,
   isHidden,
   isWithin,
@@ -106,7 +103,11 @@ export async function installService(system: System, installation: Installation)
     throw error;
   }
   report(`wrote ${paths.config}`);
-  install(paths.unit, unitText(program, writable, journal ? mountUnitsFor(journal) : []), 0o644);
+  installFile(
+    paths.unit,
+    unitText(program, writable, journal ? mountUnitsFor(journal) : []),
+    0o644,
+  );
   report(`wrote ${paths.unit}`);
   if (installCommand(system, program)) report(`wrote ${paths.command}`);
   const note = earlierCopyNote(system, program);
@@ -118,10 +119,8 @@ export async function installService(system: System, installation: Installation)
         `copy ${file} to ${dirname(paths.config)} with cp -p, update key_password_file, restart, and delete the original`,
     );
   }
-  // This is how sd_booted(3) detects systemd.
-  if (existsSync(join(system.root, 'run/systemd/system'))) {
-    mustRun(system, 'systemctl', 'daemon-reload');
-  } else report('systemd is not running here, so the unit was not loaded');
+  if (hasSystemd(system)) mustRun(system, 'systemctl', 'daemon-reload');
+  else report('systemd is not running here, so the unit was not loaded');
 }
 
 /** `text`: the config file to install; undefined if it is in place already. */
@@ -313,7 +312,7 @@ function installCommand(system: System, program: Program): boolean {
   const isOurs = present?.isFile() === true && readIfPresent(command)!.includes(MARKER);
   if (!isOurs && (present || existsSync(join(system.root, 'usr/bin/akamu')))) return false;
   const words = [program.node, join(program.package, MAIN)].map(shellWord).join(' ');
-  install(command, `#!/bin/sh\n${MARKER}\nexec ${words} "$@"\n`, 0o755);
+  installFile(command, `#!/bin/sh\n${MARKER}\nexec ${words} "$@"\n`, 0o755);
   return true;
 }
 
@@ -341,18 +340,4 @@ function retire(
     const what = certificates === undefined ? from : `only the certificates in ${from}`;
     report(`${keepsOriginal ? 'copied' : 'moved'} ${what} to ${to}`);
   }
-}
-
-function install(path: string, text: string, mode: number): void {
-  makeDirectory(dirname(path));
-  dropPending(path);
-  writePending({ path, content: bytesOf(text), mode });
-  chmodSync(pendingPath(path), mode);
-  syncInode(pendingPath(path));
-  settle(path);
-}
-
-/** UTF-8, as one character for each byte. */
-function bytesOf(text: string): string {
-  return Buffer.from(text).toString('latin1');
 }

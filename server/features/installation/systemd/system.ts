@@ -5,6 +5,13 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import {
+  dropPending,
+  pendingPath,
+  settle,
+  writePending,
+} from '../../../../io/files/durable-files.ts';
+import { syncInode } from '../../../../io/files/sync.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 
 export interface System {
@@ -35,8 +42,9 @@ export function thisSystem(): System {
     node: process.execPath,
     package: resolve(fileURLToPath(new URL('../../../../..', import.meta.url))),
     run: (program, ...args) => {
-      // A busy disk may need longer to flush.
-      const timeout = program === 'sync' ? undefined : TIMEOUT_MS;
+      // A busy disk may need longer to flush, and a job has the timeout of its unit.
+      const isSlow = program === 'sync' || (program === 'systemctl' && args[0] === 'start');
+      const timeout = isSlow ? undefined : TIMEOUT_MS;
       const how = { cwd: '/', env, encoding: 'utf8', timeout } as const;
       const { status, stderr, error } = spawnSync(program, args, how);
       return status === 0 ? undefined : (error?.message ?? stderr.trim());
@@ -57,6 +65,11 @@ export function servicePaths({ root }: System): {
   };
 }
 
+/** As sd_booted(3) detects it. */
+export function hasSystemd({ root }: System): boolean {
+  return existsSync(join(root, 'run/systemd/system'));
+}
+
 export function isHidden({ root }: System, path: string): boolean {
   return Object.values(HIDDEN)
     .flat()
@@ -72,8 +85,11 @@ export function isWithin(directory: string, path: string): boolean {
   return path === directory || path.startsWith(`${directory}/`);
 }
 
-/** The output of a query about users or groups, or undefined if it fails. */
-export function lookUp(program: 'id' | 'getent', ...args: readonly string[]): string | undefined {
+/** The output of a query, or undefined if it fails. */
+export function lookUp(
+  program: 'id' | 'getent' | 'journalctl',
+  ...args: readonly string[]
+): string | undefined {
   const result = spawnSync(program, args, { encoding: 'utf8', timeout: TIMEOUT_MS });
   return result.status === 0 ? result.stdout.trim() : undefined;
 }
@@ -90,4 +106,19 @@ export function makeDirectory(path: string, mode: number = 0o755): void {
   makeDirectory(dirname(path), mode);
   mkdirSync(path);
   chmodSync(path, mode);
+}
+
+/** Writes a file durably with this mode, whatever the umask. */
+export function installFile(path: string, text: string, mode: number): void {
+  makeDirectory(dirname(path));
+  dropPending(path);
+  writePending({ path, content: bytesOf(text), mode });
+  chmodSync(pendingPath(path), mode);
+  syncInode(pendingPath(path));
+  settle(path);
+}
+
+/** UTF-8, as one character for each byte. */
+export function bytesOf(text: string): string {
+  return Buffer.from(text).toString('latin1');
 }

@@ -143,7 +143,7 @@ function start({ answers, file }: Outcome): Lines {
     `Review ${file.path}, and start the node${needsRoot(answers) ? ' as root' : ''}:`,
     `  ${program} serve${file.option}`,
     'Or install it as a service, as root:',
-    `  ${program} service install${file.option} && systemctl enable --now akamu`,
+    `  ${program} service install --now${file.option}`,
   ];
 }
 

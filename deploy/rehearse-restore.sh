@@ -1,0 +1,78 @@
+#!/bin/sh
+# Rehearses a restore: restores a backup in a temporary directory, starts a copy of the CA there, lists
+# its certificates, and deletes the copy. See docs/guide/backup.md.
+#
+# The copy has its own config file, and listens only on sockets in its directory. Never give it your
+# [gossip], [database] or [notices] section, or your journal_dir: through them it could reach production.
+set -eu
+
+usage() {
+  cat <<END
+usage: $(basename "$0") BACKUP [COMMAND...]
+
+COMMAND runs in the copy's directory, in place of \`akamu cert list\`.
+
+Environment:
+  PASSPHRASE_FILE    default: /etc/akamu-backup-passphrase
+  KEY_PASSWORD_FILE  default: /etc/akamu-key-password, if it exists
+  CA_IDS             the id of each [[ca]] section, the default CA's first
+END
+}
+
+absolute() {
+  case $1 in
+    /*) printf %s "$1" ;;
+    *) printf %s "$PWD/$1" ;;
+  esac
+}
+
+write_config() {
+  cat <<END
+listen_addr = "unix:$PWD/acme.sock"
+base_url = "https://localhost"
+[admin]
+listen_addr = "unix:$PWD/admin.sock"
+END
+  directory=data/ca is_default=true
+  for id in ${CA_IDS:-default}; do
+    $is_default || directory=data/ca/$id
+    cat <<END
+[[ca]]
+id = "$id"
+is_default = $is_default
+key_file = "$directory/key.pem"
+cert_file = "$directory/cert.pem"
+END
+    [ ! -e password ] || echo 'key_password_file = "password"'
+    is_default=false
+  done
+}
+
+clean_up() {
+  [ -z "$server" ] || kill "$server" 2>/dev/null || :
+  wait
+  rm -rf "$copy"
+}
+
+case ${1-} in
+  -h | --help) usage && exit ;;
+  '' | -*) usage >&2 && exit 2 ;;
+esac
+backup=$(absolute "$1")
+shift
+[ $# -gt 0 ] || set -- akamu cert list
+passphrase=$(absolute "${PASSPHRASE_FILE:-/etc/akamu-backup-passphrase}")
+password=$(absolute "${KEY_PASSWORD_FILE:-/etc/akamu-key-password}")
+unset AKAMU_SERVER AKAMU_TOKEN
+
+copy=$(mktemp -d) server=
+trap clean_up EXIT
+trap 'exit 1' HUP INT PIPE TERM
+cd "$copy"
+if [ -n "${KEY_PASSWORD_FILE-}" ] || [ -e "$password" ]; then install -m 600 "$password" password; fi
+write_config >akamu.toml
+akamu restore "$backup" --ca-files "$passphrase" --yes
+akamu serve >serve.log 2>&1 &
+server=$!
+akamu ready --wait || { cat serve.log >&2 && exit 1; }
+"$@"

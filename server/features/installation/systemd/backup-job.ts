@@ -1,0 +1,72 @@
+// Installs the nightly backup: the two units in deploy/, their directory and their passphrase.
+// Invariant: it creates only what is missing, and only what the job in effect uses.
+
+import { existsSync, lstatSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { readIfPresent } from '../../../../io/files/durable-files.ts';
+import { replaceFiles } from '../../../../io/files/replace.ts';
+import { makeDurable } from '../../../../io/files/sync.ts';
+import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
+import type { Context } from '../../../cli/command.ts';
+import { note, warn } from '../../../cli/server-command.ts';
+import { readUnit } from './installed-service.ts';
+import { bytesOf, installFile, makeDirectory, type System } from './system.ts';
+
+/** From the unit and its drop-ins. An operator's own unit may name neither. */
+export interface BackupJob {
+  readonly directory: string | undefined;
+  readonly passphraseFile: string | undefined;
+}
+
+/** Those of deploy/akamu-backup.service. */
+const DIRECTORY = '/var/backups/akamu';
+const PASSPHRASE_FILE = '/etc/akamu-backup-passphrase';
+/** A unit in the first would hide one in the others (systemd.unit(5)). */
+const UNIT_DIRECTORIES = ['etc', 'run', 'usr/local/lib', 'usr/lib'];
+
+export function installBackupJob(system: System, context: Context): BackupJob {
+  const text = installUnit(system, 'akamu-backup.service', context);
+  installUnit(system, 'akamu-backup.timer', context);
+  const settings = readUnit(join(system.root, 'etc/systemd/system/akamu-backup.service'), text);
+  const words = (settings.get('ExecStart') ?? []).flatMap((word) => word.split('='));
+  const job = {
+    directory: settings.get('WorkingDirectory')?.at(-1),
+    passphraseFile: words.find((_, index) => words[index - 1] === '--ca-files'),
+  };
+  // Any other path may be on a share that is not mounted.
+  const directory = join(system.root, DIRECTORY);
+  if (job.directory === DIRECTORY && !isPresent(directory)) {
+    makeDirectory(dirname(directory));
+    makeDirectory(directory, 0o700);
+    makeDurable(directory);
+  }
+  const path = join(system.root, PASSPHRASE_FILE);
+  if (job.passphraseFile === PASSPHRASE_FILE && !isPresent(path)) {
+    replaceFiles({ path, content: `${newPassphrase()}\n`, becomesPrivate: true });
+    note(context, `wrote a new passphrase to ${path}`);
+    if (existsSync(join(system.root, job.directory ?? '', 'akamu.backup')))
+      warn(context, 'the earlier backups still need their own passphrase, so keep your copy of it');
+  }
+  return job;
+}
+
+/** Returns the text of the unit that is in effect. */
+function installUnit(system: System, name: string, context: Context): string {
+  const shipped = readFileSync(join(system.package, 'deploy', name), 'utf8');
+  const paths = UNIT_DIRECTORIES.map((each) => join(system.root, each, 'systemd/system', name));
+  const existing = paths.find(isPresent);
+  if (existing === undefined) {
+    installFile(paths[0]!, shipped, 0o644);
+    note(context, `wrote ${paths[0]}`);
+    return shipped;
+  }
+  const own = readIfPresent(existing) ?? '';
+  if (own !== bytesOf(shipped))
+    note(context, `kept ${existing}, which differs from this release's; to get that, delete it`);
+  return Buffer.from(own, 'latin1').toString();
+}
+
+/** A link counts even if its target is missing. */
+function isPresent(path: string): boolean {
+  return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+}

@@ -1,0 +1,98 @@
+// What `akamu service install --now` does after the installation: starts the node and its backups.
+// Invariant: it succeeds only if the node is ready and a backup was made, and leaves the node running
+// if either fails.
+
+import { existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { OperatorError } from '../../../../io/operator-error.ts';
+import { printable } from '../../../../io/printable.ts';
+import type { Context } from '../../../cli/command.ts';
+import { withProgress, withStatusLine } from '../../../cli/progress.ts';
+import { pollReadiness } from '../../../cli/ready.ts';
+import { localServer, note, requireConfig, warn } from '../../../cli/server-command.ts';
+import type { Config } from '../../../config/config.ts';
+import type { LoadedConfig } from '../../../config/load.ts';
+import { type BackupJob, installBackupJob } from './backup-job.ts';
+import { InstalledService } from './installed-service.ts';
+import { isCredential, lookUp, mustRun, type System, servicePaths } from './system.ts';
+
+/** How long a new node may take to copy its cluster's data. */
+const DOWNLOAD_MS = 600_000;
+const LOG_LINES = 12;
+const REPEAT = 'akamu service install --now';
+
+export async function startWithBackups(system: System, context: Context): Promise<void> {
+  const { config: file, state, unit } = servicePaths(system);
+  // Relative paths in the config file start there.
+  process.chdir(InstalledService.find(file, system)?.directory ?? state);
+  const loaded = requireConfig(await context.schema(), file, 'none');
+  const enable = (...args: readonly string[]): void => {
+    mustRun(system, 'systemctl', 'enable', ...args);
+    mustRun(system, 'sync', '-f', dirname(unit));
+  };
+
+  enable('akamu');
+  await withProgress(context, 'starting', async () => {
+    runUnit(system, 'restart', 'akamu', 'the service has not started');
+  });
+  await requireReady(loaded, { ...context, isService: true });
+  note(context, 'started the service, which is ready');
+
+  const job = installBackupJob(system, context);
+  mustRun(system, 'systemctl', 'daemon-reload');
+  enable('--now', 'akamu-backup.timer');
+  await withProgress(context, 'backing up', async () => {
+    runUnit(system, 'start', 'akamu-backup', 'the node is running, but its backup has failed');
+  });
+  note(context, 'made a backup, and enabled akamu-backup.timer for further ones');
+  reportBackup(job, loaded.config, context);
+}
+
+/** systemctl only says that a unit has failed, so the error also has the end of its log. */
+function runUnit(system: System, verb: 'start' | 'restart', unit: string, problem: string): void {
+  const since = `--since=@${Math.floor(Date.now() / 1000)}`;
+  const failure = system.run('systemctl', verb, unit);
+  if (failure === undefined) return;
+  system.run('journalctl', '--sync');
+  const query = ['--quiet', '--output=cat', `--lines=${LOG_LINES}`, `--identifier=${unit}`, since];
+  const lines = (lookUp('journalctl', ...query) || failure).split('\n');
+  throw new OperatorError({
+    problem,
+    details: lines.map((line) => `  ${printable(line)}`),
+    fix: `fix the cause, which is in journalctl -u ${unit}, then run`,
+    command: REPEAT,
+  });
+}
+
+async function requireReady(loaded: LoadedConfig, context: Context): Promise<void> {
+  const { state, text } = await withStatusLine(context, (draw) =>
+    pollReadiness(localServer(loaded, context), draw, undefined, DOWNLOAD_MS),
+  );
+  if (state === 'ready') return;
+  throw new OperatorError({
+    problem: 'the service has started, but is not ready, so no backup was made',
+    details: [`  ${text}`],
+    fix: 'once akamu ready succeeds, run',
+    command: REPEAT,
+  });
+}
+
+function reportBackup(job: BackupJob, { ca }: Config, context: Context): void {
+  if (job.passphraseFile && ca.some(({ rootKeyFile }) => existsSync(rootKeyFile))) {
+    warn(context, {
+      problem: 'the backups contain the root key for as long as it is on this host',
+      fix: 'take it offline, then delete the earlier backups, as docs/guide/keys.md describes',
+    });
+  }
+  const passwords = new Set(ca.flatMap(({ keyPasswordFile }) => keyPasswordFile ?? []));
+  const copies = [
+    `${job.directory ?? 'the files that akamu-backup.service writes'} (after each backup)`,
+    ...(job.passphraseFile ? [`${job.passphraseFile} (once, apart from the backups)`] : []),
+    ...[...passwords].map((file) => {
+      return `${isCredential(file) ? 'the key password' : resolve(file)} (once; no backup has it)`;
+    }),
+  ];
+  context.stderr(
+    `next: copy these off this host:\n${copies.map((each) => `  ${each}\n`).join('')}`,
+  );
+}
