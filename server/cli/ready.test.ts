@@ -80,4 +80,10 @@ test('a download extends the deadline, whatever the text of the response', async
   assert.is(await withServer([health("downloading the cluster's data")], poll), 'unready');
 });
 
+test('a download extends the deadline only up to its own limit', async () => {
+  const poll = async (listenAddr: string) =>
+    (await pollReadiness({ admin: { listenAddr } } as AdminServer, () => {}, 0, 0)).state;
+  assert.is(await withServer([health('40%', true)], poll), 'downloading');
+});
+
 test.run();

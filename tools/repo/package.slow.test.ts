@@ -70,6 +70,14 @@ test('whatever the packed program imports is in the package or in its dependenci
   assert.equal(missing, [], 'package.json must list these in "files" or "dependencies"');
 });
 
+test('a package bundles every dependency', () => {
+  const { dependencies, optionalDependencies, bundleDependencies } = readManifest();
+  assert.equal(
+    bundleDependencies,
+    Object.keys({ ...dependencies, ...optionalDependencies }).sort(),
+  );
+});
+
 test('the lock file tells npm not to compile better-sqlite3', () => {
   const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
   assert.is(
@@ -115,7 +123,10 @@ function importsOf(path: string): readonly string[] {
   return [...text.matchAll(IMPORT)].map(([, from, lazy]) => (from ?? lazy)!);
 }
 
-function readManifest(): Record<'dependencies' | 'optionalDependencies', object> {
+function readManifest(): Record<
+  'dependencies' | 'optionalDependencies' | 'bundleDependencies',
+  object
+> {
   return JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
 }
 

@@ -20,6 +20,7 @@ import { toPem } from '../../../io/pki/pem.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { unsyncedAfter } from '../../../io/testing/unsynced.ts';
 import { freeStablePorts } from '../../../tools/rig/ports.ts';
+import type { Context } from '../../cli/command.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
 import { SCHEMA } from '../../testing/config.ts';
 import { installOn } from './service.ts';
@@ -79,7 +80,7 @@ async function install(
   await installOn(system, new Map(how.force && [['force', true]]), {
     stderr,
     schema: async () => SCHEMA,
-  }).catch((error) => stderr(describeError(error)));
+  } as Context).catch((error) => stderr(describeError(error)));
   return output.replaceAll(root, '');
 }
 

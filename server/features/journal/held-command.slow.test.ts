@@ -2,7 +2,7 @@
 // and the manual's rehearsal. Each test continues where the previous one ended.
 
 import { execFile } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { test } from 'uvu';
@@ -10,7 +10,6 @@ import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { journalFileOf } from '../../../tools/database/journal-file.ts';
 import { AkamuProcess, ENTRY_POINT } from '../../../tools/rig/akamu-process.ts';
-import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { enter } from '../../cli/testing/node-directory.ts';
 import { akamu, createCertificate } from './testing/host.ts';
 
@@ -38,20 +37,22 @@ test.after(async () => {
 });
 
 test("the manual's rehearsal runs next to the node, and leaves nothing behind", async () => {
-  const page = readFileSync(join(home, 'docs/guide/backup.md'), 'utf8');
-  const script = /## Rehearse a restore.*?```sh\n(.*?)```/s
-    .exec(page)![1]!
-    .replace('/etc/akamu-backup-passphrase', join(root, 'passphrase'))
-    .replaceAll('/etc/akamu-key-password', join(root, 'no-password'))
-    .replaceAll(':18443', `:${await freeStablePort()}`)
-    .replace(':18081', `:${await freeStablePort()}`);
   const program = `#!/bin/sh\nexec '${process.execPath}' '${ENTRY_POINT}' "$@"\n`;
   writeFileSync(join(root, 'akamu'), program, { mode: 0o755 });
-  const env = { PATH: `${root}:${process.env['PATH']}`, TMPDIR: join(root, 'tmp') };
+  const env = {
+    PATH: `${root}:${process.env['PATH']}`,
+    TMPDIR: join(root, 'tmp'),
+    PASSPHRASE_FILE: '../passphrase',
+  };
   mkdirSync(env.TMPDIR);
   const before = readdirSync('ca');
-  const { stdout } = await promisify(execFile)('sh', ['-c', script], { env, timeout: 120_000 });
-  assert.match(stdout, 'a.example.com');
+  const script = join(home, 'deploy/rehearse-restore.sh');
+  const rehearse = (...args: string[]) =>
+    promisify(execFile)(script, args, { env, timeout: 120_000 });
+  assert.match((await rehearse('akamu.backup')).stdout, 'a.example.com');
+  for (const args of [['missing.backup'], ['akamu.backup', 'false']]) {
+    assert.is(await rehearse(...args).catch(({ code }) => code), 1);
+  }
   assert.equal([readdirSync(env.TMPDIR), readdirSync('ca')], [[], before]);
   assert.match(await akamu('journal held'), 'nothing is held');
 });
