@@ -30,6 +30,8 @@ write_config() {
   cat <<END
 listen_addr = "unix:$PWD/acme.sock"
 base_url = "https://localhost"
+[tls]
+enabled = false
 [admin]
 listen_addr = "unix:$PWD/admin.sock"
 END
@@ -46,6 +48,11 @@ END
     [ ! -e password ] || echo 'key_password_file = "password"'
     is_default=false
   done
+}
+
+fail() {
+  cat log >&2
+  exit 1
 }
 
 clean_up() {
@@ -72,7 +79,8 @@ cd "$copy"
 if [ -n "${KEY_PASSWORD_FILE-}" ] || [ -e "$password" ]; then install -m 600 "$password" password; fi
 write_config >akamu.toml
 akamu restore "$backup" --ca-files "$passphrase" --yes
-akamu serve >serve.log 2>&1 &
+akamu config check --start-only >log 2>&1 || fail
+akamu serve >log 2>&1 &
 server=$!
-akamu ready --wait || { cat serve.log >&2 && exit 1; }
+akamu ready --wait || fail
 "$@"

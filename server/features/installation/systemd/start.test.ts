@@ -103,7 +103,7 @@ test('it starts the node, backs it up once it is ready, and ends with what to co
 
 test('the passphrase and the units survive a power cut', async () => {
   await install({ options: [] });
-  assert.equal(await unsyncedAfter(`${root}/etc`, install), []);
+  assert.equal(await unsyncedAfter(`${root}/etc`, () => install()), []);
 });
 
 test('without --now, it starts nothing and sets up no backup', async () => {
