@@ -1,7 +1,7 @@
 // Checks the docs against the code: links, log lines, file names, scripts, dependencies.
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { filesUnder, ROOT, SHIPPED, SOURCES } from './testing/sources.ts';
@@ -21,27 +21,6 @@ const MANUAL = PAGES.filter((page) => /^docs\/(guide|topics|reference)\//.test(p
 
 const INDEXES = PAGES.filter((page) => /^docs\/.*README\.md$/.test(page));
 
-/** Paths that released programs print. Each is a short page that links to its subject's page. */
-const MOVED = [
-  'backup',
-  'capacity',
-  'clients',
-  'configuration',
-  'containers',
-  'extras/issuance-log',
-  'install',
-  'issuance-log',
-  'keys',
-  'log',
-  'operating',
-  'profiles',
-  'revocation',
-  'rollover',
-  'security',
-  'stolen-node',
-  'troubleshooting',
-].map((name) => `docs/${name}.md`);
-
 test('links between pages resolve', () => {
   const dead = PAGES.flatMap((page) => {
     return linksOf(page).flatMap((link) => (exists(page, link) ? [] : [`${page}: ${link}`]));
@@ -52,16 +31,11 @@ test('links between pages resolve', () => {
 test('the README lists the guide, and the indexes list every page', () => {
   const unlisted = (folder: string, lists: readonly string[]) => {
     const listed = lists.flatMap((page) => linksOf(page).map((link) => join(dirname(page), link)));
-    const known = new Set([...listed, ...lists, ...MOVED]);
+    const known = new Set([...listed, ...lists]);
     return PAGES.filter((page) => page.startsWith(folder) && !known.has(page));
   };
   assert.equal(unlisted('docs/guide/', ['README.md']), []);
   assert.equal(unlisted('docs/', INDEXES), []);
-});
-
-test('each path that a released program prints leads to a page', () => {
-  const lost = MOVED.filter((page) => !linksOf(page).some((link) => exists(page, link)));
-  assert.equal(lost, []);
 });
 
 test("the manual's examples reach the CA on ports 443 and 80", () => {
@@ -193,11 +167,11 @@ function linksOf(page: string): string[] {
   return links.filter((link) => !/^[a-z]+:/.test(link));
 }
 
-/** Whether the file exists, has not moved and, if the link has an anchor, contains that heading. */
+/** Whether the file exists and, if the link has an anchor, contains that heading. */
 function exists(page: string, link: string): boolean {
   const [path = '', section] = link.split('#');
   const file = path === '' ? join(ROOT, page) : resolve(ROOT, dirname(page), path);
-  if (!existsSync(file) || MOVED.includes(relative(ROOT, file))) return false;
+  if (!existsSync(file)) return false;
   if (section === undefined) return true;
   return [...readFileSync(file, 'utf8').matchAll(/^#+ (.+)$/gm)].some((heading) => {
     const plain = heading[1]!.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, '');
