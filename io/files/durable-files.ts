@@ -19,6 +19,7 @@ import { errorCode } from '../../core/lib/errors.ts';
 import { explainError, withContext } from '../../core/lib/explanation.ts';
 import { OperatorError } from '../operator-error.ts';
 import { syncDirectory } from './sync.ts';
+import { creating } from './unwritable-directory.ts';
 
 export interface NewFile {
   readonly path: string;
@@ -50,8 +51,10 @@ export function readIfPresent(path: string): string | undefined {
  * acts as a lock between processes.
  */
 export function writePending(file: NewFile): void {
-  mkdirSync(dirname(file.path), { recursive: true });
-  const handle = openSync(pendingPath(file.path), 'wx', file.mode);
+  const handle = creating(file.path, () => {
+    mkdirSync(dirname(file.path), { recursive: true });
+    return openSync(pendingPath(file.path), 'wx', file.mode);
+  });
   try {
     writeFileSync(handle, file.content, 'latin1');
     fsyncSync(handle);

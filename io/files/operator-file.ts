@@ -2,7 +2,8 @@
 // Invariant: one read of a bounded file, in any supported encoding. An unusable file is rejected
 // immediately, with its name and the fix.
 
-import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, constants, existsSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { errorCode, errorMessage } from '../../core/lib/errors.ts';
 import type { Advice } from '../../core/lib/explanation.ts';
 import { block } from '../block.ts';
@@ -154,6 +155,14 @@ export function readError(file: string, error: unknown): OperatorError {
     : new OperatorError(`${file}: ${errorMessage(error)}`);
 }
 
+/** Names the nearest directory above `file` that exists, with its owner and mode. */
+export function describeDirectoryOf(file: string): string {
+  const directory = dirname(resolve(file));
+  if (!existsSync(directory)) return describeDirectoryOf(directory);
+  const { uid, mode } = statSync(directory);
+  return `${directory}, which belongs to user ${uid} and has mode ${(mode & 0o777).toString(8)}`;
+}
+
 /** Translates a system error into a readable FileError. */
 export function systemError(file: string, { code }: NodeJS.ErrnoException): FileError {
   switch (code) {
@@ -162,13 +171,13 @@ export function systemError(file: string, { code }: NodeJS.ErrnoException): File
     case 'ENOTDIR':
       return new FileError(file, 'part of the path is not a directory', 'check the path', code);
     case 'EACCES':
-    case 'EPERM':
-      return new FileError(
-        file,
-        'permission denied',
-        'give the user that runs akamu read access',
-        code,
-      );
+    case 'EPERM': {
+      // Without access to the directory, the file may not even exist.
+      const fix = existsSync(`${dirname(file)}/.`)
+        ? 'give the user that runs akamu read access'
+        : `give Akamu's user access to ${describeDirectoryOf(file)}`;
+      return new FileError(file, 'permission denied', fix, code);
+    }
     default:
       return new FileError(
         file,

@@ -15,6 +15,7 @@ import {
 import { InFlight } from '../../core/lib/in-flight.ts';
 import { ownValue } from '../../core/lib/json.ts';
 import { parseListenAddress } from '../address.ts';
+import { directoryError } from '../files/unwritable-directory.ts';
 import { OperatorError } from '../operator-error.ts';
 
 const LISTEN_ERRORS: { readonly [code: string]: Explained } = {
@@ -55,7 +56,8 @@ export async function listen(
     await once(server, 'listening');
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
-    const reason = ownValue(LISTEN_ERRORS, code) ?? explainError(error);
+    const denial = address.kind === 'unix' ? directoryError(address.path, error) : undefined;
+    const reason = denial ?? ownValue(LISTEN_ERRORS, code) ?? explainError(error);
     throw new OperatorError(withContext(`${key} = "${text}"`, reason));
   }
   server.off('request', closeAfter);

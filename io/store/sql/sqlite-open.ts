@@ -5,7 +5,9 @@
 import { closeSync, existsSync, mkdirSync, openSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute } from 'node:path';
 import { errorCode } from '../../../core/lib/errors.ts';
+import { toExplanation } from '../../../core/lib/explanation.ts';
 import { makeDurable } from '../../files/sync.ts';
+import { creating, directoryError } from '../../files/unwritable-directory.ts';
 import { type SqliteInfo, StoreError } from '../store.ts';
 import { RESTORE_REVOKED_TERMS } from './revoked-terms.ts';
 import { MIGRATIONS, type Migration } from './schema.ts';
@@ -52,9 +54,9 @@ export function openDatabase(file: string, options: SqliteOptions = {}): OpenDat
   if (options.mustExist && statSync(file).size === 0) {
     throw new StoreError('failed', `${file} is unexpectedly empty`);
   }
+  const driver = chooseDriver(options.driver && [options.driver]);
   const path = prepareFile(file);
   const busyMs = options.busyMs ?? DEFAULT_BUSY_MS;
-  const driver = chooseDriver(options.driver && [options.driver]);
   const connect = (at: string): SqliteConnection => {
     try {
       return driver.connect(at, busyMs);
@@ -142,7 +144,8 @@ function prepareFile(file: string): string {
   } catch (error) {
     const remedy = 'start Akamu in a writable directory, or set [database] url';
     const { message } = error as Error;
-    throw new StoreError('failed', { problem: `cannot create ${file}: ${message}`, fix: remedy });
+    const other = { problem: `cannot create ${file}: ${message}`, fix: remedy };
+    throw new StoreError('failed', toExplanation(directoryError(file, error) ?? other));
   }
 }
 
@@ -181,7 +184,7 @@ function createPrivate(file: string): void {
  */
 function lock(path: string, connect: (file: string) => SqliteConnection): () => void {
   const lockFile = `${path}.lock`;
-  createPrivate(lockFile);
+  creating(lockFile, () => createPrivate(lockFile));
   const holder = connect(lockFile);
   try {
     holder.exec('BEGIN EXCLUSIVE');

@@ -4,7 +4,9 @@
 
 import { closeSync, openSync } from 'node:fs';
 import { type FileHandle, open, stat } from 'node:fs/promises';
+import { explainError, withContext } from '../../../core/lib/explanation.ts';
 import type { Failure } from '../../../io/failure.ts';
+import { directoryError } from '../../../io/files/unwritable-directory.ts';
 import type { Log } from '../../../io/log.ts';
 import { describeError, OperatorError } from '../../../io/operator-error.ts';
 import { within } from '../../../io/timeout.ts';
@@ -34,8 +36,10 @@ export class AuditFile implements AuditSink {
     try {
       closeSync(openSync(file, 'a', MODE));
     } catch (error) {
-      const { message } = error as Error;
-      throw new OperatorError(`cannot write [server] audit_log_file = "${file}": ${message}`);
+      const reason = explainError(directoryError(file, error) ?? error);
+      throw new OperatorError(
+        withContext(`cannot write [server] audit_log_file = "${file}"`, reason),
+      );
     }
   }
 
