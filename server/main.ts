@@ -4,6 +4,9 @@
 
 import { useCompileCache } from './host/compile-cache.ts';
 
+// This comes first, because loading the program takes seconds on a busy host.
+if (process.pid === 1) (await import('./host/signals.ts')).emulateDefaultSignals();
+
 const isCollectingCoverage = Boolean(process.env['NODE_V8_COVERAGE']);
 if (!isCollectingCoverage) useCompileCache(import.meta.dirname);
 const program = isCollectingCoverage ? './program.js' : './bundle.js';
