@@ -145,7 +145,7 @@ function addWarning(
 
 async function readDatabase(config: Config, report: CheckReport): Promise<CaDatabase | undefined> {
   const { database } = config;
-  // Its TLS files are unusable.
+  // Its driver or its TLS files are unusable.
   if (report.errors.some(({ paths }) => paths[0]?.[0] === 'database')) return undefined;
   try {
     // A start also goes on without a journal that it cannot read.
@@ -218,8 +218,9 @@ function openNextKeys(config: Config, ca: CaConfig, report: CheckReport): readon
   });
 }
 
-function checkServerChain({ tls }: Config, authorities: Authorities, report: CheckReport): void {
+function checkServerChain(config: Config, authorities: Authorities, report: CheckReport): void {
+  const { tls } = config;
   if (tls.certFile === undefined || isCredential(tls.certFile)) return;
-  for (const warning of serverChainWarnings(readCertificates(tls.certFile), authorities))
+  for (const warning of serverChainWarnings(readCertificates(tls.certFile), config, authorities))
     report.add([[['tls', 'cert_file'], tls.certFile]], warning);
 }

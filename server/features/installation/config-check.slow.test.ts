@@ -2,7 +2,14 @@
 // runuser. .ci/pages checks a real service.
 
 import { randomBytes } from 'node:crypto';
-import { chmodSync, readFileSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  appendFileSync,
+  chmodSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
@@ -205,6 +212,9 @@ test('a certificate file needs every name, and its intermediate', async () => {
   assert.match(await check(renamed), /^1 .*does not match the host in former_base_urls/);
   put({ cert: cert.replace(ca.chainPem, '') });
   assert.match(await check(text), /^1 .*lacks the intermediate/);
+  const [, source] = /append the intermediate to cert from (\S+)/.exec(await check(text)) ?? [];
+  appendFileSync('cert', readFileSync(source!));
+  assert.match(await check(text), PASSED);
 });
 
 for (const change of [

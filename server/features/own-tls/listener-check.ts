@@ -23,17 +23,19 @@ export const LISTENER_CHECK = check({
   run: ({ listenerCertificate, authorities, config, self, nowMs }) => {
     const { certFile } = config.tls;
     if (certFile === undefined || listenerCertificate === undefined) return [];
-    const warnings = [
-      ...certificateWarnings(listenerCertificate, config, nowMs),
-      ...serverChainWarnings(listenerCertificate, authorities),
-    ];
-    if (warnings.length === 0) return [];
+    const ofLeaf = certificateWarnings(listenerCertificate, config, nowMs);
+    const warnings = [...ofLeaf, ...serverChainWarnings(listenerCertificate, config, authorities)];
+    if (warnings[0] === undefined) return [];
+    const { problem, fix } =
+      ofLeaf.length > 0
+        ? { problem: 'needs to be replaced', fix: `replace ${certFile}` }
+        : { problem: 'is missing its intermediate', fix: warnings[0].fix };
     return [
       {
         code: 'tls-certificate',
-        message: `The TLS certificate of ${self.name} needs to be replaced`,
+        message: `The TLS certificate of ${self.name} ${problem}`,
         details: warnings.map(({ message }) => message),
-        fix: `replace ${certFile}, then run`,
+        fix: `${fix}, then run`,
         command: 'akamu reload',
       },
     ];
