@@ -1,13 +1,14 @@
 // The program as a shell runs it: pipes that close, terminals, and the simulator behind `akamu sim`.
 
 import { spawn, spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { skipIf } from '../core/testing/skip.ts';
 import { tempDir } from '../io/testing/temp-dir.ts';
 
 const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
@@ -82,6 +83,51 @@ test('the help of the simulator fits two screens, and --help-all has the rest', 
     stdout.split('\n').filter((line) => line.length > 80),
     [],
   );
+});
+
+/** Runs `akamu serve` in a new directory, after `script`. `wrapper` is the command that starts it. */
+function serveAfter(script: string, config: string, wrapper: readonly string[] = []) {
+  const cwd = tempDir();
+  writeFileSync(join(cwd, 'before.cjs'), script);
+  writeFileSync(join(cwd, 'akamu.toml'), config);
+  const [program, ...args] = [...wrapper, process.execPath, '-r', './before.cjs', PROGRAM, 'serve'];
+  const options = { cwd, encoding: 'utf8', timeout: 20_000, killSignal: 'SIGKILL' } as const;
+  return { ...spawnSync(program!, args, options), files: readdirSync(cwd).sort() };
+}
+
+test('a start without a native module that it needs fails before it creates anything', () => {
+  const script = `const { prototype } = require('node:module');
+    const load = prototype.require;
+    prototype.require = function (name) { return load.call(this, name.replace(/^koffi$/, 'absent')); };`;
+  const key = 'pkcs11:token=ca;object=key?module-path=/lib/module.so';
+  const { status, stderr, files } = serveAfter(script, `[ca]\nkey_file = "${key}"`);
+  assert.equal([status, files], [1, ['akamu.toml', 'before.cjs']]);
+  assert.match(stderr, /native module koffi.*pack Akamu on a host/);
+  assert.not.match(stderr, 'stack');
+});
+
+const AS_PID_1 = ['unshare', '--net', '--pid', '--kill-child'];
+const canBePid1 = spawnSync('unshare', [...AS_PID_1.slice(1), 'true']).status === 0;
+const pid1Test = skipIf(test, canBePid1 ? undefined : 'needs a PID namespace');
+
+pid1Test('as PID 1, a stop signal that comes before the program has loaded ends it', () => {
+  for (const [signal, code] of Object.entries({ SIGTERM: 143, SIGINT: 130 })) {
+    const kill = `process.kill(1, '${signal}')`;
+    const onceHandled = `process.on('newListener', function watch(name) {
+      if (name === 'SIGINT') process.off('newListener', watch).nextTick(() => ${kill});
+    });`;
+    for (const script of [kill, onceHandled]) {
+      const { status, stderr } = serveAfter(script, '', AS_PID_1);
+      assert.equal([status, stderr], [code, '']);
+    }
+  }
+});
+
+pid1Test('as PID 1, a command that gets no signal runs to its end', () => {
+  const args = [...AS_PID_1.slice(1), process.execPath, PROGRAM, '--version'];
+  const { status, stdout } = spawnSync('unshare', args, { encoding: 'utf8' });
+  assert.is(status, 0);
+  assert.match(stdout, /^akamu \d/);
 });
 
 test.run();

@@ -8,6 +8,7 @@ import { preloadNoble } from '../../io/pki/crypto/noble.ts';
 import type { LoadedConfig, RereadConfig } from '../config/load.ts';
 import { greeting } from '../features/acme/welcome/greeting.ts';
 import { logTrial } from '../features/installation/find-node.ts';
+import { koffiCheck } from '../features/installation/native-modules.ts';
 import { welcomeFirstOperator } from '../features/operators/first-operator.ts';
 import { operatorIssuer } from '../features/own-tls/operator-certificate.ts';
 import { thisMachine } from '../host/machine.ts';
@@ -40,6 +41,8 @@ export async function serve(
     log.info('node', 'stopping', { signal });
     process.exit(0);
   };
+  // The database, which opens first, reports a missing SQLite driver itself.
+  for (const check of koffiCheck(loaded.config)) check.run();
   if (loaded.file === undefined) logTrial(log);
   preloadNoble();
   await requireFree(loaded.config);

@@ -3,7 +3,8 @@
 
 import { createRequire } from 'node:module';
 import { endianness } from 'node:os';
-import { ExplainedError } from '../../../core/lib/explanation.ts';
+import { REPACK_FIX } from '../../native-module.ts';
+import { OperatorError } from '../../operator-error.ts';
 
 export type NativeFunction = (...values: unknown[]) => unknown;
 
@@ -38,7 +39,7 @@ const libraries: Library[] = [];
 export function loadKoffi(): Koffi {
   // The structures in cryptoki.ts assume 8-byte little-endian words without packing.
   if (process.platform === 'win32' || !process.arch.includes('64') || endianness() !== 'LE') {
-    throw new ExplainedError({
+    throw new OperatorError({
       problem: 'PKCS#11 needs a 64-bit little-endian Unix system',
       fix: 'use an encrypted key file',
     });
@@ -46,9 +47,9 @@ export function loadKoffi(): Koffi {
   try {
     return createRequire(import.meta.url)('koffi');
   } catch {
-    throw new ExplainedError({
-      problem: 'PKCS#11 needs the optional package koffi',
-      fix: 'reinstall Akamu without --omit=optional',
+    throw new OperatorError({
+      problem: 'PKCS#11 needs the native module koffi, which is missing or does not fit this host',
+      fix: REPACK_FIX,
     });
   }
 }

@@ -15,6 +15,7 @@ import {
   type SqliteConnection,
   type SqliteDriver,
 } from './sqlite-driver.ts';
+import { openDatabase } from './sqlite-open.ts';
 import { explainSqlite } from './sqlite-remedies.ts';
 
 const MISSING = 'no-such-driver' as SqliteDriver;
@@ -62,8 +63,14 @@ test('if no driver loads, the error says what to install', () => {
   assert.throws(
     () => connectSqlite(':memory:', 0, [MISSING]),
     ({ fault, message }: StoreError) =>
-      fault === 'driverless' && message.includes('use Node.js 22.18 or later, run "npm install'),
+      fault === 'driverless' && message.includes('use Node.js 22.18 or later, or pack Akamu'),
   );
+});
+
+test('if no driver loads, no database file is created', () => {
+  const directory = tempDir();
+  assert.throws(() => openDatabase(join(directory, 'data/a.db'), { driver: MISSING }), /driver/);
+  assert.equal(readdirSync(directory), []);
 });
 
 interface Fixture {

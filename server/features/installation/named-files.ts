@@ -19,6 +19,7 @@ import { logChecks } from '../issuance-log/files.ts';
 import { breakageWarnings } from './breakage.ts';
 import { checkCas } from './ca-check.ts';
 import type { CheckReport } from './check-report.ts';
+import { nativeModuleChecks } from './native-modules.ts';
 import { readableSecrets } from './readable-secrets.ts';
 
 export async function checkNamedFiles(
@@ -28,6 +29,7 @@ export async function checkNamedFiles(
   server?: ServerUser,
 ): Promise<void> {
   const checks = [
+    ...nativeModuleChecks(loaded.config),
     ...listenerCheck(loaded, nowMs),
     ...outboundCheck(loaded, nowMs),
     ...clientChecks(loaded),
