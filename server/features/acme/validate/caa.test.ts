@@ -64,10 +64,10 @@ const REFUSED: readonly (readonly [readonly string[], RegExp, Partial<CaaQuestio
   [['issue ca.test; validationmethods='], /only validation methods ""/],
   [['issue ca.test; validationmethods=http-01; validationmethods=http-01'], /only validation/],
   [['issuewild other.test', 'issue ca.test'], /only "other\.test"/, WILD],
-  [['issuewild ;', 'issue ca.test'], /no CA may issue/, WILD],
+  [['issuewild ;', 'issue ca.test'], /no CA may issue \(tag issuewild, which overrides/, WILD],
   [['issue other.test', 'issuewild ca.test'], /only "other\.test"/],
-  [['issue other.test'], /only "other\.test"/, WILD],
-  [['issuemail other.test', 'issue ca.test'], /only "other\.test"/, MAIL],
+  [['issue other.test'], /only "other\.test" may issue \(tag issue\)/, WILD],
+  [['issuemail other.test', 'issue ca.test'], /"other\.test" .*\(tag issuemail\)/, MAIL],
   [['issuemail ca.test; validationmethods=smime-01'], /only validation methods/, MAIL],
 ];
 
@@ -132,7 +132,7 @@ test('a record that forbids issuance is a permanent failure that names its owner
   expectFailure(
     result,
     'caa',
-    /CAA record at no\.test prevents issuance: only "other\.test" may issue$/,
+    /CAA record at no\.test prevents issuance: only "other\.test" may issue \(tag issue\)$/,
   );
   assert.not('mayPass' in result);
   const queries = world.dns.queries.slice(before).filter((line) => line === 'no.test CAA');
@@ -211,7 +211,7 @@ test('all names are checked before signing, and a forbidden one is reported', as
   expectFailure(
     result,
     'caa',
-    /^the CAA record at now\.test prevents issuance: only "other\.test" may issue$/,
+    /^the CAA record at now\.test prevents issuance: only "other\.test" may issue \(tag issue\)$/,
   );
   world.dns.misbehave('broken.test', 'SERVFAIL', 'CAA');
   expectFailure(await validator.permit([check('broken.test')]), 'dns', /looking up CAA/);

@@ -55,7 +55,9 @@ export function caaRefusal(
   const relevant = question.wildcard && wild.length > 0 ? wild : plain;
   if (relevant.length === 0) return undefined;
   const refusals = relevant.map(({ value }) => valueRefusal(value, question));
-  return refusals.includes(undefined) ? undefined : [...new Set(refusals)].slice(0, 4).join('; ');
+  if (refusals.includes(undefined)) return undefined;
+  const tag = relevant === wild ? 'issuewild, which overrides issue for wildcards' : usual;
+  return `${[...new Set(refusals)].slice(0, 4).join('; ')} (tag ${tag})`;
 }
 
 /** RFC 8659 §3: the first record set on the way from the name towards the root. */

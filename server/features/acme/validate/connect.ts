@@ -12,7 +12,14 @@ import type { Resolver } from '../../../../io/dns/resolver.ts';
 import type { AddressRefusal } from '../../../../io/http/address-policy.ts';
 import { type HttpProxy, openTunnel, ProxyError, proxyFor } from '../../../../io/http/proxy.ts';
 import type { Attempt } from './attempt.ts';
-import { failed, lookupFailed, type ProbeFailure, quoted, reasonOf, refused } from './failure.ts';
+import {
+  addressLookupFailed,
+  failed,
+  type ProbeFailure,
+  quoted,
+  reasonOf,
+  refused,
+} from './failure.ts';
 import type { ValidationLimits } from './limits.ts';
 
 /** The dependencies that all probes share. */
@@ -163,7 +170,9 @@ async function allowedAddresses(
     );
   }
   attempt.begin('dns', `looking up A and AAAA for ${host}`);
-  const addresses = await resolver.addresses(host).catch(lookupFailed);
+  const addresses = await resolver
+    .addresses(host)
+    .catch((error) => addressLookupFailed(host, error));
   const allowed: string[] = [];
   const refusals: string[] = [];
   for (const address of addresses) {

@@ -46,6 +46,13 @@ export function lookupFailed(error: unknown): never {
   throw error instanceof LookupError ? failed('dns', error.message) : error;
 }
 
+/** The same for a host's addresses. Other programs may find a single label in a search domain. */
+export function addressLookupFailed(host: string, error: unknown): never {
+  if (host.includes('.') || !(error instanceof LookupError)) lookupFailed(error);
+  const hint = "use the host's full name, or ask the CA's operator for a grant";
+  throw failed('dns', `${error.message}; search domains do not apply, so ${hint}`);
+}
+
 /** The same for a TXT record, which the client may have only just published (RFC 2308 §5). */
 export function txtLookupFailed(error: unknown): never {
   if (!(error instanceof NoSuchRecord)) lookupFailed(error);

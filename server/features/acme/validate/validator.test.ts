@@ -117,6 +117,14 @@ test('no addresses, NXDOMAIN and no response are all dns failures', async () => 
   );
 });
 
+test('the failed lookup of a single label says that search domains do not apply', async () => {
+  const validate = (name: string) => world.validator().validate(world.request('http-01', name));
+  world.dns.misbehave('web2', 'SERVFAIL');
+  for (const name of ['web1', 'web2'])
+    expectFailure(await validate(name), 'dns', /search domains do not apply.*full name.*grant/);
+  expectFailure(await validate('web1.test'), 'dns', /\(NXDOMAIN\)$/);
+});
+
 test('one family whose lookup fails does not hide the other', async () => {
   world.handler = (_request, response) => response.end(KEY_AUTHORIZATION);
   world.dns.set('half.test', 'A', ['127.0.0.1']);
