@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { DAY_MS, formatHttpDate, formatOffset, formatTime, parseTime } from './time.ts';
+import { DAY_MS, formatHttpDate, formatOffset, formatTime, parseDays, parseTime } from './time.ts';
 
 test('RFC 9110 §5.6.7: an HTTP date matches the output of Date', () => {
   assert.is(formatHttpDate(784_111_777_000), 'Sun, 06 Nov 1994 08:49:37 GMT');
@@ -92,6 +92,13 @@ test('a clock offset is rounded to a unit that reads well', () => {
     '90 seconds',
     '1 second',
   ]);
+});
+
+test('a number of days may end in d, but in no other unit', () => {
+  const parse = (text: string) => parseDays(text, { min: 0, max: 90 });
+  for (const text of ['', 'd', '91', '91d', '-1', '1.5d', '1e1', '12h', '3dd', ' 3', '3\n'])
+    assert.is(parse(text), undefined, text);
+  assert.equal(['0', '0d', '30', '90d'].map(parse), [0, 0, 30, 90]);
 });
 
 test.run();

@@ -10,6 +10,11 @@ export interface Now {
   readonly monoMs: number;
 }
 
+export interface DayRange {
+  readonly min: number;
+  readonly max: number;
+}
+
 /**
  * The allowance for clock skew. What we sign is backdated by this much, or a client with a slow
  * clock would reject it. Times that clients request may exceed their limits by as much.
@@ -86,6 +91,12 @@ export function parseTime(text: string): number | undefined {
   const offset = offsetHour * 60 + offsetMinute;
   const utcMinutes = hour * 60 + minute - (match[7] === '-' ? -offset : offset);
   return days * DAY_MS + (utcMinutes * 60 + second) * 1000;
+}
+
+/** Parses `30` or `30d`; undefined if the text is malformed, or the number is out of range. */
+export function parseDays(text: string, { min, max }: DayRange): number | undefined {
+  const days = Number(/^(\d+)d?$/.exec(text)?.[1]);
+  return min <= days && days <= max ? days : undefined;
 }
 
 type Civil = [number, number, number, number, number, number];

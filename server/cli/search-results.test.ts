@@ -63,6 +63,25 @@ test('invalid search input is a usage error that suggests a fix', async () => {
   }
 });
 
+test('every option that takes days accepts 30d, and names its range', async () => {
+  for (const line of [
+    'cert list --within',
+    'cert create x.example.com --dry-run --days',
+    'cert prune --dry-run --retention',
+    'recall start --name nobody --revoke-in',
+    'operator token nobody --days',
+    'ca sign missing.csr --days',
+  ]) {
+    const args = line.split(' ');
+    const refused = await akamu(...args, '12h');
+    assert.is(refused.code, 2, line);
+    assert.match(refused.err, `${args.at(-1)} must be a number of days from `);
+    assert.not.match((await akamu(...args, '30d')).err, 'number of days');
+  }
+  assert.match((await akamu('cert', 'list', '--within', '100d')).out, 'a.example.com');
+  assert.is((await akamu('cert', 'list', '--within', '30d')).out, '');
+});
+
 test('certificates are listed one per line, and can be shown by serial prefix', async () => {
   const { out } = await akamu('cert', 'list');
   const [titles, ...rows] = out.trimEnd().split('\n');

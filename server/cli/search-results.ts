@@ -1,6 +1,7 @@
 // Fetches search results page by page, and prints them as a table.
 // Invariant: it fetches no more than it shows.
 
+import { type DayRange, parseDays } from '../../core/lib/time.ts';
 import { wrap } from '../../io/printable.ts';
 import type { Page } from '../api/find.ts';
 import type { Api } from '../api/route.ts';
@@ -119,6 +120,14 @@ export function timeOption(values: OptionValues, name: string): number | undefin
   } catch {
     throw new UsageError(`--${name} must be a UTC date or time, such as 2027-01-31`);
   }
+}
+
+export function daysOption(values: OptionValues, name: string, range: DayRange) {
+  const text = textOption(values, name);
+  if (text === undefined) return undefined;
+  const days = parseDays(text, range);
+  if (days !== undefined) return days;
+  throw new UsageError(`--${name} must be a number of days from ${range.min} to ${range.max}`);
 }
 
 export function limitOption(values: OptionValues): number {

@@ -9,10 +9,11 @@ import { formatDate } from '../../../io/printable.ts';
 import type { Api } from '../../api/route.ts';
 import { callRoute } from '../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../cli/command.ts';
-import { table } from '../../cli/search-results.ts';
+import { daysOption, table } from '../../cli/search-results.ts';
 import { findServer, report, show } from '../../cli/server-command.ts';
 import { loginMethods, loginStatus } from './login-methods.ts';
 import type { Operator } from './schemas.ts';
+import { TOKEN_DAYS } from './token.ts';
 
 const INVALID_ROLE = `--role must be one of ${ROLES.join(', ')}`;
 
@@ -25,7 +26,7 @@ export async function createOperator(values: OptionValues, context: Context): Pr
   const input = {
     name,
     role,
-    days: daysOption(values),
+    days: daysOption(values, 'days', TOKEN_DAYS),
     cas: casIn(values),
     certificate: file && fingerprintOf(file),
   };
@@ -36,7 +37,7 @@ export async function createOperator(values: OptionValues, context: Context): Pr
 export async function replaceCredential(values: OptionValues, context: Context): Promise<void> {
   const file = textOption(values, 'certificate');
   const isRemoval = values.has('remove-certificate');
-  const days = daysOption(values);
+  const days = daysOption(values, 'days', TOKEN_DAYS);
   if (days !== undefined && (file !== undefined || isRemoval)) {
     throw new UsageError('--days applies only to a new token, not to a client certificate');
   }
@@ -102,13 +103,6 @@ function roleOf({ role, cas }: Operator): string {
 function casIn(values: OptionValues): readonly string[] | undefined {
   const cas = textOption(values, 'ca');
   return cas?.split(',').map((id) => id.trim());
-}
-
-function daysOption(values: OptionValues): number | undefined {
-  const days = textOption(values, 'days');
-  if (days === undefined) return undefined;
-  if (!/^\d{1,9}$/.test(days)) throw new UsageError('--days must be a whole number, such as 90');
-  return Number(days);
 }
 
 function showToken(values: OptionValues, context: Context, response: Operator & { token: string }) {

@@ -6,7 +6,7 @@ import { done, type Result } from '../../../core/runtime/result.ts';
 import { route } from '../../api/route.ts';
 import { BadRequest, type Member, optionalText } from '../../api/shape.ts';
 import { DISABLED_OPERATOR, OPERATOR, OPERATOR_WITH_TOKEN, OPERATORS } from './schemas.ts';
-import { newToken } from './token.ts';
+import { newToken, TOKEN_DAYS } from './token.ts';
 
 declare module '../../api/route.ts' {
   interface ServerSide {
@@ -30,8 +30,7 @@ const CAS = {
 } as const satisfies Member;
 const DAYS = {
   type: 'integer',
-  min: 0,
-  max: 3_650,
+  ...TOKEN_DAYS,
   optional: true,
   example: 90,
   doc: 'Days until the token expires, or 0 for never (default: as many as the previous token had, or 0).',

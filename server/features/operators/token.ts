@@ -6,6 +6,9 @@ import { hash, randomBytes } from 'node:crypto';
 import type { OperatorProof } from '../../../core/features/operators/contract.ts';
 import { toId } from '../../../core/lib/id.ts';
 
+/** The lifetime of a token. With 0, it never expires. */
+export const TOKEN_DAYS = { min: 0, max: 3_650 } as const;
+
 /** `akamu_` (for secret scanners), then a 22-character operator ID and a 43-character secret. */
 const TOKEN = /^akamu_([A-Za-z0-9_-]{22})([A-Za-z0-9_-]{43})$/;
 

@@ -10,12 +10,11 @@ import {
   EXIT,
   type ExitCode,
   type OptionValues,
-  textOption,
   UsageError,
 } from '../../cli/command.ts';
-import { formatDetails, formatTimestamp } from '../../cli/search-results.ts';
+import { daysOption, formatDetails, formatTimestamp } from '../../cli/search-results.ts';
 import { confirm, findServer, report, show } from '../../cli/server-command.ts';
-import { DAYS_HINT, parseDays } from './limits.ts';
+import { RETENTION_DAYS } from './limits.ts';
 import type { Preview, Retention } from './schemas.ts';
 import { explainWait, waitingText } from './waiting.ts';
 
@@ -56,17 +55,13 @@ export async function pruneCertificates(values: OptionValues, context: Context):
 }
 
 function retentionOption(values: OptionValues): number | undefined {
-  const text = textOption(values, 'retention');
-  if (text === undefined) return undefined;
-  if (!values.has('dry-run')) {
+  if (values.has('retention') && !values.has('dry-run')) {
     throw new UsageError({
       problem: '--retention needs --dry-run',
       fix: 'to prune, set certificate_retention_days',
     });
   }
-  const days = parseDays(text);
-  if (days === undefined) throw new UsageError(`--retention must be ${DAYS_HINT}`);
-  return days;
+  return daysOption(values, 'retention', RETENTION_DAYS);
 }
 
 function planText(plan: Plan): string {

@@ -3,8 +3,3 @@
 /** The overview charts the certificates of the last 30 days, so those must stay. */
 export const RETENTION_DAYS = { min: 30, max: 36_500 } as const;
 export const DAYS_HINT = `a number of days from ${RETENTION_DAYS.min} to ${RETENTION_DAYS.max}`;
-
-export function parseDays(text: string): number | undefined {
-  const days = /^\d+$/.test(text) ? Number(text) : 0;
-  return days >= RETENTION_DAYS.min && days <= RETENTION_DAYS.max ? days : undefined;
-}

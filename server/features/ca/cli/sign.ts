@@ -20,7 +20,7 @@ import {
   requirePrinted,
   requireWritable,
 } from '../../../cli/output-file.ts';
-import { formatDetails } from '../../../cli/search-results.ts';
+import { daysOption, formatDetails } from '../../../cli/search-results.ts';
 import { show, warnIfGiven } from '../../../cli/server-command.ts';
 import { checkFormat } from '../../../config/setting/format.ts';
 import { CSR_LABEL } from '../authority/changes/external-parent.ts';
@@ -47,7 +47,7 @@ interface SignedSubordinate extends Omit<SubordinateDetails, 'state'> {
 }
 
 export async function signSubordinate(values: OptionValues, context: Context): Promise<void> {
-  const days = numberOption(values, 'days', 1, MAX_DAYS);
+  const days = daysOption(values, 'days', { min: 1, max: MAX_DAYS });
   const pathLength = numberOption(values, 'path-length', 0, MAX_PATH_LENGTH) ?? 0;
   const names = namesOption(values);
   const file = textOption(values, 'CSR')!;

@@ -18,6 +18,7 @@ import {
 } from '../../../cli/command.ts';
 import { readRouteOptions } from '../../../cli/route-options.ts';
 import {
+  daysOption,
   fetchFound,
   fetchPages,
   formatDetails,
@@ -136,9 +137,7 @@ export async function fetchLive(
 
 /** The query for these options. */
 export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] {
-  const within = textOption(values, 'within');
-  const days = within === undefined || /^\d{1,5}$/.test(within) ? Number(within) : undefined;
-  if (days === undefined) throw new UsageError('--within must be a number of days');
+  const within = daysOption(values, 'within', { min: 0, max: 99_999 });
   const [afterMs, beforeMs] = ['expires-after', 'expires-before'].map((name) =>
     timeOption(values, name),
   );
@@ -170,7 +169,7 @@ export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] 
     serial,
     ...(within !== undefined && {
       endsAfter: at(nowMs),
-      endsBefore: at(nowMs + days * DAY_MS),
+      endsBefore: at(nowMs + within * DAY_MS),
       soonest: true,
     }),
   };

@@ -27,6 +27,7 @@ import {
 } from '../../../cli/command.ts';
 import { outputPath, PKCS12_NAME, requirePrinted } from '../../../cli/output-file.ts';
 import { readPassphraseFile } from '../../../cli/passphrase-file.ts';
+import { daysOption } from '../../../cli/search-results.ts';
 import { findServer, show, warn } from '../../../cli/server-command.ts';
 import { keyTypeIn, newKey, passwordError } from '../../ca/authority/leaves/key-bundle.ts';
 import { splitNames } from '../api/name-list.ts';
@@ -205,11 +206,9 @@ function namesOf(values: OptionValues, option: string): readonly string[] {
 
 /** The options that the commands share. */
 function termsOf(values: OptionValues) {
-  const days = textOption(values, 'days');
-  if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days))
-    throw new UsageError('--days must be a number of days');
+  const days = daysOption(values, 'days', { min: 1, max: 99_999 });
   const profile = textOption(values, 'profile');
   const ca = textOption(values, 'ca');
   const commonName = textOption(values, 'common-name');
-  return { commonName, profile, ca, days: days === undefined ? undefined : Number(days) };
+  return { commonName, profile, ca, days };
 }

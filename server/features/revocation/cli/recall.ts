@@ -20,7 +20,7 @@ import {
   textOption,
   UsageError,
 } from '../../../cli/command.ts';
-import { formatTimestamp, showFound } from '../../../cli/search-results.ts';
+import { daysOption, formatTimestamp, showFound } from '../../../cli/search-results.ts';
 import { confirm, findServer, show, warn } from '../../../cli/server-command.ts';
 import { parseReason } from '../../ca/cli/reason.ts';
 import { fetchLive, queryOf } from '../../certificates/cli/certificates.ts';
@@ -46,10 +46,7 @@ export async function startRecall(values: OptionValues, context: Context): Promi
   const query = queryOf(values);
   const reason = parseReason(textOption(values, 'reason') ?? 'superseded');
   if (typeof reason !== 'number') throw new UsageError(reason);
-  const days = textOption(values, 'revoke-in');
-  if (days !== undefined && !/^\d{1,4}$/.test(days)) {
-    throw new UsageError(`--revoke-in must be a number of days`);
-  }
+  const days = daysOption(values, 'revoke-in', { min: 0, max: 9_999 });
   if (Object.values(query).every((value) => value === undefined)) {
     throw new UsageError(
       `select certificates with a filter; --ca default selects all certificates ` +
@@ -61,7 +58,7 @@ export async function startRecall(values: OptionValues, context: Context): Promi
   const terms = {
     reason,
     explanation: textOption(values, 'explanation'),
-    revokeAt: days && new Date(Date.now() + Number(days) * DAY_MS).toISOString(),
+    revokeAt: days === undefined ? undefined : new Date(Date.now() + days * DAY_MS).toISOString(),
     revokeReplaced: values.has('revoke-replaced'),
   };
   const server = await findServer(values, context);
@@ -154,7 +151,7 @@ async function recall(
   return { recalled: current, unlisted };
 }
 
-function fateOf(days: string | undefined, isOnceReplaced: boolean): string {
+function fateOf(days: number | undefined, isOnceReplaced: boolean): string {
   const when = [
     ...(isOnceReplaced ? ['an hour after it is replaced'] : []),
     ...(days === undefined ? [] : [`in ${days} days at the latest`]),
