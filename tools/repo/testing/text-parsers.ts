@@ -22,7 +22,7 @@ import { parseNetwork } from '../../../core/lib/names/ip-network.ts';
 import { readCommonName, readUpn } from '../../../core/lib/names/person.ts';
 import { readUri } from '../../../core/lib/names/uri.ts';
 import { nearest } from '../../../core/lib/suggest.ts';
-import { parseTime } from '../../../core/lib/time.ts';
+import { parseDays, parseTime } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import {
   parseDatabaseUrl,
@@ -73,7 +73,6 @@ import { readNote } from '../../../server/features/issuance-log/note.ts';
 import { readTilePath } from '../../../server/features/issuance-log/resources.ts';
 import { parseTrustAnchorId } from '../../../server/features/issuance-log/settings.ts';
 import { readToken } from '../../../server/features/operators/token.ts';
-import { parseDays } from '../../../server/features/retention/limits.ts';
 import {
   parseIndexLine,
   readableSubject,
@@ -243,7 +242,7 @@ export const TEXT_PARSERS: readonly Parser[] = [
   text('trust anchor ID', readTrustAnchorId, '«1»«.2»'),
   text('configured trust anchor ID', parseTrustAnchorId, '«3»2473«.1»'),
   text('logged order name', parseOrderName, 'order:«a:»«b»'),
-  text('retention', parseDays, '«9»0'),
+  text('days', (days) => parseDays(days, { min: 0, max: 90 }), '«9»0d'),
   text('checkpoint', readCheckpoint, `«a»\n«1»\n${HASH}\n«b\n»`),
   text('signed note', readNote, '«a\n»\n«— b AAAAAAAA\n»— c AAAA«AAAA»\n'),
   text('tile path', readTilePath, 'tile/0/«x001/»001'),
