@@ -40,6 +40,8 @@ export async function startDemo(parent: string): Promise<Demo> {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const cluster = await startCluster(directory, challengePort);
   await untilEqual(cluster.nodes);
+  // Any earlier, this setting would keep the new cluster from forming.
+  for (const node of cluster.nodes) node.setGossip({ existing_cluster: true });
   const first = cluster.nodes[0]!;
   const token = await createAdministrator(first);
   const estScript = await writeEstScript(directory, cluster.nodes);
@@ -64,6 +66,7 @@ async function startCluster(directory: string, port: number): Promise<TestCluste
     isDirect: true,
     each: {
       hasEst: true,
+      hasStartBudget: true,
       // A node that restarts alone waits two intervals for its peers, so the interval is short.
       gossip: { interval_secs: 1, ownership_ttl_secs: NEW_CLUSTER_TTL_SECS },
       nodeArguments: [ORPHAN_GUARD_FLAG],

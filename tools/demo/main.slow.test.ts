@@ -241,7 +241,9 @@ async function openConsole(run: Run): Promise<void> {
   assert.ok(login.ok, await login.text());
   const cookie = login.headers.get('set-cookie')!.split(';')[0]!;
   const page = await fetch(link, { headers: { cookie, accept: 'text/html' } });
-  assert.match(await page.text(), 'Log out');
+  const overview = await page.text();
+  assert.match(overview, 'Log out');
+  assert.not.match(overview, /cluster-unmarked|config-doubtful/);
 }
 
 test.run();

@@ -61,6 +61,8 @@ export interface AkamuOptions {
   readonly program?: string | undefined;
   /** A cluster node keeps serving for a while after SIGTERM, as in production. Default: no. */
   readonly hasShutdownDelay?: boolean;
+  /** A cluster node waits if it has started too often, as in production. Default: no. */
+  readonly hasStartBudget?: boolean;
   /** Makes the server a cluster node. */
   readonly gossip?: Section;
   readonly server?: Section;
@@ -260,7 +262,10 @@ function settings(akamu: AkamuProcess, options: AkamuOptions): object {
     },
     gossip,
     ...(isThisBuild && {
-      debug: { record_dir: options.recordDir, unlimited_starts: gossip !== undefined },
+      debug: {
+        record_dir: options.recordDir,
+        unlimited_starts: gossip !== undefined && !options.hasStartBudget,
+      },
     }),
   };
 }
