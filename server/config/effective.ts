@@ -1,7 +1,9 @@
 // The effective configuration, with TOML names and plain values, for people and scripts to read.
 // Invariant: it contains no secrets, so it is safe to print, log and send.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Config } from './config.ts';
+import { readConfig } from './read.ts';
 import { isSecret, redact } from './secrets.ts';
 import {
   asWritten,
@@ -22,30 +24,47 @@ export interface SharedValue {
   readonly key: string;
   readonly values: readonly string[];
   readonly description: string;
+  readonly isDefault?: boolean;
 }
 
 /** The settings that all nodes must share, as a flat list. Secret ones are left out altogether. */
 export function sharedValues(config: Config): readonly SharedValue[] {
-  return flatten(config.schema.keys, effectiveConfig(config), []);
+  // Only a complete configuration has the derived defaults.
+  const empty = readConfig(config.schema, '', 'defaults');
+  const defaults = empty.ok ? effectiveConfig(empty.config) : {};
+  return flatten(config.schema.keys, effectiveConfig(config), defaults, []);
 }
 
-function flatten(keys: SettingTable, table: Fields, path: readonly string[]): SharedValue[] {
+function flatten(
+  keys: SettingTable,
+  table: Fields,
+  defaults: Fields,
+  path: readonly string[],
+): SharedValue[] {
   return Object.entries(keys).flatMap(([key, setting]) => {
     const value = table[key];
     if (value === undefined) return [];
-    if (setting.type === 'section') return flatten(setting.keys, value as Fields, [...path, key]);
     if (isSection(setting)) {
+      const inner = ([defaults[key]].flat()[0] ?? {}) as Fields;
+      if (setting.type === 'section')
+        return flatten(setting.keys, value as Fields, inner, [...path, key]);
       return Object.entries(value as Record<string, Fields>).flatMap(([name, each]) => {
-        return flatten(setting.keys, each, [...path, key, String(each['id'] ?? name)]);
+        return flatten(setting.keys, each, inner, [...path, key, String(each['id'] ?? name)]);
       });
     }
     if (setting.scope !== 'cluster' || isSecret(setting)) return [];
-    const values =
-      setting.type === 'text-map'
-        ? Object.entries(value as Fields).map((entry) => entry.join(' = '))
-        : [value].flat().map(String);
-    return [{ section: path.join('.'), key, values, description: setting.doc }];
+    const values = asTexts(setting, value);
+    const isDefault = isDeepStrictEqual(
+      values,
+      asTexts(setting, defaults[key] ?? setting.default ?? []),
+    );
+    return [{ section: path.join('.'), key, values, description: setting.doc, isDefault }];
   });
+}
+
+function asTexts(setting: Leaf, value: unknown): readonly string[] {
+  if (setting.type !== 'text-map') return [value].flat().map(String);
+  return Object.entries(value as Fields).map((entry) => entry.join(' = '));
 }
 
 function section(keys: SettingTable, fields: Fields): Fields {

@@ -1,4 +1,4 @@
-// The settings page: profiles, name policy and the other shared settings, read-only.
+// The settings page: the shared settings, read-only, with the changed ones first.
 
 import { formatOffset } from '../../../core/lib/time.ts';
 import type { SharedValue } from '../../config/effective.ts';
@@ -19,22 +19,36 @@ export const SETTINGS_PAGES: readonly ConsolePage[] = [
   }),
 ];
 
-const PROFILE_PREFIX = /^profiles\.providers\..+?\.profiles\./;
+/** By section. The first match applies, and `$1` is the name that the operator chose. */
+const TITLES: readonly (readonly [section: RegExp, title: string])[] = [
+  [/^$/, 'Public address'],
+  [/^ca\.(.+)$/, 'Certificate authority “$1”'],
+  [/^server$/, 'ACME and validation'],
+  [/^tls\.client_auth$/, 'Client certificates'],
+  [/^gossip$/, 'Replication'],
+  [/^mtc$/, 'Issuance log'],
+  [/^profiles\.providers\..+?\.profiles\.(.+)\.subject$/, 'Subject in profile “$1”'],
+  [/^profiles\.providers\..+?\.profiles\.(.+)$/, 'Profile “$1”'],
+  [/^profiles\.providers\.(.+)$/, 'Profile provider “$1”'],
+  [/^policy$/, 'Name policy and rate limits'],
+  [/^policy\.bindings\.(.+)$/, 'Policy for EAB key “$1”'],
+  [/^policy\.accounts\.(.+)$/, 'Policy for account “$1”'],
+  [/^attestation$/, 'Device attestation'],
+  [/^email_challenge$/, 'Email certificates'],
+  [/^notices$/, 'Notifications'],
+  [/^oidc$/, 'Single sign-on'],
+  [/^oidc\.roles$/, 'Roles for single sign-on'],
+  [/^tokens\.(.+)$/, 'Workload tokens for profile “$1”'],
+];
 
 export function settingsPage({ shared = [] }: { readonly shared?: readonly SharedValue[] }): Html {
-  const profiles = shared.filter(({ section }) => PROFILE_PREFIX.test(section));
-  const policy = shared.filter(({ section }) => section.split('.')[0] === 'policy');
-  const listed = new Set([...profiles, ...policy]);
+  const changed = shared.filter(({ isDefault }) => !isDefault);
+  const unchanged = shared.filter(({ isDefault }) => isDefault);
   return html`${heading('Settings', { lead: html`The shared settings in effect on this node, without secrets. To change one, edit the config file on every node and run: ${renderCommand('akamu reload')}` })}
-<h2>Profiles</h2>
-${profiles.length === 0 ? empty(html`No profiles are configured. See <code>docs/guide/policy.md#profiles</code>.`) : renderSections(profiles, true)}
-<h2>Name policy and rate limits</h2>
-${renderSections(policy, true)}
-<h2>Other shared settings</h2>
-${renderSections(
-  shared.filter((each) => !listed.has(each)),
-  false,
-)}`;
+<h2>Changed from the defaults</h2>
+${changed.length === 0 ? empty('Every shared setting has its default value.') : renderSections(changed, true)}
+<h2>Defaults</h2>
+${renderSections(unchanged, false)}`;
 }
 
 function renderSections(values: readonly SharedValue[], isOpen: boolean): Html {
@@ -44,8 +58,13 @@ function renderSections(values: readonly SharedValue[], isOpen: boolean): Html {
     sections.set(each.section, [...(sections.get(each.section) ?? []), row]);
   }
   return html`<div class="choices settings">${[...sections].map(([name, rows]) => {
-    return html`<details${isOpen ? html` open` : undefined}><summary>${name.replace(PROFILE_PREFIX, '') || 'Top level'}</summary><dl class="facts">${rows}</dl></details>`;
+    return html`<details${isOpen ? html` open` : undefined}><summary>${titleOf(name)} <span class="note mono">${name}</span></summary><dl class="facts">${rows}</dl></details>`;
   })}</div>`;
+}
+
+function titleOf(section: string): string {
+  const entry = TITLES.find(([pattern]) => pattern.test(section));
+  return entry ? section.replace(...entry) : section;
 }
 
 function renderValue({ key, values }: SharedValue): Html {

@@ -22,6 +22,7 @@ const SHARED_VALUE = s.object<SharedValue>(
     key: s.text('Name of the setting.'),
     values: s.texts('Its value as text, or the items of a list.'),
     description: s.text('What the setting does.'),
+    isDefault: s.addedLater(s.flag('True if it has its default value.')),
   },
 );
 
