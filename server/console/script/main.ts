@@ -301,11 +301,14 @@ async function renew(id: string): Promise<void> {
   if (response?.ok !== true) return;
   const markup = await response.text().catch(() => '');
   const page = new DOMParser().parseFromString(markup, 'text/html');
+  // What the operator has unfolded stays open.
+  for (const summary of current.querySelectorAll('[open] > summary[id]'))
+    page.getElementById(summary.id)?.parentElement?.setAttribute('open', '');
   const fresh = page.getElementById(id);
   if (fresh === null || fresh.innerHTML === current.innerHTML) return;
   if (current.querySelector('[data-reporting]') !== null) return;
   const focused = current.contains(document.activeElement) ? document.activeElement : null;
-  const key = ['href', 'data-copy'].find((name) => focused?.hasAttribute(name));
+  const key = ['href', 'data-copy', 'id'].find((name) => focused?.hasAttribute(name));
   const selector = key && `[${key}="${CSS.escape(focused!.getAttribute(key)!)}"]`;
   current.replaceWith(fresh);
   if (selector) fresh.querySelector<HTMLElement>(selector)?.focus();

@@ -9,16 +9,24 @@ import type { FindingList, ShownFinding } from './schemas.ts';
 
 const TONES = { error: 'bad', warning: 'warn', advice: 'plain' } as const;
 
+/** The errors and warnings. */
 export function findingsCard(list: FindingList | undefined): Html {
-  const findings = list?.findings ?? [];
-  const worst = findings[0]?.severity ?? 'advice';
-  const tone = worst === 'advice' ? 'good' : TONES[worst];
+  const findings = list?.findings.filter(({ severity }) => severity !== 'advice') ?? [];
+  const tone = findings[0] ? TONES[findings[0].severity] : 'good';
   const verdict = list ? badge(summarize(findings), tone) : badge('status unavailable', 'bad');
   const coverage = list && coverageText(list);
   return html`<section class="card findings"><h2>Health ${verdict}</h2>
 ${coverage && html`<p class="note">${capitalized(coverage)}.</p>`}
 ${findings.length === 0 ? undefined : html`<ul>${findings.map(renderFinding)}</ul>`}
 </section>`;
+}
+
+export function adviceCard(list: FindingList | undefined): Html | undefined {
+  const advice = list?.findings.filter(({ severity }) => severity === 'advice') ?? [];
+  if (advice.length === 0) return undefined;
+  return html`<details class="card findings"><summary id="advice">Advice ${badge(String(advice.length))}</summary>
+<ul>${advice.map(renderFinding)}</ul>
+</details>`;
 }
 
 function renderFinding(finding: ShownFinding): Html {

@@ -16,7 +16,7 @@ import { MISSED_DAYS } from '../certificates/queries/states.ts';
 import type { Statistics, Week } from '../certificates/queries/statistics.ts';
 import { clusterSummary } from '../cluster/console/page.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
-import { findingsCard } from './findings-card.ts';
+import { adviceCard, findingsCard } from './findings-card.ts';
 import type { FindingList } from './schemas.ts';
 
 export const OVERVIEW_PAGES: readonly ConsolePage[] = [
@@ -47,6 +47,7 @@ ${findingsCard(findings)}
 ${clusterSummary(status)}
 ${tiles(statistics)}
 <p class="note">Counted at ${formatSecond(countedMs)}, without the certificates that Akamu issues to itself.${slow}</p>
+${adviceCard(findings)}
 <div class="columns">${expiryPlot(statistics)}${issuancePlot(statistics)}</div>
 <div class="columns"><section>
 <h2>Failures in the last 30 days</h2>
