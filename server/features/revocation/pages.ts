@@ -22,9 +22,8 @@ export const RECALL_PAGES: readonly ConsolePage[] = [
 
 const REFRESH_SECS = 5;
 const COLUMNS: readonly Column[] = [
-  ['Recall', 'cut'],
+  ['Recall', 'wrap'],
   'Status',
-  'Started',
   'Progress',
   ['Replaced', 'end'],
   ['Revoked', 'end'],
@@ -37,10 +36,9 @@ function recallsPage({ items }: { readonly items: readonly RecallItem[] }, viewe
     const { id, atMs, total, waiting, replaced, revoked, revokeMs, isOver } = item;
     const canEnd = !isOver && waiting > 0 && may(viewer, 'POST /admin/recalls/{recall}/end');
     return [
-      mono(id),
+      html`${mono(id)} <span class="detail">Started ${day(atMs)}</span>`,
       statusOf(item),
-      day(atMs),
-      html`<progress max="${Math.max(1, total)}" value="${total - waiting}"></progress> ${countLink(id, waiting, 'waiting')} of ${countLink(id, total)} waiting`,
+      html`<progress max="${Math.max(1, total)}" value="${total - waiting}"></progress> <span class="detail">${countLink(id, waiting, 'waiting')} of ${countLink(id, total)} waiting</span>`,
       countLink(id, replaced, 'replaced'),
       countLink(id, revoked, 'revoked'),
       revokeMs === undefined || isOver ? 'None' : dateTime(revokeMs),
