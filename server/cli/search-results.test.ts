@@ -1,6 +1,7 @@
 // `akamu cert`, `account`, `order`, `eab create` and `stats` against a running server.
 
 import { rejects } from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -111,6 +112,35 @@ test('a certificate can be shown by its whole name, or by its file', async () =>
   const part = await akamu('cert', 'show', 'example.com');
   assert.is(part.code, 1);
   assert.match(part.err, 'is neither a file nor a name in a certificate');
+});
+
+test('a certificate is shown with its fingerprint, key type, usages and chain', async () => {
+  const { out } = await akamu('cert', 'show', 'b.example.com');
+  assert.not.match(out, /.{81}/);
+  assert.match(out, /^key type +\w.*\nkey usages +digitalSignature.*\nEKUs +serverAuth/m);
+  const { pem, chainPem } = JSON.parse(
+    (await akamu('cert', 'show', 'b.example.com', '--json')).out,
+  );
+  assert.match(out.replace(/\s/g, ''), `fingerprint${new X509Certificate(pem).fingerprint256}`);
+  assert.is(chainPem, pem + member.authority.chainPem);
+});
+
+test('a recalled certificate says when it will be revoked, until the recall ends', async () => {
+  const which = ['--exact-name', 'a.example.com'];
+  await akamu('recall', 'start', ...which, '--as', 'drill', '--revoke-in', '7d', '--yes');
+  const [{ state, recall }] = JSON.parse(
+    (await akamu('cert', 'list', ...which, '--json')).out,
+  ).items;
+  assert.is(state, 'valid');
+  const fate = `to be revoked on ${new Date(recall.revokeMs).toISOString().slice(0, 10)}`;
+  const output = async () =>
+    (await akamu('cert', 'list', ...which)).out +
+    (await akamu('cert', 'show', 'a.example.com')).out;
+  const recalled = await output();
+  assert.match(recalled, `recalled  a.example.com (${fate})`);
+  assert.match(recalled, new RegExp(`^recalled +as drill, ${fate} `, 'm'));
+  await akamu('recall', 'end', 'drill');
+  assert.not.match(await output(), 'recalled');
 });
 
 test('lists fit a terminal of 80 columns, and never cut off a name', async () => {

@@ -145,6 +145,12 @@ export function formatDetails(
   return `${definitions(shown, 0).join('\n')}\n`;
 }
 
+/** A SHA-256 fingerprint is too long for one line; the space is where it wraps. */
+export function formatFingerprint(fingerprint: string): string {
+  const half = (fingerprint.length + 1) / 2;
+  return `${fingerprint.slice(0, half)} ${fingerprint.slice(half)}`;
+}
+
 export function formatTimestamp(ms: number): string {
   return new Date(ms).toISOString().replace('T', ' ').slice(0, 16);
 }

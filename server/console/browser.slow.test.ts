@@ -6,6 +6,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { listen } from '../../io/http/listen.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { until as eventually } from '../../tools/rig/until.ts';
@@ -263,6 +264,33 @@ suiteInChromium('pages for operators', (test, start) => {
       await pressOn('[data-fold]');
       assert.match(await text(), 'Expires from');
 
+      // Advice stays open when the overview is refreshed.
+      await browser.goTo(at('/'));
+      await pressOn('.tiles ~ details > summary');
+      await on('.tiles', `classList.add('outdated')`);
+      await until('.tiles:not(.outdated) ~ details[open] > summary:focus');
+
+      // The table of recalls has room for a long name and the End button.
+      const [{ serial }] = await browser.run<[{ serial: string }]>(
+        `fetch('/admin/certs?name=db').then((reply) => reply.json()).then(({ items }) => items)`,
+      );
+      const recall = {
+        method: 'POST',
+        headers: { 'Content-Type': 'application/json' },
+        body: JSON.stringify({
+          serials: [serial],
+          reason: 4,
+          revokeAt: new Date(Date.now() + DAY_MS),
+        }),
+      };
+      await browser.run(`fetch('/admin/recalls/${'r'.repeat(64)}', ${JSON.stringify(recall)})`);
+      await browser.resize(1280);
+      await browser.goTo(at('/recalls'));
+      await until('td [data-open^=end-]');
+      const isCut = `[...document.querySelectorAll('.table, td > div')]
+        .some((box) => box.scrollWidth > box.clientWidth)`;
+      assert.is(await browser.run(isCut), false);
+
       // On a phone.
       await browser.resize(360);
       for (const { path } of PAGES.filter((page) => !page.path.includes('*'))) {
@@ -279,6 +307,9 @@ suiteInChromium('pages for operators', (test, start) => {
       assert.not.match(await text(), 'Expires from');
       await pressOn('[data-fold]');
       assert.match(await text(), 'Expires from');
+      await pressOn('[aria-sort=descending] a');
+      await until('[aria-sort=ascending]');
+      assert.is(await browser.run('location.search'), '?state=revoked&soonest=true');
       await browser.goTo(at('/cas/default'));
       assert.ok(await browser.run('document.documentElement.scrollWidth <= innerWidth'));
       await browser.goTo(at('/accounts'));

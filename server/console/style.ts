@@ -148,6 +148,7 @@ a.tile:hover { border-color: var(--accent); text-decoration: none; }
 .findings p { max-width: none; margin: .2rem 0 0; }
 .findings .code { color: var(--soft); font-size: .8rem; line-height: 1.3rem; }
 .findings .code code { padding: 0; background: none; }
+.findings summary { padding: 0; }
 .nodes { display: flex; flex-wrap: wrap; gap: .2rem 1.3rem; margin: 0; padding: 0; list-style: none; overflow-wrap: anywhere; }
 .nodes i { display: inline-block; width: .5rem; height: .5rem; margin-right: .4rem; border-radius: 50%; background: var(--calm); }
 .nodes .warn { background: var(--warn); }
@@ -162,6 +163,7 @@ a.tile:hover { border-color: var(--accent); text-decoration: none; }
 .facts dd { margin: 0; }
 .settings, .settings summary { border-radius: .5rem; overflow-wrap: anywhere; }
 .settings .facts { grid-template-columns: repeat(2, minmax(0, 1fr)); column-gap: 2rem; padding-top: 0; border: 0; }
+.settings summary .mono { margin-left: .5rem; color: var(--soft); }
 .settings .mono { color: var(--ink); }
 .settings dd { font-weight: 600; }
 [role=alert]:not(:empty), .notice, .stale::before {
@@ -170,6 +172,7 @@ a.tile:hover { border-color: var(--accent); text-decoration: none; }
 }
 .stale::before { content: "Updating failed, so this page may be out of date. Retrying…"; display: block; }
 .detail { display: block; color: var(--soft); }
+.notice.warn { background: var(--warn-soft); color: var(--warn); }
 .notice .detail { color: var(--ink); }
 .notice li + li { margin-top: .5rem; }
 .total { margin: 0 0 .5rem; color: var(--soft); }
@@ -193,6 +196,7 @@ tbody tr:hover { background: var(--hover); }
 .cards .wrap:first-child .detail { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 2; overflow: hidden; }
 .table .end { text-align: right; font-variant-numeric: tabular-nums; }
 td:is(.wide, .cut) > div { overflow: hidden; text-overflow: ellipsis; margin: -3px; padding: 3px; }
+.detail.recall { width: 12rem; max-width: 100%; font-size: .8rem; white-space: normal; }
 td > div > .acts { flex-wrap: nowrap; margin: 0; }
 .field, .token { display: inline-block; max-width: 100%; }
 .field { margin-right: .6rem; }
@@ -258,9 +262,11 @@ const NARROW = `
   .filters:has([aria-expanded=false]) label { flex-basis: 30%; }
   .filters:has([aria-expanded=false]) label ~ label { display: none; }
   .cards, .cards tbody { display: block; }
-  .cards thead { position: absolute; display: block; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
+  .cards :is(thead, th) { display: block; }
+  .cards thead:not(:has([aria-sort])), .cards th:not([aria-sort]) { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%); }
   .cards tr { display: block; padding: .6rem .9rem; }
-  .cards tr + tr { border-top: 1px solid var(--line); }
+  .cards th[aria-sort] { padding: 0; }
+  .cards tr + tr, .cards thead:has([aria-sort]) + tbody { border-top: 1px solid var(--line); }
   .table .cards td[class] { display: flex; width: auto; min-width: 0; max-width: none; padding: .08rem 0; border: 0; text-align: left; white-space: normal; overflow-wrap: break-word; }
   .cards td > div { min-width: 0; }
   .cards td::before { content: attr(data-title); flex: 0 0 6.7rem; color: var(--soft); }

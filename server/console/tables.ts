@@ -1,4 +1,5 @@
-// Tables, detail lists and pagination. Invariant: a row is one line unless a column says `wrap`.
+// Tables, detail lists and pagination.
+// Invariant: a row is one line, unless a column says `wrap` or a cell has a detail.
 
 import type { Page } from '../api/find.ts';
 import type { Choice } from './controls.ts';
@@ -9,8 +10,14 @@ import { UI } from './paths.ts';
 /**
  * A title, with how its cells use the width. `wide` and `cut` share what the other columns leave,
  * and end in an ellipsis; `wrap` takes it all and wraps between words; `end` is aligned right.
+ * The column that the rows are sorted by has an `order`.
  */
-export type Column = string | readonly [title: string, look: 'wide' | 'cut' | 'wrap' | 'end'];
+export type Column = string | ColumnSpec;
+type ColumnSpec = readonly [
+  title: string,
+  look: 'fit' | 'wide' | 'cut' | 'wrap' | 'end',
+  order?: { readonly isAscending: boolean; readonly reverseHref: string },
+];
 export type Cell = Html | string | undefined;
 
 /** In a narrow window each row becomes a card, unless the table is `narrow` enough to fit. */
@@ -19,19 +26,27 @@ export function renderTable(
   rows: readonly (readonly Cell[])[],
   variant: 'cards' | 'narrow' = 'cards',
 ): Html {
-  const all = columns.map((column) => (typeof column === 'string' ? [column, 'fit'] : column));
+  const all = columns.map(
+    (column): ColumnSpec => (typeof column === 'string' ? [column, 'fit'] : column),
+  );
   const cellOf = (cell: Cell, at: number): Html => {
     // One box, because a card lays out the title and the content side by side.
     const content = cell === undefined || cell === '' ? undefined : html`<div>${cell}</div>`;
     return html`<td class="${all[at]?.[1]}" data-title="${all[at]?.[0]}">${content}</td>`;
   };
   return html`<div class="table"><table class="${variant}">
-<thead><tr>${all.map(([title, kind]) => html`<th scope="col" class="${kind}">${title}</th>`)}</tr></thead>
+<thead><tr>${all.map(renderHeader)}</tr></thead>
 <tbody>${rows.map(
     (cells) => html`<tr>${cells.map(cellOf)}</tr>
 `,
   )}</tbody>
 </table></div>`;
+}
+
+function renderHeader([title, look, order]: ColumnSpec): Html {
+  if (order === undefined) return html`<th scope="col" class="${look}">${title}</th>`;
+  const [sort, arrow] = order.isAscending ? ['ascending', '↑'] : ['descending', '↓'];
+  return html`<th scope="col" class="${look}" aria-sort="${sort}"><a href="${order.reverseHref}" title="Reverse the order">${title} <span aria-hidden="true">${arrow}</span></a></th>`;
 }
 
 /** One page of a search. `noun` is what was searched for, in the plural. */

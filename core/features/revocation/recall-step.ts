@@ -7,7 +7,7 @@ import type { Draft } from '../../crdt/record.ts';
 import { clockRefusal } from '../../runtime/clock-guard.ts';
 import { done } from '../../runtime/result.ts';
 import type { Transaction } from '../acme/app.ts';
-import { activeRecall, recallOf, replacedMsOf } from '../acme/records/recall.ts';
+import { activeRecall, recallOf, revocationDueMs } from '../acme/records/recall.ts';
 import { issuedCertificate } from '../acme/records/records.ts';
 import { changeRecall, RECALL_PAGE } from './recall.ts';
 import { hasNamedSuccessor, isValid } from './replacement.ts';
@@ -23,8 +23,6 @@ export interface AdvanceCommand {
   readonly aheadMs: number;
 }
 
-/** Servers need some time to start using a new certificate. */
-const REPLACED_GRACE_MS = 3_600_000;
 /** A revocation may have to load records, and each load restarts the handler. */
 const REVOKED_AT_ONCE = 10;
 
@@ -44,7 +42,7 @@ export function advanceRecalls(tx: Transaction, command: AdvanceCommand) {
   finishEnded(tx, ended);
   const renewed = active.filter((one) => hasNamedSuccessor(one) || replaced.includes(one.id));
   changeRecall(tx, { kind: 'note-replaced', serials: idsOf(renewed) });
-  const due = active.filter((one) => isDue(one, tx.now.wallMs + aheadMs));
+  const due = active.filter((one) => revocationDueMs(one) <= tx.now.wallMs + aheadMs);
   for (const certificate of due.slice(0, REVOKED_AT_ONCE)) {
     const recall = recallOf(certificate)!;
     const revocation = { serial: certificate.id, reason: recall.reason, recall };
@@ -59,13 +57,6 @@ function finishEnded(tx: Transaction, certificates: readonly Draft[]): void {
     const serials = idsOf(certificates.filter((one) => recallOf(one)!.id === recall));
     changeRecall(tx, { kind: 'end-recall', recall, serials }, `recall ${recall}`);
   }
-}
-
-function isDue(certificate: Draft, nowMs: number): boolean {
-  const { revokeMs, revokesReplaced } = recallOf(certificate)!;
-  const replacedMs = replacedMsOf(certificate);
-  const isReplaced = replacedMs !== undefined && nowMs >= replacedMs + REPLACED_GRACE_MS;
-  return (revokeMs !== undefined && nowMs >= revokeMs) || (revokesReplaced === true && isReplaced);
 }
 
 function idsOf(certificates: readonly Draft[]): readonly string[] {

@@ -8,6 +8,9 @@ import { CERTIFICATE, NOTICE } from './kinds.ts';
 
 export type Recall = Value<typeof CERTIFICATE, 'recall'>;
 
+/** Servers need some time to start using a new certificate. */
+const REPLACED_GRACE_MS = 3_600_000;
+
 /** A certificate's active recall, if any. */
 export function recallOf(certificate: Pick<StoredRecord, 'fields'>): Recall | undefined {
   const recall = CERTIFICATE.read(certificate, 'recall');
@@ -39,6 +42,13 @@ export function isEnded({ atMs }: Recall, end: Pick<StoredRecord, 'fields'> | un
 /** When a recalled certificate was found to have been replaced, Unix ms. */
 export function replacedMsOf(certificate: Pick<StoredRecord, 'fields'>): number | undefined {
   return CERTIFICATE.read(certificate, 'renewed');
+}
+
+/** When its recall revokes a certificate, Unix ms. Infinity while no time is set. */
+export function revocationDueMs(certificate: Pick<StoredRecord, 'fields'>): number {
+  const { revokeMs = Infinity, revokesReplaced } = recallOf(certificate) ?? {};
+  const replacedMs = replacedMsOf(certificate) ?? Infinity;
+  return revokesReplaced ? Math.min(revokeMs, replacedMs + REPLACED_GRACE_MS) : revokeMs;
 }
 
 /** A certificate's active recall, unless that has since been ended as a whole. */

@@ -10,7 +10,7 @@ import { problemText } from '../../../../io/problem-text.ts';
 import { AdminFailure, callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { WIDTH } from '../../../cli/layout.ts';
-import { formatDetails } from '../../../cli/search-results.ts';
+import { formatDetails, formatFingerprint } from '../../../cli/search-results.ts';
 import { findServer, show } from '../../../cli/server-command.ts';
 import type { CaDetails, Endpoint } from '../queries.ts';
 import { permittedText } from '../subordinates/queries.ts';
@@ -104,15 +104,13 @@ function certificateText(
   nowMs: number,
   ...more: readonly (readonly [name: string, value: string])[]
 ): string {
-  const half = (fingerprint.length + 1) / 2;
   return formatDetails([
     ['  subject', subject],
     ['  serial', serial],
     ['  key', keyType],
     ['  issued', formatDate(notBeforeMs)],
     ['  expires', expiryText(notAfterMs, nowMs)],
-    // Too long for one line; the space is where it wraps.
-    ['  SHA-256', `${fingerprint.slice(0, half)} ${fingerprint.slice(half)}`],
+    ['  SHA-256', formatFingerprint(fingerprint)],
     ...more,
   ]);
 }

@@ -96,7 +96,10 @@ export const CERTIFICATE_ROUTES = [
       return found(
         lookup.then(async (shown) => {
           const item = await withRequester(server.reader, requireScope(cas, shown, missing), cas);
-          return item && (await withCoverageGaps([item], server.coverageGaps))[0];
+          if (item === undefined) return undefined;
+          const intermediates = findAuthority(server.authorities, item.ca)?.chainPem;
+          const [marked] = await withCoverageGaps([item], server.coverageGaps);
+          return { ...marked!, ...(intermediates && { chainPem: item.pem + intermediates }) };
         }),
         UNKNOWN,
       );

@@ -5,7 +5,7 @@ import { isOperatorManaged } from '../../../../core/features/acme/records/same-h
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
 import { SERIAL_DIGITS, serialDigits, serialOf, shortSerial } from '../../../../core/lib/serial.ts';
 import { DAY_MS } from '../../../../core/lib/time.ts';
-import { formatDate, printable, quote, shellWord } from '../../../../io/printable.ts';
+import { formatDate, formatSecond, printable, quote, shellWord } from '../../../../io/printable.ts';
 import type { Api } from '../../../api/route.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
 import {
@@ -22,6 +22,7 @@ import {
   fetchFound,
   fetchPages,
   formatDetails,
+  formatFingerprint,
   formatTimestamp,
   limitOption,
   showFound,
@@ -35,6 +36,7 @@ import { enrollmentText } from '../enrollment-text.ts';
 import type { CertificateDetails, CertificateItem } from '../queries/certificates.ts';
 import { findName } from '../queries/exact-name.ts';
 import { shownNames } from '../queries/names.ts';
+import { revocationText } from '../recall-text.ts';
 import { exactNameOption, ifSupported, type Query, warnAboutFilters } from './filters.ts';
 import { certificateNamedBy, fetchCertificate, mayMeanFile, serialFrom } from './serial.ts';
 
@@ -176,10 +178,20 @@ export function queryOf(values: OptionValues): Api['GET /admin/certs']['input'] 
 }
 
 export function rowOf(item: CertificateItem): readonly string[] {
-  const { serial, notAfterMs, state, renewed } = item;
-  const standing = state === 'valid' && renewed ? 'renewed' : state;
-  const names = shownNames(item).join(', ') + (item.account === SERVER ? ` (${OWN})` : '');
+  const { serial, notAfterMs, account, recall } = item;
+  const standing = standingOf(item);
+  const notes = [
+    ...(account === SERVER ? [OWN] : []),
+    ...(recall && standing !== 'recalled' ? ['recalled'] : []),
+    ...(recall ? [revocationText(recall)] : []),
+  ];
+  const names = shownNames(item).join(', ') + (notes.length > 0 ? ` (${notes.join(', ')})` : '');
   return [shortSerial(serial), formatDate(notAfterMs), standing, names];
+}
+
+function standingOf({ state, renewed, recall }: CertificateItem): string {
+  if (state !== 'valid') return state;
+  return renewed ? 'renewed' : recall ? 'recalled' : state;
 }
 
 function gapText(coverageGap: string): string {
@@ -189,15 +201,16 @@ function gapText(coverageGap: string): string {
 function textOf(certificate: CertificateDetails): string {
   const { serial, state, notBeforeMs, notAfterMs, account, order, ca, key } = certificate;
   const { revokedMs, reason, renewed, profile = null, operator = null, pem } = certificate;
+  const { recall, x509 } = certificate;
   const since = revokedMs === null ? '' : ` since ${formatTimestamp(revokedMs)}, ${reason}`;
   // A UPN looks like an email address.
-  const upns =
-    certificate.x509?.sans.flatMap(({ type, value }) => (type === 'upn' ? value : [])) ?? [];
+  const upns = x509?.sans.flatMap(({ type, value }) => (type === 'upn' ? value : [])) ?? [];
   const head = formatDetails([
     ['serial', serial],
     ['names', shownNames(certificate).join(', ')],
     ['UPN', upns.join(', ')],
     ['state', `${state}${since}`],
+    ['recalled', recall ? `as ${recall.id}, ${revocationText(recall, formatSecond)}` : null],
     ['warning', certificate.coverageGap ? gapText(certificate.coverageGap) : null],
     ['valid', `${formatTimestamp(notBeforeMs)} to ${formatTimestamp(notAfterMs)} UTC`],
     [
@@ -215,6 +228,10 @@ function textOf(certificate: CertificateDetails): string {
     ['ca', ca],
     ['profile', profile],
     ['key', key],
+    ['key type', x509?.keyType ?? null],
+    ['key usages', x509?.keyUsages.join(', ') ?? null],
+    ['EKUs', x509?.extendedKeyUsages.join(', ') ?? null],
+    ['fingerprint', x509 ? formatFingerprint(x509.fingerprint) : null],
   ]);
   // Sanitizing replaced the line breaks, which are the only control characters in PEM.
   return `${head}\n${pem.replaceAll('\uFFFD', '\n')}`;

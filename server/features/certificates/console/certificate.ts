@@ -6,10 +6,12 @@ import { SERVER } from '../../../../core/features/acme/records/server-account.ts
 import { IMPORTED } from '../../../../core/features/ca/imported.ts';
 import { isIdentifierType, NAME_TYPES } from '../../../../core/lib/names/name-types.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
+import { formatSecond } from '../../../../io/printable.ts';
 import {
   type Choice,
   certificateButtons,
   copyable,
+  pemLink,
   renderCommand,
   renderDialog,
   renderSelect,
@@ -23,7 +25,9 @@ import type { CaList } from '../../ca/api/authorities.ts';
 import { renewalDialogs } from '../manual/dialogs.ts';
 import type { CertificateDetails } from '../queries/certificates.ts';
 import { shownNames } from '../queries/names.ts';
+import type { CertificateRecall } from '../queries/recalled.ts';
 import type { SameHolder } from '../queries/same-holder.ts';
+import { revocationText } from '../recall-text.ts';
 import { statusBadge } from './certificates.ts';
 import { clientRows, eabKeyRow, renderRequester } from './requester.ts';
 import { renderSameHolder, renderSharedName, sameHolderSentence } from './same-holder.ts';
@@ -46,14 +50,16 @@ export function certificatePage(
   caList?: CaList,
   others?: SameHolder,
 ): Html {
-  const { serial, state, pem, revokedMs, reason, coverageGap } = certificate;
+  const { serial, state, pem, chainPem, revokedMs, reason, coverageGap, recall } = certificate;
   const canRevoke =
     (state === 'valid' || state === 'untrusted') && may(viewer, 'POST /admin/revoke');
   const actions = html`${certificateButtons(pem, serial)}
+${chainPem && pemLink('Download chain', `${serial}-chain.pem`, chainPem)}
 ${renewalDialogs(certificate, caList?.items ?? [], viewer)}
 ${canRevoke ? revocation(certificate, others) : undefined}`;
   return html`${heading(namesText(shownNames(certificate), 1) || serial, { parent: ['/certificates', 'Certificates'], actions })}
 ${revokedMs === null ? undefined : html`<p class="notice"><b>Revoked</b> on ${dateTime(revokedMs)}. Reason: ${reason ?? 'unspecified'}.${sameHolderSentence(others)}</p>`}
+${recall && recallNotice(recall)}
 ${others?.sameKey && sameKeyNotice(others.sameKey)}
 ${state === 'untrusted' ? html`<p class="notice"><b>Untrusted:</b> part of the chain that it was issued with is revoked, withdrawn or expired.</p>` : undefined}
 ${coverageGap && html`<p class="notice"><b>The old CA may have revoked this certificate:</b> ${coverageGap}. <span class="detail">Akamu treats it as valid. Import a fresh CRL from the old CA, revoke the certificate, or vouch for it: ${renderCommand('akamu cert vouch')}</span></p>`}
@@ -65,6 +71,11 @@ ${renderSharedName(others)}
 ${renderDetails(issuanceOf(certificate, viewer))}
 <h2>PEM</h2>
 <pre tabindex="0">${pemText(pem)}</pre>`;
+}
+
+function recallNotice(recall: CertificateRecall): Html {
+  const link = html`<a href="${UI}/certificates?recall=${encodeURIComponent(recall.id)}">${recall.id}</a>`;
+  return html`<p class="notice warn"><b>Recalled</b> as ${link}, ${revocationText(recall, formatSecond)}.</p>`;
 }
 
 function contentsOf(certificate: CertificateDetails, { nowMs }: Viewer): readonly Detail[] {

@@ -32,16 +32,9 @@ import { MAX_EXPORTED } from '../queries/certificate-export.ts';
 import type { CertificateItem } from '../queries/certificates.ts';
 import { shownNames } from '../queries/names.ts';
 import { CERTIFICATE_STATE_FILTERS, MISSED_DAYS, RECALL_PROGRESS } from '../queries/states.ts';
+import { revocationText } from '../recall-text.ts';
 import { renderRequester } from './requester.ts';
 
-const COLUMNS: readonly Column[] = [
-  ['Names', 'wide'],
-  'Status',
-  'Serial',
-  'Issued',
-  'Expires',
-  ['Requested by', 'cut'],
-];
 const STATES = anyOf(CERTIFICATE_STATE_FILTERS);
 const PROGRESS = anyOf(RECALL_PROGRESS);
 const RENEWALS: readonly Choice[] = [
@@ -55,10 +48,6 @@ const SOURCES: readonly Choice[] = [
   ['manual', 'Operators'],
   ['server', 'Akamu itself'],
   ['all', 'Anyone'],
-];
-const ORDERS: readonly Choice[] = [
-  ['', 'Expiring last'],
-  ['true', 'Expiring first'],
 ];
 
 /** The API query. It excludes Akamu's own certificates unless the search could be for one. */
@@ -77,13 +66,13 @@ export function certificateQuery(query: URLSearchParams): URLSearchParams {
 export function certificatesPage(found: CertificateList, viewer: Viewer, caList?: CaList): Html {
   const cas = caList?.items ?? [];
   const query = certificateQuery(viewer.query);
-  const results = renderResults(found, viewer, 'certificates', COLUMNS, (item) => {
-    const { serial, issuedMs, notAfterMs } = item;
+  const results = renderResults(found, viewer, 'certificates', columns(viewer), (item) => {
+    const { serial, issuedMs, notAfterMs, recall } = item;
     const names = shownNames(item);
     const isPartial = item.matchedName === null && !query.get('name')?.includes('*');
     return [
       html`<a href="${UI}/certificates/${encodeURIComponent(serial)}" title="${names.join(', ')}">${namesText(names) || serial}</a>`,
-      html`${statusBadge(item)}${isPartial ? html` <span class="note">partial match</span>` : undefined}`,
+      html`${statusBadge(item)}${isPartial ? html` <span class="note">partial match</span>` : undefined}${recall && html` <span class="detail recall">${revocationText(recall)}</span>`}`,
       mono(shortSerial(serial)),
       day(issuedMs),
       html`${day(notAfterMs)} ${relative(notAfterMs, viewer.nowMs)}`,
@@ -97,9 +86,23 @@ ${totalOf(found)}${suggestions(found, viewer)}${macAddressHint(found, query)}
 ${results}`;
 }
 
-export function statusBadge({ state, renewed, coverageGap }: CertificateItem): Html {
+export function statusBadge({ state, renewed, coverageGap, recall }: CertificateItem): Html {
   const status = coverageGap === undefined ? badge(state) : badge('may be revoked', 'warn');
-  return html`${status}${(state === 'valid' || state === 'untrusted') && renewed ? html` <span class="note">renewed</span>` : undefined}`;
+  return html`${status}${recall && html` ${badge('recalled', 'warn')}`}${(state === 'valid' || state === 'untrusted') && renewed ? html` <span class="note">renewed</span>` : undefined}`;
+}
+
+/** The search index is sorted by expiry alone. */
+function columns(viewer: Viewer): readonly Column[] {
+  const isAscending = viewer.query.get('soonest') === 'true';
+  const reverseHref = hrefWith(viewer, { soonest: isAscending ? null : 'true' });
+  return [
+    ['Names', 'wide'],
+    'Status',
+    'Serial',
+    'Issued',
+    ['Expires', 'fit', { isAscending, reverseHref }],
+    ['Requested by', 'cut'],
+  ];
 }
 
 function totalOf({ items, total }: CertificateList): Html | undefined {
@@ -163,7 +166,9 @@ function filters(query: URLSearchParams): Html {
     html`<label>Requested by ${renderSelect('source', SOURCES, query.get('source'))}</label>`,
     dateField(query, 'endsAfter', 'Expires from'),
     dateField(query, 'endsBefore', 'Expires before'),
-    html`<label>Sort ${renderSelect('soonest', ORDERS, query.get('soonest'))}</label>`,
+    ...(query.get('soonest') === 'true'
+      ? [html`<input type="hidden" name="soonest" value="true">`]
+      : []),
     html`<label class="check"><input type="checkbox" name="notRenewed" value="true"${isChecked ? html` checked` : undefined}> Not renewed</label>`,
   );
 }

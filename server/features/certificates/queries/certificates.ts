@@ -47,6 +47,7 @@ import type { HitCache } from './hit-cache.ts';
 import { type Hit, queryHits } from './hits.ts';
 import { withoutType } from './names.ts';
 import { resolveTerms } from './patterns.ts';
+import { type CertificateRecall, recallsAmong } from './recalled.ts';
 import { namedAs, nameHits, Renewals } from './renewals.ts';
 import { expiryRange, renewalFilter } from './unrenewed.ts';
 import { hasUntrustedChain } from './untrusted.ts';
@@ -113,8 +114,9 @@ export async function itemsAt(
   const renewed = await renewedAmong(reader, notRenewed ? [] : matching, nowMs, cas, hitCache);
   const name = search.exactName ?? search.name;
   const selected = search.onlyRenewed ? matching.filter(({ id }) => renewed.has(id)) : matching;
+  const recalls = await recallsAmong(reader, selected, nowMs);
   const items = selected.map((each) => ({
-    ...itemOf(each, nowMs, renewed.has(each.id), search.issuers),
+    ...itemOf(each, nowMs, renewed.has(each.id), recalls.get(each.id), search.issuers),
     ...(name !== undefined && { matchedName: matchedName(each, name) ?? null }),
     ...(search.pem && contents(each)),
   }));
@@ -200,7 +202,9 @@ export async function showCertificate(
   if (record === undefined || CERTIFICATE.read(record, 'made') === undefined) return undefined;
   const renewed = await renewedAmong(reader, [record], nowMs, cas);
   const x509 = summarize(Buffer.from(certificateSpec(record).der, 'base64'));
-  return { ...itemOf(record, nowMs, renewed.has(serial), issuers), ...contents(record), x509 };
+  const recalls = await recallsAmong(reader, [record], nowMs);
+  const item = itemOf(record, nowMs, renewed.has(serial), recalls.get(serial), issuers);
+  return { ...item, ...contents(record), x509 };
 }
 
 function contents(
@@ -342,6 +346,7 @@ function itemOf(
   record: StoredRecord,
   nowMs: number,
   renewed: boolean,
+  recall: CertificateRecall | undefined,
   issuers: readonly IssuerStanding[] = [],
 ): CertificateItem {
   const { notBeforeMs, notAfterMs, account, operator, ca } = certificateSpec(record);
@@ -360,6 +365,7 @@ function itemOf(
     revokedMs: CERTIFICATE.read(record, 'revocation')?.atMs ?? null,
     reason: isRevoked ? reasonOf(record) : null,
     renewed,
+    ...(recall && { recall }),
   };
 }
 

@@ -5,6 +5,19 @@ import { X509_MEMBERS } from '../../../ca/api/x509-schemas.ts';
 import { CERTIFICATE_STATES } from '../../queries/states.ts';
 import { CLIENT, DEVICE, ENROLLMENT, REQUESTER, WORKLOAD } from './accounts.ts';
 
+export const CERTIFICATE_RECALL = s.object(
+  'CertificateRecall',
+  'The recall of a certificate. Absent once the recall has ended, or the certificate is revoked or expired.',
+  {
+    id: s.text('Recall name.'),
+    revokeMs: s.nullable(
+      s.time('When the certificate will be revoked'),
+      'Null if no time is set, or if it expires first.',
+    ),
+    awaitsReplacement: s.flag('True if replacing the certificate will schedule its revocation.'),
+  },
+);
+
 export const CERTIFICATE_MEMBERS = {
   serial: s.text('Serial number, in lowercase hex.'),
   names: s.texts('SANs.'),
@@ -34,6 +47,7 @@ export const CERTIFICATE_MEMBERS = {
   renewed: s.flag(
     'True if later certificates of the same holder cover all of its names, or one was issued to renew it.',
   ),
+  recall: s.optional(CERTIFICATE_RECALL),
 };
 
 const CONTENTS = {
@@ -78,6 +92,9 @@ export const CERTIFICATE_LIST = [
 export const CERTIFICATE_DETAILS = s.object('CertificateDetails', 'A certificate.', {
   ...CERTIFICATE_MEMBERS,
   ...CONTENTS,
+  chainPem: s.optional(
+    s.text('The certificate followed by the intermediates. Absent if this node has no such chain.'),
+  ),
   x509: s.nullable(
     s.object('X509', 'The contents of a certificate.', X509_MEMBERS),
     'Null if the certificate cannot be parsed.',
