@@ -1,6 +1,7 @@
 // Fetches search results page by page, and prints them as a table.
 // Invariant: it fetches no more than it shows.
 
+import { type DayRange, parseDays } from '../../core/lib/time.ts';
 import { wrap } from '../../io/printable.ts';
 import type { Page } from '../api/find.ts';
 import type { Api } from '../api/route.ts';
@@ -121,6 +122,14 @@ export function timeOption(values: OptionValues, name: string): number | undefin
   }
 }
 
+export function daysOption(values: OptionValues, name: string, range: DayRange) {
+  const text = textOption(values, name);
+  if (text === undefined) return undefined;
+  const days = parseDays(text, range);
+  if (days !== undefined) return days;
+  throw new UsageError(`--${name} must be a number of days from ${range.min} to ${range.max}`);
+}
+
 export function limitOption(values: OptionValues): number {
   const text = textOption(values, 'limit') ?? String(LIMIT);
   const limit = /^\d{1,5}$/.test(text) ? Number(text) : 0;
@@ -134,6 +143,12 @@ export function formatDetails(
 ): string {
   const shown = rows.filter((row): row is [string, string] => row[1] !== null && row[1] !== '');
   return `${definitions(shown, 0).join('\n')}\n`;
+}
+
+/** A SHA-256 fingerprint is too long for one line; the space is where it wraps. */
+export function formatFingerprint(fingerprint: string): string {
+  const half = (fingerprint.length + 1) / 2;
+  return `${fingerprint.slice(0, half)} ${fingerprint.slice(half)}`;
 }
 
 export function formatTimestamp(ms: number): string {
