@@ -35,7 +35,7 @@ create_host() {
   eventually grep -qx sleep "/proc/$!/comm"
   local enter=(nsenter --target "$!" --net --mount --uts)
   for path in "${overlaid[@]}"; do overlay "$host" "$path" "$path"; done
-  for path in /home /media /run /var/log; do "${enter[@]}" mount -t tmpfs -o mode=755 tmpfs "$path"; done
+  for path in /home /media /run /var/backups /var/log; do "${enter[@]}" mount -t tmpfs -o mode=755 tmpfs "$path"; done
   "${enter[@]}" mkdir -p /home/admin/bin /media/safe /var/log/nginx
   "${enter[@]}" mount -t tmpfs medium /media/safe
   on "$host" hostname "$host"

@@ -1,6 +1,6 @@
 // Bundles the `akamu` command and `npm run sim` into one file each.
 // Node.js takes longer to find and link hundreds of small modules than to start the server.
-// Dependencies stay outside, so that npm can update them. Every command loads those that are
+// Dependencies stay outside, as npm has installed them. Every command loads those that are
 // imported statically, so import a large one where it is first needed.
 
 import { readFileSync } from 'node:fs';

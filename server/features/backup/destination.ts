@@ -100,7 +100,7 @@ export async function checkReplacement(
   if (earlier.keyIds.length > 0 && !earlier.keyIds.some((id) => keyIds.includes(id))) {
     throw new OperatorError({
       problem: `${file} is the backup of a different CA`,
-      fix: 'choose another name',
+      fix: "move that CA's backups away, or choose another name",
     });
   }
   if (earlier.hasLostData) {

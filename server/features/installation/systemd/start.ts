@@ -58,8 +58,8 @@ function runUnit(system: System, verb: 'start' | 'restart', unit: string, proble
   const lines = (lookUp('journalctl', ...query) || failure).split('\n');
   throw new OperatorError({
     problem,
-    details: lines.map((line) => `  ${printable(line)}`),
-    fix: `fix the cause, which is in journalctl -u ${unit}, then run`,
+    details: [`  from journalctl -u ${unit}:`, ...lines.map((line) => `    ${printable(line)}`)],
+    fix: 'remove the cause below, then run',
     command: REPEAT,
   });
 }
