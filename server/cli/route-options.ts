@@ -3,6 +3,7 @@
 
 import { isBlank } from '../../io/printable.ts';
 import type { Inputs, Member, Shape } from '../api/shape.ts';
+import { requireChoice } from './choice.ts';
 import { listOption, type Option, type OptionValues, UsageError } from './command.ts';
 
 /** The options for these members, by default all of them. */
@@ -23,8 +24,8 @@ export function readRouteOptions<S extends Shape>(shape: S, values: OptionValues
     if (typeof value === 'string' && isBlank(value)) {
       throw new UsageError({ problem: `--${name} is blank`, fix: 'give it a value' });
     }
-    if (choices === undefined || choices.includes(String(value))) return [[key, value]];
-    throw new UsageError(`--${name} must be one of ${choices.join(', ')}`);
+    if (choices !== undefined) requireChoice(name, String(value), choices);
+    return [[key, value]];
   });
   return Object.fromEntries(entries);
 }

@@ -2,24 +2,22 @@
 // Invariant: a token is printed once, alone on standard output, and is never stored.
 // Never here: what each role may do (server/api/router.ts).
 
-import { isRole, ROLES } from '../../../core/lib/role.ts';
+import { ROLES } from '../../../core/lib/role.ts';
 import { FileError } from '../../../io/files/operator-file.ts';
 import { readX509Certificates } from '../../../io/pki/credentials.ts';
 import { formatDate } from '../../../io/printable.ts';
 import type { Api } from '../../api/route.ts';
 import { callRoute } from '../../cli/admin-client.ts';
+import { requireChoice } from '../../cli/choice.ts';
 import { type Context, type OptionValues, textOption, UsageError } from '../../cli/command.ts';
 import { table } from '../../cli/search-results.ts';
 import { findServer, report, show } from '../../cli/server-command.ts';
 import { loginMethods, loginStatus } from './login-methods.ts';
 import type { Operator } from './schemas.ts';
 
-const INVALID_ROLE = `--role must be one of ${ROLES.join(', ')}`;
-
 export async function createOperator(values: OptionValues, context: Context): Promise<void> {
   const name = textOption(values, 'NAME')!;
-  const role = textOption(values, 'role') ?? 'auditor';
-  if (!isRole(role)) throw new UsageError(INVALID_ROLE);
+  const role = requireChoice('role', textOption(values, 'role') ?? 'auditor', ROLES);
   const config = await findServer(values, context);
   const file = textOption(values, 'certificate');
   const input = {
@@ -65,10 +63,10 @@ export async function listOperators(values: OptionValues, context: Context): Pro
 }
 
 export async function changeRole(values: OptionValues, context: Context): Promise<void> {
-  const role = textOption(values, 'role');
+  const given = textOption(values, 'role');
   const cas = casIn(values);
-  if (role !== undefined && !isRole(role)) throw new UsageError(INVALID_ROLE);
-  if ((role ?? cas) === undefined) throw new UsageError(INVALID_ROLE);
+  const keepsRole = given === undefined && cas !== undefined;
+  const role = keepsRole ? undefined : requireChoice('role', given ?? '', ROLES);
   return act(values, context, 'PUT /admin/operators/{operator}', { role, cas });
 }
 
