@@ -44,6 +44,16 @@ test('a key in the wrong section points to the right one', () => {
   assert.match(problems('is_default = true\n')[0] ?? '', /move it to \[\[ca\]\]$/);
 });
 
+test("a profile's short form gets the whole form, which is valid", () => {
+  for (const name of ['web', 'server']) {
+    const [error] = errorsOf(`[profiles.${name}]\ndescription = "a"\n`);
+    const [, ...form] = error!.fix.split('\n');
+    const { profiles } = configOf(form.join('\n'));
+    assert.ok(profiles.providers.get('local')!.profiles.has(name), error!.fix);
+  }
+  assert.match(problems('[profiles.provider.a]\n')[0]!, 'did you mean "providers"?');
+});
+
 test('a key is not mistaken for a section of the same name', () => {
   assert.match(problems('[oidc.roles]\nadmin = ["a"]\n').join('\n'), /valid here: .*administrator/);
   assert.match(problems('[log]\nadmin.listen_addr = "a"\n')[0]!, 'move it to the top');

@@ -4,9 +4,12 @@
 import { nearest } from '../../core/lib/suggest.ts';
 import { quote, truncateList } from '../../io/printable.ts';
 import { isTable } from './check.ts';
-import { isSection, type SettingTable } from './setting/setting.ts';
+import { tomlText } from './edit.ts';
+import { isSection, type Setting, type SettingTable } from './setting/setting.ts';
 
 const MAX_LISTED = 8;
+/** A name that needs no quotes in a header, and leaves it within 80 columns. */
+const BARE_KEY = /^[\w-]{1,40}$/;
 
 export function describeUnknownKey(
   root: SettingTable,
@@ -18,6 +21,9 @@ export function describeUnknownKey(
   const where = label === '' ? '' : ` in ${label}`;
   const message = `unknown ${label === '' ? 'key or section' : 'key'} ${quote(key)}${where}`;
   const close = nearest(key, Object.keys(siblings));
+  const isShortForm = label !== '' && close === undefined && isTable(value);
+  const form = isShortForm ? wholeForm(key, siblings, label) : [];
+  if (form.length > 0) return { message, fix: ['use the whole form:', ...form].join('\n    ') };
   const namesSection = Object.hasOwn(root, key) && isSection(root[key]!);
   const fitsTopLevel = !namesSection || [value].flat().some(isTable);
   const homes = sectionsWith(key, root, '').filter(
@@ -32,6 +38,23 @@ export function describeUnknownKey(
     message,
     fix: `use one of the keys that are valid here: ${list(Object.keys(siblings))}`,
   };
+}
+
+/**
+ * The headers and required keys that lead from the section `label` to a table named `name`. Empty
+ * unless that section has exactly one kind of named tables.
+ */
+function wholeForm(name: string, table: SettingTable, label: string): readonly string[] {
+  const [only, ...others] = Object.entries(table).filter(([, { type }]) => type === 'section-map');
+  if (only === undefined || others.length > 0) return [];
+  const [key, setting] = only as [string, Extract<Setting, { type: 'section-map' }>];
+  const header = (last: string): string => `[${label.slice(1, -1)}.${key}.${last}]`;
+  const required = Object.entries(setting.keys).flatMap(([each, leaf]) =>
+    !isSection(leaf) && leaf.required ? `${each} = ${tomlText(leaf.example!)}` : [],
+  );
+  const below = wholeForm(name, setting.keys, header(setting.exampleName));
+  const takesName = below.length === 0 && BARE_KEY.test(name);
+  return [header(takesName ? name : setting.exampleName), ...required, ...below];
 }
 
 /** The labels of all sections that have `key`. */
