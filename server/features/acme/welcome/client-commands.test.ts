@@ -6,8 +6,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { shellWord } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
+import { TRIAL_PORTS } from '../../../config/starter.ts';
 import { readConfig } from '../../../testing/config.ts';
 import {
+  caddyLines,
   certbotLines,
   commandLines,
   lego4Lines,
@@ -82,6 +84,18 @@ test('Traefik is told how long certificates last, if it would guess wrong', () =
     'certificatesDuration: 168',
   );
   assert.not.match(traefikLines(configOf('')).join(), 'certificatesDuration');
+});
+
+test('only in a trial do Caddy and Traefik listen on ports that need no root', () => {
+  const trial = configOf(`[server]\n${TRIAL_PORTS}`);
+  assert.match(
+    caddyLines(trial, 'a').join('\n'),
+    /^{[^}]*http_port 5002\s+https_port 5001\n}\na {/,
+  );
+  assert.match(traefikLines(trial).join(), /":5002".*":5001"/);
+  const production = configOf(`base_url = "https://ca.test"\n[server]\n${TRIAL_PORTS}`);
+  assert.is(caddyLines(production, 'a')[0], 'a {');
+  assert.match(traefikLines(production).join(), '":443"');
 });
 
 test('any path or URL is quoted as one shell word', () => {

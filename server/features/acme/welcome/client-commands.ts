@@ -4,6 +4,7 @@
 // does not interpret it.
 
 import { parseListenAddress } from '../../../../io/address.ts';
+import { isLoopbackHost } from '../../../../io/own-addresses.ts';
 import { shellWord } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
 
@@ -27,6 +28,7 @@ const WIDTH = 76;
 /** Only root may listen on lower ports. */
 const FIRST_FREE_PORT = 1024;
 const HTTP_PORT = 80;
+const HTTPS_PORT = 443;
 /** Traefik schedules renewals from this lifetime, not from the certificate's. */
 const TRAEFIK_DAYS = 90;
 
@@ -101,9 +103,18 @@ export function acmeShLines(config: Config, name: string): readonly string[] {
   ];
 }
 
-/** A Caddyfile site block. It names the CA, or Caddy would use its own for internal names. */
+/** A Caddyfile. Its site block names the CA, or Caddy would use its own for internal names. */
 export function caddyLines(config: Config, name: string): readonly string[] {
+  const port = httpsPort(config);
+  const globalOptions = [
+    '{',
+    '    # This block must be the first in the file.',
+    `    http_port ${config.server.httpValidationPort}`,
+    `    https_port ${port}`,
+    '}',
+  ];
   return [
+    ...(port === HTTPS_PORT ? [] : globalOptions),
     `${name} {`,
     '    tls {',
     '        issuer acme {',
@@ -128,7 +139,7 @@ export function traefikLines(config: Config): readonly string[] {
     '  web:',
     `    address: ":${httpValidationPort}"`,
     '  websecure:',
-    '    address: ":443"',
+    `    address: ":${httpsPort(config)}"`,
     'certificatesResolvers:',
     '  private:',
     '    acme:',
@@ -142,6 +153,11 @@ export function traefikLines(config: Config): readonly string[] {
       ? ['      eab:', `        kid: ${BLANKS.keyId}`, `        hmacEncoded: ${BLANKS.key}`]
       : []),
   ];
+}
+
+/** The port for a web server. In a trial it is the tls-alpn-01 port, which needs no root. */
+function httpsPort({ baseUrl, server }: Config): number {
+  return isLoopbackHost(new URL(baseUrl).hostname) ? server.tlsAlpnValidationPort : HTTPS_PORT;
 }
 
 /** The option for this server's http-01 port, unless that is port 80. */
