@@ -8,9 +8,9 @@ import type { NextStep } from '../../core/lib/explanation.ts';
 import { parseDatabaseUrl } from '../../io/address.ts';
 import { shellWord } from '../../io/printable.ts';
 import type { Config } from '../config/config.ts';
-import type { LoadedConfig } from '../config/load.ts';
+import type { ConfigSource } from '../config/load.ts';
 
-export function startAdvice({ config, file }: LoadedConfig, isService = false): NextStep {
+export function startAdvice({ config, file }: ConfigSource, isService = false): NextStep {
   if (isService) {
     const fix = file === undefined ? 'use sudo, or start the service' : 'start the service';
     return { fix, command: 'systemctl start akamu' };

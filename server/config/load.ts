@@ -5,7 +5,7 @@
 import { FileError, readTextFile } from '../../io/files/operator-file.ts';
 import type { Config, Schema } from './config.ts';
 import type { ConfigError, Diagnostic } from './error.ts';
-import { readConfig } from './read.ts';
+import { type ConfigResult, readConfig } from './read.ts';
 import type { WantedSecrets } from './secret-source.ts';
 import { TRIAL_PORTS } from './starter.ts';
 
@@ -30,11 +30,13 @@ export interface LoadedConfig {
   readonly text: string;
 }
 
+/** A configuration and the file that it came from. */
+export type ConfigSource = Pick<LoadedConfig, 'config' | 'file'>;
+
 /** Reads the config file of a running server again, and logs its warnings unless `isQuiet`. */
 export type RereadConfig = (options?: { readonly isQuiet?: boolean }) => LoadResult;
 
-export type LoadResult =
-  LoadedConfig | { readonly ok: false; readonly errors: readonly ConfigError[] };
+export type LoadResult = LoadedConfig | Extract<ConfigResult, { ok: false }>;
 
 /** Without a path: akamu.toml of the working directory if there is one, else built-in defaults. */
 export function loadConfig(

@@ -9,7 +9,12 @@ import { readDescriptor } from '../../../../io/peer/identity/descriptor.ts';
 import { NODE_ID } from '../../../../io/peer/identity/node-id.ts';
 import { printable, quote } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
-import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
+import {
+  type Context,
+  InvalidConfig,
+  type OptionValues,
+  textOption,
+} from '../../../cli/command.ts';
 import { findServer, show, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { renderErrors } from '../../../config/error.ts';
@@ -28,6 +33,7 @@ export async function showIdentity(values: OptionValues, context: Context): Prom
   const config = await findServer(values, context);
   const descriptor = await callRoute(config, 'GET /admin/gossip/identity', {}).catch((error) => {
     if (!(error instanceof AdminFailure && error.isDown)) throw error;
+    if (config.configErrors !== undefined) throw new InvalidConfig(config.configErrors);
     return storedDescriptor({ ...config, ...withDatabaseSecrets(config, values) });
   });
   show(values, context, descriptor, pageOf);
