@@ -9,6 +9,7 @@ import { createServer } from 'node:net';
 export const NO_OPENSSL = opensslMajor() >= 3 ? undefined : 'needs OpenSSL 3 or later on the PATH';
 export const NO_GIT = spawnSync('git', ['--version']).status === 0 ? undefined : 'needs git';
 export const NO_CERTBOT = isOnPath('certbot') ? undefined : 'needs certbot';
+export const NO_CERTUTIL = isOnPath('certutil') ? undefined : 'needs certutil, from NSS';
 export const NO_PS = isOnPath('ps') ? undefined : 'needs ps';
 export const NO_PROC = existsSync('/proc/stat') ? undefined : 'needs the /proc of Linux';
 export const NO_IPV6 = (await canListenOn('::1')) ? undefined : 'needs IPv6 on loopback';

@@ -22,13 +22,13 @@ const ATTEMPT_MS = 3_000;
 /** A suite that is skipped if no browser is installed. The caller runs it. */
 export function suiteInChromium(
   what: string,
-  define: (test: Test, start: () => Promise<Chromium>) => void,
+  define: (test: Test, start: (wrapper?: readonly string[]) => Promise<Chromium>) => void,
 ): Test {
   const tests: Test = suite(`${what} in Chromium`);
   const program = findChromium();
   if (program === undefined) {
     skip(tests, `${what} in Chromium`, 'install Chromium or set AKAMU_TEST_CHROMIUM');
-  } else define(tests, () => Chromium.start(program));
+  } else define(tests, (wrapper) => Chromium.start(program, wrapper));
   return tests;
 }
 
@@ -52,12 +52,13 @@ export class Chromium {
   #session: string | undefined;
   #calls = 0;
 
-  private constructor(program: string) {
+  private constructor(program: string, wrapper: readonly string[]) {
     const profile = tempDir();
     // The sandbox does not work as root, and Chromium will not start without this flag.
     const more = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
     const flags = [...FLAGS.split(/\s+/), ...more, `--user-data-dir=${profile}`];
-    this.#process = spawn(program, [...flags, 'about:blank'], {
+    const [command, ...args] = [...wrapper, program, ...flags, 'about:blank'];
+    this.#process = spawn(command!, args, {
       stdio: ['ignore', 'ignore', 'ignore', 'pipe', 'pipe'],
       // Temporary files left after a kill are deleted with the profile.
       env: { ...process.env, TMPDIR: profile },
@@ -76,8 +77,9 @@ export class Chromium {
     });
   }
 
-  static async start(program: string): Promise<Chromium> {
-    const browser = new Chromium(program);
+  /** `wrapper`: a command that executes its arguments, such as `env`. */
+  static async start(program: string, wrapper: readonly string[] = []): Promise<Chromium> {
+    const browser = new Chromium(program, wrapper);
     try {
       const { targetId } = await browser.call('Target.createTarget', { url: 'about:blank' });
       const attached = await browser.call('Target.attachToTarget', { targetId, flatten: true });

@@ -22,7 +22,7 @@ import { send } from '../../../http/server.ts';
 import { BLANKS, directoryUrl, estUrl } from './client-commands.ts';
 import { type Advice, clients, NAME } from './clients.ts';
 import { COPY_BUTTONS } from './copy-buttons.ts';
-import { fetchLines, languageAdvice, systemAdvice } from './trust.ts';
+import { browserAdvice, fetchLines, languageAdvice, systemAdvice } from './trust.ts';
 
 /** Allows only the page's own style sheet and script, and no framing by other sites. */
 const CONTENT_SECURITY_POLICY: string = [
@@ -164,6 +164,9 @@ function aboutTrust(config: Config, root: X509Certificate): Html {
 ${copyable(fetchLines(`${config.baseUrl}/ca/root`, file, root.fingerprint256))}
 <p>Then, from the same directory, add it to the system trust store:</p>
 ${choices(systemAdvice(file))}
+<h3>Browsers on Linux</h3>
+<p>They have their own trust store. Restart the browser after you add the root.</p>
+${choices(browserAdvice(file, root.fingerprint256))}
 <h3>Runtimes with their own trust store</h3>
 ${choices(languageAdvice(file))}`;
 }

@@ -1,9 +1,13 @@
-// Commands that make operating systems and language runtimes trust a root certificate.
+// Commands that make operating systems, browsers and language runtimes trust a root certificate.
 // Invariant: the changes persist and also apply to services, which do not see shell variables.
 // Never here: ACME clients (client-commands.ts).
 
 import { shellWord } from '../../../../io/printable.ts';
 import type { Advice } from './clients.ts';
+
+const FOR_ONE_USER =
+  'For one user, install certutil (from libnss3-tools or nss-tools), and run this as that user:';
+const FOR_ALL_USERS = 'For all users, or for a fleet, install a policy on each host.';
 
 /** Downloads the certificate to `file`, and prints its fingerprint only if it matches. */
 export function fetchLines(url: string, file: string, fingerprint: string): readonly string[] {
@@ -22,11 +26,18 @@ export function systemAdvice(file: string): readonly Advice[] {
   return [
     {
       title: 'Debian, Ubuntu',
-      steps: [[`sudo cp ${name} /usr/local/share/ca-certificates/`, 'sudo update-ca-certificates']],
+      steps: [
+        [
+          `sudo install -m 644 ${name} /usr/local/share/ca-certificates/`,
+          'sudo update-ca-certificates',
+        ],
+      ],
     },
     {
       title: 'Red Hat, Fedora',
-      steps: [[`sudo cp ${name} /etc/pki/ca-trust/source/anchors/`, 'sudo update-ca-trust']],
+      steps: [
+        [`sudo install -m 644 ${name} /etc/pki/ca-trust/source/anchors/`, 'sudo update-ca-trust'],
+      ],
     },
     {
       title: 'Alpine',
@@ -34,7 +45,7 @@ export function systemAdvice(file: string): readonly Advice[] {
         'As root:',
         [
           'apk add ca-certificates',
-          `cp ${name} /usr/local/share/ca-certificates/`,
+          `install -m 644 ${name} /usr/local/share/ca-certificates/`,
           'update-ca-certificates',
         ],
       ],
@@ -56,6 +67,13 @@ export function systemAdvice(file: string): readonly Advice[] {
       ],
     },
   ];
+}
+
+/** For browsers on Linux, which ignore the system trust store. */
+export function browserAdvice(file: string, fingerprint: string): readonly Advice[] {
+  // Several CAs may have the same hostname, and so the same file name.
+  const id = `akamu-${fingerprint.replaceAll(':', '').slice(0, 8)}`;
+  return [chromiumAdvice(shellWord(file), id), firefoxAdvice(shellWord(file), id)];
 }
 
 /** For languages that have their own trust store. */
@@ -97,4 +115,60 @@ export function languageAdvice(file: string): readonly Advice[] {
       ],
     },
   ];
+}
+
+function chromiumAdvice(name: string, id: string): Advice {
+  return {
+    title: 'Chromium, Chrome',
+    steps: [
+      FOR_ONE_USER,
+      // Chromium prefers ~/.pki, so creating that would hide a database in the newer directory.
+      [
+        `db=\${XDG_DATA_HOME:-$HOME/.local/share}/pki/nssdb`,
+        '[ -d "$db" ] && [ ! -d ~/.pki/nssdb ] || db=~/.pki/nssdb',
+        'mkdir -p "$db"',
+        `certutil -d "sql:$db" -A -t C,, -n ${id} -i ${name}`,
+      ],
+      FOR_ALL_USERS,
+      // Without the second policy, the certificates of only one file would count.
+      [
+        `der=$(openssl x509 -in ${name} -outform DER | base64 -w0)`,
+        'for dir in /etc/chromium /etc/opt/chrome; do',
+        `  printf '{"CACertificates": ["%s"],`,
+        `    "PolicyListMultipleSourceMergeList": ["CACertificates"]}' "$der" |`,
+        `    sudo install -Dm 644 /dev/stdin $dir/policies/managed/${id}.json`,
+        'done',
+      ],
+    ],
+  };
+}
+
+function firefoxAdvice(name: string, id: string): Advice {
+  return {
+    title: 'Firefox',
+    steps: [
+      FOR_ONE_USER,
+      [
+        'find ~/.mozilla ~/.config/mozilla ~/snap/firefox -name cert9.db 2>/dev/null |',
+        '  while read -r db; do',
+        `    certutil -d "sql:\${db%/*}" -A -t C,, -n ${id} \\`,
+        `      -i ${name} && echo "Added to $db"`,
+        '  done',
+      ],
+      'If that prints nothing, start Firefox once to create its profile, and try again.',
+      `${FOR_ALL_USERS} Firefox reads only one policies.json, so if you have one in its ` +
+        'distribution directory, first move it to /etc/firefox/policies.',
+      [
+        `crt=/etc/firefox/policies/${id}.crt`,
+        'json=/etc/firefox/policies/policies.json',
+        `sudo install -Dm 644 ${name} $crt`,
+        'if sudo test ! -e $json; then',
+        `  printf '{"policies": {"Certificates": {"Install": ["%s"]}}}' $crt |`,
+        '    sudo install -m 644 /dev/stdin $json',
+        'else',
+        '  echo "Add $crt to Certificates.Install in $json"',
+        'fi',
+      ],
+    ],
+  };
 }
