@@ -78,7 +78,8 @@ trap 'exit 1' HUP INT PIPE TERM
 cd "$copy"
 if [ -n "${KEY_PASSWORD_FILE-}" ] || [ -e "$password" ]; then install -m 600 "$password" password; fi
 write_config >akamu.toml
-akamu restore "$backup" --ca-files "$passphrase" --yes
+akamu restore "$backup" --ca-files "$passphrase" --yes ||
+  { echo "if the node has other files or CA IDs than the defaults, see: $(basename "$0") --help" >&2 && exit 1; }
 akamu config check --start-only >log 2>&1 || fail
 akamu serve >log 2>&1 &
 server=$!

@@ -5,7 +5,7 @@ import { readConfig } from '../testing/config.ts';
 function allowsCalls(text: string): boolean {
   const read = readConfig(text, 'akamu.toml');
   assert.not(read.ok, `the file must have an error: ${text}`);
-  return !read.ok && read.forCalls !== undefined;
+  return !read.ok && read.callConfig !== undefined;
 }
 
 test('a key that may be meant for [admin], [[ca]] or cluster_secret_file stops a call', () => {
@@ -68,6 +68,7 @@ test('any other unknown key allows a call', () => {
     '[oidc.roles]\nadministratr = []',
     '[polcy]\nallowed_names = ["a.test"]',
     '[profiles.web]\ndescription = "a"',
+    '[profiles.admin]\nvalidity_days = 3',
   ]) {
     assert.ok(allowsCalls(text), text);
   }

@@ -26,6 +26,8 @@ export function mayAffectCalls(
   siblings: SettingTable,
 ): boolean {
   if (SECTIONS.includes(String(path[0])) || path.length > MAX_DEPTH) return true;
+  // A profile in the short form, whose keys resemble those of [[ca]].
+  if (path.length === 2 && path[0] === 'profiles' && isTable(value)) return false;
   const key = String(path.at(-1));
   const sectionKeys = SECTIONS.flatMap((name) => Object.keys((root[name] as Section).keys));
   // A sibling wins a tie, so `listen_adr` in [gossip] is not meant for [admin].

@@ -33,8 +33,8 @@ const SHOWN_TO_FIX = 200;
 export type ConfigResult =
   /** `ignored`: warnings about keys that have no effect. */
   | { readonly ok: true; readonly config: Config; readonly ignored: readonly Diagnostic[] }
-  /** `forCalls`: present if the errors come from typos that cannot affect a call to the node. */
-  | { readonly ok: false; readonly errors: readonly ConfigError[]; readonly forCalls?: Config };
+  /** `callConfig`: present if the errors come from typos that cannot affect a call to the node. */
+  | { readonly ok: false; readonly errors: readonly ConfigError[]; readonly callConfig?: Config };
 
 export function readConfig(
   schema: Schema,
@@ -79,7 +79,7 @@ export function readConfig(
     invalid.every((each) => reader.typos.has(each) || reader.missing.has(each)) &&
     !wrong.some((each) => touches(each, CALL_SETTINGS));
   const errors = locator.toErrors(diagnostics);
-  return { ok: false, errors, ...(allowsCalls && { forCalls: config }) };
+  return { ok: false, errors, ...(allowsCalls && { callConfig: config }) };
 }
 
 type Parsed =

@@ -100,7 +100,7 @@ export async function checkReplacement(
   if (earlier.keyIds.length > 0 && !earlier.keyIds.some((id) => keyIds.includes(id))) {
     throw new OperatorError({
       problem: `${file} is the backup of a different CA`,
-      fix: "move that CA's backups away, or choose another name",
+      fix: 'if this node has lost its data, restore that backup; otherwise move it away, or choose another name',
     });
   }
   if (earlier.hasLostData) {

@@ -268,6 +268,7 @@ async function applyPlan(
       );
     },
   );
+  context.stderr('or, to start its nightly backup too: akamu service install --now\n');
 }
 
 /** An installed service must be able to read what the operator has put back, such as the password. */

@@ -26,7 +26,7 @@ export function serverChainWarnings(
   );
   if (missing === undefined) return [];
   const message =
-    "the server certificate's file lacks the intermediate, so clients cannot verify it";
+    "the server certificate's file is missing the intermediate, so clients cannot verify it";
   const fix = `append the intermediate to ${config.tls.certFile} from ${sourceOf(missing, config)}`;
   return [{ message, fix, blocksClients: true }];
 }

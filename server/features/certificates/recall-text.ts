@@ -1,4 +1,4 @@
-// What commands and pages say about a recalled certificate.
+// Describes a certificate's recall, for commands and pages.
 
 import { formatDate } from '../../../io/printable.ts';
 import type { CertificateRecall } from './queries/recalled.ts';

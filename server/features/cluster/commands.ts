@@ -24,7 +24,8 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
       "The file holds this node's settings and CA keys, but not the root key. Its passphrase is",
       'printed to standard output. Any number of hosts can join with it until it expires. Keep the',
       'two apart: together they reveal the CA key, even after that. In single-node mode, this also',
-      'adds a [gossip] section to the config file, which takes effect when you restart the node.',
+      'adds a [gossip] section to the config file, and for the installed service',
+      'listen_only_when_ready and existing_cluster. They take effect when you restart the node.',
     ],
     options: [
       SERVER_CONFIG,
@@ -80,9 +81,9 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
     words: ['cluster', 'mark'],
     summary: 'Record in the config file that this node has peers.',
     details: [
-      'Adds [gossip] existing_cluster, and peers if there are none. If the node ever starts without',
-      'its data, it then creates no second root. Run this on the first node once another has joined.',
-      'The node must be running, and needs no reload or restart.',
+      'Adds [gossip] peers and existing_cluster, if they are missing. If the node ever starts without',
+      'its data, it then finds its peers, and creates no second root. Run this on the first node once',
+      'another has joined. The node must be running, and needs no reload or restart.',
     ],
     options: [SERVER_CONFIG],
     run: lazy(async () => (await import('./cli/mark.ts')).markMember),

@@ -107,7 +107,7 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
       { name: 'force', doc: 'Replace an akamu.service that this command did not write.' },
       {
         name: 'now',
-        doc: 'Also start or restart the service, wait until it is ready, set up nightly backups, and make one.',
+        doc: 'Also start or restart the service, wait until it is ready, and set up and run the nightly backup.',
       },
     ],
     run: lazy(async () => (await import('./service.ts')).installAsService),

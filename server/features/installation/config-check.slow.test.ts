@@ -211,7 +211,7 @@ test('a certificate file needs every name, and its intermediate', async () => {
   const renamed = `former_base_urls = ["https://old.example.com"]\n${text}`;
   assert.match(await check(renamed), /^1 .*does not match the host in former_base_urls/);
   put({ cert: cert.replace(ca.chainPem, '') });
-  assert.match(await check(text), /^1 .*lacks the intermediate/);
+  assert.match(await check(text), /^1 .*is missing the intermediate/);
   const [, source] = /append the intermediate to cert from (\S+)/.exec(await check(text)) ?? [];
   appendFileSync('cert', readFileSync(source!));
   assert.match(await check(text), PASSED);

@@ -93,7 +93,7 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
   note(
     context,
     hostnameNote(loaded.config) +
-      (loaded === before ? '' : readinessNote(loaded.config)) +
+      (loaded === before ? '' : readinessNote(before.config, loaded.config)) +
       'next: copy the file to each new host, and run there:\n' +
       `  akamu cluster join ${shellWord(basename(output.path))}`,
   );
@@ -121,8 +121,10 @@ function hostnameNote({ baseUrl, gossip }: Config): string {
   );
 }
 
-function readinessNote({ server }: Config): string {
-  if (server.listenOnlyWhenReady) return '';
+function readinessNote(before: Config, { server }: Config): string {
+  if (before.server.listenOnlyWhenReady) return '';
+  if (server.listenOnlyWhenReady)
+    return 'note: behind a floating address, set listen_only_when_ready = false, and invite again\n';
   const advice = 'set [server] listen_only_when_ready = true on every node';
   return `note: without a load balancer, ${advice}; leave it off behind a floating address\n`;
 }

@@ -181,6 +181,15 @@ test('after a refused start, a backup from before the join restores the node', a
   assert.is(first.text, text);
 });
 
+test('the command fails before a node has joined, even if the file has existing_cluster', async () => {
+  const first = await firstNode();
+  const { text } = first;
+  first.edit(() => `${text}${MARK}\n`);
+  assert.is((await first.run('cluster', 'mark')).code, 1);
+  first.edit(() => `${text}${MARK}\npeers = []\n`);
+  assert.is((await first.run('cluster', 'mark')).code, 0);
+});
+
 test('an unmarked file is advice, which ends with the command or the lines that it shows', async () => {
   const first = await firstNode();
   const { text } = first;

@@ -1,21 +1,25 @@
 // Installs the nightly backup: the two units in deploy/, their directory and their passphrase.
 // Invariant: it creates only what is missing, and only what the job in effect uses.
 
-import { existsSync, lstatSync, readFileSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readIfPresent } from '../../../../io/files/durable-files.ts';
 import { replaceFiles } from '../../../../io/files/replace.ts';
 import { makeDurable } from '../../../../io/files/sync.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
+import { formatDate } from '../../../../io/printable.ts';
 import type { Context } from '../../../cli/command.ts';
 import { note, warn } from '../../../cli/server-command.ts';
 import { readUnit } from './installed-service.ts';
 import { bytesOf, installFile, makeDirectory, type System } from './system.ts';
 
-/** From the unit and its drop-ins. An operator's own unit may name neither. */
+/** The job in effect. An operator's own unit may name no directory or passphrase. */
 export interface BackupJob {
   readonly directory: string | undefined;
   readonly passphraseFile: string | undefined;
+  readonly hasCondition: boolean;
+  /** Whether it has backups from today and an earlier day, and still their passphrase. */
+  readonly hasHistory: boolean;
 }
 
 /** Those of deploy/akamu-backup.service. */
@@ -29,25 +33,38 @@ export function installBackupJob(system: System, context: Context): BackupJob {
   installUnit(system, 'akamu-backup.timer', context);
   const settings = readUnit(join(system.root, 'etc/systemd/system/akamu-backup.service'), text);
   const words = (settings.get('ExecStart') ?? []).flatMap((word) => word.split('='));
-  const job = {
-    directory: settings.get('WorkingDirectory')?.at(-1),
-    passphraseFile: words.find((_, index) => words[index - 1] === '--ca-files'),
-  };
+  const directory = settings.get('WorkingDirectory')?.at(-1);
+  const passphraseFile = words.find((_, index) => words[index - 1] === '--ca-files');
+  const days = directory === undefined ? [] : backupDays(join(system.root, directory));
   // Any other path may be on a share that is not mounted.
-  const directory = join(system.root, DIRECTORY);
-  if (job.directory === DIRECTORY && !isPresent(directory)) {
-    makeDirectory(dirname(directory));
-    makeDirectory(directory, 0o700);
-    makeDurable(directory);
-  }
+  if (directory === DIRECTORY) createDirectory(join(system.root, directory));
   const path = join(system.root, PASSPHRASE_FILE);
-  if (job.passphraseFile === PASSPHRASE_FILE && !isPresent(path)) {
+  const needsPassphrase = passphraseFile === PASSPHRASE_FILE && !isPresent(path);
+  if (needsPassphrase) {
     replaceFiles({ path, content: `${newPassphrase()}\n`, becomesPrivate: true });
     note(context, `wrote a new passphrase to ${path}`);
-    if (existsSync(join(system.root, job.directory ?? '', 'akamu.backup')))
+    if (days.length > 0)
       warn(context, 'the earlier backups still need their own passphrase, so keep your copy of it');
   }
-  return job;
+  const today = formatDate(Date.now());
+  return {
+    directory,
+    passphraseFile,
+    hasCondition: [...settings.keys()].some((name) => name.includes('Condition')),
+    hasHistory: !needsPassphrase && days.includes(today) && days.some((day) => day < today),
+  };
+}
+
+function backupDays(directory: string): readonly string[] {
+  const names = existsSync(`${directory}/.`) ? readdirSync(directory) : [];
+  return names.flatMap((name) => /^akamu-(.{10})T\d{6}Z\.backup$/.exec(name)?.[1] ?? []);
+}
+
+function createDirectory(path: string): void {
+  if (isPresent(path)) return;
+  makeDirectory(dirname(path));
+  makeDirectory(path, 0o700);
+  makeDurable(path);
 }
 
 /** Returns the text of the unit that is in effect. */

@@ -2,9 +2,18 @@
 // that only reports its readiness. .ci/systemd runs the real ones.
 
 import { once } from 'node:events';
-import { existsSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import {
+  existsSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+} from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { mock } from 'node:test';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { describeError } from '../../../../io/operator-error.ts';
@@ -21,6 +30,8 @@ const SHIPPED = new Map(UNITS.map((name) => [name, readFileSync(`deploy/${name}`
 const JOB = 'etc/systemd/system/akamu-backup.service';
 const TIMER = 'etc/systemd/system/akamu-backup.timer';
 const PASSPHRASE = 'etc/akamu-backup-passphrase';
+const EARLIER = 'var/backups/akamu/akamu-2020-01-01T000000Z.backup';
+const LAST_BACKUP = 'var/lib/akamu/data/ca/last-backup';
 const ROOT_KEY = 'var/lib/akamu/data/ca/root-key.pem';
 
 const before = process.cwd();
@@ -47,17 +58,18 @@ test.before.each(async () => {
   });
 });
 test.after.each(() => {
+  mock.timers.reset();
   server.close();
   process.chdir(before);
 });
 
 /** Programs whose command line matches `failing` fail. */
-async function install({ failing = /^$/, options = ['now'] } = {}) {
+async function install({ failing = /^$/, failure = 'it failed', options = ['now'] } = {}) {
   steps = [];
   const run: System['run'] = (...words) => {
     if (words[0] === 'systemctl' && words[1] !== 'daemon-reload')
       steps.push(words.slice(1).join(' '));
-    return failing.test(words.join(' ')) ? 'it failed' : undefined;
+    return failing.test(words.join(' ')) ? failure : undefined;
   };
   let output = '';
   const context = {
@@ -157,8 +169,36 @@ test("it names the paths of the operator's own job, and creates none", async () 
 });
 
 test('it warns if earlier backups have lost their passphrase', async () => {
-  put({ 'var/backups/akamu/akamu.backup': 'earlier' });
+  put({ [EARLIER]: '' });
   assert.match((await install()).output, 'the earlier backups still need their own passphrase');
+});
+
+test('repeated runs do not push out the backups of earlier days', async () => {
+  mock.timers.enable({ apis: ['Date'], now: Date.UTC(2021, 0, 1, 12) });
+  const today = 'var/backups/akamu/akamu-2021-01-01T000000Z.backup';
+  const files = [EARLIER, today, LAST_BACKUP, PASSPHRASE];
+  const backsUpWithout = async (missing?: string) => {
+    put(Object.fromEntries(files.map((file) => [file, ''])));
+    if (missing) rmSync(missing);
+    assert.is((await install()).error, '');
+    return steps.includes('start akamu-backup');
+  };
+  assert.not(await backsUpWithout());
+  for (const file of files)
+    assert.ok(await backsUpWithout(file), `a backup must run without ${file}`);
+});
+
+test('a backup that a condition has skipped is an error', async () => {
+  put({ [`${JOB}.d/own.conf`]: '[Unit]\nConditionPathIsMountPoint=/mnt/share' });
+  assert.match((await install()).error, 'systemd has skipped its backup');
+  put({ [LAST_BACKUP]: '' });
+  utimesSync(LAST_BACKUP, new Date('2100-01-01'), new Date('2100-01-01'));
+  assert.is((await install()).error, '');
+});
+
+test('a start that takes longer than systemctl may wait is left to the readiness check', async () => {
+  const { error } = await install({ failing: /restart/, failure: 'spawnSync systemctl ETIMEDOUT' });
+  assert.equal([error, steps.at(-1)], ['', 'start akamu-backup']);
 });
 
 test('it names the key password, which no backup has', async () => {

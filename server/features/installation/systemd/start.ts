@@ -1,9 +1,9 @@
-// What `akamu service install --now` does after the installation: starts the node and its backups.
-// Invariant: it succeeds only if the node is ready and a backup was made, and leaves the node running
-// if either fails.
+// Starts the installed node and its nightly backup, for `akamu service install --now`.
+// Invariant: it succeeds only if the node is ready and has a backup from today, and never stops the node.
 
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { DAY_MS } from '../../../../core/lib/time.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { printable } from '../../../../io/printable.ts';
 import type { Context } from '../../../cli/command.ts';
@@ -12,6 +12,7 @@ import { pollReadiness } from '../../../cli/ready.ts';
 import { localServer, note, requireConfig, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
+import { hasNotedBackup } from '../../backup/last-backup.ts';
 import { type BackupJob, installBackupJob } from './backup-job.ts';
 import { InstalledService } from './installed-service.ts';
 import { isCredential, lookUp, mustRun, type System, servicePaths } from './system.ts';
@@ -41,18 +42,41 @@ export async function startWithBackups(system: System, context: Context): Promis
   const job = installBackupJob(system, context);
   mustRun(system, 'systemctl', 'daemon-reload');
   enable('--now', 'akamu-backup.timer');
+  note(context, 'enabled akamu-backup.timer');
+  await backUp(system, job, loaded.config, context);
+  reportBackup(job, loaded.config, context);
+}
+
+async function backUp(
+  system: System,
+  job: BackupJob,
+  config: Config,
+  context: Context,
+): Promise<void> {
+  const startedMs = Date.now();
+  // Each run deletes the oldest backup, so repeated ones would replace those of all earlier days.
+  if (job.hasHistory && hasNotedBackup(config, startedMs - (startedMs % DAY_MS)))
+    return note(context, 'the node has been backed up today');
   await withProgress(context, 'backing up', async () => {
     runUnit(system, 'start', 'akamu-backup', 'the node is running, but its backup has failed');
   });
-  note(context, 'made a backup, and enabled akamu-backup.timer for further ones');
-  reportBackup(job, loaded.config, context);
+  // systemctl reports success for a unit that it has skipped.
+  if (job.hasCondition && job.passphraseFile && !hasNotedBackup(config, startedMs)) {
+    throw new OperatorError({
+      problem: 'the node is running, but systemd has skipped its backup',
+      fix: 'meet the condition that systemctl status akamu-backup shows, then run',
+      command: REPEAT,
+    });
+  }
+  note(context, 'made a backup');
 }
 
 /** systemctl only says that a unit has failed, so the error also has the end of its log. */
 function runUnit(system: System, verb: 'start' | 'restart', unit: string, problem: string): void {
   const since = `--since=@${Math.floor(Date.now() / 1000)}`;
   const failure = system.run('systemctl', verb, unit);
-  if (failure === undefined) return;
+  // After a timeout of ours, the service is still starting.
+  if (failure === undefined || failure.endsWith('ETIMEDOUT')) return;
   system.run('journalctl', '--sync');
   const query = ['--quiet', '--output=cat', `--lines=${LOG_LINES}`, `--identifier=${unit}`, since];
   const lines = (lookUp('journalctl', ...query) || failure).split('\n');
@@ -70,7 +94,7 @@ async function requireReady(loaded: LoadedConfig, context: Context): Promise<voi
   );
   if (state === 'ready') return;
   throw new OperatorError({
-    problem: 'the service has started, but is not ready, so no backup was made',
+    problem: 'the node is not ready, so its backup was not set up',
     details: [`  ${text}`],
     fix: 'once akamu ready succeeds, run',
     command: REPEAT,

@@ -1,6 +1,7 @@
 // Reads the options of `akamu cert create` and `renew` that say what to generate, and where it goes.
 
 import { KEY_TYPES, type KeyType } from '../../../../../io/pki/x509/key-type.ts';
+import { requireChoice } from '../../../../cli/choice.ts';
 import { type OptionValues, textOption, UsageError } from '../../../../cli/command.ts';
 import { PKCS12_NAME } from '../../../../cli/output-file.ts';
 import { KEY_FORMATS, type KeyFormat } from '../../../ca/authority/leaves/key-formats.ts';
@@ -20,12 +21,9 @@ export function keyOptionsOf(values: OptionValues, defaultOut: string): KeyOptio
   const given = textOption(values, 'out');
   const keyOut = textOption(values, 'key-out');
   const implied = PKCS12_NAME.test(given ?? '') ? 'pkcs12' : 'pem';
-  const format = KEY_FORMATS.find((each) => each === (textOption(values, 'format') ?? implied));
-  if (format === undefined)
-    throw new UsageError(`--format must be one of ${KEY_FORMATS.join(', ')}`);
-  const keyType = KEY_TYPES.find((each) => each === textOption(values, 'key-type'));
-  if (values.has('key-type') && !keyType)
-    throw new UsageError(`--key-type must be one of ${KEY_TYPES.join(', ')}`);
+  const format = requireChoice('format', textOption(values, 'format') ?? implied, KEY_FORMATS);
+  const type = textOption(values, 'key-type');
+  const keyType = type === undefined ? undefined : requireChoice('key-type', type, KEY_TYPES);
   const passwordFile = textOption(values, 'password-file');
   const isPem = format === 'pem';
   if (isPem && passwordFile !== undefined)
