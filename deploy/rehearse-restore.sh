@@ -10,7 +10,8 @@ usage() {
   cat <<END
 usage: $(basename "$0") BACKUP [COMMAND...]
 
-COMMAND runs in the copy's directory, in place of \`akamu cert list\`.
+COMMAND runs in the copy's directory, in place of \`akamu cert list\`. That
+directory is then deleted, so give any output file an absolute path.
 
 Environment:
   PASSPHRASE_FILE    default: /etc/akamu-backup-passphrase
@@ -51,8 +52,19 @@ END
 }
 
 fail() {
-  cat log >&2
+  [ ! -e log ] || cat log >&2
+  echo 'The rehearsal has failed. Each node has its own passphrase. To name other' >&2
+  echo "files or CA IDs than the defaults, see: $(basename "$0") --help" >&2
   exit 1
+}
+
+# `akamu ready --wait` would also wait for a server that has exited.
+await_socket() {
+  for _ in $(seq 600); do
+    [ ! -S admin.sock ] || return 0
+    kill -0 "$server" 2>/dev/null || return
+    sleep 1
+  done
 }
 
 clean_up() {
@@ -68,6 +80,7 @@ esac
 backup=$(absolute "$1")
 shift
 [ $# -gt 0 ] || set -- akamu cert list
+command -v -- "$1" >/dev/null || { echo "$1: no such command" >&2 && exit 2; }
 passphrase=$(absolute "${PASSPHRASE_FILE:-/etc/akamu-backup-passphrase}")
 password=$(absolute "${KEY_PASSWORD_FILE:-/etc/akamu-key-password}")
 unset AKAMU_SERVER AKAMU_TOKEN
@@ -78,10 +91,11 @@ trap 'exit 1' HUP INT PIPE TERM
 cd "$copy"
 if [ -n "${KEY_PASSWORD_FILE-}" ] || [ -e "$password" ]; then install -m 600 "$password" password; fi
 write_config >akamu.toml
-akamu restore "$backup" --ca-files "$passphrase" --yes ||
-  { echo "if the node has other files or CA IDs than the defaults, see: $(basename "$0") --help" >&2 && exit 1; }
-akamu config check --start-only >log 2>&1 || fail
+echo 'Restoring an isolated copy. Ignore the advice about its journal, its config' >&2
+echo 'file and other nodes.' >&2
+akamu restore "$backup" --ca-files "$passphrase" --yes || fail
 akamu serve >log 2>&1 &
 server=$!
-akamu ready --wait || fail
+await_socket && akamu ready --wait || fail
 "$@"
+echo 'The rehearsal has worked. Deleting the copy.' >&2

@@ -91,10 +91,11 @@ export const INSTALLATION_COMMANDS: readonly Command[] = [
     words: ['service', 'install'],
     summary: 'Install this node as a systemd service.',
     details: [
-      "Run this as root in the node's directory, while the node is stopped. It creates the user",
-      'akamu and the unit, and moves the config file to /etc/akamu and the data to /var/lib/akamu.',
-      'If the service could not read Akamu or Node.js, they are copied to /usr/local/lib/akamu. Run',
-      'it again after an upgrade, or to repair permissions. Only --now starts the service.',
+      "Run this as root in the node's directory. It creates the user akamu and the unit, and moves",
+      'the config file to /etc/akamu and the data to /var/lib/akamu, for which the node must be',
+      'stopped. If the service could not read Akamu or Node.js, they are copied to',
+      '/usr/local/lib/akamu. Run it again after an upgrade, or to repair permissions. Without --now,',
+      'it does not start the service.',
     ],
     options: [
       {

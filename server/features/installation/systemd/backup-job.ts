@@ -79,7 +79,7 @@ function installUnit(system: System, name: string, context: Context): string {
   }
   const own = readIfPresent(existing) ?? '';
   if (own !== bytesOf(shipped))
-    note(context, `kept ${existing}, which differs from this release's; to get that, delete it`);
+    note(context, `kept ${existing}; for this release's version, delete it and run this again`);
   return Buffer.from(own, 'latin1').toString();
 }
 

@@ -58,7 +58,7 @@ test.before.each(async () => {
   });
 });
 test.after.each(() => {
-  mock.timers.reset();
+  mock.reset();
   server.close();
   process.chdir(before);
 });
@@ -194,6 +194,14 @@ test('a backup that a condition has skipped is an error', async () => {
   put({ [LAST_BACKUP]: '' });
   utimesSync(LAST_BACKUP, new Date('2100-01-01'), new Date('2100-01-01'));
   assert.is((await install()).error, '');
+});
+
+test('the wait has a limit, after which the node gets its timer but no backup', async () => {
+  let nowMs = 0;
+  mock.method(performance, 'now', () => (nowMs += 100_000));
+  status = 503;
+  assert.match((await install()).error, 'the node is not ready, so no backup was made');
+  assert.equal([steps.at(-1), existsSync(PASSPHRASE)], ['enable --now akamu-backup.timer', true]);
 });
 
 test('a start that takes longer than systemctl may wait is left to the readiness check', async () => {

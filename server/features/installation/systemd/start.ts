@@ -11,7 +11,6 @@ import { withProgress, withStatusLine } from '../../../cli/progress.ts';
 import { pollReadiness } from '../../../cli/ready.ts';
 import { localServer, note, requireConfig, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
-import type { LoadedConfig } from '../../../config/load.ts';
 import { hasNotedBackup } from '../../backup/last-backup.ts';
 import { type BackupJob, installBackupJob } from './backup-job.ts';
 import { InstalledService } from './installed-service.ts';
@@ -36,13 +35,25 @@ export async function startWithBackups(system: System, context: Context): Promis
   await withProgress(context, 'starting', async () => {
     runUnit(system, 'restart', 'akamu', 'the service has not started');
   });
-  await requireReady(loaded, { ...context, isService: true });
-  note(context, 'started the service, which is ready');
+  const server = localServer(loaded, { ...context, isService: true });
+  const readiness = await withStatusLine(context, (draw) =>
+    pollReadiness(server, draw, undefined, DOWNLOAD_MS),
+  );
+  if (readiness.state === 'ready') note(context, 'the service is running and ready');
 
+  // Even if the node is not ready: it may get ready by itself, and must then have backups.
   const job = installBackupJob(system, context);
   mustRun(system, 'systemctl', 'daemon-reload');
   enable('--now', 'akamu-backup.timer');
   note(context, 'enabled akamu-backup.timer');
+  if (readiness.state !== 'ready') {
+    throw new OperatorError({
+      problem: 'the node is not ready, so no backup was made',
+      details: [`  ${readiness.text}`],
+      fix: 'once akamu ready succeeds, run',
+      command: REPEAT,
+    });
+  }
   await backUp(system, job, loaded.config, context);
   reportBackup(job, loaded.config, context);
 }
@@ -84,19 +95,6 @@ function runUnit(system: System, verb: 'start' | 'restart', unit: string, proble
     problem,
     details: [`  from journalctl -u ${unit}:`, ...lines.map((line) => `    ${printable(line)}`)],
     fix: 'remove the cause below, then run',
-    command: REPEAT,
-  });
-}
-
-async function requireReady(loaded: LoadedConfig, context: Context): Promise<void> {
-  const { state, text } = await withStatusLine(context, (draw) =>
-    pollReadiness(localServer(loaded, context), draw, undefined, DOWNLOAD_MS),
-  );
-  if (state === 'ready') return;
-  throw new OperatorError({
-    problem: 'the node is not ready, so its backup was not set up',
-    details: [`  ${text}`],
-    fix: 'once akamu ready succeeds, run',
     command: REPEAT,
   });
 }
