@@ -13,8 +13,9 @@ import { codesOf } from '../../testing/checks.ts';
 import { configOf } from '../../testing/member.ts';
 import { withMembers } from '../../testing/members.ts';
 import { clusterSecretFile } from '../ca/settings/cas.ts';
+import { saveBackupTime } from '../installation/backup-time.ts';
 import { BACKUP_CHECKS } from './checks.ts';
-import { noteRestoredBackup, saveBackupTime } from './last-backup.ts';
+import { noteRestoredBackup } from './last-backup.ts';
 import type { RestorePlan } from './restore-plan.ts';
 
 test('a backup counts on every node, until a key or the cluster secret changes', () =>

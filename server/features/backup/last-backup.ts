@@ -1,42 +1,24 @@
-// Remembers when the data and the CA keys were backed up. The command leaves the time in a file,
-// because the server may be stopped. The server turns that into a record, because one backup serves
-// all nodes.
+// Remembers when the data and the CA keys were backed up. The server turns the time that the command
+// has noted on this host into a record, because one backup serves all nodes.
 // Invariant: only a backup that has succeeded counts, and only for the keys that it could have read.
 
 import { hash } from 'node:crypto';
-import { existsSync, rmSync, statSync, utimesSync } from 'node:fs';
-import { readFile, stat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { existsSync, utimesSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { NOTICE } from '../../../core/features/acme/records/kinds.ts';
 import { withSuccessors } from '../../../core/features/ca/rollover.ts';
 import { DAY_MS } from '../../../core/lib/time.ts';
-import { createNodeFile } from '../../../io/files/ownership.ts';
 import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
 import type { Config } from '../../config/config.ts';
 import type { CheckContext } from '../../health/check.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { clusterSecretFile } from '../ca/settings/cas.ts';
+import { readBackupTime, saveBackupTime, timeFile } from '../installation/backup-time.ts';
 import type { SavedFiles } from './node-files.ts';
-
-/** The files with the time of the last backup, by what it included. Scripts may write `data`. */
-const TIME_FILES = { keys: 'last-backup', data: 'last-data-backup' } as const;
-type Contents = keyof typeof TIME_FILES;
 
 /** The records of the last backups on three different days. A new day replaces the oldest. */
 const RECENT_IDS = ['backup/recent/0', 'backup/recent/1', 'backup/recent/2'];
-
-export function saveBackupTime(config: Config, contents: Contents, startedMs: number): void {
-  const path = timeFile(config, contents);
-  rmSync(path, { force: true });
-  createNodeFile({ path, content: `${new Date(startedMs).toISOString()}\n`, mode: 0o644 });
-}
-
-/** Whether this host has noted a backup since this time. The file is written after the backup. */
-export function hasNotedBackup(config: Config, sinceMs: number): boolean {
-  const notedMs = (contents: Contents) =>
-    statSync(timeFile(config, contents), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  return Math.max(notedMs('keys'), notedMs('data')) >= sinceMs;
-}
 
 /**
  * A backup cannot contain the record of itself, so a restore supplies its time. The keys that it has
@@ -92,16 +74,6 @@ export async function recentBackups(
 
 function dayOf(atMs: number): number {
   return Math.floor(atMs / DAY_MS);
-}
-
-function timeFile(config: Config, contents: Contents): string {
-  return join(dirname(clusterSecretFile(config)), TIME_FILES[contents]);
-}
-
-/** 0 if there is none. */
-async function readBackupTime(config: Config, contents: Contents): Promise<number> {
-  const text = await readFile(timeFile(config, contents), 'utf8').catch(() => '');
-  return Date.parse(text.trim()) || 0;
 }
 
 /** The same on all nodes that have the same keys and cluster secret. */

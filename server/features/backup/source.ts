@@ -8,8 +8,8 @@ import type { Config } from '../../config/config.ts';
 import { readLineage } from '../../node/journal/lineage.ts';
 import type { Stamp } from '../../node/journal/lines.ts';
 import { readStamp } from '../../node/journal/stamped-store.ts';
+import { hasNotedBackup } from '../installation/backup-time.ts';
 import { recordsIn } from './keys.ts';
-import { hasNotedBackup } from './last-backup.ts';
 
 export interface BackupSource {
   /** Such as "node1 at http://10.0.0.1:8082" or "a single node on the host ca1". */

@@ -73,7 +73,7 @@ export function systemAdvice(file: string): readonly Advice[] {
 export function browserAdvice(file: string, fingerprint: string): readonly Advice[] {
   // Several CAs may have the same hostname, and so the same file name.
   const id = `akamu-${fingerprint.replaceAll(':', '').slice(0, 8)}`;
-  return [chromiumAdvice(shellWord(file), id), firefoxAdvice(shellWord(file), id)];
+  return [chromiumAdvice(file, id), firefoxAdvice(file, id)];
 }
 
 /** For languages that have their own trust store. */
@@ -117,7 +117,8 @@ export function languageAdvice(file: string): readonly Advice[] {
   ];
 }
 
-function chromiumAdvice(name: string, id: string): Advice {
+function chromiumAdvice(file: string, id: string): Advice {
+  const name = shellWord(file);
   return {
     title: 'Chromium, Chrome',
     steps: [
@@ -143,7 +144,8 @@ function chromiumAdvice(name: string, id: string): Advice {
   };
 }
 
-function firefoxAdvice(name: string, id: string): Advice {
+function firefoxAdvice(file: string, id: string): Advice {
+  const name = shellWord(file);
   return {
     title: 'Firefox',
     steps: [

@@ -11,7 +11,7 @@ import { withProgress, withStatusLine } from '../../../cli/progress.ts';
 import { pollReadiness } from '../../../cli/ready.ts';
 import { localServer, note, requireConfig, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
-import { hasNotedBackup } from '../../backup/last-backup.ts';
+import { hasNotedBackup } from '../backup-time.ts';
 import { type BackupJob, installBackupJob } from './backup-job.ts';
 import { InstalledService } from './installed-service.ts';
 import { isCredential, lookUp, mustRun, type System, servicePaths } from './system.ts';
