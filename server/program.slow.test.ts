@@ -116,10 +116,11 @@ pid1Test('as PID 1, a stop signal that comes before the program has loaded ends 
     const onceHandled = `process.on('newListener', function watch(name) {
       if (name === 'SIGINT') process.off('newListener', watch).nextTick(() => ${kill});
     });`;
-    for (const script of [kill, onceHandled]) {
-      const { status, stderr } = serveAfter(script, '', AS_PID_1);
-      assert.equal([status, stderr], [code, '']);
-    }
+    const early = serveAfter(kill, '', AS_PID_1);
+    assert.equal([early.status, early.stderr], [code, '']);
+    // By the time Node.js dispatches this one, the server may have its own handler.
+    const { status, stderr } = serveAfter(onceHandled, '', AS_PID_1);
+    assert.is(status, stderr.includes(`stopping signal="${signal}"`) ? 0 : code, stderr);
   }
 });
 
