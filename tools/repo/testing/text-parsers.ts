@@ -68,6 +68,7 @@ import { decodeOwner } from '../../../server/features/ca/stored-format.ts';
 import { readRequest } from '../../../server/features/ca/subordinates/request.ts';
 import { isLike } from '../../../server/features/certificates/queries/patterns.ts';
 import { readCsr } from '../../../server/features/enrollment/request.ts';
+import { readUnit } from '../../../server/features/installation/systemd/installed-service.ts';
 import { readCheckpoint } from '../../../server/features/issuance-log/checkpoint.ts';
 import { readNote } from '../../../server/features/issuance-log/note.ts';
 import { readTilePath } from '../../../server/features/issuance-log/resources.ts';
@@ -242,6 +243,11 @@ export const TEXT_PARSERS: readonly Parser[] = [
   text('trust anchor ID', readTrustAnchorId, '«1»«.2»'),
   text('configured trust anchor ID', parseTrustAnchorId, '«3»2473«.1»'),
   text('logged order name', parseOrderName, 'order:«a:»«b»'),
+  text(
+    'systemd unit',
+    (unit) => readUnit('absent.service', unit),
+    '«[Service]\n»«A=b "c"\n»B=«d »\n',
+  ),
   text('days', (days) => parseDays(days, { min: 0, max: 90 }), '«9»0d'),
   text('checkpoint', readCheckpoint, `«a»\n«1»\n${HASH}\n«b\n»`),
   text('signed note', readNote, '«a\n»\n«— b AAAAAAAA\n»— c AAAA«AAAA»\n'),

@@ -188,7 +188,7 @@ export function readUnit(unit: string, unitText: string): ReadonlyMap<string, re
     .filter((name) => name.endsWith('.conf'))
     .map((name) => join(`${unit}.d`, name));
   const text = [unitText, ...dropIns.map(textOf)].join('\n');
-  const settings = new Map<string, readonly string[]>();
+  const settings = new Map<string, string[]>();
   for (const line of text.replaceAll('\\\n', ' ').split('\n')) {
     const [, name, value = ''] = /^(\w+) *=(.*)/.exec(line.trim()) ?? [];
     if (name === undefined) continue;
@@ -197,7 +197,8 @@ export function readUnit(unit: string, unitText: string): ReadonlyMap<string, re
       .replaceAll('%%', '%')
       .split('"')
       .flatMap((part, index) => (index % 2 === 1 ? part : (part.match(/\S+/g) ?? [])));
-    settings.set(name, words.length === 0 ? [] : [...(settings.get(name) ?? []), ...words]);
+    if (words.length === 0 || !settings.has(name)) settings.set(name, []);
+    for (const word of words) settings.get(name)!.push(word);
   }
   return settings;
 }
