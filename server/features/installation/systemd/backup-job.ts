@@ -3,15 +3,14 @@
 
 import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { readIfPresent } from '../../../../io/files/durable-files.ts';
 import { replaceFiles } from '../../../../io/files/replace.ts';
 import { makeDurable } from '../../../../io/files/sync.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import type { Context } from '../../../cli/command.ts';
 import { note, warn } from '../../../cli/server-command.ts';
-import { readUnit } from './installed-service.ts';
-import { bytesOf, installFile, makeDirectory, type System } from './system.ts';
+import { optionValue, readUnit } from './installed-service.ts';
+import { installFile, makeDirectory, type System } from './system.ts';
 
 /** The job in effect. An operator's own unit may name no directory or passphrase. */
 export interface BackupJob {
@@ -32,9 +31,8 @@ export function installBackupJob(system: System, context: Context): BackupJob {
   const text = installUnit(system, 'akamu-backup.service', context);
   installUnit(system, 'akamu-backup.timer', context);
   const settings = readUnit(join(system.root, 'etc/systemd/system/akamu-backup.service'), text);
-  const words = (settings.get('ExecStart') ?? []).flatMap((word) => word.split('='));
   const directory = settings.get('WorkingDirectory')?.at(-1);
-  const passphraseFile = words.find((_, index) => words[index - 1] === '--ca-files');
+  const passphraseFile = optionValue(settings.get('ExecStart') ?? [], '--ca-files');
   const days = directory === undefined ? [] : backupDays(join(system.root, directory));
   // Any other path may be on a share that is not mounted.
   if (directory === DIRECTORY) createDirectory(join(system.root, directory));
@@ -77,10 +75,10 @@ function installUnit(system: System, name: string, context: Context): string {
     note(context, `wrote ${paths[0]}`);
     return shipped;
   }
-  const own = readIfPresent(existing) ?? '';
-  if (own !== bytesOf(shipped))
+  const own = existsSync(existing) ? readFileSync(existing, 'utf8') : '';
+  if (own !== shipped)
     note(context, `kept ${existing}; for this release's version, delete it and run this again`);
-  return Buffer.from(own, 'latin1').toString();
+  return own;
 }
 
 /** A link counts even if its target is missing. */

@@ -148,8 +148,7 @@ export class InstalledService {
   }
 
   #uses(configFile: string): boolean {
-    const words = this.#words('ExecStart').flatMap((word) => word.split('='));
-    const named = words.find((_, index) => ['--config', '-c'].includes(words[index - 1] ?? ''));
+    const named = optionValue(this.#words('ExecStart'), '--config', '-c');
     const own = resolve(this.directory, named ?? DEFAULT_CONFIG_FILE);
     return existsSync(own) && realpathSync(own) === realpathSync(configFile);
   }
@@ -170,6 +169,15 @@ export class InstalledService {
 /** Like `System.run`, but as the service's user. */
 export function runAsService(system: System, ...command: readonly string[]): string | undefined {
   return InstalledService.planned(system).run(...command);
+}
+
+/** The value that a unit's command gives to one of these options. */
+export function optionValue(
+  command: readonly string[],
+  ...options: readonly string[]
+): string | undefined {
+  const words = command.flatMap((word) => word.split('='));
+  return words.find((_, index) => options.includes(words[index - 1] ?? ''));
 }
 
 /** systemd accepts a numeric ID, but runuser does not. */

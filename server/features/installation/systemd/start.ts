@@ -1,5 +1,5 @@
 // Starts the installed node and its nightly backup, for `akamu service install --now`.
-// Invariant: it succeeds only if the node is ready and has a backup from today, and never stops the node.
+// Invariant: it succeeds only if the node is ready and has a backup from today. A failure leaves it running.
 
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
@@ -94,7 +94,7 @@ function runUnit(system: System, verb: 'start' | 'restart', unit: string, proble
   throw new OperatorError({
     problem,
     details: [`  from journalctl -u ${unit}:`, ...lines.map((line) => `    ${printable(line)}`)],
-    fix: 'remove the cause below, then run',
+    fix: 'correct the error below, then run',
     command: REPEAT,
   });
 }
