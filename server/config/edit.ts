@@ -31,6 +31,11 @@ export function settingLine([path, value]: Change): string {
   return `${path.at(-1)} = ${tomlText(value)}`;
 }
 
+/** Whether the file sets the key itself, even if to its default. */
+export function setsKey(text: string, section: string, key: string): boolean {
+  return (parseTable(text)[section] as Table | undefined)?.[key] !== undefined;
+}
+
 /** The file as plain data, with `[ca]` in the form of `[[ca]]`. */
 export function parseTable(text: string): Table {
   const table: Table = JSON.parse(JSON.stringify(parse(text)));

@@ -54,8 +54,9 @@ async function start(parsed: Arguments, called: string): Promise<number> {
   else setFlagsFromString(SHORT_RUN_FLAG);
   const command = isInterruptible(parsed) ? runInterruptibly : commandFor(parsed);
   const output = terminal(printLine, process.stderr, process.env['TERM']);
+  const width = widthOf(process.stdout);
   try {
-    const code = await command({ called, arguments: parsed, ...output });
+    const code = await command({ called, arguments: parsed, width, ...output });
     output.progress('');
     return code;
   } catch (error) {

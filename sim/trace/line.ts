@@ -23,6 +23,8 @@ export interface EventText {
 }
 
 const COLUMNS = { number: 8, time: 16, who: 5, kind: 9, what: 34 } as const;
+/** Where the kind starts. */
+export const KIND_COLUMN: number = COLUMNS.number + COLUMNS.time + 2 + COLUMNS.who;
 const MAX_WIDTH = 140;
 /** A message has one name, whether it is an effect, in transit or an input. */
 const NAMES: { readonly [kind: string]: string } = {

@@ -1,5 +1,6 @@
 // Checks the docs against the code: links, log lines, file names, scripts, dependencies.
 
+import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { test } from 'uvu';
@@ -140,6 +141,15 @@ test('the contributor docs justify every dependency', () => {
     names.filter((name) => !new RegExp(`^\\| [^|]*${name}\\b`, 'm').test(reasons)),
     [],
   );
+});
+
+test('the example of the state machines prints what its page shows', () => {
+  const page = readFileSync(join(ROOT, 'docs/internals/reference/state-machines.md'), 'utf8');
+  const [input, shown] = ['js', 'text'].map((language) => {
+    return page.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
+  });
+  const options = { cwd: ROOT, input, encoding: 'utf8' } as const;
+  assert.is(execFileSync(process.execPath, ['--input-type=module'], options), shown);
 });
 
 function isForContributors(path: string): boolean {

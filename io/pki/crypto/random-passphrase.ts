@@ -1,4 +1,4 @@
-// Generates passphrases that people copy or type: for invitations and PKCS#12 files.
+// Generates passphrases that people copy or type: for keys, backups, invitations and PKCS#12 files.
 
 import { randomInt } from 'node:crypto';
 

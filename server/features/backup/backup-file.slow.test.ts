@@ -187,6 +187,7 @@ test('a restore overwrites nothing', () =>
     assert.is((await akamu('backup', path('b'), '--ca-files', path('secret'), '--force')).code, 0);
     const full = await akamu('restore', path('b'));
     assert.match(full.err, 'is not empty; use --force to replace it and keep the old one as');
+    assert.not.match(full.err, 'the backup was made', 'a refusal must not follow a plan');
     writeFileSync(path('key.pem'), 'another key');
     const other = await akamu('restore', path('b'), '--ca-files', path('secret'), '--force');
     assert.match(other.err, `${path('key.pem')} already exists with different contents`);

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { SERVER } from '../../../core/features/acme/records/server-account.ts';
 import type { Explained, Explanation } from '../../../core/lib/explanation.ts';
-import { isWildcard, parseListenAddress } from '../../../io/address.ts';
+import { isWildcard, parseDatabaseUrl, parseListenAddress } from '../../../io/address.ts';
 import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { isLocalAddress } from '../../../io/own-addresses.ts';
@@ -50,8 +50,8 @@ export interface RestorePlan extends JournalPreview {
   readonly files: readonly string[];
   /** How many more unexpired certificates the current database has. */
   readonly newerCertificates: number;
-  /** The current database has records. */
-  readonly isOccupied: boolean;
+  /** The current database has records, and --force is missing or cannot set it aside. */
+  readonly isBlocked: boolean;
   readonly warnings: readonly Explained[];
 }
 
@@ -60,6 +60,7 @@ interface PlanOptions {
   readonly schema: Schema;
   readonly passphrase: string | undefined;
   readonly configFile: string | undefined;
+  readonly isForced: boolean;
 }
 
 const COUNT_UNEXPIRED = `${COUNT_RECORDS} WHERE kind = 'certificate' AND owner <> ? AND expires_ms > ?`;
@@ -98,7 +99,7 @@ export async function planRestore(backup: Backup, options: PlanOptions): Promise
       records: backup.count(COUNT_RECORDS),
       files: [...files.map(({ path }) => path), ...(target.isNew ? [target.file!] : [])],
       ...(await previewStart(backup, source.saved, config, (message) => warnings.push(message))),
-      ...(await compareWithCurrent(backup, schema, target)),
+      ...(await compareWithCurrent(backup, options, target)),
       warnings,
     };
   });
@@ -186,21 +187,22 @@ async function keyWarnings(
 
 async function compareWithCurrent(
   backup: Backup,
-  schema: Schema,
+  { schema, isForced }: PlanOptions,
   target: Target,
-): Promise<Pick<RestorePlan, 'newerCertificates' | 'isOccupied'>> {
-  const empty = { newerCertificates: 0, isOccupied: false };
+): Promise<Pick<RestorePlan, 'newerCertificates' | 'isBlocked'>> {
+  const empty = { newerCertificates: 0, isBlocked: false };
   // The backup's own config file may name the database of a node that is running elsewhere.
   if (target.isNew) return empty;
   // The node replaces its own certificates at every start.
   const values = [SERVER, Date.now()];
   try {
     const { database } = readTarget(schema, target, 'database');
+    const canSetAside = isForced && parseDatabaseUrl(database.url)?.kind === 'sqlite';
     const current = await peek(database, async (reader) => {
       const [row] = await reader.rows(COUNT_UNEXPIRED, values);
       const newer = Number(row?.[0]) - backup.count(COUNT_UNEXPIRED, values);
       const any = await reader.rows('SELECT 1 FROM records LIMIT 1', []);
-      return { newerCertificates: Math.max(0, newer), isOccupied: any.length > 0 };
+      return { newerCertificates: Math.max(0, newer), isBlocked: any.length > 0 && !canSetAside };
     });
     return current ?? empty;
   } catch {

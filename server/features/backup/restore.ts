@@ -91,28 +91,35 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
     schema: await context.schema(),
     passphrase: passphraseOption(values, context),
     configFile: textOption(values, 'config'),
+    isForced: values.has('force'),
   };
-  return readBackup(textOption(values, 'FILE')!, async (backup) => {
+  const file = textOption(values, 'FILE')!;
+  return readBackup(file, async (backup) => {
     const plan = await planRestore(backup, options);
-    note(context, describeBackup(plan, textOption(values, 'FILE')!));
-    const risks = describeRisks(plan);
-    for (const risk of risks) warn(context, risk);
-    if (plan.isJournalMissing || plan.isJournalOutdated)
-      warn(context, describeMissingJournal(plan));
-    if (plan.held.length > 0) warn(context, describeHeld(plan));
     if (values.has('dry-run')) {
+      announce(plan, file, context);
       showPlan(plan, values, context);
       return EXIT.ok;
     }
-    // Without --force, a database that has records is refused whatever the answer.
-    const willRefuse = plan.isOccupied && !values.has('force');
-    const mustAsk = risks.length > 0 && !willRefuse && context.prompt !== undefined;
+    // A blocked restore goes straight to its refusal, unless it resumes an interrupted one.
+    const risks = plan.isBlocked ? [] : announce(plan, file, context);
+    const mustAsk = risks.length > 0 && context.prompt !== undefined;
     if (mustAsk && !(await confirm(values, context, QUESTION, 'nothing was restored'))) {
       return EXIT.failure;
     }
     await applyPlan(options.system, plan, values, context);
     return EXIT.ok;
   });
+}
+
+/** Describes the backup and what it is missing. Returns the risks that need a confirmation. */
+function announce(plan: RestorePlan, file: string, context: Context): readonly Explained[] {
+  note(context, describeBackup(plan, file));
+  const risks = describeRisks(plan);
+  for (const risk of risks) warn(context, risk);
+  if (plan.isJournalMissing || plan.isJournalOutdated) warn(context, describeMissingJournal(plan));
+  if (plan.held.length > 0) warn(context, describeHeld(plan));
+  return risks;
 }
 
 function describeBackup(
@@ -223,7 +230,7 @@ function showPlan(plan: RestorePlan, values: OptionValues, context: Context): vo
     return messageText(lines.join('\n'), context.widths?.print);
   });
   for (const warning of plan.warnings) warn(context, warning);
-  if (plan.isOccupied && !values.has('force')) {
+  if (plan.isBlocked) {
     const fix =
       'stop the node, then add --force (SQLite), or set the database aside and create an empty one';
     warn(context, { problem: 'the database is not empty', fix: `to restore, ${fix}` });

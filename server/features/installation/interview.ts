@@ -1,12 +1,10 @@
 // The questions of `akamu init`, in order, and the password file that an answer may name.
 // Invariant: it asks no questions unless the session is interactive.
 
-import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorMessage } from '../../../core/lib/errors.ts';
-import { requireLength } from '../../../io/files/passphrase.ts';
-import { replaceFiles } from '../../../io/files/replace.ts';
+import { requireLength, writeNewPassphrase } from '../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import { problemText } from '../../../io/problem-text.ts';
@@ -141,8 +139,7 @@ export function providePassword(file: string, context: Context): void {
   try {
     // The service must be able to enter it, whatever the umask.
     makeDirectory(dirname(resolve(file)));
-    const content = `${randomBytes(24).toString('base64url')}\n`;
-    replaceFiles({ path: file, content, becomesPrivate: true });
+    writeNewPassphrase(file);
   } catch (error) {
     throw new OperatorError({
       problem: `cannot create ${file} (${errorMessage(error)})`,

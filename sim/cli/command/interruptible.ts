@@ -19,7 +19,7 @@ export type ThreadMessage = readonly [kind: keyof Output, text: string];
 const THREAD = new URL('./thread.js', import.meta.url);
 
 export async function runInterruptibly(session: Session): Promise<number> {
-  const input = { called: session.called, arguments: session.arguments };
+  const input = { called: session.called, arguments: session.arguments, width: session.width };
   const code = await runThread(THREAD, input, session);
   return signalCode() || code;
 }

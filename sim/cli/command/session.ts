@@ -7,6 +7,8 @@ export interface Session {
   /** The command that runs the simulator, for use in suggested command lines. */
   readonly called: string;
   readonly arguments: Arguments;
+  /** The columns of the terminal that `print` writes to; undefined for a file or a pipe. */
+  readonly width?: number | undefined;
   print(line: string): void;
   /** Replaces the progress line, which `print` erases. Does nothing unless stderr is a terminal. */
   progress(text: string): void;

@@ -19,10 +19,10 @@ import { USAGE_CODE } from '../../check/verdict.ts';
 import { TRACERS } from '../../features.ts';
 import { RunningHash } from '../../lib/hash.ts';
 import { foldObservation } from '../../trace/hash.ts';
-import { formatLine, TRACE_LEGEND } from '../../trace/line.ts';
 import type { Observation } from '../../world/observation.ts';
 import type { Command } from '../command/session.ts';
 import { NOT_DETERMINISTIC } from './single-run.ts';
+import { tracePrinter } from './trace-printer.ts';
 
 type Line = RecordingLine<Parameters<typeof replayRecording>[0], RecordedStep['input']>;
 
@@ -38,7 +38,7 @@ export const runRecording: Command = (session) => {
   }
   const { making, steps, notes } = read;
   session.print(`capsule=${file} node=${making.node} origin=${making.replica.origin}`);
-  if (flags.has('trace')) for (const line of TRACE_LEGEND) session.print(line);
+  const trace = flags.has('trace') ? tracePrinter(session) : undefined;
   const hash = new RunningHash();
   const primitives = createPrimitives({
     readCsr,
@@ -50,7 +50,7 @@ export const runRecording: Command = (session) => {
   const replayed = replayRecording(making, steps, primitives, digestEffects, (step, effects) => {
     const seen = observe(step, effects);
     foldObservation(hash, seen, TRACERS);
-    if (flags.has('trace')) session.print(formatLine(seen, index, TRACERS));
+    trace?.(seen, index);
     index++;
   });
   for (const note of notes) session.print(note);

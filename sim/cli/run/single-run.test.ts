@@ -48,4 +48,16 @@ test('a trace opens with its column headings, and --verbose wraps the options ab
   assert.ok(options.every((line) => line.length <= 80));
 });
 
+test('a trace is wrapped to fit a terminal, and loses no text', () => {
+  const traceAt = (width?: number) => {
+    const flags = '--seed 42 --nodes 2 --trace --max-events 200'.split(' ');
+    const { text } = printedBy(flags, (session) => runOne({ ...session, width }));
+    return text.slice(0, text.search(/^Akamu /m));
+  };
+  const [wide, narrow] = [traceAt(), traceAt(80)];
+  assert.match(wide, /.{81}/);
+  assert.not.match(narrow, /.{81}/);
+  assert.is(narrow.replace(/[\s:]/g, ''), wide.replace(/[\s:]/g, ''));
+});
+
 test.run();

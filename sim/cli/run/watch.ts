@@ -9,12 +9,13 @@ import type { Setup } from '../../run.ts';
 import { type Diagnosis, diagnose } from '../../trace/diagnosis.ts';
 import { DiagramBuilder } from '../../trace/diagram.ts';
 import { failuresOf, quotedEvent } from '../../trace/failure.ts';
-import { formatLine, TRACE_LEGEND } from '../../trace/line.ts';
+import { formatLine } from '../../trace/line.ts';
 import type { TraceSink } from '../../trace/recorder.ts';
 import { Requests } from '../../trace/requests.ts';
 import type { Session } from '../command/session.ts';
 import { writePage } from '../html/page.ts';
 import { progressSink } from './progress.ts';
+import { tracePrinter } from './trace-printer.ts';
 
 /** Runs a plan. `notes` are lines to print just before the trace hash. */
 export type Execute = (setup: Setup) => {
@@ -43,10 +44,7 @@ export function watch(session: Session, plan: Plan, setup: Setup, execute: Execu
     progressSink(session, plan, `Seed ${plan.seed}`),
     ...(diagram === undefined ? [] : [diagram.sink]),
   ];
-  if (flags.has('trace')) {
-    for (const line of TRACE_LEGEND) session.print(line);
-    sinks.push((seen, index) => session.print(formatLine(seen, index, TRACERS)));
-  }
+  if (flags.has('trace')) sinks.push(tracePrinter(session));
   const startMs = performance.now();
   const { result, notes = [] } = execute({ ...setup, traceSink: together(sinks) });
   const hostMs = performance.now() - startMs;

@@ -8,7 +8,7 @@ import { listenText, parseListenAddress } from '../../../../io/address.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
 import type { Context, OptionValues } from '../../../cli/command.ts';
-import { type Change, parseTable, type Table, withSettings } from '../../../config/edit.ts';
+import { type Change, setsKey, withSettings } from '../../../config/edit.ts';
 import { renderErrors } from '../../../config/error.ts';
 import { type LoadedConfig, loadConfig } from '../../../config/load.ts';
 import { callsPeers } from '../../../config/node/gossip.ts';
@@ -55,8 +55,7 @@ async function serviceSettings(loaded: LoadedConfig): Promise<readonly Change[]>
   const changes: Change[] = [];
   if (!loaded.config.gossip?.existingCluster && (await isEstablished(loaded)))
     changes.push(EXISTING_CLUSTER);
-  const server = parseTable(loaded.text)['server'] as Table | undefined;
-  if (server?.['listen_only_when_ready'] === undefined)
+  if (!setsKey(loaded.text, 'server', 'listen_only_when_ready'))
     changes.push([['server', 'listen_only_when_ready'], true]);
   return changes;
 }

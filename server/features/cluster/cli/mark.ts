@@ -7,7 +7,7 @@ import { printable } from '../../../../io/printable.ts';
 import { callRoute } from '../../../cli/admin-client.ts';
 import { type Context, type OptionValues, textOption } from '../../../cli/command.ts';
 import { localServer, requireConfig } from '../../../cli/server-command.ts';
-import { parseTable, settingLine, type Table } from '../../../config/edit.ts';
+import { setsKey, settingLine } from '../../../config/edit.ts';
 import { markFile, missingSettings, readClusterFile } from '../mark/config-file.ts';
 
 export async function markMember(values: OptionValues, context: Context): Promise<void> {
@@ -35,8 +35,7 @@ export async function markMember(values: OptionValues, context: Context): Promis
   }
   const urls = status.members.map(({ url }) => url).filter((url) => url !== status.url);
   // The list is empty once all peers are removed. Before any has joined, there is no list.
-  const hasList = 'peers' in (parseTable(file.text)['gossip'] as Table);
-  if (urls.length === 0 && file.gossip.existingCluster && hasList) {
+  if (urls.length === 0 && file.gossip.existingCluster && setsKey(file.text, 'gossip', 'peers')) {
     context.stderr(
       `${config.sourceFile} already has existing_cluster, and the node has no peers\n`,
     );

@@ -3,9 +3,8 @@
 
 import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { replaceFiles } from '../../../../io/files/replace.ts';
+import { writeNewPassphrase } from '../../../../io/files/passphrase.ts';
 import { makeDurable } from '../../../../io/files/sync.ts';
-import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import type { Context } from '../../../cli/command.ts';
 import { note, warn } from '../../../cli/server-command.ts';
@@ -39,7 +38,7 @@ export function installBackupJob(system: System, context: Context): BackupJob {
   const path = join(system.root, PASSPHRASE_FILE);
   const needsPassphrase = passphraseFile === PASSPHRASE_FILE && !isPresent(path);
   if (needsPassphrase) {
-    replaceFiles({ path, content: `${newPassphrase()}\n`, becomesPrivate: true });
+    writeNewPassphrase(path);
     note(context, `wrote a new passphrase to ${path}`);
     if (days.length > 0)
       warn(context, 'the earlier backups still need their own passphrase, so keep your copy of it');
