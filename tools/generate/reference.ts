@@ -2,7 +2,6 @@
 // Invariant: only the text between a table's two markers changes.
 
 import { ADMIN_ERRORS } from '../../server/api/errors.ts';
-import { COMMANDS } from '../../server/commands.ts';
 import { loadSchema } from '../../server/config/schema.ts';
 import { isSection, type SettingTable } from '../../server/config/setting/setting.ts';
 import { FEATURES } from '../../server/features.ts';
@@ -21,9 +20,10 @@ const SCHEMA = await loadSchema(FEATURES);
 
 /** The tables of each page, by the name in their marker. */
 export const REFERENCE: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  'docs/reference/commands.md': { commands: commandTables() },
-  'docs/reference/api.md': {
+  'docs/internals/reference/routes.md': {
     routes: table(['Route', 'Minimum role', 'Description'], routeRows()),
+  },
+  'docs/reference/api.md': {
     errors: table(
       ['Code', 'Status', 'Meaning'],
       ADMIN_ERRORS.map((error) => [code(error.code), String(error.status), error.meaning]),
@@ -55,20 +55,6 @@ export function withTables(page: string, tables: Readonly<Record<string, string>
     if (start < 0 || end < start) throw new Error(`the page needs ${opening}, then ${closing}`);
     return `${text.slice(0, start)}${opening}\n\n${content}\n\n${text.slice(end)}`;
   }, page);
-}
-
-function commandTables(): string {
-  const groups = [...new Set(COMMANDS.map(({ group }) => group))];
-  const tables = groups.map((group) => {
-    const rows = COMMANDS.filter((command) => command.group === group).map((command) => {
-      const { words, argument, summary } = command;
-      const name = `${argument?.name ?? ''}${argument?.isList ? '...' : ''}`;
-      const operand = argument?.isOptional ? `[${name}]` : name;
-      return [code(['akamu', ...words, operand].join(' ').trimEnd()), summary];
-    });
-    return table([group ?? 'Other commands', 'Description'], rows);
-  });
-  return tables.join('\n\n');
 }
 
 function routeRows(): Row[] {
