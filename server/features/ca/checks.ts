@@ -96,7 +96,7 @@ const rootKey = check({
   run: async ({ config }) => {
     const details = [...new Set((await Promise.all(config.ca.map(rootKeyFiles))).flat())];
     if (details.length === 0) return [];
-    const fix = 'the server runs without it, so take it offline as docs/guide/keys.md describes';
+    const fix = 'the server does not need it, so take it offline as docs/guide/keys.md describes';
     return [{ code: 'root-key-online', message: 'The root key is on this host', details, fix }];
   },
 });
