@@ -137,3 +137,14 @@ export async function writeDurably(
     await calls.datasync(fd);
   }
 }
+
+/** Makes it durable that the file was created, renamed or removed. */
+export function syncDirectoryOf(calls: FileCalls, file: string): Promise<void> {
+  return withFile(calls, dirname(file), 'r', calls.sync).catch(ignoreUnsyncableDirectory);
+}
+
+/** Both names must be in one directory. */
+export async function renameDurably(calls: FileCalls, from: string, to: string): Promise<void> {
+  await calls.rename(from, to);
+  await syncDirectoryOf(calls, to);
+}

@@ -73,9 +73,14 @@ function ifSupported(path: string, sync: (path: string) => void): void {
   try {
     sync(path);
   } catch (error) {
-    const code = errorCode(error);
-    if (code === undefined) throw error;
-    if (code === 'EIO' || code === 'ENOSPC' || code === 'EDQUOT')
-      throw new FileError(path, `cannot be synced (${code})`, 'check its disk', code);
+    ignoreUnlessDiskFailed(path, error);
   }
+}
+
+/** For an error from a path that may not support syncing. Throws FileError if the disk has failed. */
+export function ignoreUnlessDiskFailed(path: string, error: unknown): void {
+  const code = errorCode(error);
+  if (code === undefined) throw error;
+  if (code === 'EIO' || code === 'ENOSPC' || code === 'EDQUOT')
+    throw new FileError(path, `cannot be synced (${code})`, 'check its disk', code);
 }

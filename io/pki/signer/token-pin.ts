@@ -8,6 +8,7 @@ import { lstatSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { Explanation } from '../../../core/lib/explanation.ts';
+import { syncName } from '../../files/sync.ts';
 import { SignerUnavailable } from '../x509/signer.ts';
 import { readPassword } from './password.ts';
 import { loginId, type TokenUri } from './token-uri.ts';
@@ -97,6 +98,7 @@ function writeMarker(file: string, rejection: Rejection): boolean {
   return succeeds(() => {
     rmSync(file, { force: true });
     writeFileSync(file, `${JSON.stringify(rejection)}\n`, { flag: 'wx', flush: true });
+    syncName(file);
   });
 }
 

@@ -3,9 +3,11 @@
 // accept (feed.ts).
 
 import { closeSync, openSync } from 'node:fs';
-import { type FileHandle, open, stat } from 'node:fs/promises';
+import { type FileHandle, open, realpath, stat } from 'node:fs/promises';
 import { explainError, withContext } from '../../../core/lib/explanation.ts';
 import type { Failure } from '../../../io/failure.ts';
+import { LOCAL_CALLS, syncDirectoryOf } from '../../../io/files/file-calls.ts';
+import { ignoreUnlessDiskFailed } from '../../../io/files/sync.ts';
 import { directoryError } from '../../../io/files/unwritable-directory.ts';
 import type { Log } from '../../../io/log.ts';
 import { describeError, OperatorError } from '../../../io/operator-error.ts';
@@ -103,7 +105,12 @@ async function append(file: string, text: string): Promise<void> {
   try {
     await handle.appendFile(text);
     // Pipes and terminals cannot be synced.
-    if ((await handle.stat()).isFile()) await handle.datasync();
+    if (!(await handle.stat()).isFile()) return;
+    await handle.datasync();
+    // The file may be new, as after a rotation.
+    await realpath(file)
+      .then((target) => syncDirectoryOf(LOCAL_CALLS, target))
+      .catch((error) => ignoreUnlessDiskFailed(file, error));
   } finally {
     await handle.close();
   }

@@ -3,6 +3,7 @@
 
 import { dirname, join } from 'node:path';
 import { isPredecessor } from '../../../core/runtime/journal-ancestry.ts';
+import { renameDurably, syncDirectoryOf } from '../../../io/files/file-calls.ts';
 import { volumeOf } from '../../../io/files/volume.ts';
 import { type AsideReason, movedPath, stemOf } from './file.ts';
 import { type Location, ownFile, type Source, type Sources } from './sources.ts';
@@ -28,9 +29,10 @@ export async function asideFilesOf(journal: string): Promise<readonly AsideFile[
 }
 
 /** Ends the report of this file. A copy stays, because it may be all that is left of a journal. */
-export function dismissAside({ file, reason }: AsideFile): Promise<void> {
+export async function dismissAside({ file, reason }: AsideFile): Promise<void> {
   const volume = volumeOf(file);
-  return reason === 'missing' ? volume.remove(file) : volume.rename(file, `${file}.accepted`);
+  await (reason === 'missing' ? volume.remove(file) : volume.rename(file, `${file}.accepted`));
+  await syncDirectoryOf(volume, file);
 }
 
 /**
@@ -51,7 +53,8 @@ export async function tidyDirectory(location: Location, sources: Sources): Promi
     const isRenamed = file !== own && owner?.database === location.owner.database;
     if (!isRenamed || dirname(file) !== dirname(own)) continue;
     for (const aside of await asideFilesOf(file)) {
-      await volumeOf(own).rename(aside.file, stemOf(own) + aside.file.slice(stemOf(file).length));
+      const path = stemOf(own) + aside.file.slice(stemOf(file).length);
+      await renameDurably(volumeOf(own), aside.file, path);
     }
   }
   // A node that starts afresh does not miss the journal of the host's earlier database.
@@ -64,7 +67,7 @@ export async function tidyDirectory(location: Location, sources: Sources): Promi
   // The writer has already moved a file that had the node's own name.
   for (const source of sources.hold.filter(({ place }) => place !== 'own')) {
     const path = heldPath(location, source);
-    if (path !== source.file) await volumeOf(path).rename(source.file, path);
+    if (path !== source.file) await renameDurably(volumeOf(path), source.file, path);
   }
   // A held journal may have just replaced an obsolete copy of itself.
   const held = sources.hold.map((source) => heldPath(location, source));

@@ -11,11 +11,12 @@ import {
   callsThrough,
   chunksOf,
   type FileCalls,
+  renameDurably,
   sizeOf,
+  syncDirectoryOf,
   withFile,
   writeDurably,
 } from '../../../io/files/file-calls.ts';
-import { ignoreUnsyncableDirectory } from '../../../io/files/sync.ts';
 import { volumeOf } from '../../../io/files/volume.ts';
 import { entryLine } from './lines.ts';
 
@@ -98,7 +99,7 @@ export class JournalFile {
         await writeDurably(volume, fd, appended.join('') + trailer());
         await volume.rename(pending, this.path);
         this.#bytes = this.#compactBytes = (await volume.stat(fd)).size;
-        await this.#syncDirectory(volume);
+        await syncDirectoryOf(volume, this.path);
       });
     } finally {
       this.#appended = undefined;
@@ -116,20 +117,19 @@ export class JournalFile {
     await withFile(volume, copy, 'w', async (fd) => {
       for await (const chunk of chunksOf(volume, file)) await writeDurably(volume, fd, chunk);
     });
-    await this.#syncDirectory(volume);
+    await syncDirectoryOf(volume, this.path);
   }
 
   /** Makes way for another journal than the one with this ID, which the file holds. */
   async moveAway(id: string): Promise<void> {
-    const volume = this.#volume();
-    await volume.rename(this.path, movedPath(this.path, id));
-    await this.#syncDirectory(volume);
+    await renameDurably(this.#volume(), this.path, movedPath(this.path, id));
   }
 
   /** Leaves an empty file in place of a copy, to say that no journal has what followed this time. */
   async noteMissing(sinceMs: number): Promise<void> {
     const volume = this.#volume();
     await volume.close(await volume.open(`${stemOf(this.path)}.${sinceMs}.missing`, 'w'));
+    await syncDirectoryOf(volume, this.path);
   }
 
   /** Work that is still running fails at its next step, because another writer may take over. */
@@ -143,10 +143,6 @@ export class JournalFile {
       if (this.#isClosed && call[0] !== 'close') throw new Error('the journal is closed');
       return await applyCall(volume, call);
     });
-  }
-
-  #syncDirectory(volume: FileCalls): Promise<void> {
-    return withFile(volume, dirname(this.path), 'r', volume.sync).catch(ignoreUnsyncableDirectory);
   }
 
   #requireSize(bytes: number): number {
