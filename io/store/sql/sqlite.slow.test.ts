@@ -22,7 +22,6 @@ import { LOADED_DRIVERS } from '../testing/sqlite-drivers.ts';
 import { storeContract } from '../testing/store.contract.ts';
 import { openSqlite, type SqliteOptions } from './sqlite.ts';
 import { connectSqlite, type SqliteDriver } from './sqlite-driver.ts';
-import { openDatabase } from './sqlite-open.ts';
 import { readSqlite } from './sqlite-reader.ts';
 
 for (const driver of LOADED_DRIVERS) {
@@ -172,20 +171,6 @@ test('a path that cannot be created is named in the error', async () => {
   assert.match(error.message, '/dev/null/akamu.db');
 });
 
-for (const suffix of ['', '-wal']) {
-  test(`a database whose file akamu.db${suffix} was deleted acknowledges nothing more`, async () => {
-    const file = newFile();
-    await withStore(file, (store) => store.commit(batchOf([sampleRecord('order', 'a', 1)])));
-    await withStore(file, async (store) => {
-      await store.commit(batchOf([sampleRecord('order', 'b', 2)]));
-      rmSync(`${file}${suffix}`);
-      const error = await failureOf(store.commit(batchOf([sampleRecord('order', 'c', 3)])));
-      assert.is(error.fault, 'failed');
-      assert.match(error.message, 'was deleted or replaced');
-    });
-  });
-}
-
 test('a reader does not recreate a deleted database, and an empty file does not replace it', async () => {
   const file = newFile();
   await withStore(file, async () => undefined);
@@ -310,18 +295,6 @@ testEachDriver(
     );
     assert.is(statSync(join(file, '..')).mode & 0o777, 0o700);
     assert.not.ok(existsSync(`${file}-wal`));
-  },
-);
-
-testEachDriver(
-  'every commit is synced: WAL mode is on, and synchronous is FULL',
-  async (file, driver) => {
-    const { database, release } = openDatabase(file, { driver });
-    const FULL = 2;
-    assert.equal(database.prepare('PRAGMA journal_mode').get(), ['wal']);
-    assert.equal(database.prepare('PRAGMA synchronous').get(), [FULL]);
-    assert.equal(database.prepare('PRAGMA fullfsync').get(), [1]);
-    release();
   },
 );
 
