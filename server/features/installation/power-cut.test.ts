@@ -1,18 +1,17 @@
 // The files that a command writes or relies on must be on disk when it returns.
 
 import { mkdirSync, readFileSync } from 'node:fs';
-import { Readable } from 'node:stream';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../core/modules.ts';
-import { createNodeDirectory, createNodeFile } from '../../../io/files/ownership.ts';
+import { createNodeDirectory } from '../../../io/files/ownership.ts';
 import { readPassphrase } from '../../../io/files/passphrase.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
-import { unsyncedAfter } from '../../../io/testing/unsynced.ts';
-import { writeNewFile } from '../../cli/new-file.ts';
+import { unsyncedAfter, withDisk } from '../../../io/testing/unsynced.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, createCas, enter, put } from '../../cli/testing/node-directory.ts';
 import { openStore } from '../../node/store.ts';
+import { PENDING_EXPORTS_NAME } from '../ca/key-export.ts';
 
 const before = process.cwd();
 test.before.each(() => enter(tempDir()));
@@ -23,12 +22,7 @@ const WRITERS = {
     assert.is((await runCommand(['init', '--host', 'localhost'])).code, 0);
     createCas();
   },
-  'an export': () => writeNewFile('export', Readable.from(['text'])),
   'a new directory': () => createNodeDirectory('a/b'),
-  'a restored file with its mode': () => {
-    const former = { mode: 0o750, uid: 0, gid: 0 };
-    createNodeFile({ path: 'a/b/key', content: 'key', mode: 0o600 }, () => former);
-  },
 };
 for (const [name, write] of Object.entries(WRITERS)) {
   test(`${name} must be synced`, async () => assert.equal(await unsyncedAfter('.', write), []));
@@ -64,6 +58,32 @@ test('a restore syncs the files that the operator has just put in place', async 
   const unsynced = await unsyncedAfter('data/ca', async () => {
     put({ 'data/ca/key.pem': `${key}\n` });
     assert.is((await runCommand(['restore', 'backup', '--force'])).code, 0);
+  });
+  assert.equal(unsynced, []);
+});
+
+test('a backup is on disk with its time, and with the note that the keys were exported', async () => {
+  put({
+    'akamu.toml': `[admin]\nlisten_addr = "unix:${process.cwd()}/none.sock"\n`,
+    passphrase: 'a long enough one',
+  });
+  createCas();
+  const store = await openStore(SCHEMA, configAt().database, { mustExist: false });
+  await store.close();
+  await withDisk('.', { databases: /\.db/ }, async (disk) => {
+    const { code, err } = await runCommand(['backup', 'backup', '--ca-files', 'passphrase']);
+    assert.is(code, 0, err);
+    assert.equal(disk.unsynced(), []);
+    assert.match(disk.afterPowerCut()[`data/ca/${PENDING_EXPORTS_NAME}`]!, '"to":"backup"');
+  });
+});
+
+test('a CA key that the operator has just put in place is synced before it is used', async () => {
+  put({ 'akamu.toml': '' });
+  createCas();
+  const unsynced = await unsyncedAfter('.', () => {
+    put({ 'data/ca/key.pem': `${readFileSync('data/ca/key.pem', 'utf8')}\n` });
+    createCas();
   });
   assert.equal(unsynced, []);
 });

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
+import { unsyncedAfter } from '../../../io/testing/unsynced.ts';
 import type { Config } from '../../config/config.ts';
 import { readConfig } from '../../testing/config.ts';
 import { Member } from '../../testing/member.ts';
@@ -71,11 +72,15 @@ test('the link is shown only on a terminal, on a node that has the data, until a
 
 test("the first administrator's certificate is written once, and authenticates them", async () => {
   const member = await Member.start({ directory, name: 'a' });
-  const [cert, key] = [join(directory, 'admin', 'cert.pem'), join(directory, 'admin', 'key.pem')];
+  const home = tempDir();
+  const [cert, key] = [join(home, 'admin', 'cert.pem'), join(home, 'admin', 'key.pem')];
   const files = `bootstrap_operator_cert_file = "${cert}"\nbootstrap_operator_key_file = "${key}"\n`;
   const settings = `[admin]\nbootstrap_operator_name = "Jane Doe"\n${files}`;
   try {
-    assert.is(await welcome(member, settings, false), '');
+    const unsynced = await unsyncedAfter(home, async () => {
+      assert.is(await welcome(member, settings, false), '');
+    });
+    assert.equal(unsynced, []);
     const certificate = new X509Certificate(readFileSync(cert));
     assert.match(certificate.subject, 'CN=Jane Doe');
     assert.equal(certificate.keyUsage, ['1.3.6.1.5.5.7.3.2']);
