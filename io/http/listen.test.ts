@@ -5,9 +5,13 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { runs } from '../../core/testing/property-runs.ts';
 import { createProcessLog } from '../log.ts';
+import { withEntryCount } from '../testing/budget.ts';
 import { tempDir } from '../testing/temp-dir.ts';
 import { watchConnectionLimits } from './connection-limit.ts';
 import { drain, listen } from './listen.ts';
@@ -150,5 +154,35 @@ for (const [name, sweep] of [
     assert.is(body.length, crl.length, 'the whole response must arrive');
   });
 }
+
+test('once its client has left, no response is in flight, not even a pipelined one', async () => {
+  const paths = fc.array(fc.constantFrom('/answered', '/open'), { minLength: 1, maxLength: 12 });
+  const property = fc.asyncProperty(paths, async (paths) => {
+    const server = createServer(({ url }, reply) => url === '/answered' && reply.end());
+    const [address, entries] = withEntryCount(() => listen(server, '127.0.0.1:0', 'listen_addr'));
+    const client = connect(Number((await address).split(':')[1]), '127.0.0.1');
+    const accepted = once(server, 'connection');
+    let [requests, closed] = [0, 0];
+    await new Promise<void>((resolve) => {
+      server.on('request', (_, reply) => {
+        reply.once('close', () => closed++);
+        if (++requests === paths.length) resolve();
+      });
+      client.write(paths.map((path) => `GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`).join(''));
+    });
+    const [socket] = await accepted;
+    await new Promise((resolve) => {
+      socket.once('close', resolve);
+      client.destroy();
+    });
+    await nextTurn();
+    await drain(server, GRACE_MS);
+    assert.equal({ closed, inFlight: entries() }, { closed: paths.length, inFlight: 0 });
+  });
+  await fc.assert(property, {
+    examples: [[['/answered', '/open', '/open', '/answered']]],
+    ...runs(10),
+  });
+});
 
 test.run();

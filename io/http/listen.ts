@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { chmodSync, lstatSync, unlinkSync } from 'node:fs';
 import type { Server, ServerResponse } from 'node:http';
-import { type AddressInfo, connect, Server as NetServer } from 'node:net';
+import { type AddressInfo, connect, Server as NetServer, type Socket } from 'node:net';
 import {
   type Explained,
   ExplainedError,
@@ -35,6 +35,8 @@ const IDLE_CHECK_MS = 50;
 
 /** The in-flight responses of each server. */
 const inFlight = new WeakMap<Server, InFlight<ServerResponse>>();
+/** The responses that wait behind another on each connection. */
+const pipelined = new WeakMap<Socket, Set<ServerResponse>>();
 
 /**
  * Starts listening and returns the address in use, as text. With `everywhere`, only the port counts,
@@ -121,10 +123,24 @@ function closeAfter(_: unknown, reply: ServerResponse): void {
 function follow(server: Server): void {
   const replies = new InFlight<ServerResponse>();
   inFlight.set(server, replies);
-  server.prependListener('request', (_, reply: ServerResponse) => {
+  server.prependListener('request', ({ socket }, reply: ServerResponse) => {
     const ticket = replies.add(reply);
     reply.once('close', () => replies.take(ticket));
+    if (reply.socket === null) closeWithConnection(socket, reply);
   });
+}
+
+/** Node.js 20 never closes a pipelined response whose connection ends before its turn. */
+function closeWithConnection(socket: Socket, reply: ServerResponse): void {
+  const queue = pipelined.get(socket) ?? new Set();
+  if (!pipelined.has(socket)) {
+    pipelined.set(socket, queue);
+    socket.once('close', () => {
+      for (const each of queue) if (!each.destroyed) each.destroy().emit('close');
+    });
+  }
+  queue.add(reply);
+  reply.once('socket', () => queue.delete(reply));
 }
 
 /**
