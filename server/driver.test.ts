@@ -3,10 +3,13 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { LIMITS } from '../core/lib/limits.ts';
 import type { Relayed, WebResponse } from '../core/lib/web.ts';
 import type { Effect, Input } from '../core/modules.ts';
 import type { CallOutcome } from '../core/runtime/peer-call.ts';
 import { SLICE_MS } from '../io/driver/pacer.ts';
+import { assertBudgetIsRestored, withEntryCount } from '../io/testing/budget.ts';
+import { withFakeTimers } from '../io/testing/fake-timers.ts';
 import { Driver, type Ports } from './driver.ts';
 
 const WEB = { method: 'POST', target: '/', contentType: 'application/jose+json', body: '{}' };
@@ -203,5 +206,48 @@ test('close waits for the commit in flight, and then turns requests away', async
   driver.request(WEB, (response) => seen.push(response));
   assert.equal(seen, ['closed', undefined]);
 });
+
+test('after any requests, timeouts and disconnects, none is open, and peers have every slot', () =>
+  withFakeTimers((timers) =>
+    assertBudgetIsRestored(
+      ['client', 'abandoned', 'command', 'time passes'],
+      (hold) => {
+        // The core replies once the hold ends. Only a peer's request can go without a reply.
+        const play = (input: Input): readonly Effect[] => {
+          if (input.kind === 'tick') return due.splice(0);
+          const reply = (effect: object) => (): void => {
+            if (due.push(effect as Effect) === 1)
+              queueMicrotask(() => driver.submit({ kind: 'tick' }));
+          };
+          if (input.kind === 'sync-request') {
+            hold().then(reply({ kind: 'reply', exchange: input.exchange, page: 1 }), () => {});
+          } else if (input.kind === 'request' || input.kind === 'command') {
+            const kind = input.kind === 'request' ? 'respond' : 'result';
+            const respond = reply({ kind, request: input.request, response: OWN, result: {} });
+            hold().then(respond, respond);
+          }
+          return [];
+        };
+        const due: Effect[] = [];
+        const [{ driver }, entries] = withEntryCount(() => driverOf(play));
+        const before = entries();
+        const start = {
+          plain: () => driver.serve({ kind: 'sync-request', from: 'b', ask: {}, push: null }),
+          client: () => new Promise((resolve) => driver.request(WEB, resolve)),
+          abandoned: () => driver.request(WEB, () => {})(),
+          command: () => driver.command({ kind: 'status' }),
+          'time passes': timers.fire,
+        };
+        return {
+          limit: LIMITS.peerRequests,
+          refusal: /too many/,
+          start: (shape) => start[shape](),
+          hurry: timers.fire,
+          assertIdle: () => assert.equal([entries(), timers.pending], [before, 0]),
+        };
+      },
+      1,
+    ),
+  ));
 
 test.run();

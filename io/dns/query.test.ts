@@ -1,10 +1,16 @@
 // DNS responses that are forged, malformed or too long for UDP.
 
-import { createSocket } from 'node:dgram';
+// DNS responses that are forged, malformed or too long for UDP.
+
+import dgram, { createSocket } from 'node:dgram';
+import { EventEmitter, getEventListeners } from 'node:events';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseHostPort } from '../address.ts';
+import { assertBudgetIsRestored } from '../testing/budget.ts';
+import { withStub } from '../testing/builtin-stub.ts';
+import { withFakeTimers } from '../testing/fake-timers.ts';
 import { queryDns } from './query.ts';
 import { DnsError, readResponse } from './response.ts';
 import { readQuestion, writeAnswer } from './testing/dns-message.ts';
@@ -63,6 +69,56 @@ test('property: whatever follows the header, there is a response or a DnsError',
       }
     }),
     { numRuns: 2_000 },
+  );
+});
+
+test('after any responses, errors and timeouts, no socket, timer or listener is left', async () => {
+  let create = (): object => assert.unreachable() as never;
+  await withStub(dgram, 'createSocket', (() => create()) as typeof createSocket, () =>
+    withFakeTimers((timers) =>
+      assertBudgetIsRestored(
+        ['time passes', 'canceled'],
+        (hold) => {
+          let sockets = 0;
+          create = () => {
+            const socket = new EventEmitter();
+            sockets++;
+            return Object.assign(socket, {
+              connect: (_: number, __: string, connected: () => void) => connected(),
+              send: (query: Buffer) =>
+                hold().then(
+                  () => socket.emit('message', answerTo(query, 'real')),
+                  (error) => socket.emit('error', error),
+                ),
+              close: () => sockets--,
+            });
+          };
+          const { signal } = new AbortController();
+          const query = (signal: AbortSignal) =>
+            queryDns({ host: '127.0.0.1', port: 1 }, 'a.test', 'CAA', {
+              ...OPTIONS,
+              tries: 2,
+              signal,
+            });
+          return {
+            limit: Number.POSITIVE_INFINITY,
+            start: (shape) => {
+              if (shape === 'time passes') return timers.fire();
+              if (shape === 'plain') return query(signal);
+              const own = new AbortController();
+              setImmediate(() => own.abort());
+              return query(own.signal);
+            },
+            assertIdle: () =>
+              assert.equal(
+                [sockets, timers.pending, getEventListeners(signal, 'abort')],
+                [0, 0, []],
+              ),
+          };
+        },
+        10,
+      ),
+    ),
   );
 });
 

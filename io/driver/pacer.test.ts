@@ -1,6 +1,8 @@
 import { setImmediate as turn } from 'node:timers/promises';
+import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { runs } from '../../core/testing/property-runs.ts';
 import { MAX_BACKLOG, Pacer, SLICE_MS } from './pacer.ts';
 
 /** Each request takes half a slice. */
@@ -37,6 +39,30 @@ test('the backlog is bounded', () => {
   const { send, take } = paced();
   send(`a b c${' x'.repeat(MAX_BACKLOG)}`);
   assert.is(take(), 'a b c');
+});
+
+test('after any bursts, every request has started once and in order, and the slice is whole again', async () => {
+  const bursts = fc.array(fc.array(fc.nat(2 * SLICE_MS)));
+  const property = fc.asyncProperty(bursts, async (bursts) => {
+    let [monoMs, sent, started] = [0, 0, 0];
+    const pacer = new Pacer(() => monoMs);
+    const send = (costMs: number): void => {
+      const index = sent++;
+      pacer.run(() => {
+        started += index === started ? 1 : Number.NaN;
+        monoMs += costMs;
+      });
+    };
+    for (const burst of bursts) {
+      burst.forEach(send);
+      await turn();
+    }
+    for (let turns = 0; turns <= sent; turns++) await turn();
+    assert.is(started, sent);
+    [SLICE_MS - 1, 1, 1].forEach(send);
+    assert.is(started, sent - 1);
+  });
+  await fc.assert(property, runs(30));
 });
 
 test.run();

@@ -1,14 +1,17 @@
-import { EventEmitter } from 'node:events';
 import type { IncomingMessage } from 'node:http';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { runs } from '../../core/testing/property-runs.ts';
+import { withEntryCount } from '../testing/budget.ts';
+import { fakeRequest } from '../testing/fake-http.ts';
 import { Intake } from './intake.ts';
+import { assertEmpty } from './testing/empty-intake.ts';
 
 /** A request whose body a test sends piece by piece. */
-function message(remoteAddress: string, headers: object = {}): EventEmitter & IncomingMessage {
-  const emitter = new EventEmitter();
-  const parts = { socket: { remoteAddress }, headers, pause: () => {} };
-  return Object.assign(emitter, parts) as unknown as EventEmitter & IncomingMessage;
+function message(remoteAddress: string, headers: object = {}): IncomingMessage {
+  return fakeRequest({ socket: { remoteAddress }, headers });
 }
 
 const LIMITS = { bytes: 100, bytesOfOne: 60, requestsOfOne: 3 };
@@ -58,26 +61,111 @@ test('requests without a body are counted too', async () => {
   assert.is(((await again) as Uint8Array).length, 0);
 });
 
-test('a caller that disconnects leaves nothing behind', async () => {
-  const intake = new Intake(LIMITS);
-  for (let n = 0; n < 10; n++) {
-    const gone = message('a');
-    const taken = intake.take(gone, 100, same);
-    gone.emit('data', Buffer.alloc(50));
-    gone.emit('close');
-    assert.is(await taken, 'disconnected');
+const MAX_BODY = 50;
+
+/** One request to an intake, and what must become of it. */
+class Upload {
+  readonly address: string;
+  readonly message: IncomingMessage;
+  /** Its state, or the outcome that it must have. */
+  expected: string;
+  outcome: string | undefined;
+  bytes = 0;
+  #hasEnded = false;
+  finish = (_fails: boolean): void => {};
+
+  constructor(intake: Intake, address: string, declared: number, isFull: boolean) {
+    this.address = address;
+    this.message = message(address, { 'content-length': String(declared) });
+    this.expected = isFull ? 'busy' : declared > MAX_BODY ? 'too large' : 'reading';
+    const work = (body: Uint8Array) =>
+      new Promise<string>((resolve, reject) => {
+        this.finish = (fails) => (fails ? reject('failed') : resolve(`${body.length} bytes`));
+      });
+    const end = (outcome: string): void => {
+      this.outcome = outcome;
+    };
+    intake.take(this.message, MAX_BODY, work).then(end, end);
   }
+
+  get isOpen(): boolean {
+    return ['reading', 'working'].includes(this.expected);
+  }
+
+  /** `room`: how many more bytes the limits allow it. */
+  step(event: string, size: number, room: number): void {
+    if (event === 'succeed' || event === 'fail') {
+      if (this.expected !== 'working') return;
+      this.expected = event === 'fail' ? 'failed' : `${this.bytes} bytes`;
+      this.finish(event === 'fail');
+      return;
+    }
+    // A stream emits no data after its end.
+    if (this.#hasEnded && event === 'data') return;
+    this.#hasEnded ||= event !== 'data';
+    if (this.isOpen || event !== 'error') this.message.emit(event, Buffer.alloc(size));
+    if (this.expected !== 'reading') return;
+    if (event !== 'data') this.expected = event === 'end' ? 'working' : 'disconnected';
+    else if (this.bytes + size > MAX_BODY) this.expected = 'too large';
+    else if (size > room) this.expected = 'busy';
+    else this.bytes += size;
+  }
+}
+
+test('exactly the open requests and their bytes count, however the others have ended', async () => {
+  const addresses = ['a', 'b', 'c'];
+  const step = fc.record({
+    event: fc.constantFrom(
+      ...'open open data data data data end close error succeed fail'.split(' '),
+    ),
+    address: fc.constantFrom(...addresses),
+    index: fc.nat(4),
+    size: fc.oneof(fc.integer({ min: 1, max: 30 }), fc.constantFrom(10, MAX_BODY, MAX_BODY + 1)),
+  });
+  const bytesOf = (uploads: readonly Upload[]) => uploads.reduce((sum, one) => sum + one.bytes, 0);
+  const property = fc.asyncProperty(
+    fc.array(step, { maxLength: 80, size: 'max' }),
+    async (steps) => {
+      const [intake, entries] = withEntryCount(() => new Intake(LIMITS));
+      const uploads: Upload[] = [];
+      for (const { event, address, index, size } of steps) {
+        const open = uploads.filter(({ isOpen }) => isOpen);
+        const from = (sender: string) => open.filter((each) => each.address === sender);
+        const upload = open[index] ?? uploads.at(-1);
+        if (event === 'open' || upload === undefined) {
+          const isFull = from(address).length === LIMITS.requestsOfOne;
+          uploads.push(new Upload(intake, address, size, isFull));
+        } else {
+          const own = LIMITS.bytesOfOne - bytesOf(from(upload.address));
+          upload.step(event, size, Math.min(own, LIMITS.bytes - bytesOf(open)));
+        }
+        await nextTurn();
+        for (const { outcome, expected, isOpen } of uploads)
+          assert.is(outcome, isOpen ? undefined : expected);
+      }
+      for (const upload of uploads)
+        upload.step(upload.expected === 'working' ? 'fail' : 'close', 0, 0);
+      await nextTurn();
+      assertEmpty(intake, LIMITS, addresses);
+      assert.is(entries(), 0, 'an address without requests must be forgotten');
+    },
+  );
+  await fc.assert(property, runs(150));
 });
 
-test('failed work frees its capacity', async () => {
-  const intake = new Intake(LIMITS);
-  for (let n = 0; n < 10; n++) {
-    const sent = message('a');
-    const taken = intake.take(sent, 100, () => Promise.reject(new Error('broken')));
-    sent.emit('data', Buffer.alloc(50));
-    sent.emit('end');
-    assert.is(await taken.catch(({ message: text }: Error) => text), 'broken');
-  }
+test('a ticket can always give bytes back, and returns the rest even if they were refused', () => {
+  const sizes = fc.array(fc.nat(2 * LIMITS.bytes));
+  const property = fc.property(sizes, (sizes) => {
+    const intake = new Intake(LIMITS);
+    const ticket = intake.admit('a')!;
+    for (const [at, size] of sizes.entries()) {
+      const change = size - (sizes[at - 1] ?? 0);
+      assert.is(ticket.reserve(change), change <= 0 || size <= LIMITS.bytesOfOne);
+    }
+    ticket.release();
+    assertEmpty(intake, LIMITS, ['a', 'b']);
+  });
+  fc.assert(property);
 });
 
 test.run();

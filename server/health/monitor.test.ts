@@ -4,6 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createProcessLog } from '../../io/log.ts';
 import { createMetrics } from '../../io/metrics.ts';
+import { assertRunsAgain } from '../../io/testing/budget.ts';
 import { checkContext } from '../testing/checks.ts';
 import { type Check, check, type FindingType } from './check.ts';
 import { HealthMonitor } from './monitor.ts';
@@ -123,5 +124,12 @@ test('a check has an outcome only while the node is in the state that it needs',
   assert.equal(outcomes(check({ ...passing, needs: 'running' })), ['unknown', [], []]);
   assert.equal(outcomes(check({ ...passing, needs: 'ready' })), ['unknown', 'unknown', []]);
 });
+
+test('after any failures, a check runs again, and only once at a time', () =>
+  assertRunsAgain((hold) => {
+    const { monitor, state } = fixture();
+    state.run = () => hold().then(() => FOUND);
+    return () => monitor.refresh();
+  }));
 
 test.run();

@@ -8,7 +8,9 @@ import type { Json } from '../../core/lib/json.ts';
 import type { Command } from '../../core/modules.ts';
 import { done } from '../../core/runtime/result.ts';
 import { Cluster } from '../../core/testing/cluster.ts';
-import { createLog } from '../../io/log.ts';
+import { createLog, createProcessLog } from '../../io/log.ts';
+import { assertBudgetIsRestored } from '../../io/testing/budget.ts';
+import { withFakeTimers } from '../../io/testing/fake-timers.ts';
 import { until } from '../../tools/rig/until.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
 import type { OperatorSide } from './engine.ts';
@@ -255,5 +257,41 @@ test('jobs run every time, on one node, although the lease is shorter than their
     assert.equal(runs, Array(4).fill(runs[0]));
   }
 });
+
+for (const slowStep of ['isWanted', 'run'] as const) {
+  test(`after any failures of ${slowStep}, a job runs again, and only once at a time`, () =>
+    withFakeTimers((timers) =>
+      assertBudgetIsRestored(
+        ['lease lost', 'not wanted', 'node stopped'],
+        (hold) => {
+          let state = 'plain';
+          const task = {
+            what: 'work',
+            isWanted: async () => {
+              if (slowStep === 'isWanted') await hold();
+              return state !== 'not wanted';
+            },
+            run: async () => (slowStep === 'run' ? hold() : undefined),
+          };
+          const { stop } = runSingletonJobs(
+            () => (state === 'node stopped' ? 'stopped' : nodeOf(() => ({}))),
+            async () => state !== 'lease lost',
+            [task],
+            createProcessLog({ level: 'error', format: 'text' }, false, () => {}),
+            1,
+          );
+          return {
+            limit: 1,
+            start: (shape) => {
+              state = shape;
+              timers.fire();
+            },
+            close: stop,
+          };
+        },
+        10,
+      ),
+    ));
+}
 
 test.run();

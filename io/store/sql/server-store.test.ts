@@ -5,6 +5,8 @@ import { mock } from 'node:test';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../core/modules.ts';
+import { assertBudgetIsRestored } from '../../testing/budget.ts';
+import { withFakeTimers } from '../../testing/fake-timers.ts';
 import { MAX_WAITING, type Store, StoreError } from '../store.ts';
 import { batchOf, rejects, sampleRecord } from '../testing/samples.contract.ts';
 import { openServerStore } from './server-store.ts';
@@ -286,6 +288,63 @@ test('requests beyond the queue limit are rejected, and the rest are served', as
   assert.is(refused.length, 104);
   assert.ok(refused.every((answer) => answer?.fault === 'overloaded'));
   await store.close();
+});
+
+test('after any requests and broken readers, the whole pool is in use again, and no more', async () => {
+  const shapes = [
+    'commit',
+    'breaks a reader',
+    'reader lost',
+    'next reader lost',
+    'heartbeat',
+  ] as const;
+  await withFakeTimers((timers) =>
+    assertBudgetIsRestored(shapes, async (hold) => {
+      const live = new Map<Session, OnLost>();
+      let losesNext = false;
+      const connect = async (isWriter: boolean, onLost: OnLost): Promise<Session> => {
+        const end = (): void => void live.delete(session);
+        const session = {
+          // A failed commit would stop the store permanently.
+          commit: () => hold().catch(() => {}),
+          check: hold,
+          load: async () => {
+            await hold();
+            if (!isWriter) throw new ConnectionLost('terminated');
+            return [];
+          },
+          end: async () => end(),
+          destroy: end,
+        } as unknown as Session;
+        live.set(session, onLost);
+        if (losesNext) onLost(new ConnectionLost('terminated'));
+        losesNext = false;
+        return session;
+      };
+      const connector = {
+        openWriter: connect.bind(null, true),
+        openReader: connect.bind(null, false),
+      };
+      const store = await openServerStore(SCHEMA, connector, 3);
+      const start = {
+        plain: () => store.check(),
+        commit: () => commit(store, 'a'),
+        'breaks a reader': () => load(store, 'a'),
+        'reader lost': () => [...live.values()][1]?.(new ConnectionLost('terminated')),
+        'next reader lost': () => (losesNext = true),
+        heartbeat: () => timers.fire(15_000),
+      };
+      return {
+        limit: 3,
+        start: (shape) => start[shape](),
+        close: async () => {
+          await store.close();
+          assert.is(live.size, 0, 'every connection must be closed');
+          assert.is(timers.pending, 0, 'no timer may be left');
+        },
+      };
+    }),
+  );
 });
 
 test.run();

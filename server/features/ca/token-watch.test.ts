@@ -1,7 +1,8 @@
 import { setImmediate as settle } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLog, type Log } from '../../../io/log.ts';
+import { createLog, createProcessLog, type Log } from '../../../io/log.ts';
+import { assertRunsAgain } from '../../../io/testing/budget.ts';
 import type { Authorities } from './issuers.ts';
 import { TokenWatch } from './token-watch.ts';
 
@@ -42,5 +43,19 @@ test('an idle node signs once in five minutes, and pings its token in between', 
   }
   assert.equal(calls, { probe: 2, ping: 98 });
 });
+
+test('after any outages, a token is probed again, and only once at a time', () =>
+  assertRunsAgain((hold) => {
+    let error: string | undefined;
+    const probe = async (): Promise<void> => {
+      error = await hold().then(() => undefined, String);
+    };
+    const key = { lastCause: () => error, lastError: () => error, probe, ping: probe };
+    const cas = new Map([['a', { id: 'a', issuer: { key }, successors: [] }]]);
+    const log = createProcessLog({ level: 'error', format: 'text' }, false, () => {});
+    const watch = new TokenWatch(cas as unknown as Authorities, () => {}, log);
+    // A token that works is pinged at every third check.
+    return () => [watch.check(), watch.check(), watch.check()];
+  }));
 
 test.run();

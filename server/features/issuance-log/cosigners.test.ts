@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { numbered } from '../../../core/features/issuance-log/testing/memory-tiles.ts';
 import { logIdOf } from '../../../core/features/issuance-log/trust-anchor.ts';
 import type { Log } from '../../../io/log.ts';
+import { assertRunsAgain } from '../../../io/testing/budget.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { Cosigners } from './cosigners.ts';
 import { answerTo } from './endpoints.ts';
@@ -139,6 +140,21 @@ test('a signature by another key is not shown', async ({ open, served, witness, 
   await cosigners.requestCosignatures();
   assert.is(cosigners.linesFor(3), '');
   assert.match(logged.join(), /not signed by the key in cosigner_id_cert_pem/);
+});
+
+test('after any database errors, cosignatures are requested again, one round at a time', ({
+  open,
+  witness,
+  served,
+}) => {
+  const cosigners = open(witness.verifierKey);
+  return assertRunsAgain((hold) => {
+    Object.defineProperty(served, 'view', {
+      value: { reader: { checkpoint: hold } },
+      configurable: true,
+    });
+    return () => cosigners.requestCosignatures();
+  });
 });
 
 test.run();

@@ -4,6 +4,8 @@ import { gunzipSync } from 'node:zlib';
 import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import { numbered } from '../../../core/features/issuance-log/testing/memory-tiles.ts';
+import { assertBudgetIsRestored } from '../../../io/testing/budget.ts';
+import { disconnectFrom, fakeRequest, respondTo } from '../../../io/testing/fake-http.ts';
 import type { LogView } from './endpoints.ts';
 import { withLog } from './route.ts';
 import { ServedLog } from './testing/served-log.ts';
@@ -95,6 +97,43 @@ test('under too many concurrent requests, some are told to retry', async (contex
   });
   const all = await Promise.all(requests);
   assert.equal([all.filter((status) => status === 200).length, refused.length], [16, 4]);
+});
+
+test('after any requests, errors and disconnects, all 16 slots are free again', ({ view }) => {
+  const requests = {
+    plain: { url: '/ca/log/1/checkpoint' },
+    compressed: { url: '/ca/log/1/tile/entries/000', headers: { 'accept-encoding': 'gzip' } },
+    'wrong method': { url: '/ca/log/1/checkpoint', method: 'POST' },
+    'not found': { url: '/ca/log/1/other' },
+    'other path': { url: '/ca/crl' },
+  };
+  const shapes = ['compressed', 'wrong method', 'not found', 'other path', 'disconnect'] as const;
+  return assertBudgetIsRestored(
+    shapes,
+    async (hold) => {
+      const signed = await view!.reader!.checkpoint();
+      const entries = await view!.reader!.entries(0);
+      const reader = {
+        ...view!.reader!,
+        checkpoint: () => hold().then(() => signed),
+        entries: async () => entries,
+      };
+      const listener = withLog(
+        () => ({ anchorPem: '', reader }),
+        () => {},
+        (_, reply) => reply.writeHead(418).end(),
+      );
+      return {
+        limit: 16,
+        refusal: /^503 /,
+        start: (shape) =>
+          shape === 'disconnect'
+            ? disconnectFrom(listener, fakeRequest(requests.plain), 'after the body')
+            : respondTo(listener, fakeRequest(requests[shape])),
+      };
+    },
+    10,
+  );
 });
 
 test.run();

@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { first } from '../../../crdt/lattice.ts';
@@ -220,6 +221,23 @@ test('a validation by a disabled challenge type does not hide an earlier one', (
   client.prove(two, 'http-01');
   rig.submit({ kind: 'configure', policy: { ...POLICY, challengeTypes: ['dns-01'] } });
   assert.equal(client.order(['a.example.com']).body['authorizations'], one['authorizations']);
+});
+
+test('after any writes and evictions, an emptied index holds exactly its limit again', () => {
+  const names = ['a', 'b', 'c'];
+  const write = fc.tuple(fc.nat(8), fc.constantFrom('valid', 'valid', 'deactivated'), fc.nat(40));
+  const property = fc.property(fc.array(write, { maxLength: 30, size: 'max' }), (writes) => {
+    const index = indexOf(4);
+    for (const [nowMs, [id, status, expiresMs]] of writes.entries())
+      index.write(authorization(String(id), names[id % 3]!, status, expiresMs), nowMs);
+    for (const name of names) index.write(authorization('last', name, 'deactivated'), 50);
+    for (const name of 'vwxyz') index.write(authorization(name, name), 50);
+    assert.equal(
+      [...'vwxyz'].filter((name) => index.find('me', `dns:${name}`)),
+      [...'wxyz'],
+    );
+  });
+  fc.assert(property);
 });
 
 test.run();

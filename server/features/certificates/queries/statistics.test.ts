@@ -1,6 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Reader } from '../../../../io/store/reader.ts';
+import { assertRunsAgain } from '../../../../io/testing/budget.ts';
 import { StatisticsService } from './statistics.ts';
 
 test('each count is cached for its own time, even if its result is falsy', async () => {
@@ -22,5 +23,11 @@ test('a count from a clock that was ahead is not used after its correction', asy
   nowMs = 1_000;
   assert.is(await cache.get(count), 1_000);
 });
+
+test('after any failures, a count runs again, and only once at a time', () =>
+  assertRunsAgain((hold) => {
+    const service = new StatisticsService({} as Reader, () => 0);
+    return () => service.get(hold, 0);
+  }));
 
 test.run();

@@ -1,0 +1,56 @@
+// The queue and the connection of the operators' reader, on a fake database.
+
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { assertBudgetIsRestored } from '../testing/budget.ts';
+import { withFakeTimers } from '../testing/fake-timers.ts';
+import { ReaderOnDemand } from './reader.ts';
+
+test('after any queries, the whole queue is free, and an idle reader closes its connection', () =>
+  withFakeTimers((timers) =>
+    assertBudgetIsRestored(['time passes', 'outage'], (hold) => {
+      let connections = 0;
+      let queries = 0;
+      let wasInterrupted = false;
+      let outages = 0;
+      const reader = new ReaderOnDemand(
+        'sqlite',
+        async () => {
+          if (outages-- > 0) throw new Error('unreachable');
+          outages = 0;
+          connections++;
+          const query = async () => {
+            queries++;
+            await hold().finally(() => queries--);
+            return [];
+          };
+          const close = async (): Promise<void> => {
+            connections--;
+            wasInterrupted ||= queries > 0;
+          };
+          return { query, close };
+        },
+        1_000,
+      );
+      return {
+        limit: 32,
+        running: 1,
+        refusal: /too many/,
+        start: (shape) => {
+          if (shape === 'time passes') return timers.fire();
+          if (shape === 'outage') outages = 1;
+          return reader.rows('SELECT 1');
+        },
+        assertIdle: async () => {
+          outages = 0;
+          timers.fire();
+          await nextTurn();
+          assert.is(connections, 0, 'an idle reader must close its connection');
+          assert.not(wasInterrupted, 'a connection must stay open during a query');
+        },
+      };
+    }),
+  ));
+
+test.run();

@@ -1,0 +1,77 @@
+// The connections that are held until their first bytes arrive. The sockets are fake.
+
+import { EventEmitter } from 'node:events';
+import type { Server } from 'node:http';
+import type { Server as TlsServer } from 'node:tls';
+import fc from 'fast-check';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { runs } from '../../core/testing/property-runs.ts';
+import { createProcessLog } from '../../io/log.ts';
+import { withEntryCount } from '../../io/testing/budget.ts';
+import { withFakeTimers } from '../../io/testing/fake-timers.ts';
+import { acceptTlsOnSamePort, TLS_HANDSHAKE } from './dual-protocol.ts';
+
+class FakeSocket extends EventEmitter {
+  isOpen = true;
+  read = (): Buffer | null => null;
+
+  unshift(): void {}
+
+  destroy(): void {
+    if (!this.isOpen) return;
+    this.isOpen = false;
+    this.emit('close');
+  }
+
+  receive(bytes: Buffer): void {
+    this.read = () => bytes;
+    this.emit('readable');
+  }
+}
+
+const EVENTS = {
+  silent: () => {},
+  HTTP: (socket: FakeSocket) => socket.receive(Buffer.from('GET')),
+  TLS: (socket: FakeSocket) => socket.receive(Buffer.of(TLS_HANDSHAKE)),
+  PROXY: (socket: FakeSocket) => socket.receive(Buffer.from('PROXY UNKNOWN\r\n')),
+  end: (socket: FakeSocket) => socket.emit('end'),
+  error: (socket: FakeSocket) => socket.emit('error', new Error('reset')),
+  close: (socket: FakeSocket) => socket.destroy(),
+};
+
+test('however connections begin and end, none stays held, and no timer or listener is left', () =>
+  withFakeTimers(async (timers) => {
+    const events = fc.array(fc.constantFrom(...(Object.keys(EVENTS) as (keyof typeof EVENTS)[])));
+    const log = createProcessLog({ level: 'error', format: 'text' }, false, () => {});
+    const property = fc.property(events, (events) => {
+      const served = new Set<FakeSocket>();
+      const newServer = () => new EventEmitter().on('connection', (socket) => served.add(socket));
+      const server = Object.assign(newServer(), {
+        closeIdleConnections() {},
+        closeAllConnections() {},
+      });
+      const tls = newServer() as unknown as TlsServer;
+      const [, entries] = withEntryCount(() =>
+        acceptTlsOnSamePort(server as unknown as Server, () => tls, log),
+      );
+      const sockets = events.map((event) => {
+        const socket = new FakeSocket();
+        server.emit('connection', socket);
+        EVENTS[event](socket);
+        return socket;
+      });
+      assert.is(timers.pending, events.filter((event) => event === 'silent').length);
+      timers.fire();
+      for (const socket of sockets) {
+        assert.is(socket.isOpen, served.has(socket), 'exactly the served connections must be open');
+        socket.destroy();
+        assert.equal(socket.eventNames(), []);
+      }
+      // The rate limit of the warning keeps its subject.
+      assert.is(entries(), events.includes('PROXY') ? 1 : 0);
+    });
+    fc.assert(property, runs(50));
+  }));
+
+test.run();
