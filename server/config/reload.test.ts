@@ -1,15 +1,10 @@
+import { readFileSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { issuesWithoutProfile } from '../features/ca/settings/profiles.ts';
-import { readConfig } from '../testing/config.ts';
-import type { Config } from './config.ts';
 import { reloadChanges } from './reload.ts';
-
-function config(text: string): Config {
-  const result = readConfig(text, 'test.toml');
-  if (!result.ok) throw new Error(result.errors[0]!.message);
-  return result.config;
-}
+import { parseConfig as config, fullConfig, marked } from './testing/settings.ts';
 
 test('settings that need a restart keep their values, and are reported by their names in the file', () => {
   const loaded = config('listen_addr = "127.0.0.1:9443"\n[server]\nmax_body_bytes = 70000\n');
@@ -84,6 +79,33 @@ test('a CA with profiles does not open up when the file drops it or makes it the
   assert.not(isOpenAfter(main));
   assert.not(isOpenAfter(`[[ca]]\n${lab}is_default = true\n`));
   assert.ok(isOpenAfter(`${main}${lab}require_profile = false\n`));
+});
+
+test("a reload takes a setting from the file, or keeps its value, as the manual's index says", () => {
+  const manual = new URL('../../../docs/reference/configuration.md', import.meta.url);
+  const index = readFileSync(manual, 'utf8').split(/<!-- .*settings.* -->/)[1]!;
+  const rows = [...index.matchAll(/^\| (?:top level|`\[+(.+?)\]+`) \|(.*)\|(.*)\|$/gm)];
+  assert.ok(rows.length > 20, 'the index must be found');
+  const current = fullConfig();
+  for (const [row, section, ...columns] of rows) {
+    const prefix = section === undefined ? '' : `${section}.${row.includes('[[') ? '*.' : ''}`;
+    for (const [column, keys] of columns.entries()) {
+      for (const key of keys.match(/\w+/g) ?? []) {
+        const loaded = marked(current, prefix + key);
+        const { next, changed, needRestart } = reloadChanges(current, loaded);
+        const isApplied = column === 0;
+        assert.equal(
+          [
+            isDeepStrictEqual(next, isApplied ? loaded : current),
+            changed.length,
+            needRestart.length,
+          ],
+          [true, Number(isApplied), Number(!isApplied)],
+          `${prefix}${key} must ${isApplied ? 'be applied' : 'wait for a restart'}`,
+        );
+      }
+    }
+  }
 });
 
 test('an unchanged file changes nothing', () => {

@@ -4,10 +4,9 @@ import { resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Config } from '../../config/config.ts';
-import { exampleConfig } from '../../config/example.ts';
 import { settingNames } from '../../config/schema.ts';
-import { fieldName } from '../../config/setting/setting.ts';
-import { readConfig, SCHEMA } from '../../testing/config.ts';
+import { fullConfig, marked, parseConfig } from '../../config/testing/settings.ts';
+import { SCHEMA } from '../../testing/config.ts';
 import { logKeyFile } from '../issuance-log/settings.ts';
 import {
   attestationRootPaths,
@@ -20,20 +19,14 @@ import { sharedSettings } from './shared-settings.ts';
 const ROUTE = { url: 'http://10.0.0.5:8081', ownAddress: '10.0.0.7' };
 const SECRET = 'q83vEjRWeJCrze8SNFZ4kKvN7xI0VniQq83vEjRWeJA';
 
-function configOf(text: string): Config {
-  const read = readConfig(text, 'test');
-  if (!read.ok) throw new Error(`${JSON.stringify(read.errors, undefined, 1)}\n${text}`);
-  return read.config;
-}
-
 /** The configuration that a joining node builds after a JSON transfer, parsed and as text. */
 function joined(text: string, ...others: readonly string[]): { config: Config; text: string } {
-  const shared = sharedSettings(configOf(text));
+  const shared = sharedSettings(parseConfig(text));
   const settings = JSON.parse(
     JSON.stringify({ ...shared, urls: [ROUTE.url, ...others] }),
   ) as JoinSettings;
   const written = joinedConfig(settings, ROUTE);
-  return { config: configOf(written), text: written };
+  return { config: parseConfig(written), text: written };
 }
 
 test('shared settings are transferred, and per-host ones are not', () => {
@@ -65,7 +58,7 @@ external_account_required = true
 [server.eab_keys]
 "a\\"=#" = "${SECRET}"
 `;
-  const before = configOf(text);
+  const before = parseConfig(text);
   const { config, text: written } = joined(text, 'http://10.0.0.6:8081');
   assert.equal(config.server, before.server);
   assert.equal(config.formerBaseUrls, before.formerBaseUrls);
@@ -142,22 +135,10 @@ trust_anchor_id = "32473.3"
   assert.not.match(text, '/srv');
 });
 
-/** A copy of a configuration in which a setting has the value `marker`, valid or not. */
-function marked(value: unknown, [key, ...rest]: readonly string[]): unknown {
-  if (key === undefined) return Array.isArray(value) ? ['marker'] : 'marker';
-  if (value instanceof Map)
-    return new Map([...value].map(([id, each]) => [id, marked(each, rest)]));
-  if (Array.isArray(value)) return value.map((each) => marked(each, rest));
-  const fields = value as Record<string, unknown>;
-  return { ...fields, [fieldName(key)]: marked(fields[fieldName(key)], rest) };
-}
-
 test('every shared setting arrives, as a value or as a file to copy', () => {
-  // jwks_file is an alternative to jwks_url.
-  const everything = exampleConfig(SCHEMA).replace(/^#(?! |jwks_file)/gm, '');
-  const config = configOf(everything.replace(/^("client-1" = ).*$/m, `$1"${SECRET}"`));
+  const config = fullConfig();
   const lost = settingNames(SCHEMA.keys, 'cluster').filter((name) => {
-    const shared = sharedSettings(marked(config, name.split('.')) as Config);
+    const shared = sharedSettings(marked(config, name));
     const text = joinedConfig({ ...shared, urls: [ROUTE.url] }, ROUTE);
     const files = attestationRootPaths(shared).flatMap(([, mappings]) => mappings);
     const file = files.find(({ there }) => there === resolve('marker'));

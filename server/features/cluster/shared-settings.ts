@@ -58,8 +58,6 @@ const HOST_SPECIFIC: ReadonlySet<FormatName> = new Set([
 
 export function sharedSettings(config: Config): SharedSettings {
   const { schema } = config;
-  const defaults = readConfig(schema, '[gossip]', 'defaults');
-  const usual = (defaults.ok ? defaults.config : {}) as unknown as Fields;
   const sharedKeys = settingNames(schema.keys, 'cluster').map((name) => name.split('.', 1)[0]);
   const shared = Object.entries(schema.keys).filter(([key]) => sharedKeys.includes(key));
   const fields = config as unknown as Fields;
@@ -67,7 +65,7 @@ export function sharedSettings(config: Config): SharedSettings {
     ...Object.fromEntries(clientAddresses(config)),
     // Always sent: clients must see the same URL on every node, even if the default changes.
     base_url: config.baseUrl,
-    ...section(Object.fromEntries(shared), fields, usual),
+    ...section(Object.fromEntries(shared), fields, defaultsFor(config)),
   } as JsonObject;
   for (const secret of config.externalSecrets) {
     if (sharedKeys.includes(String(secret.path[0]))) settings = withSource(settings, secret);
@@ -92,6 +90,17 @@ export function sharedSettings(config: Config): SharedSettings {
   );
   const files = { attestationRoots, jwksFiles, ...(logKey !== undefined && { logKey }) };
   return { settings, cas, hasOwnTls, ...files };
+}
+
+/** What the new node uses for a setting that is not sent. Some inherit from a setting that is. */
+function defaultsFor({ schema, server, gossip }: Config): Fields {
+  const read = readConfig(schema, '[gossip]', 'defaults');
+  if (!read.ok) return {};
+  return {
+    ...read.config,
+    ca: [{ ...read.config.ca[0], caaIdentities: server.caaIdentities }],
+    gossip: { ...read.config.gossip, clockSkewToleranceSecs: gossip?.tombstoneTtlSecs },
+  };
 }
 
 function section(keys: SettingTable, fields: Fields, usual: Fields): JsonObject {
