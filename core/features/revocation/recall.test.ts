@@ -148,4 +148,15 @@ test('a recall starts now, even if the last one of its name was ended in the fut
   assert.is(candidateOf(rig.record('certificate', serial), wallMs).recalledMs, wallMs);
 });
 
+test("a recall's explanation URL takes the place of the configured one", () => {
+  const rig = new Rig({ policy: { renewalExplanationUrl: 'https://ca.test/usual' } });
+  const client = Client.registered(rig);
+  const [recalled, other] = [issued(client, 'a.example.com'), issued(client, 'b.example.com')];
+  assert.is(administer(rig, recall([recalled])).status, 200);
+  assert.equal(
+    [recalled, other].map((serial) => renewalAdvice(rig, serial).url),
+    [URL, 'https://ca.test/usual'],
+  );
+});
+
 test.run();

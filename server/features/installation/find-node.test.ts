@@ -3,6 +3,7 @@
 import { realpathSync, rmSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { subsets } from '../../../core/testing/combinations.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { type Invocation, operatorPath } from '../../cli/command.ts';
 import { runCommand } from '../../cli/testing/command.ts';
@@ -158,6 +159,18 @@ test('a CA in the working directory takes precedence over one beside the config 
   await find('status --config other/akamu.toml');
   assert.is(process.cwd(), `${root}/home`);
   assert.match(stderr, 'warning: relative paths in other/akamu.toml lead to the CA in the current');
+});
+
+test("the config file is that of --config, or else of this directory, or else the service's", async () => {
+  put({ 'option.toml': '' });
+  for (const sources of subsets(['option.toml', 'akamu.toml'])) {
+    enter(`${root}/home`);
+    rmSync('akamu.toml', { force: true });
+    if (sources.includes('akamu.toml')) put({ 'akamu.toml': '' });
+    const line = sources.includes('option.toml') ? 'reload --config option.toml' : 'reload';
+    const found = (await find(line))!.values.get('config') ?? 'akamu.toml';
+    assert.is(found, sources[0] ?? config, `with ${sources}`);
+  }
 });
 
 test('serve does not look for the service', async () => {

@@ -15,6 +15,7 @@ import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { subsets } from '../../../core/testing/combinations.ts';
 import { describeError } from '../../../io/operator-error.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
@@ -59,7 +60,7 @@ function packageAt(directory: string, dependencies: object = {}): Record<string,
 
 /** Returns the output or the error. Programs whose command line matches `failing` fail. */
 async function install(
-  how: Partial<System> & { failing?: RegExp; force?: true } = {},
+  how: Partial<System> & { failing?: RegExp; force?: true; config?: string } = {},
 ): Promise<string> {
   const run: System['run'] = (...words) => {
     const line = words.join(' ').replaceAll(root, '');
@@ -77,7 +78,9 @@ async function install(
   const stderr = (text: string): void => {
     output += text;
   };
-  await installOn(system, new Map(how.force && [['force', true]]), {
+  const values = new Map<string, string | true>(how.force && [['force', true]]);
+  if (how.config !== undefined) values.set('config', how.config);
+  await installOn(system, values, {
     stderr,
     schema: async () => SCHEMA,
   } as Context).catch((error) => stderr(describeError(error)));
@@ -117,6 +120,17 @@ test('the node moves to the service, with its write-ahead log and its votes', as
     unit(),
     'ExecStart=/usr/bin/node --enable-source-maps --max-semi-space-size=16 /usr/lib/akamu/dist/server/main.js serve',
   );
+});
+
+test("the config file is that of --config, or else of this directory, or else the service's", async () => {
+  const files = ['option.toml', 'akamu.toml', `${root}/etc/akamu/akamu.toml`];
+  for (const present of subsets(files).slice(1)) {
+    for (const file of files) rmSync(file, { force: true });
+    // Each has its own mistake, so the error shows which one was read.
+    for (const file of present) put({ [file]: `unknown_${files.indexOf(file)} = true` });
+    const output = await install(present.includes('option.toml') ? { config: 'option.toml' } : {});
+    assert.match(output, `unknown_${files.indexOf(present[0]!)}`);
+  }
 });
 
 test('the originals and the old program are deleted only after the copies are synced', async () => {
