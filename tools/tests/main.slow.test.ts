@@ -37,13 +37,14 @@ test('each way for a file to fail is reported, and the other files still run', (
     'io/exit.test.ts': 'process.exit(0);',
     'io/hook.test.ts': `test.before(() => { throw new Error('no'); }); ${PASSING}`,
     'io/import.test.ts': `throw new Error('cannot load');`,
+    'io/leak.test.ts': `test('leaks', () => { setInterval(() => {}, 1000); throw new Error('no'); });`,
   };
   const { status, stdout } = runOn({ ...failing, 'io/z.test.ts': PASSING });
   assert.is(status, 1);
   assert.match(stdout, 'Error: cannot load');
   const commands = Object.keys(failing).map((file) => `  npm test -- ${file} --seed 1\n`);
   assert.match(stdout, `\nFailed; to run again:\n${commands.join('')}\n`);
-  assert.match(stdout, /\n1 passed, 5 failed, 0 skipped\n$/);
+  assert.match(stdout, /\n1 passed, 6 failed, 0 skipped\n$/);
 });
 
 test('the summary explains skips and counts slow files, which only test:all runs', () => {

@@ -18,13 +18,17 @@ configureGlobal({ seed, reporter: reportProperty, ...(runs !== undefined && { nu
 if (only !== undefined)
   register(`./only.js?${new URLSearchParams({ name: only })}`, import.meta.url);
 
+let hasFailed = false;
 for (const file of files) {
   if (listsLaws) await countCases();
   await run([{ name: file, file: resolve(compiledPath(file)) }]);
   UVU_QUEUE.length = 0;
+  hasFailed ||= Boolean(process.exitCode);
 }
 // The totals say whether tests failed. Any other exit code means that this process crashed.
 process.exitCode = 0;
+// A failed test may have left a connection or a thread open, which would keep this process alive.
+if (hasFailed) process.stdout.write('', () => process.exit());
 
 /** Makes each property test of the next file print a `law:` line, which main.ts collects. */
 async function countCases(): Promise<void> {

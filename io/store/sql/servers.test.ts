@@ -22,7 +22,7 @@ async function failureOf(promise: Promise<unknown>): Promise<StoreError> {
     () => undefined,
     (reason: unknown) => reason,
   );
-  assert.instance(error, StoreError);
+  assert.instance(error, StoreError, 'the request must fail with a StoreError');
   return error as StoreError;
 }
 
@@ -123,7 +123,9 @@ for (const host of [POSTGRES, MARIADB]) {
         // However slow the machine is, each round has acknowledged commits to lose.
         for (let i = 0; i < 2; i += 1) await store.commit(commitOf(++acknowledged));
         const killing = killAfter(database, 5 + 7 * round);
+        const endMs = performance.now() + 60_000;
         for (;;) {
+          assert.ok(performance.now() < endMs, 'a commit must fail once the connection is killed');
           const done = await store.commit(commitOf(acknowledged + 1)).then(
             () => true,
             () => false,
@@ -151,13 +153,11 @@ for (const host of [POSTGRES, MARIADB]) {
     test('an operator who locks a row too long stops the store, but loses nothing', async (database) => {
       const store = await database.open({ lockWaitSecs: 1 });
       await store.commit(commitOf(1));
-      const release = await database.hold();
-      const error = await failureOf(store.commit(commitOf(2)));
+      const error = await database.hold(() => failureOf(store.commit(commitOf(2))));
       assert.is(error.fault, 'failed');
       assert.match(error.message, 'end that transaction');
       assert.is((await failureOf(store.check())).fault, 'stopped');
       await store.close();
-      await release();
       const next = await database.open();
       assert.equal(await next.meta(), new Map([['seq', '1']]));
       await next.close();

@@ -351,9 +351,8 @@ testEachDriver('a WAL that grew during a long read shrinks afterwards', (file, d
     async (store) => {
       const reader = connectSqlite(file, 0, [driver]);
       reader.exec('BEGIN; SELECT count(*) FROM meta');
-      assert.ok((await peakWalBytes(store, file, metadataBatches())) > SMALL_WAL_BYTES);
-      reader.exec('COMMIT');
-      reader.close();
+      const peak = await peakWalBytes(store, file, metadataBatches()).finally(() => reader.close());
+      assert.ok(peak > SMALL_WAL_BYTES);
       for (const seq of [1, 2]) await store.commit(batchOf([sampleRecord('order', 'a', seq)]));
       assert.ok(statSync(`${file}-wal`).size < SMALL_WAL_BYTES);
     },

@@ -1,5 +1,6 @@
 // Fresh test databases on real servers, dropped after use. Environment variables locate the
 // servers. Without them, the tests are reported as skipped.
+// Invariant: no lock outlasts a test, so a test that fails ends with its assertion.
 
 import { randomBytes } from 'node:crypto';
 import { type Connection, createConnection } from 'mariadb';
@@ -20,8 +21,11 @@ export interface TestDatabase {
   open(options?: ServerOptions): Promise<Store>;
   /** Runs SQL as an operator would, in this database; rows as arrays. */
   sql(text: string): Promise<unknown[][]>;
-  /** Locks all metadata rows, like an operator's open transaction. Resolves to the unlock. */
-  hold(): Promise<() => Promise<void>>;
+  /**
+   * Locks all metadata rows while `work` runs, like an operator's open transaction. If `work` keeps
+   * waiting for that lock, it gets it in the end.
+   */
+  hold<T>(work: () => Promise<T>): Promise<T>;
   /**
    * Terminates the connection that holds the database lock, and takes the lock first. Holds it
    * while `work` runs its SQL.
@@ -31,6 +35,7 @@ export interface TestDatabase {
   kill(): Promise<number>;
   /** How many connections Akamu has to it. */
   connections(): Promise<number>;
+  /** Drops it. First ends any connection that a failed test has left with a lock. */
   dispose(): Promise<void>;
 }
 
@@ -78,6 +83,18 @@ function urlOf({ url, variable }: TestServer): string {
 }
 
 const LOCK_METADATA = 'DELETE FROM meta';
+const HOLD_LIMIT_MS = 20_000;
+
+async function holdDuring<T>(work: () => Promise<T>, unlock: () => Promise<void>): Promise<T> {
+  let unlocked: Promise<void> | undefined;
+  const timer = setTimeout(() => (unlocked = unlock()), HOLD_LIMIT_MS);
+  try {
+    return await work();
+  } finally {
+    clearTimeout(timer);
+    await (unlocked ?? unlock());
+  }
+}
 
 /** Must match the adapter. */
 const LOCK_CLASS = 0x414b414d;
@@ -129,10 +146,10 @@ async function createPostgres(base: string): Promise<TestDatabase> {
     server,
     sql,
     open: (options) => openPostgres(SCHEMA, server, options),
-    hold: async () => {
+    hold: async (work) => {
       const client = await connect();
       await client.query(`BEGIN; ${LOCK_METADATA}`);
-      return () => client.end();
+      return holdDuring(work, () => client.end());
     },
     seize: async (work) => {
       const client = await connect();
@@ -147,7 +164,10 @@ async function createPostgres(base: string): Promise<TestDatabase> {
     kill,
     connections: async () => Number((await sql(`SELECT count(*) ${mine}`))[0]![0]),
     dispose: async () => {
-      await sql(`DROP SCHEMA ${schema} CASCADE`);
+      await sql(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = current_user
+        AND pid IN (SELECT pid ${locks} UNION SELECT pid FROM pg_locks JOIN pg_class ON oid = relation
+          WHERE relnamespace = '${schema}'::regnamespace);
+        DROP SCHEMA ${schema} CASCADE`);
     },
   };
 }
@@ -197,11 +217,11 @@ async function createMariadb(base: string): Promise<TestDatabase> {
     server,
     sql: (text) => run(name, text),
     open: (options) => openMariadb(SCHEMA, server, options),
-    hold: async () => {
+    hold: async (work) => {
       const connection = await connect(name);
       await connection.query('BEGIN');
       await connection.query(LOCK_METADATA);
-      return () => connection.end();
+      return holdDuring(work, () => connection.end());
     },
     seize: async (work) => {
       const connection = await connect(name);
@@ -218,6 +238,8 @@ async function createMariadb(base: string): Promise<TestDatabase> {
     kill,
     connections: async () => (await others()).length,
     dispose: async () => {
+      // A connection may end by itself meanwhile.
+      for (const [id] of await others()) await run(root.database, `KILL ${id}`).catch(() => {});
       await run(root.database, `DROP DATABASE ${name}`);
     },
   };

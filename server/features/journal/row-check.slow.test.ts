@@ -127,7 +127,7 @@ for (const server of [POSTGRES, MARIADB]) {
         await database.dispose();
       }
     });
-  });
+  }).run();
 }
 
 test(
