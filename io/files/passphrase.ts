@@ -28,10 +28,11 @@ export function writeNewPassphrase(path: string): void {
   replaceFiles({ path, content: `${newPassphrase()}\n`, becomesPrivate: true });
 }
 
-export function requireLength(passphrase: string): void {
+/** `file` is undefined if the passphrase was typed. */
+export function requireLength(passphrase: string, file: string | undefined): void {
   if ([...passphrase.normalize('NFC').trim()].length >= MIN_PASSPHRASE_LENGTH) return;
   throw new OperatorError({
-    problem: 'the passphrase is too short to protect CA keys',
+    problem: `the passphrase${file ? ` in ${file}` : ''} is too short to protect CA keys`,
     fix: `use at least ${MIN_PASSPHRASE_LENGTH} characters, for example from`,
     command: 'openssl rand -base64 24',
   });

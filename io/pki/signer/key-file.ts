@@ -50,7 +50,8 @@ export function keyFileText(key: CaKey, access: KeyAccess): string {
       fix: SET_PASSWORD,
     });
   }
-  withSource(access, 'the new key', () => requireLength(password));
+  const file = access.password === undefined ? passwordFileOf(access) : undefined;
+  withSource(access, 'the new key', () => requireLength(password, file));
   return toPem(ENCRYPTED, encryptWithPassword(fromPem(key.toPem())[0]!.der, password));
 }
 

@@ -32,6 +32,7 @@ const COPY_WORKER = new URL('./sqlite-copy-worker.js', import.meta.url);
 const HEADER = { writeVersion: 18, applicationId: 68, length: 100 } as const;
 
 export interface Backup extends Source, Pick<Store, 'load'> {
+  readonly file: string;
   /** The encrypted files, if it has any. */
   readonly sealed: Uint8Array | undefined;
   readonly hasChecksum: boolean;
@@ -238,6 +239,7 @@ function backupIn(database: SqliteConnection, file: string): Backup {
   const sealed = valueIn(database, 'sealed_files');
   const createdMs = valueIn(database, 'backup_info');
   return {
+    file,
     sealed: sealed === undefined ? undefined : Buffer.from(String(sealed), 'base64'),
     createdMs: createdMs === undefined ? undefined : Number(createdMs),
     hasChecksum: hasChecksum(file),

@@ -13,6 +13,7 @@ import { certificatesOnly } from '../../../io/pki/credentials.ts';
 import { seal, unseal } from '../../../io/pki/crypto/sealing.ts';
 import { encryptedKeyText } from '../../../io/pki/signer/key-file.ts';
 import { isTokenUri } from '../../../io/pki/signer/token-uri.ts';
+import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
 import type { Config } from '../../config/config.ts';
 import { fileSettings, isCertificateFile } from '../../config/file-settings.ts';
 import type { LoadedConfig } from '../../config/load.ts';
@@ -50,6 +51,8 @@ export interface SavedFiles extends Installation {
   /** By name, with one character for each byte. */
   readonly contents: ReadonlyMap<string, string>;
 }
+
+export type Passphrase = { readonly text: string; readonly file: string };
 
 interface NodeFile {
   /** Its name in the backup. Unless that contains the path, the file can be restored elsewhere. */
@@ -108,13 +111,13 @@ export function sealFiles(
   return Buffer.concat([salt, box]);
 }
 
-export function unsealFiles(sealed: Uint8Array | undefined, passphrase: string): SavedFiles {
-  if (sealed === undefined) throw new OperatorError('this backup contains no CA files');
-  const key = keyOf(passphrase, sealed.subarray(0, SALT_BYTES));
+export function unsealFiles({ file, sealed }: Backup, passphrase: Passphrase): SavedFiles {
+  if (sealed === undefined) throw new OperatorError(`${file} contains no CA files`);
+  const key = keyOf(passphrase.text, sealed.subarray(0, SALT_BYTES));
   const content = unseal(key, CONTEXT, sealed.subarray(SALT_BYTES));
   if (content === undefined)
     throw new OperatorError({
-      problem: 'wrong passphrase for this backup',
+      problem: `${passphrase.file} has the wrong passphrase for ${file}`,
       fix: 'use the one given to akamu backup --ca-files',
     });
   const contents = new Map<string, string>(JSON.parse(Buffer.from(content).toString()));

@@ -25,7 +25,7 @@ import { isCredential, type System, servicePaths } from '../installation/systemd
 import { logRestoreWarnings } from '../issuance-log/files.ts';
 import { type JournalPreview, previewStart } from '../journal/preview.ts';
 import { checkKeys } from './keys.ts';
-import { missingFiles, type SavedFiles, unsealFiles } from './node-files.ts';
+import { missingFiles, type SavedFiles } from './node-files.ts';
 import { type BackupSource, readSource } from './source.ts';
 
 /** The config file that says where everything goes. */
@@ -58,7 +58,8 @@ export interface RestorePlan extends JournalPreview {
 interface PlanOptions {
   readonly system: System;
   readonly schema: Schema;
-  readonly passphrase: string | undefined;
+  /** Undefined without --ca-files. */
+  readonly saved: SavedFiles | undefined;
   readonly configFile: string | undefined;
   readonly isForced: boolean;
 }
@@ -67,14 +68,12 @@ const COUNT_UNEXPIRED = `${COUNT_RECORDS} WHERE kind = 'certificate' AND owner <
 
 /** Rejects with an OperatorError if the backup does not fit this host. */
 export async function planRestore(backup: Backup, options: PlanOptions): Promise<RestorePlan> {
-  const { system, schema, passphrase, configFile } = options;
-  const saved: SavedFiles =
-    passphrase === undefined ? { contents: new Map() } : unsealFiles(backup.sealed, passphrase);
+  const { system, schema, saved = { contents: new Map() }, configFile } = options;
   const target = chooseTarget(system, schema, saved, configFile);
   const directory = target.needsService ? servicePaths(system).state : process.cwd();
   return inDirectory(directory, async () => {
     const config = readTarget(schema, target, 'none');
-    if (passphrase !== undefined) requirePasswords(config, directory);
+    if (options.saved !== undefined) requirePasswords(config, directory);
     const files = missingFiles(config, saved);
     const warnings = [
       ...configWarnings(config, target, saved),
@@ -83,7 +82,7 @@ export async function planRestore(backup: Backup, options: PlanOptions): Promise
     ];
     if (!backup.hasChecksum)
       warnings.push('this backup has no checksum, so damage may go unnoticed');
-    if (target.file === undefined && backup.sealed !== undefined && passphrase === undefined) {
+    if (target.file === undefined && backup.sealed !== undefined && options.saved === undefined) {
       warnings.push({
         problem: "the backup also has the node's files",
         fix: 'to restore them, repeat this with --ca-files and --force',

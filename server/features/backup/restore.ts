@@ -68,6 +68,7 @@ import {
   missingCredentials,
   missingFiles,
   type SavedFiles,
+  unsealFiles,
 } from './node-files.ts';
 import { planRestore, type RestorePlan, readTarget, type Target } from './restore-plan.ts';
 import { resolvePermissions } from './saved-permissions.ts';
@@ -86,35 +87,33 @@ const QUESTION = 'Restore this backup anyway? Type yes to confirm: ';
 
 export async function restoreBackup(values: OptionValues, context: Context): Promise<ExitCode> {
   requireLocalNode(values, context);
-  const options = {
-    system: thisSystem(),
-    schema: await context.schema(),
-    passphrase: passphraseOption(values, context),
-    configFile: textOption(values, 'config'),
-    isForced: values.has('force'),
-  };
-  const file = textOption(values, 'FILE')!;
-  return readBackup(file, async (backup) => {
-    const plan = await planRestore(backup, options);
+  const system = thisSystem();
+  const schema = await context.schema();
+  const configFile = textOption(values, 'config');
+  const isForced = values.has('force');
+  const passphrase = passphraseOption(values, context);
+  return readBackup(textOption(values, 'FILE')!, async (backup) => {
+    const saved = passphrase && unsealFiles(backup, passphrase);
+    const plan = await planRestore(backup, { system, schema, saved, configFile, isForced });
     if (values.has('dry-run')) {
-      announce(plan, file, context);
+      announce(plan, context);
       showPlan(plan, values, context);
       return EXIT.ok;
     }
     // A blocked restore goes straight to its refusal, unless it resumes an interrupted one.
-    const risks = plan.isBlocked ? [] : announce(plan, file, context);
+    const risks = plan.isBlocked ? [] : announce(plan, context);
     const mustAsk = risks.length > 0 && context.prompt !== undefined;
     if (mustAsk && !(await confirm(values, context, QUESTION, 'nothing was restored'))) {
       return EXIT.failure;
     }
-    await applyPlan(options.system, plan, values, context);
+    await applyPlan(system, plan, values, context);
     return EXIT.ok;
   });
 }
 
 /** Describes the backup and what it is missing. Returns the risks that need a confirmation. */
-function announce(plan: RestorePlan, file: string, context: Context): readonly Explained[] {
-  note(context, describeBackup(plan, file));
+function announce(plan: RestorePlan, context: Context): readonly Explained[] {
+  note(context, describeBackup(plan));
   const risks = describeRisks(plan);
   for (const risk of risks) warn(context, risk);
   if (plan.isJournalMissing || plan.isJournalOutdated) warn(context, describeMissingJournal(plan));
@@ -122,10 +121,8 @@ function announce(plan: RestorePlan, file: string, context: Context): readonly E
   return risks;
 }
 
-function describeBackup(
-  { backup: { createdMs }, source, reapplied = [] }: RestorePlan,
-  file: string,
-): string {
+function describeBackup({ backup, source, reapplied = [] }: RestorePlan): string {
+  const { file, createdMs } = backup;
   const date =
     createdMs === undefined
       ? `the backup has no date; its file was last written on ${formatSecond(statSync(file).mtimeMs)}`

@@ -83,7 +83,7 @@ export function plannedConstraints(ca: CaConfig): readonly NameConstraints[] {
 
 function checkNewPassword(ca: CaConfig): void {
   const file = passwordFileOf(ca);
-  if (file !== undefined) requireLength(readPassword(file));
+  if (file !== undefined) requireLength(readPassword(file), file);
   else if (ca.requireEncryptedKey)
     throw new FileError(ca.keyFile, 'needs a password', SET_PASSWORD, 'ENOKEY');
 }

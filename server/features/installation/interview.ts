@@ -132,7 +132,7 @@ export async function interview(
 /** Checks the password in a file, or generates one. systemd provides its credentials itself. */
 export function providePassword(file: string, context: Context): void {
   if (existsSync(file)) {
-    requireLength(readPassphraseFile(file, context));
+    requireLength(readPassphraseFile(file, context), file);
     return;
   }
   if (isCredential(file)) return;

@@ -61,7 +61,7 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
   const content = invitationContent(loaded);
   const passphraseFile = textOption(values, 'passphrase-file');
   const passphrase = passphraseFile ? readPassphrase(passphraseFile) : newPassphrase();
-  requireLength(passphrase);
+  requireLength(passphrase, passphraseFile);
   const urls = await urlsOf(localServer(loaded, context));
   const bundle = sealBundle({ expiresMs, urls, ...content }, passphrase);
   if (bundle.length > MAX_FILE_BYTES) {
