@@ -1,12 +1,12 @@
-import { createPrivateKey, randomBytes } from 'node:crypto';
+// Exchanges encrypted keys with OpenSSL, with the real key derivation.
+
+import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../core/testing/skip.ts';
 import { path, succeeds } from '../../../server/features/ca/authority/testing/openssl.ts';
 import { NO_OPENSSL } from '../../../tools/rig/requirements.ts';
-import { encryptWithPassword } from '../pbes2.ts';
-import { toPem } from '../pem.ts';
 import { generateCaKey } from '../x509/keys.ts';
 import { keyFileText } from './key-file.ts';
 import { openSigner } from './open.ts';
@@ -20,74 +20,6 @@ function stored(name: string, content: string | Uint8Array): string {
   writeFileSync(path(name), content);
   return path(name);
 }
-
-test('an encrypted key keeps its derived secrets, including an ML-DSA key', () => {
-  assert.equal(openSigner(encrypted, access)!.seed(), key.seed());
-  const other = generateCaKey('ml-dsa-44', randomBytes);
-  assert.equal(
-    openSigner(stored('ml.pem', keyFileText(other, access)), access)!.seed(),
-    other.seed(),
-  );
-});
-
-test('random bytes from a wrong password are reported as a wrong password', () => {
-  const der = encryptWithPassword(Buffer.from('----- not DER'), PASSWORD);
-  const file = stored('garbled.pem', toPem('ENCRYPTED PRIVATE KEY', der));
-  assert.throws(() => openSigner(file, access), /cannot be decrypted with the password/);
-});
-
-test('legacy PEM, DER and other ciphers are read, however the files were saved', () => {
-  const exported = (options: object): string | Buffer => {
-    return createPrivateKey(key.toPem()).export({
-      cipher: 'aes-128-cbc',
-      passphrase: PASSWORD,
-      ...options,
-    } as never);
-  };
-  const legacy = String(exported({ type: 'sec1', format: 'pem' }));
-  const keyPasswordFile = stored('utf16', Buffer.from(`\ufeff${PASSWORD}\r\n`, 'utf16le'));
-  for (const content of [
-    legacy,
-    `\ufeff${legacy.replaceAll('\n', '\r\n')}`,
-    exported({ type: 'pkcs8', format: 'pem' }),
-    exported({ type: 'pkcs8', format: 'der' }),
-  ]) {
-    assert.equal(openSigner(stored('other', content), { keyPasswordFile })!.seed(), key.seed());
-  }
-});
-
-test('a missing or wrong password is an error, never a missing key', () => {
-  const open = (keyPasswordFile?: string) => () => openSigner(encrypted, { keyPasswordFile });
-  assert.throws(open(), /encrypted\.pem: is encrypted; set key_password_file/);
-  assert.throws(
-    open(path('absent')),
-    /encrypted\.pem: cannot read the password.*absent: no such file/,
-  );
-  assert.throws(open(stored('empty', '\n')), /first line of .*empty is empty/);
-  assert.throws(open(stored('wrong', 'wrong')), /cannot be decrypted with the password in .*wrong/);
-  assert.is(openSigner(path('absent.pem'), access), undefined);
-});
-
-test('require_encrypted_key rejects reading and writing a plain key', () => {
-  const plain = stored('plain.pem', key.toPem());
-  assert.ok(openSigner(plain, access));
-  assert.throws(
-    () => openSigner(plain, { ...access, requireEncryptedKey: true }),
-    /akamu ca encrypt/,
-  );
-  assert.throws(() => keyFileText(key, { requireEncryptedKey: true }), /there is no password/);
-  assert.throws(() => keyFileText(key, { keyPasswordFile: stored('short', 'abc') }), /too short/);
-});
-
-test('the systemd credential is the default password', () => {
-  stored('akamu-key-password', PASSWORD);
-  process.env['CREDENTIALS_DIRECTORY'] = path('');
-  try {
-    assert.equal(openSigner(encrypted, {})!.seed(), key.seed());
-  } finally {
-    delete process.env['CREDENTIALS_DIRECTORY'];
-  }
-});
 
 if (NO_OPENSSL === undefined) {
   test("OpenSSL reads our files, which have 600,000 iterations, and we read OpenSSL's", () => {

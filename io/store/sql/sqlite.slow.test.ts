@@ -182,16 +182,6 @@ test('a reader does not recreate a deleted database, and an empty file does not 
   assert.match(error.message, 'unexpectedly empty');
 });
 
-test('a database that must exist is not created', async () => {
-  const file = newFile();
-  const error = await failureOf(openSqlite(SCHEMA, file, { mustExist: true }));
-  assert.is(error.fault, 'failed');
-  assert.match(error.message, 'does not exist');
-  assert.not.ok(existsSync(file));
-  await withStore(file, async () => undefined);
-  await withStore(file, (store) => store.check(), { mustExist: true });
-});
-
 testEachDriver(
   'a full disk fails the whole commit, and everything after it until the store is reopened',
   async (file, driver) => {

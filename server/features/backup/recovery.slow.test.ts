@@ -3,31 +3,17 @@
 
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import {
-  appendFileSync,
-  lstatSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  truncateSync,
-  utimesSync,
-  writeFileSync,
-} from 'node:fs';
+import { readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { copySqlite } from '../../../io/store/sql/sqlite-backup.ts';
-import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { AkamuProcess } from '../../../tools/rig/akamu-process.ts';
 import { runCommand } from '../../cli/testing/command.ts';
-import { createCas, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
+import { enter, filesIn } from '../../cli/testing/node-directory.ts';
 
 const WITH_KEYS = '--ca-files ../passphrase';
 const home = process.cwd();
@@ -69,66 +55,6 @@ test.before.each(() => process.chdir(node.directory));
 test.after(async () => {
   await node.kill();
   process.chdir(home);
-});
-
-test('a backup without the right key fails, and keeps the earlier one', async () => {
-  const before = readFileSync('../night');
-  const nightly = `backup ../night ${WITH_KEYS} --force`;
-  renameSync('ca/key.pem', 'key');
-  assert.match(await akamu(nightly, 1), /lacks \S+key\.pem/);
-  writeFileSync('ca/key.pem', readFileSync('ca/root-key.pem'));
-  assert.match(await akamu(nightly, 1), 'matches the key');
-  renameSync('key', 'ca/key.pem');
-  assert.ok(before.equals(readFileSync('../night')));
-});
-
-test('a backup replaces only a backup of this CA, and does so behind a link', async () => {
-  for (const file of ['akamu.db', 'akamu.db.lock', 'ca/key.pem', 'akamu.toml']) {
-    assert.match(await akamu(`backup ${file} --force`, 1), /own files|not a backup/);
-  }
-  symlinkSync('target', 'link');
-  assert.match(await akamu('backup link --force', 1), 'link to a missing file');
-  writeFileSync('target', '');
-  await akamu('backup link --force');
-  rmSync('target');
-  await copySqlite('../night', 'target');
-  assert.match(await akamu('restore target --dry-run'), 'has no checksum');
-  assert.match(await akamu('backup link --force'), 'the replaced backup had the CA keys');
-  assert.ok(lstatSync('link').isSymbolicLink());
-  assert.match(await akamu('restore target --dry-run'), 'is intact');
-  const other = connectSqlite('target');
-  other.exec("UPDATE meta SET value = 'other' WHERE key = 'ca/default'");
-  other.close();
-  assert.match(await akamu('backup link --force', 1), 'the backup of a different CA');
-  truncateSync('target', 1000);
-  assert.match(await akamu('backup link --force', 1), 'cannot read the earlier backup');
-});
-
-test('a dry run, a flipped bit and the backup of another CA change nothing', async () => {
-  enter(join(root, 'other'), { 'akamu.toml': '' });
-  assert.match(await akamu(`restore ../night ${WITH_KEYS} --dry-run`), 'would restore data/ca/key');
-  const good = readFileSync('../night');
-  for (const offset of [20, good.indexOf(serial), good.length - 80, good.length - 2]) {
-    writeFileSync('../bad', good.with(offset, good[offset]! ^ 1));
-    assert.match(await akamu('restore ../bad', 1), 'wrong checksum');
-  }
-  assert.equal(readdirSync('.'), ['akamu.toml']);
-  createCas();
-  const before = filesIn('.');
-  assert.match(await akamu('restore ../night --force', 1), 'belongs to a different CA');
-  assert.equal(filesIn('.'), before);
-});
-
-test('a wrong key password is refused before anything is restored', async () => {
-  const config = '[[ca]]\nkey_password_file = "../password"\n';
-  enter(join(root, 'encrypted'), { 'akamu.toml': config, '../password': 'the right password' });
-  appendFileSync('akamu.toml', `[admin]\nlisten_addr = "unix:${root}/none.sock"\n`);
-  await akamu(`restore ../night ${WITH_KEYS}`);
-  await akamu(`backup ../encrypted.backup ${WITH_KEYS}`);
-  enter(join(root, 'empty'));
-  put({ '../password': 'the wrong password' });
-  assert.match(await akamu(`restore ../encrypted.backup ${WITH_KEYS}`, 1), 'cannot be decrypted');
-  assert.equal(readdirSync('.'), []);
 });
 
 async function restore(backup: string): Promise<string> {

@@ -1,110 +1,23 @@
 // What a node starts with after its CA files have changed: the cluster secret, the previous
 // intermediate, and a revocation.
 
-import { randomBytes } from 'node:crypto';
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { activeIssuer } from '../../../core/features/ca/rollover.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
-import { SCHEMA } from '../../../core/modules.ts';
-import { createLog } from '../../../io/log.ts';
-import { tempDir } from '../../../io/testing/temp-dir.ts';
-import { openStore } from '../../node/store.ts';
-import { ServerNode } from '../../serve/node.ts';
-import { readConfig } from '../../testing/config.ts';
+import type { ServerNode } from '../../serve/node.ts';
 import type { LaterFile } from '../ca/authority/files/create.ts';
 import { renewalFiles, rootListFile } from '../ca/authority/testing/ceremony.ts';
 import { openCa } from '../ca/authority/testing/open-ca.ts';
-import { plainConfig } from '../ca/plain-config.ts';
 import { readStoredCas } from '../ca/stored.ts';
 import { identitySource } from '../own-tls/server-identity.ts';
-
-const directory = tempDir();
-
-/** A node's folder. `ca` holds the files of its CA. */
-class Host {
-  readonly path: (file: string) => string;
-  readonly lines: string[] = [];
-  cas = [['default', 'ca']];
-  server = '';
-  /** More settings of the last CA. */
-  ca = '';
-
-  constructor(name: string) {
-    this.path = (file) => join(directory, name, file);
-  }
-
-  /** Starts the node, and stops it after `use`. The first of `cas` is the default. */
-  async run<T>(use: (node: ServerNode) => T | Promise<T>): Promise<T> {
-    const cas = this.cas.map(([id, folder], at) => {
-      return `[[ca]]\nid = "${id}"\nis_default = ${at === 0}
-key_file = "${this.path(`${folder}/key.pem`)}"\ncert_file = "${this.path(`${folder}/cert.pem`)}"`;
-    });
-    const text = `[database]\nurl = "sqlite://${this.path('akamu.db')}"
-[server]\n${this.server}\n[gossip]\n${cas.join('\n')}\n${this.ca}`;
-    const read = readConfig(text, 'test');
-    assert.ok(read.ok);
-    const write = (line: string): unknown => this.lines.push(line);
-    const log = createLog({
-      level: 'info',
-      format: 'text',
-      timestamps: false,
-      now: Date.now,
-      write,
-    });
-    const store = await openStore(SCHEMA, read.config.database, { mustExist: false });
-    const loaded = { ...read, file: undefined, text: '' };
-    const options = { loaded, readConfig: () => loaded, store, log };
-    let node: ServerNode | undefined;
-    try {
-      node = await ServerNode.open(options);
-      await node.start();
-      await node.shareCopies();
-      return await use(node);
-    } finally {
-      await node?.close();
-      await store.close().catch(() => {});
-    }
-  }
-
-  fingerprint(): Promise<string> {
-    return this.run((node) => node.secret.current.fingerprint);
-  }
-
-  async refuses(pattern: RegExp): Promise<void> {
-    assert.match(await this.fingerprint().catch((error: Error) => error.message), pattern);
-  }
-
-  copy(other: Host, ...files: readonly string[]): void {
-    for (const file of files) cpSync(other.path(`ca/${file}.pem`), this.path(`ca/${file}.pem`));
-  }
-
-  remove(...files: readonly string[]): void {
-    for (const file of files) rmSync(this.path(file));
-  }
-}
-
-function caContext(later: readonly LaterFile[] = []) {
-  return { nowMs: Date.now(), random: randomBytes, later };
-}
-
-function settingsOf({ config }: ServerNode) {
-  return plainConfig(config, config.ca[0]!);
-}
+import { caContext, Host, replaceFiles, settingsOf } from './testing/secret-host.ts';
 
 async function publish({ engine }: ServerNode, files: readonly LaterFile[]): Promise<void> {
   const view = engine.operator();
   assert.ok(view !== 'stopped');
   for (const file of files) await view.command({ kind: 'add-ca-file', ca: 'default', ...file });
-}
-
-/** Overwrites the CA's files with a new intermediate under the same root. */
-async function replaceFiles(host: Host): Promise<void> {
-  const settings = await host.run(settingsOf);
-  host.remove('ca/key.pem', 'ca/cert.pem');
-  openCa(settings, caContext());
 }
 
 function keyIdsOf({ policy }: ServerNode): Record<string, string> {
@@ -156,25 +69,6 @@ test('replaced files keep the secret and the first key, even on a node that is a
   assert.equal(await added.run(keyIdsOf), after);
 });
 
-test('replaced files are refused if keys must not be replicated', async () => {
-  const host = new Host('forbidden');
-  host.server = 'forbid_key_replication = true';
-  await replaceFiles(host);
-  await host.refuses(/forbid_key_replication is set.*next_key_files/);
-});
-
-test("replaced files are refused if another CA's plain key would open the new one", async () => {
-  const host = new Host('weaker');
-  host.cas.push(['prod', 'prod']);
-  const settings = await host.run(({ config }) => plainConfig(config, config.ca[1]!));
-  const keyPasswordFile = host.path('password');
-  writeFileSync(keyPasswordFile, 'a password of this CA');
-  host.ca = `key_password_file = "${keyPasswordFile}"`;
-  host.remove('prod/key.pem', 'prod/cert.pem');
-  openCa({ ...settings, keyPasswordFile }, caContext());
-  await host.refuses(/has a new key, and .* unencrypted key of CA default/);
-});
-
 test('files that are replaced during an upgrade get a warning', async () => {
   const host = new Host('upgraded');
   const settings = await host.run(async (node) => {
@@ -186,37 +80,6 @@ test('files that are replaced during an upgrade get a warning', async () => {
   openCa(settings, caContext());
   await host.refuses(/encrypted with a different cluster secret/);
   assert.match(host.lines.join(), 'WARN ca: the CA has a new key');
-});
-
-test('without the secret, replaced files are refused with a remedy', async () => {
-  const host = new Host('lost');
-  await replaceFiles(host);
-  host.remove('ca/cluster-secret.pem');
-  await host.refuses(/cluster secret is missing; put the previous files back/);
-});
-
-test("a database refuses another secret, and a deleted CA's secret is not reused", async () => {
-  const [first, second] = [new Host('first'), new Host('second')];
-  const secret = await first.fingerprint();
-  assert.is.not(await second.fingerprint(), secret);
-  second.copy(first, 'key', 'cert', 'root');
-  second.remove('akamu.db');
-  assert.is(await second.fingerprint(), secret);
-  assert.match(second.lines.join(), 'belonged to a different CA');
-
-  const file = first.path('ca/cluster-secret.pem');
-  await first.run(async (node) => {
-    node.secret.save(node.secret.current.rotate(randomBytes(32)));
-    await node.secret.remember(node.store, node.log);
-  });
-  const rotated = readFileSync(file, 'utf8');
-  first.copy(second, 'cluster-secret');
-  await first.refuses(/was used with a cluster secret that is not in .*cluster-secret.pem/);
-  writeFileSync(file, rotated.slice(0, 99));
-  await first.refuses(/is damaged/);
-  writeFileSync(file, Buffer.from(`\uFEFF${rotated.replaceAll('\n', '\r\n')}`, 'utf16le'));
-  assert.is(await first.run((node) => node.secret.current.generation), 1);
-  assert.not(existsSync(`${file}.new`));
 });
 
 test('a revoked key signs nothing and is not certified again, whatever becomes of its file', async () => {

@@ -1,14 +1,7 @@
 // Which journals a server in this process replays, holds or misses: after changes of its hostname,
 // after rehearsals, and when it joins with an empty database.
 
-import {
-  copyFileSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { join } from 'node:path';
@@ -134,31 +127,6 @@ test(
 );
 
 test(
-  "a restore holds the journal of a test restore, and replays only production's",
-  onHost(async (start, host) => {
-    const first = await start('a');
-    const [revoked, valid] = [await issue(first), await issue(first)];
-    await host.backUp();
-    await revoke(first, revoked!);
-    await first.close();
-    copyFileSync(`${host.database}.backup`, `${host.database}.copy`);
-    const copy = await start('a', { databaseUrl: `sqlite://${host.database}.copy` });
-    await revoke(copy, valid!);
-    await copy.close();
-    host.restore();
-    const restored = await start('a');
-    assert.equal(await crlOf(restored), [revoked]);
-    assert.match(await held(restored), new RegExp(`holds 1 revocation.*${valid}`, 's'));
-    await post(restored, '/admin/journal/held/discard');
-    assert.is((await findings(restored, 'data-loss')).length, 1, 'the real loss must stay');
-    await restored.close();
-    host.restore();
-    const again = await start('a');
-    assert.equal([await crlOf(again), await held(again)], [[revoked], '']);
-  }),
-);
-
-test(
   'a host that has rehearsed joins without changing the cluster, however often it restarts',
   onHost(async (start, host) => {
     const { url, startProduction } = await afterRehearsal(start, host);
@@ -241,19 +209,6 @@ test(
     await Promise.all([rebuilt.close(), b.close()]);
     host.restore();
     assert.equal(await crlOf(await start('a', { gossip })), [serial]);
-  }),
-);
-
-test(
-  'a journal that was held for an empty database is replayed into its own backup',
-  onHost(async (start, host) => {
-    const serial = await withLaterRevocation(start, host);
-    rmSync(host.database);
-    const gossip = { existingCluster: true };
-    await (await start('a', { gossip, waitUntilReady: false })).close();
-    host.restore();
-    const restored = await start('a', { gossip });
-    assert.equal([await crlOf(restored), await held(restored)], [[serial], '']);
   }),
 );
 

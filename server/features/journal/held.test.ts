@@ -1,29 +1,57 @@
-// Comparisons of held journals run one at a time. The commands' tests check their results.
+// Which journals a start holds instead of replaying them. ancestry.slow.test.ts has the clusters.
 
+import { copyFileSync, rmSync } from 'node:fs';
 import { test } from 'uvu';
-import { keyText } from '../../../core/crdt/record.ts';
-import { done } from '../../../core/runtime/result.ts';
-import { assertRunsAgain } from '../../../io/testing/budget.ts';
-import { withStub } from '../../../io/testing/builtin-stub.ts';
-import type { OperatorSide } from '../../node/engine.ts';
-import { type HeldJournal, HeldJournals, type Holder } from './held.ts';
+import * as assert from 'uvu/assert';
+import type { Member } from '../../testing/member.ts';
+import {
+  crlOf,
+  findings,
+  issue,
+  onHost,
+  post,
+  revoke,
+  withLaterRevocation,
+} from './testing/host.ts';
 
-const ENTRY = { kind: 'certificate', id: '01', fields: {} };
+const held = async (member: Member) => (await findings(member, 'journal-held')).join();
 
-test('after any failures, held journals are compared again, and only once at a time', () =>
-  // The clock stands still, because a slow comparison pauses the next.
-  withStub(
-    performance,
-    'now',
-    () => 0,
-    () =>
-      assertRunsAgain((hold) => {
-        const held = new HeldJournals({ hasWrites: async () => false } as unknown as Holder);
-        held.replace([{ entries: [ENTRY] } as unknown as HeldJournal]);
-        const found = done({ dormant: [], withdrawals: [{ entry: keyText(ENTRY) }] });
-        const node = { command: () => hold().then(() => found) } as unknown as OperatorSide;
-        return () => held.refresh(node);
-      }),
-  ));
+test(
+  "a restore holds the journal of a test restore, and replays only production's",
+  onHost(async (start, host) => {
+    const first = await start('a');
+    const [revoked, valid] = [await issue(first), await issue(first)];
+    await host.backUp();
+    await revoke(first, revoked!);
+    await first.close();
+    copyFileSync(`${host.database}.backup`, `${host.database}.copy`);
+    const copy = await start('a', { databaseUrl: `sqlite://${host.database}.copy` });
+    await revoke(copy, valid!);
+    await copy.close();
+    host.restore();
+    const restored = await start('a');
+    assert.equal(await crlOf(restored), [revoked]);
+    assert.match(await held(restored), new RegExp(`holds 1 revocation.*${valid}`, 's'));
+    await post(restored, '/admin/journal/held/discard');
+    assert.is((await findings(restored, 'data-loss')).length, 1, 'the real loss must stay');
+    await restored.close();
+    host.restore();
+    const again = await start('a');
+    assert.equal([await crlOf(again), await held(again)], [[revoked], '']);
+  }),
+);
+
+test(
+  'a journal that was held for an empty database is replayed into its own backup',
+  onHost(async (start, host) => {
+    const serial = await withLaterRevocation(start, host);
+    rmSync(host.database);
+    const gossip = { existingCluster: true };
+    await (await start('a', { gossip, waitUntilReady: false })).close();
+    host.restore();
+    const restored = await start('a', { gossip });
+    assert.equal([await crlOf(restored), await held(restored)], [[serial], '']);
+  }),
+);
 
 test.run();

@@ -1,4 +1,4 @@
-// A server in this process whose database loses or reverts single rows, while its stamps stay.
+// Lost rows with a large journal, on database servers, in a cluster and together with a restore.
 
 import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,15 +6,18 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
 import { until } from '../../../tools/rig/until.ts';
-import { AcmeClient } from '../../testing/acme-client.ts';
 import type { Member } from '../../testing/member.ts';
 import { withMembers } from '../../testing/members.ts';
 import { MAX_BYTES_AT_START } from './row-check.ts';
-import { crlOf, issue, onHost, post, revoke, withLaterRevocation } from './testing/host.ts';
-
-const KEEP = 'CREATE TABLE kept AS SELECT * FROM records';
-const lose = (kind: string) => `DELETE FROM records WHERE kind = '${kind}'`;
-const revert = (kind: string) => `REPLACE INTO records SELECT * FROM kept WHERE kind = '${kind}'`;
+import { issue, onHost, post, revoke, withLaterRevocation } from './testing/host.ts';
+import {
+  assertHealthy,
+  assertRevoked,
+  KEEP,
+  lose,
+  problems,
+  repairWhileRunning,
+} from './testing/rows.ts';
 
 async function issueRevoked(member: Member): Promise<string> {
   const serial = await issue(member);
@@ -26,64 +29,6 @@ function coreOf(member: Member) {
   const view = member.engine.operator();
   assert.ok(view !== 'stopped');
   return view;
-}
-
-async function assertRevoked(member: Member, serial: string): Promise<void> {
-  assert.equal(await crlOf(member), [serial]);
-}
-
-async function statusWith(member: Member, token?: string): Promise<number> {
-  const headers = token === undefined ? {} : { Authorization: `Bearer ${token}` };
-  return (await fetch(`${member.url}/admin/config`, { headers })).status;
-}
-
-/** Waits for the scrub. */
-async function problems({ engine, health }: Member): Promise<string> {
-  await until(
-    () => engine.running?.node.context.replica.scrub === null,
-    () => 'the scrub never ended',
-  );
-  await health.refresh();
-  const found = health.findings.filter(({ code }) => ['data-loss', 'task-failing'].includes(code));
-  return found.flatMap(({ message, details = [] }) => [message, ...details]).join('\n');
-}
-
-async function assertHealthy(member: Member): Promise<void> {
-  await member.checkRows();
-  assert.is(await problems(member), '');
-  assert.not.match(member.lines.join('\n'), /missing or corrupted|restarting/);
-}
-
-async function repairWhileRunning(member: Member): Promise<void> {
-  await member.checkRows();
-  await member.logged(/recovered/);
-  await member.ready();
-}
-
-for (const [how, damage] of Object.entries({ lost: lose, reverted: revert })) {
-  for (const isRunning of [false, true]) {
-    test(
-      `a revocation stays in force if its row is ${how} on a ${isRunning ? 'running' : 'stopped'} node`,
-      onHost(async (start, host) => {
-        let member = await start('a');
-        const serial = await issue(member);
-        host.sql(KEEP);
-        await revoke(member, serial);
-        if (!isRunning) await member.close();
-        host.sql(damage('certificate'));
-        if (isRunning) {
-          // The node caches a CRL without the entry.
-          await (await fetch(`${member.acmeUrl}/ca/crl`)).arrayBuffer();
-          await repairWhileRunning(member);
-        } else member = await start('a');
-        await assertRevoked(member, serial);
-        assert.match(await problems(member), /lost some rows\n.*journal: 1 revocation/);
-        await post(member, '/admin/data-loss/accept');
-        await member.close();
-        await assertHealthy(await start('a'));
-      }),
-    );
-  }
 }
 
 test(
@@ -158,41 +103,6 @@ test(
 );
 
 test(
-  'a reverted account stays deactivated, and a replaced token stays invalid',
-  onHost(async (start, host) => {
-    const member = await start('a');
-    const client = new AcmeClient();
-    await client.register(member);
-    const created = await post(member, '/admin/operators', {
-      name: 'jane',
-      role: 'administrator',
-    });
-    const { token } = (await created.json()) as { token: string };
-    assert.is(await statusWith(member, token), 200);
-    host.sql(KEEP);
-    await client.post(member, client.kid, { status: 'deactivated' });
-    await post(member, '/admin/operators/jane/token');
-    host.sql(`${revert('account')}; ${revert('operator')}`);
-    await repairWhileRunning(member);
-    assert.match(JSON.stringify((await client.post(member, client.kid, {})).body), /deactivated/);
-    assert.is(await statusWith(member, token), 401);
-  }),
-);
-
-test(
-  'losing every trace of the operators does not open the admin listener',
-  onHost(async (start, host) => {
-    const first = await start('a');
-    await post(first, '/admin/operators', { name: 'jane', role: 'administrator' });
-    await first.close();
-    host.sql(
-      `${lose('operator')}; ${lose('operator.seen')}; DELETE FROM meta WHERE key LIKE 'manifest/%'`,
-    );
-    assert.is(await statusWith(await start('a')), 401);
-  }),
-);
-
-test(
   'a lost certificate is reported across restarts, until a backup is restored',
   onHost(async (start, host) => {
     const first = await start('a');
@@ -207,20 +117,6 @@ test(
     }
     host.restore();
     await assertHealthy(await start('a'));
-  }),
-);
-
-test(
-  'a row that is not JSON is reported, and the node keeps serving',
-  onHost(async (start, host) => {
-    const first = await start('a');
-    await issue(first);
-    await first.close();
-    host.sql("UPDATE records SET fields = '{' WHERE kind = 'order'");
-    const second = await start('a');
-    assert.match(await problems(second), /lost some rows/);
-    await issue(second);
-    assert.not.match(second.lines.join('\n'), /restarting/);
   }),
 );
 
@@ -264,6 +160,20 @@ test(
   }),
 );
 
+for (const hasSecret of [true, false]) {
+  test(
+    `a replay ${hasSecret ? 'with' : 'without'} the secret's file finds no lost rows in an intact backup`,
+    onHost(async (start, host) => {
+      const serial = await withLaterRevocation(start, host);
+      host.restore();
+      if (!hasSecret) rmSync(join(host.folder, 'cluster-secret.pem'));
+      const member = await start('a');
+      await assertRevoked(member, serial);
+      assert.not.match(await problems(member), 'rows');
+    }),
+  );
+}
+
 test(
   'a replay does not hide the rows that a backup had already lost',
   onHost(async (start, host) => {
@@ -278,19 +188,5 @@ test(
     await assertHealthy(await start('a'));
   }),
 );
-
-for (const hasSecret of [true, false]) {
-  test(
-    `a replay ${hasSecret ? 'with' : 'without'} the secret's file finds no lost rows in an intact backup`,
-    onHost(async (start, host) => {
-      const serial = await withLaterRevocation(start, host);
-      host.restore();
-      if (!hasSecret) rmSync(join(host.folder, 'cluster-secret.pem'));
-      const member = await start('a');
-      await assertRevoked(member, serial);
-      assert.not.match(await problems(member), 'rows');
-    }),
-  );
-}
 
 test.run();

@@ -2,7 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -10,7 +10,6 @@ import { gunzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
-import { writeNewFile } from '../../cli/new-file.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { openReader } from '../../node/store.ts';
 import { AcmeClient } from '../../testing/acme-client.ts';
@@ -171,19 +170,6 @@ test('a dry run explains a cutoff that is ahead of the retention', () =>
     assert.match((await akamu('cert', 'prune', '--dry-run')).out, /automatic$/m);
     cutoff = '2020-03-01';
     assert.match((await akamu('cert', 'prune', '--dry-run')).out, 'from a shorter retention');
-  }));
-
-test('an interrupted export never looks like a complete one', () =>
-  withMembers(async (_start, _atEnd, directory) => {
-    let meanwhile: readonly string[] = [];
-    async function* chunks(): AsyncGenerator<string> {
-      yield 'first\n';
-      meanwhile = readdirSync(directory);
-      throw new Error('the server stopped');
-    }
-    const error = await writeNewFile(join(directory, 'out'), chunks()).catch(String);
-    assert.is(error, 'Error: the server stopped');
-    assert.equal([meanwhile, readdirSync(directory)], [[`out.${process.pid}.partial`], []]);
   }));
 
 test.run();

@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Context } from '../../../cli/command.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import type { Config } from '../../../config/config.ts';
 import { configOf, configText, type Member } from '../../../testing/member.ts';
@@ -60,7 +61,7 @@ export class Host {
   }
 
   /** Runs `akamu LINE`. Returns the exit code and all output, on one line. */
-  async run(line: string): Promise<string> {
+  async run(line: string, context: Partial<Context> = {}): Promise<string> {
     const file = this.path('akamu.toml');
     const sections = [
       'listen_addr = "127.0.0.1:8443"',
@@ -72,7 +73,7 @@ export class Host {
     ];
     const keyFile = this.path('ca/key.pem');
     writeFileSync(file, sections.join('\n').replace(keyFile, this.keyFile ?? keyFile));
-    const { code, out, err } = await runCommand([...line.split(' '), '--config', file]);
+    const { code, out, err } = await runCommand([...line.split(' '), '--config', file], context);
     return `${code} ${err}${out}`.replace(/\s+/g, ' ');
   }
 

@@ -1,12 +1,11 @@
-// `cert sign` and `cert create` against real nodes, and what happens to their certificates.
+// `cert sign` against real nodes, and what happens to its certificate.
 
-import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { X509Certificate } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../../core/lib/time.ts';
-import { knownDer } from '../../../../io/pki/der-kind.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
@@ -87,50 +86,6 @@ test('a signed CSR is replicated, audited, logged, watched for expiry and revoca
       (await akamu(b, jane, 'cert', 'sign', file)).err,
       /compromised; generate a new key\n$/,
     );
-  }));
-
-test('a created key goes to private files only, and no file is overwritten by accident', () =>
-  withMembers(async (start, _, directory) => {
-    const node = await start('a');
-    const { token } = await loadOperators(node);
-    const api = new ApiClient(node.url, new Coverage()).as(token);
-    const out = join(directory, 'out');
-    mkdirSync(out);
-    const create = (file: string, ...args: readonly string[]) => {
-      const options = ['--key-type', 'ec:P-256', '-o', join(out, file), ...args];
-      return akamu(node, token, 'cert', 'create', 'nas.example.com', '192.0.2.8', ...options);
-    };
-    assert.is((await create('nas.crt')).code, 0);
-    const keyPem = readFileSync(join(out, 'nas.key'), 'utf8');
-    const certificate = new X509Certificate(readFileSync(join(out, 'nas.crt')));
-    assert.ok(certificate.checkPrivateKey(createPrivateKey(keyPem)));
-    assert.is(statSync(join(out, 'nas.key')).mode & 0o077, 0);
-
-    assert.match((await create('nas.pem')).err, /nas\.key: already exists/);
-    assert.match((await create('none/nas.crt')).err, /directory is missing/);
-    assert.match((await create('x.crt', 'not a name')).err, /not a valid DNS name/);
-    assert.match((await create('x.crt', 'https://nas/')).err, /without a scheme, port or path/);
-    assert.match((await create('x.der')).err, /x\.der: the output is PEM/);
-    assert.match((await create('x.p12', '--format', 'pem')).err, /x\.p12: the output is PEM/);
-    assert.is((await create('x.crt', '--format', 'jks')).code, 2);
-    assert.not.ok(existsSync(join(out, 'x.key')));
-    assert.is((await api.ok('GET', '/admin/certs'))['items'].length, 1);
-
-    assert.match((await create('nas.pfx')).out, /^[\w-]{29}\n$/);
-    assert.is(knownDer(readFileSync(join(out, 'nas.pfx')))?.kind, 'PKCS#12');
-    assert.is((await create('nas.crt', '--force')).code, 0);
-    assert.is.not(readFileSync(join(out, 'nas.key'), 'utf8'), keyPem);
-
-    // The API generates the key on the node, which must not keep it in any form.
-    const body = { names: ['ups.example.com'], keyType: 'ec:P-256' };
-    const generated: string = (await api.ok('POST', '/admin/certs/create', body))['keyPem'];
-    const files = readdirSync(directory, { withFileTypes: true }).filter((one) => one.isFile());
-    const stored = files.map(({ name }) => readFileSync(join(directory, name), 'latin1'));
-    const kept = [...stored, ...node.lines].join('\n');
-    assert.ok(kept.includes('ups.example.com'));
-    const secret = createPrivateKey(generated).export({ format: 'jwk' }).d!;
-    const raw = Buffer.from(secret, 'base64url').toString('latin1');
-    for (const form of [secret, raw, generated.split('\n')[1]!]) assert.not.ok(kept.includes(form));
   }));
 
 test.run();

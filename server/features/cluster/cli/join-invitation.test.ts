@@ -2,6 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { useCheapPassphrases } from '../../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import { enter } from '../../../cli/testing/node-directory.ts';
@@ -10,6 +11,7 @@ import { sealBundle } from '../setup/invitation-file.ts';
 const PASSPHRASE = 'a passphrase for this test';
 const home = process.cwd();
 
+useCheapPassphrases(test);
 test.after(() => process.chdir(home));
 
 async function joinNotes(settings: string, address = '10.0.0.2'): Promise<readonly string[]> {

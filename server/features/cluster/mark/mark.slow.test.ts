@@ -1,6 +1,6 @@
 // How a config file gets `existing_cluster`, and what a node with that setting does without its data.
 
-import { chmodSync, existsSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -86,16 +86,6 @@ for (const kind of DATABASE_KINDS) {
     },
   );
 }
-
-test('a member creates no intermediate under its root, and no key for an issuance log', async () => {
-  const node = await firstNode();
-  await node.stop();
-  const log = '[mtc]\nenabled = true\ntrust_anchor_id = "32473.1"\n';
-  node.edit((text) => text.replace('discovery = true', MARK).replace('akamu.db', 'new.db') + log);
-  await refusesToStart(node, /log-key\.pem.*copy it from another node/s);
-  for (const name of ['key', 'cert']) rmSync(join(node.data, `ca/${name}.pem`));
-  await refusesToStart(node, NO_CA);
-});
 
 test('the first node is marked once another has joined, and survives the loss of its volume', async () => {
   const first = await firstNode();

@@ -126,6 +126,14 @@ export async function needsToken(member: Member): Promise<boolean> {
   return (await fetch(`${member.url}/admin/config`)).status === 401;
 }
 
+/** Ways to damage the text of a journal. */
+export const DAMAGE = {
+  'a torn line': (text: string) => `${text}12345678 ["certificate","0`,
+  'a flipped bit in an entry': (text: string) =>
+    `${text}${text.split('\n').at(-3)!.replace('"', '#')}\n`,
+  'a lost header': (text: string) => text.slice(20),
+};
+
 /** A stopped node whose backup lacks one revocation. */
 export async function withLaterRevocation(start: Start, host: Host): Promise<string> {
   const member = await start('a');

@@ -1,11 +1,13 @@
 // `akamu cluster invite` on one host and `akamu cluster join FILE` on another, each a directory.
 
+import { hash } from 'node:crypto';
 import { chmodSync, readFileSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skipIf } from '../../../../core/testing/skip.ts';
+import { useCheapPassphrases } from '../../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { NO_LOOPBACK_RANGE } from '../../../../tools/rig/requirements.ts';
@@ -13,6 +15,7 @@ import { type CommandRun, ignoredOptions, runCommand } from '../../../cli/testin
 import { configAt, createCas, enter, filesIn, put } from '../../../cli/testing/node-directory.ts';
 import { loadConfig } from '../../../config/load.ts';
 import { SCHEMA } from '../../../testing/config.ts';
+import { pendingExportsFile } from '../../ca/key-export.ts';
 import { invitationContent } from '../setup/invitation.ts';
 import { type Invitation, openBundle, readBundle, sealBundle } from '../setup/invitation-file.ts';
 import { missingFiles, newConfig } from '../setup/new-node.ts';
@@ -27,6 +30,7 @@ let [count, unusedPort, single, bundle, passphrase] = [0, 0, '', '', ''];
 let invited: CommandRun;
 let invitation: Invitation;
 
+useCheapPassphrases(test);
 test.before(async () => {
   [unusedPort] = (await freeStablePorts(1)) as [number];
   single = `# Our CA.
@@ -67,7 +71,12 @@ function newHost(files: Readonly<Record<string, string>> = {}): void {
 }
 
 function joinWith(answer: string | undefined, ...options: readonly string[]): Promise<CommandRun> {
-  return runCommand(['cluster', 'join', 'invite', ...options], { prompt: async () => answer });
+  return runCommand(['cluster', 'join', 'invite', ...options], {
+    prompt: async (_, how) => {
+      assert.ok(how?.isSecret, 'a passphrase must not be echoed');
+      return answer;
+    },
+  });
 }
 
 /** Asserts that a command fails with this message and changes no file. */
@@ -89,6 +98,14 @@ test('a single node becomes a cluster of one, and keeps the text of its config f
   assert.match(passphrase, /^(?:\w{5}-){4}\w{5}$/);
   assert.not.match(invited.err, passphrase);
   assert.is(statSync(join(first, 'akamu.invite')).mode & 0o777, 0o600);
+});
+
+test('the export of the keys awaits its audit, and the invitation does not show them', () => {
+  enter(first);
+  const { to, file } = JSON.parse(readFileSync(pendingExportsFile(configAt()), 'utf8'));
+  assert.equal([to, file], ['invitation', resolve('akamu.invite')]);
+  assert.not.match(readBundle(bundle, 'file').toString('latin1'), 'ca.corp.test');
+  assert.is.not(sealBundle(invitation, passphrase), bundle, 'each salt must be new');
 });
 
 test('a new cluster is told what its nodes need to share one hostname', async () => {
@@ -153,6 +170,12 @@ test('the new node has the settings and files of the first, but no root key', as
   assert.is((await runCommand(['config', 'check'])).err, 'akamu.toml: no errors\n');
 });
 
+function withVersion(version: number): string {
+  const body = Buffer.concat([Buffer.of(version), readBundle(bundle, 'file')]);
+  const text = Buffer.concat([body, hash('sha256', body, 'buffer').subarray(0, 8)]);
+  return bundle.replace(/\n[^-]+/, `\n${text.toString('base64')}\n`);
+}
+
 test('a truncated or edited invitation is rejected before the passphrase is needed', async () => {
   const middle = bundle.indexOf('\n', bundle.length / 2) + 1;
   const edited =
@@ -162,6 +185,7 @@ test('a truncated or edited invitation is rejected before the passphrase is need
     [bundle.slice(0, middle) + bundle.slice(middle + 65), 'is damaged'],
     [edited, 'is damaged or was edited'],
     ['', 'is not an invitation'],
+    [withVersion(2), 'is from a newer version'],
   ] as const) {
     newHost({ invite: text });
     await refused(() => joinWith(undefined), message);
@@ -245,7 +269,7 @@ test('an invitation that cannot be created changes nothing', async () => {
   await refused(invite(), 'start this node once');
   createCas();
   for (const time of ['0m', '8d', 'soon']) await refused(invite('--valid-for', time), '1m and 7d');
-  await refused(invite('--passphrase-file', 'short'), 'too short');
+  await refused(invite('--passphrase-file', 'short'), 'passphrase in short is too short');
   await refused(invite('--output', 'invite'), 'already exists');
 });
 

@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../../core/modules.ts';
 import { fromPem } from '../../../../io/pki/pem.ts';
 import { keyFileText, loadKeyFile } from '../../../../io/pki/signer/key-file.ts';
+import { useCheapPassphrases } from '../../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
 import { configAt, createCas, enter, filesIn, put } from '../../../cli/testing/node-directory.ts';
@@ -30,6 +31,8 @@ const plainSecretsIn = (folder: string): string[] => {
   const files = Object.entries(filesIn(folder));
   return files.filter(([, text]) => /BEGIN (PRIVATE KEY|AKAMU)/.test(text)).map(([name]) => name);
 };
+
+useCheapPassphrases(test);
 
 test('encrypt protects both keys and the cluster secret, and changes the password', async () => {
   enter(join(directory, 'encrypt'), { 'akamu.toml': '', password: 'the first password' });

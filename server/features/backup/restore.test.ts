@@ -19,6 +19,7 @@ import { SCHEMA } from '../../../core/modules.ts';
 import { skip } from '../../../core/testing/skip.ts';
 import { seal } from '../../../io/pki/crypto/sealing.ts';
 import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
+import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
@@ -34,6 +35,7 @@ const RESTORE = ['restore', '../backup', ...OPTIONS];
 let [home, root] = ['', ''];
 let files: Record<string, string> = {};
 
+useCheapPassphrases(test);
 test.before(async () => {
   [home, root] = [process.cwd(), tempDir()];
   files = {

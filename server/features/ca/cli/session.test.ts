@@ -1,0 +1,33 @@
+// A new key is stored in the database only if that does not weaken it.
+
+import { randomBytes } from 'node:crypto';
+import { copyFileSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { withHost } from '../testing/host.ts';
+
+const RENEW = 'ca renew --new-key';
+
+test('forbid_key_replication stops the command, and the server enforces it too', () =>
+  withHost(async (host) => {
+    host.settings = '[server]\nforbid_key_replication = true';
+    const { caWatch } = await host.start();
+    assert.match(await host.run(RENEW), /^1 .*forbid_key_replication is set, but/);
+    host.settings = '';
+    assert.match(await host.run(RENEW), /^1 .*no key is accepted/);
+    await caWatch.refresh();
+    assert.equal(caWatch.source.files, []);
+  }));
+
+test('a key is not sealed under a cluster secret that the server has replaced', () =>
+  withHost(async (host) => {
+    const { secret, caWatch } = await host.start();
+    copyFileSync(secret.file, host.path('outdated'));
+    secret.save(secret.current.rotate(randomBytes(32)));
+    copyFileSync(host.path('outdated'), secret.file);
+    assert.match(await host.run(RENEW), /^1 .*does not have the current cluster secret/);
+    await caWatch.refresh();
+    assert.equal(caWatch.source.files, []);
+  }));
+
+test.run();

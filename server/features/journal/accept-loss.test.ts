@@ -1,0 +1,65 @@
+// What `restore`, `backup` and `node accept-loss` say and refuse when data is lost.
+
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { withHost } from '../ca/testing/host.ts';
+import { issue, problems } from './testing/host.ts';
+import { filesOf, restore, revokeAfterBackup } from './testing/restore.ts';
+import { lose } from './testing/rows.ts';
+
+test('a restore says what it loses, and a better backup is kept until the loss is accepted', () =>
+  withHost(async (host) => {
+    await revokeAfterBackup(host);
+    await issue(host.node);
+    const replace = `backup ${host.path('noon')} --force`;
+    await host.run(replace);
+    assert.match(await restore(host, '--dry-run'), /^0 .*is not empty.*would reapply revocation/);
+    await host.stop();
+    const noon = readFileSync(host.path('noon'));
+    assert.match(
+      await host.run(`restore ${host.path('night')} --force`, { prompt: async () => 'no' }),
+      /^1 .*missing 1 unexpired certificate.*nothing was restored/,
+    );
+    assert.match(await restore(host), /^0 .*will reapply 1 revocation.*is missing changes made/);
+    assert.match(await host.run(replace), /^1 .*that the database has lost/);
+    await host.start();
+    assert.match(await host.run(replace), /^1 .*that the database has lost/);
+    assert.ok(noon.equals(readFileSync(host.path('noon'))));
+    assert.match(await host.run('cert list'), /warning: .*has lost data/);
+    assert.match(await host.run('node accept-loss'), /^1 .*pass --yes.*lost: changes made/);
+    assert.match(await host.run('node accept-loss --yes --dry-run'), /^0 .*nothing was changed/);
+    assert.is((await problems(host.node)).length, 1);
+    assert.match(await host.run('node accept-loss --yes'), /^0 /);
+    assert.equal(await problems(host.node), []);
+    assert.match(await host.run(replace), /^0 saved/);
+  }));
+
+test('the last backup from before rows were lost is kept, and a later one is incomplete', () =>
+  withHost(async (host) => {
+    await revokeAfterBackup(host);
+    await host.stop();
+    filesOf(host).sql(lose('certificate'));
+    await host.start();
+    assert.match(await host.run(`backup ${host.path('night')} --force`), /^1 .*has lost/);
+    assert.match(await host.run(`backup ${host.path('noon')}`), /^0 .*backup is incomplete/);
+    assert.match(await host.run(`restore ${host.path('noon')} --dry-run`), 'missing some rows');
+  }));
+
+test('a restore warns of a journal that is damaged, older than the backup or missing', () =>
+  withHost(async (host) => {
+    await host.startOnce();
+    const { journal } = filesOf(host);
+    const older = readFileSync(journal);
+    await revokeAfterBackup(host);
+    await host.stop();
+    assert.not.match(await restore(host, '--dry-run'), /warning: [^;]*journal/);
+    appendFileSync(journal, 'a note\n');
+    assert.match(await restore(host, '--dry-run'), 'the journal is damaged');
+    writeFileSync(journal, older);
+    assert.match(await restore(host, '--dry-run'), 'the backup is newer than the journal');
+    rmSync(journal);
+    assert.match(await restore(host, '--dry-run'), 'no journal of this database');
+  }));
+
+test.run();
