@@ -20,6 +20,7 @@ import {
   MANUAL,
   orderSpec,
 } from '../records/records.ts';
+import { canceledMsOf } from '../star/auto-renewal.ts';
 import { type Problem, problem } from '../web/problem.ts';
 import { caaQuestions, unprovenCaaQuestions } from './caa.ts';
 import { type Denial, gate, type SubjectKey } from './gate.ts';
@@ -54,7 +55,10 @@ export function checkOrderAtGate(
   signedKey?: string,
 ): Denial | undefined {
   const spec = orderSpec(order);
-  const { identifiers, profile, terms, grantedBy } = spec;
+  const { identifiers, profile, terms, grantedBy, renewalOf } = spec;
+  const star = renewalOf === undefined ? undefined : tx.get('order', renewalOf);
+  if (star !== undefined && canceledMsOf(star) !== undefined)
+    return { problem: 'unauthorized', detail: 'the STAR order was canceled' };
   const record = tx.get('account', spec.account);
   const account = record && {
     record,
@@ -146,7 +150,9 @@ function heldSubject(
 export function loadForGate(tx: Transaction, orders: readonly Draft[]): void {
   const accounts = orders.map((order) => ({ kind: 'account', id: orderSpec(order).account }));
   const keys = orders.flatMap((order) => keyOf(tx, order) ?? []);
-  tx.need([...accounts, ...keys.map(({ spkiHash }) => compromiseKey(spkiHash))]);
+  const stars = orders.flatMap((order) => orderSpec(order).renewalOf ?? []);
+  const reports = keys.map(({ spkiHash }) => compromiseKey(spkiHash));
+  tx.need([...accounts, ...reports, ...stars.map((id) => ({ kind: 'order', id }))]);
   const found = accounts.flatMap(({ kind, id }) => tx.get(kind, id) ?? []);
   tx.need(found.flatMap((account) => eabKeyOf(tx.primitives, account) ?? []));
 }

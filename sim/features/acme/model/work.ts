@@ -286,6 +286,7 @@ function denialOf(order: StoredRecord, scene: Scene): string | undefined {
   if (ca === undefined || ca.isRevoked || ca.validUntilMs <= nowMs) return 'its CA cannot sign';
   if (!hasValidAccount(spec.account, scene)) return 'its account is not valid';
   if (hasLostGrant({ get }, order)) return 'its grant has ended';
+  if (get('order', spec.renewalOf ?? '')?.fields['canceled']) return 'its STAR order was canceled';
   if (isClosedNow({ get, policy }, order)) return 'the name policy denies it';
   if (spec.profile !== undefined && !policy.profiles?.has(spec.profile))
     return 'its profile was deleted';
