@@ -31,6 +31,8 @@ export class Cluster {
     number,
     { from: string; message: Extract<Message, { peer: string }> }
   >();
+  /** The calls that a node has received and not yet responded to. */
+  readonly #unanswered = new Map<Message, { from: string; to: string }>();
   #exchanges = 0;
   /** Each node's side of the partition. No message crosses sides. */
   #sides = new Map<string, number>();
@@ -123,6 +125,16 @@ export class Cluster {
     this.rigs.delete(node);
   }
 
+  /** Like `stop`, and resets its connections, so the calls that it was serving fail at once. */
+  reset(node: string): void {
+    this.stop(node);
+    for (const [message, { from, to }] of this.#unanswered) {
+      if (to !== node) continue;
+      this.#unanswered.delete(message);
+      this.rigs.get(from)?.submit(inputOf(message, LOST));
+    }
+  }
+
   rig(name: string): Rig {
     return this.rigs.get(name)!;
   }
@@ -205,6 +217,7 @@ export class Cluster {
     }
     const exchange = ++this.#exchanges;
     this.#callers.set(exchange, { from, message });
+    this.#unanswered.set(message, { from, to });
     if (message.kind === 'send-sync') {
       called.submit({ kind: 'sync-request', exchange, from, ask: message.ask, push: message.push });
     } else if (message.method === 'redeem') {
@@ -230,6 +243,7 @@ export class Cluster {
     { exchange, page }: Extract<Rig['outbox'][number], { kind: 'reply' }>,
   ): void {
     const caller = this.#callers.get(exchange)!;
+    this.#unanswered.delete(caller.message);
     this.rigs
       .get(caller.from)
       ?.submit(inputOf({ ...caller.message, peer: from }, { answer: page }));
@@ -242,7 +256,9 @@ export class Cluster {
       return;
     }
     const web = { method: 'POST', target, contentType: 'application/jose+json', body };
+    this.#unanswered.set(call, { from, to });
     this.rig(to).take(web, { from, isSpent }, (answer) => {
+      this.#unanswered.delete(call);
       // A response on a blocked link is lost.
       const caller = this.#reaches(to, from) ? this.rigs.get(from) : undefined;
       const why = answer.handedBack;
@@ -258,6 +274,7 @@ export function inputOf(message: Message, outcome: CallOutcome): Input {
 }
 
 const NOT_TAKEN: CallOutcome = { why: 'not taken', reason: 'nobody answers' };
+const LOST: CallOutcome = { why: 'lost', reason: 'the connection was reset' };
 const NOT_UNDERSTOOD: CallOutcome = { why: 'not understood', reason: 'an older release' };
 
 const URL_PREFIX = 'http://';
