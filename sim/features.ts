@@ -3,7 +3,7 @@
 import { planFollowUps } from './features/acme/client/follow-ups.ts';
 import { planWildcardPair } from './features/acme/dns-cache.ts';
 import { planEdgeCases } from './features/acme/edge-case-plan.ts';
-import { planRekeys } from './features/cluster/rekey.ts';
+import { planOldCopy, planRekeys } from './features/cluster/rekey.ts';
 import { results } from './features/results.ts';
 import { planLostFiles } from './features/revocation/lost-files.ts';
 import { acmeWrites } from './races/actions.ts';
@@ -127,6 +127,7 @@ export const PLANNERS: readonly Planner[] = [
   planTeamKey,
   planFailovers,
   planDevices,
+  planOldCopy,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];

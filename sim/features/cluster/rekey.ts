@@ -8,6 +8,7 @@ import type { ValueOf } from '../../../core/modules.ts';
 import { MS, SECOND } from '../../lib/clock.ts';
 import { stream } from '../../lib/prng.ts';
 import type { Planner } from '../../plan/plan.ts';
+import { crash, drawCast, operate, restore, scheduled } from '../../timing/script.ts';
 import { ENFORCED } from '../../world/cluster-secret.ts';
 import type { Environment } from '../../world/environment.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -20,6 +21,7 @@ import { planActs } from '../operators/plan.ts';
 import { retireRemoved } from './operations.ts';
 
 const REKEY = stream('operator.rekey');
+const OLD_COPY = stream('operator.old-copy');
 /** How long the command waits for the members. */
 const WAIT_US = 60 * SECOND;
 
@@ -30,6 +32,25 @@ export const planRekeys: Planner = planActs(
     return { node: draws.below(nodes, REKEY, 1, count), operation: 'rekey', with: {} };
   },
 );
+
+/**
+ * Plans three rekeys, of which one node misses the first two. Then another node is restored with any
+ * of the earlier secrets. Random timing hardly ever gives a backup that is more than one rekey old.
+ */
+export const planOldCopy: Planner = (draws, options) => {
+  const { nodes, secretsPerHour, restoresSecret, gossipIntervalMs } = options;
+  if (nodes < 2 || secretsPerHour * restoresSecret === 0) return [];
+  const draw = draws.sequence(OLD_COPY, 0);
+  const cast = drawCast(draw, options, draw.between(10, 15) * SECOND);
+  // A share is opened in one interval, and its confirmation arrives in the next.
+  const gapSecs = Math.ceil((2 * gossipIntervalMs) / 1000) + 1;
+  const rekeys = [0, 1, 2].map((count) => operate(count * gapSecs, cast.peer, 'rekey'));
+  const restored = restore(3 * gapSecs, cast.node, draw.below(rekeys.length) * gapSecs - 1);
+  const script = scheduled([...rekeys, restored], cast);
+  if (script === undefined) return [];
+  const absence = cast.nodes.slice(2, 3).map((node) => crash(-1, node, 2 * gapSecs));
+  return [...script, ...(scheduled(absence, cast) ?? [])];
+};
 
 export function rekey(operator: Operator, node: number): void {
   const { world } = operator;
