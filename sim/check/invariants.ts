@@ -174,6 +174,8 @@ export const SYMPTOMS = {
     'A client could see two different outcomes for {record}.',
   'work is taken over once its lease has expired':
     'A client would see {record} stuck in processing.',
+  'a node waits for its turn to take over':
+    '{node} would repeat work on {record} that another node has just taken over.',
   'a reachable lease holder works alone':
     '{node} would repeat work on {record} that another node is still doing.',
   'a node assists only for a waiting client, and with a pause':

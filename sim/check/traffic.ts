@@ -15,7 +15,7 @@ import { type Finding, type Hooks, type Observed, on } from './checker.ts';
 /** Marks a response that carries no delta, because a base vector was missing on one side. */
 export const RESENT = 'a version vector was resent in full';
 export const REJECTED = 'rejected invalid data from peer';
-const REJECTIONS = [REJECTED, 'unexpected sync message from peer'];
+export const REJECTIONS: readonly string[] = [REJECTED, 'unexpected sync message from peer'];
 
 export class PeerTraffic {
   readonly peer: string;

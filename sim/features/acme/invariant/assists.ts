@@ -1,10 +1,10 @@
 // Checks assists in both directions. A node does work under another node's lease only for a client
 // that is waiting there, only after a call to the holder has failed, and with a pause, which is longer
-// while the last attempt has no result. If it answers a client while the holder is silent, it is in
-// such a pause, or makes an attempt as soon as its disk allows. Reachability is judged from the
+// while the last attempt has no result. If it answers a client while it cannot call the holder, it is
+// in such a pause, or makes an attempt as soon as its disk allows. Reachability is judged from the
 // node's inputs, and not from its own view of the link.
-// Misses: a STAR renewal that gets no assist; a holder whose link has only just recovered; an assist
-// that is logged, but does not reach the signer although the gate allows it.
+// Misses: a STAR renewal that gets no assist; a holder whose last response had to wait for a read; an
+// assist that is logged, but does not reach the signer although the gate allows it.
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { keyText, type RecordKey, type StoredRecord } from '../../../../core/crdt/record.ts';
@@ -125,7 +125,7 @@ class Process {
     if (key.kind === 'authorization' && !this.#canValidate(record)) return false;
     const holder = leaseOf(record)?.node ?? '';
     const isLegacy = this.#node.node?.context.gossip?.links.to(holder).isLegacy();
-    if (!this.#view.syncs.to(holder)?.isSilent || isLegacy) return false;
+    if (this.#view.reaches(holder) !== false || isLegacy) return false;
     this.#world.judged();
     const last = this.#assists.get(keyText(key));
     if (last && now.monoMs < last.sinceMonoMs + (last.hasFailed ? PAUSE_MS : TIMEOUT_MS))
@@ -153,8 +153,8 @@ class Process {
     world.judged();
     const finding = (invariant: typeof ALONE | typeof PACED, why: string) =>
       recordFinding(world, invariant, this.#index, key, `repeats the work of ${holder}, ${why}`);
-    if (this.#view.syncs.to(holder)?.isSteady && !isDisplaced(holder, world))
-      return finding(ALONE, 'although no call to it has failed');
+    if (this.#view.reaches(holder) && !isDisplaced(holder, world))
+      return finding(ALONE, 'although it has answered the last call');
     if (effect.kind === 'validate' && effect.request.type === 'email-reply-00')
       return finding(ALONE, 'which sends a second email');
     if (!this.#isAwaited(key)) return finding(PACED, 'although no client is waiting for it');

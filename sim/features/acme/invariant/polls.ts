@@ -1,8 +1,9 @@
 // Checks which polls of an order or authorization in progress are held. A node without peers holds
 // them all. In a cluster, a poll is held if the lease holder is unreachable, or from a second before
-// the holder's attempt begins until two seconds after, and is otherwise answered at once.
+// the holder's attempt begins until two seconds after, and is otherwise answered at once. A
+// poll is held for a second at most, and not beyond those two seconds.
 // Misses: polls that first wait for a read or a peer; leases that the node read from its disk; a
-// holder whose link has only just recovered.
+// holder whose last response had to wait for a read.
 
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { ACME_LIMITS } from '../../../../core/features/acme/limits.ts';
@@ -37,42 +38,41 @@ function step(view: ProcessView, seen: Observed<'step'>, world: WorldView): Find
   if (watched === undefined || record === undefined) return undefined;
   if (route === 'authz' && !isValidating(asSeenBy(world.nodes[node]!.release, record)))
     return undefined;
-  const isHeld = world.nodes[node]!.node?.waits?.some(
+  const held = world.nodes[node]!.node?.waits?.find(
     (wait) => wait.task.request === input.request && wait.key === key,
   );
   const isAnswered = effects.some(
     (effect) =>
       effect.kind === 'respond' && effect.request === input.request && effect.response.status < 400,
   );
-  const isNear = isResultNear(view, watched, record, seen, world);
-  if (isNear === undefined) return undefined;
+  const right = rightHolds(view, watched, record, seen, world);
+  if (right === undefined || (held === undefined && !isAnswered)) return undefined;
   world.judged();
-  if (isNear ? !isAnswered : !isHeld) return undefined;
-  const what = isNear
-    ? 'answers a poll at once, although a result is near'
-    : 'holds a poll, although no result is near';
+  const heldMs = held === undefined ? 0 : held.untilMonoMs - seen.now.monoMs;
+  if (right.includes(heldMs)) return undefined;
+  const what = `holds a poll for ${heldMs} ms, and not for ${right.join(' or ')} ms`;
   return recordFinding(world, INVARIANT, node, record, what);
 }
 
-/** Undefined if the node's inputs leave it open. */
-function isResultNear(
-  { syncs }: ProcessView,
+/** The right times for which to hold a poll. There are two if the holder may or may not be reachable. */
+function rightHolds(
+  view: ProcessView,
   { sinceMonoMs, mayBeUnwatched }: Watched,
   record: StoredRecord,
   { node, now }: Observed<'step'>,
   world: WorldView,
-): boolean | undefined {
+): readonly number[] | undefined {
+  const { longPollMs } = ACME_LIMITS;
   const { id, node: core } = world.nodes[node]!;
-  if (!core?.context.gossip?.membership.peers.length) return true;
+  if (!core?.context.gossip?.membership.peers.length) return [longPollMs];
   if (sinceMonoMs === undefined || mayBeUnwatched) return undefined;
   const failures = record.kind === 'order' ? 0 : failuresOf(record);
   const attemptMonoMs = sinceMonoMs + (failures === 0 ? 0 : retryDelayMs(failures));
-  const { longPollMs } = ACME_LIMITS;
-  if (now.monoMs >= attemptMonoMs - longPollMs && now.monoMs < attemptMonoMs + 2 * longPollMs)
-    return true;
+  const leftMs = attemptMonoMs + 2 * longPollMs - now.monoMs;
+  const nearMs = leftMs > 3 * longPollMs ? 0 : Math.max(0, Math.min(leftMs, longPollMs));
   const holder = leaseOf(record)?.node ?? id;
-  if (holder === id) return false;
-  const link = syncs.to(holder);
-  if (link?.isSilent && !core.context.gossip.links.to(holder).isLegacy()) return true;
-  return link?.isSteady && !isDisplaced(holder, world) ? false : undefined;
+  if (holder === id) return [nearMs];
+  const isReached = view.reaches(holder);
+  if (isReached === false && !core.context.gossip.links.to(holder).isLegacy()) return [longPollMs];
+  return isReached && !isDisplaced(holder, world) ? [nearMs] : [nearMs, longPollMs];
 }

@@ -3,14 +3,21 @@ import * as assert from 'uvu/assert';
 import type { Lease } from '../../../../core/crdt/lattice.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';
 import { LOG_CA } from '../../../../core/features/issuance-log/contract.ts';
+import type { Effect, Input } from '../../../../core/modules.ts';
 import { EPOCH_MS } from '../../../lib/clock.ts';
 import type { Options } from '../../../plan/options.ts';
 import { History, record, stamp } from '../../../testing/history.ts';
 import { takeovers } from './takeovers.ts';
 
 const LATE = ['work is taken over once its lease has expired'];
+const EARLY = ['a node waits for its turn to take over'];
 /** The TTL of 10 s plus 5%. */
 const LIMIT_MS = 10_500;
+/** Peers whose hash for `order/o` ranks them before n1, and after it. */
+const [AHEAD, BEHIND] = ['n3', 'n2'];
+const STEP_MS = 2000;
+/** Asks for the next tick at once. */
+const WAKE = { kind: 'wake', monoMs: 0 } as const;
 const LOAD = { kind: 'load', load: 1, keys: [], selections: [], ranges: [] } as const;
 const LOADED = {
   kind: 'loaded',
@@ -24,36 +31,83 @@ function order(lease: Partial<Lease> = {}, ca = 'default'): StoredRecord {
   return record('order/o', { status: 'processing', made, owner: { ...owner, ...lease } });
 }
 
-/** Two nodes, of which n1 stores these records at time 0. */
+/** A cluster whose node n1 stores these records at time 0. */
 function seeing(records: readonly StoredRecord[], options: Partial<Options> = {}): History {
   const history = new History(takeovers());
   Object.assign(history.world.options, { ownershipTtlSecs: 10, gossipIntervalMs: 1000 }, options);
-  history.writes(1, records, 0);
+  const node = { context: { gossip: { membership: { peers: ['n0', AHEAD, BEHIND] } } } };
+  const nodes = history.world.nodes.map((view) => ({ ...view, node }));
+  Object.defineProperty(history.world, 'nodes', { value: nodes });
+  history.start(1);
+  history.step(
+    1,
+    { kind: 'boot' },
+    [{ kind: 'members', members: [], removed: [], leaving: [] }],
+    0,
+  );
+  writes(history, records, 0);
   return history;
 }
 
+function persist(records: readonly StoredRecord[]): Effect {
+  return { kind: 'persist', records, forget: [], metadata: new Map() };
+}
+
+function writes(history: History, records: readonly StoredRecord[], monoMs: number): void {
+  history.step(1, { kind: 'tick' }, [persist(records), WAKE], monoMs);
+}
+
+function hears(history: History, peers: readonly string[], monoMs: number): void {
+  for (const from of peers) history.step(1, { kind: 'sync-request', from } as Input, [], monoMs);
+}
+
 function ticks(history: History, ...times: readonly number[]): readonly string[] {
-  for (const monoMs of times) history.step(1, { kind: 'tick' }, [], monoMs);
+  for (const monoMs of times) history.step(1, { kind: 'tick' }, [WAKE], monoMs);
   return history.invariants;
 }
 
-test('a takeover is late once the last candidate has had its turn', () => {
-  for (const [lease, limitMs] of [
-    [{}, LIMIT_MS],
-    // The holder comes last, one step later.
-    [{ node: 'n1' }, LIMIT_MS + 2000],
-    [{ node: 'n1', released: true }, 1000],
+test("a takeover is neither early nor late only at the node's turn among its live peers", () => {
+  for (const [lease, live, turnMs] of [
+    [{}, [], LIMIT_MS],
+    [{}, ['n0', BEHIND], LIMIT_MS],
+    [{}, [AHEAD, BEHIND], LIMIT_MS + STEP_MS],
+    // The holder comes last.
+    [{ node: 'n1' }, [AHEAD, BEHIND], LIMIT_MS + 2 * STEP_MS],
+    [{ node: 'n1', released: true }, [BEHIND], 1000],
   ] as const) {
-    const history = seeing([order(lease)]);
-    assert.equal(ticks(history, limitMs - 1), []);
-    assert.equal(ticks(history, limitMs), LATE);
+    const outcome = (monoMs: number, effects: readonly Effect[]): readonly string[] => {
+      const history = seeing([]);
+      hears(history, live, 0);
+      writes(history, [order(lease)], 0);
+      hears(history, live, monoMs);
+      history.step(1, { kind: 'tick' }, [...effects, WAKE], monoMs);
+      return history.invariants;
+    };
+    const line = { kind: 'log', message: 'took over work', fields: { record: 'order/o' } };
+    const takeover = [persist([order({ node: 'n1', epoch: 2 })]), line as unknown as Effect];
+    assert.equal([outcome(turnMs - 1, takeover), outcome(turnMs, takeover)], [EARLY, []]);
+    assert.equal([outcome(turnMs - 1, []), outcome(turnMs, [])], [[], LATE]);
   }
+});
+
+test('a peer that has fallen silent gets no turn', () => {
+  const history = seeing([order()]);
+  hears(history, [AHEAD], LIMIT_MS - 4001);
+  assert.equal(ticks(history, LIMIT_MS), LATE);
+});
+
+test('a node must ask for a tick by the time that a lease expires', () => {
+  const history = seeing([order()]);
+  history.step(1, { kind: 'tick' }, [{ kind: 'wake', monoMs: LIMIT_MS }], 1);
+  assert.equal(history.invariants, []);
+  history.step(1, { kind: 'tick' }, [{ kind: 'wake', monoMs: LIMIT_MS + 1 }], 2);
+  assert.equal(history.invariants, LATE);
 });
 
 test('a renewal restarts the wait, and another write to the record does not', () => {
   const history = seeing([order()]);
-  history.writes(1, [order({ renewals: 1 })], 5000);
-  history.writes(1, [order({ renewals: 1 })], 9000);
+  writes(history, [order({ renewals: 1 })], 5000);
+  writes(history, [order({ renewals: 1 })], 9000);
   assert.equal(ticks(history, 4999 + LIMIT_MS), []);
   assert.equal(ticks(history, 5000 + LIMIT_MS), LATE);
 });
@@ -61,7 +115,7 @@ test('a renewal restarts the wait, and another write to the record does not', ()
 test('a paused node is on time if it takes over at its next tick', () => {
   const history = seeing([order()]);
   history.step(1, { kind: 'abandon', request: 1 }, [], 60_000);
-  history.writes(1, [order({ node: 'n1', epoch: 2 })], 60_000);
+  writes(history, [order({ node: 'n1', epoch: 2 })], 60_000);
   assert.equal(ticks(history, 60_001), []);
 });
 
@@ -108,7 +162,7 @@ test('after an overflow, leases are watched again once there is room, until a re
     const history = seeing([other('processing'), order(), other('valid')], { watchedLeases: 1 });
     history.step(1, { kind: 'tick' }, [load], 0);
     history.step(1, LOADED, [], 0);
-    history.writes(1, [order({ renewals: 1 })], 0);
+    writes(history, [order({ renewals: 1 })], 0);
     assert.equal(ticks(history, LIMIT_MS), invariants);
   }
 });

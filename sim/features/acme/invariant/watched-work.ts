@@ -1,6 +1,6 @@
 // Follows the leased work that one process knows of, and what may keep the process from doing it.
 // The checkers of takeovers, assists and polls share one view of each process.
-// Invariant: it learns from inputs and effects only.
+// Invariant: it learns from inputs and effects only, except for the list of peers (contacts.ts).
 
 import { sameJson } from '../../../../core/crdt/canonical.ts';
 import { keyText, type RecordKey, type StoredRecord } from '../../../../core/crdt/record.ts';
@@ -19,6 +19,7 @@ import { type Syncs, syncsOf } from '../../../check/syncs.ts';
 import { type Overlay, overlayOn } from '../../../check/writes.ts';
 import type { Options } from '../../../plan/options.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
+import { Contacts } from './contacts.ts';
 import { holdsAgainstClients } from './reasons-for-503.ts';
 
 /** The longest time for which a node takes no orders after its signer has failed. */
@@ -36,6 +37,7 @@ export interface Watched {
 export class ProcessView {
   readonly watcher: WatchedWork;
   readonly syncs: Syncs;
+  readonly contacts: Contacts;
   /** The records before the current step. */
   readonly #records: Overlay;
   #step: Observed<'step'> | undefined;
@@ -43,6 +45,7 @@ export class ProcessView {
   constructor(start: Observed<'start'>, world: WorldView) {
     this.watcher = new WatchedWork(start, world);
     this.syncs = syncsOf(start);
+    this.contacts = new Contacts(world.nodes[start.node]!, world.options);
     this.#records = overlayOn(start.disk);
   }
 
@@ -54,6 +57,14 @@ export class ProcessView {
     this.#step = step;
     this.syncs.see(step);
     this.watcher.see(step);
+    this.contacts.see(step, this.watcher.loads.size > 0);
+  }
+
+  /** Whether the node must take a lease holder for reachable, or must not. Undefined if that is open. */
+  reaches(holder: string): boolean | undefined {
+    const link = this.syncs.to(holder);
+    if (link === undefined) return undefined;
+    return link.isSilent ? false : link.isSteady || this.contacts.isCallable(holder);
   }
 
   /** A record after this many effects of the current step (default: all). */
@@ -95,8 +106,10 @@ export class WatchedWork {
   /** A copy of `work` for the takeovers checker, which dates and removes entries. */
   readonly awaitingTakeover = new Map<string, Watched>();
   readonly loads = new Set<number>();
-  /** The peers that it has heard from. */
-  readonly peers = new Set<string>();
+  /** For each record that the current step writes, its entry of `work` before that. */
+  readonly superseded = new Map<string, Watched>();
+  /** When the node has asked for its next tick. */
+  wakeMonoMs = Infinity;
   readonly #node: NodeView;
   readonly #options: Options;
   #runsLog: boolean;
@@ -116,7 +129,8 @@ export class WatchedWork {
   }
 
   see({ now, input, effects }: Observed<'step'>): void {
-    if ('from' in input && typeof input.from === 'string') this.peers.add(input.from);
+    if (this.superseded.size > 0) this.superseded.clear();
+    if (input.kind === 'tick') this.wakeMonoMs = Infinity;
     if (input.kind === 'loaded') this.loads.delete(input.load);
     if (input.kind === 'configure') this.#runsLog = input.policy.log !== undefined;
     if (input.kind === 'unsigned' || input.kind === 'crl-unsigned')
@@ -125,6 +139,7 @@ export class WatchedWork {
     if (this.#leaves.size > 0) this.#awayUntilMonoMs = now.monoMs + SHUTDOWN_LIMITS.awayMs;
     for (const effect of effects) {
       if (effect.kind === 'respond') this.#leaves.delete(effect.request);
+      if (effect.kind === 'wake') this.wakeMonoMs = effect.monoMs;
       if (effect.kind === 'load') {
         this.loads.add(effect.load);
         const isScan = effect.selections.some(({ state }) => state === 'processing');
@@ -150,6 +165,8 @@ export class WatchedWork {
     const isWork = record.kind === 'order' || record.kind === 'authorization';
     if (!isWork && record.kind !== LEASE.name) return;
     const key = keyText(record);
+    const former = this.work.get(key);
+    if (former !== undefined && !this.superseded.has(key)) this.superseded.set(key, former);
     if (isWork && SCHEMA.stateOf(record) !== 'processing') {
       this.#forget(key);
       return;
