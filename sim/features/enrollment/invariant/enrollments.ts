@@ -1,11 +1,12 @@
 // Checks every request of a device or a workload against the reference model (../model.ts): when the
 // node asks its signer, when it stores the certificate, and when it refuses (refusals.ts).
 // Other checkers cover the rest: the second disk (history, durability), the survival of audit lines
-// (kept-audit-lines), 503s (reasons-for-503), rate limits (rules) and CAA (manual-issuance).
+// (kept-audit-lines), 503s (reasons-for-503), exceeded rate limits (rules) and CAA (manual-issuance).
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import type { CertificateSpec } from '../../../../core/features/acme/records/records.ts';
+import type { Now } from '../../../../core/lib/time.ts';
 import type { EffectOf } from '../../../../core/modules.ts';
 import type { Checker } from '../../../check/checker.ts';
 import { difference } from '../../../check/difference.ts';
@@ -17,6 +18,7 @@ import { bodyOf } from '../../../check/response-body.ts';
 import { type Syncs, syncsOf } from '../../../check/syncs.ts';
 import { type Held, perWrite, type Reply, type WriteJudge } from '../../../check/writes.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
+import { isCounted, keysFor, Usage } from '../../acme/invariant/usage.ts';
 import { nameKeys } from '../../acme/model/names.ts';
 import { linesIn } from '../../audit/lines.ts';
 import { isUnknownCommand } from '../../results.ts';
@@ -60,6 +62,7 @@ export function enrollments(): Checker {
 function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): WriteJudge {
   const requests = new Map<number, Open>();
   const guesses = new Guesses();
+  const usage = new Usage();
   let { policy } = node;
   let nowMs = 0;
   /** The latest commit of this step. */
@@ -76,7 +79,21 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
     return denied ?? wrongCertificate(open, reply, commit, run);
   };
 
-  const wrongFailure = (open: Open, { response, after }: Reply, monoMs: number): Wrong => {
+  const mayBeOverLimit = ({ command }: Open, held: Held, now: Now): boolean => {
+    const { id, names } = subjectsOf(command, run);
+    const queued = [...requests.values()].flatMap((other) => {
+      const { id: account, names: values } = subjectsOf(other.command, run);
+      return keysFor(
+        account,
+        values.map((value) => ({ value })),
+        other.command.client,
+      );
+    });
+    const requester = { account: held({ kind: 'account', id }), client: command.client, names };
+    return usage.mayBeFull(policy, requester, queued, now);
+  };
+
+  const wrongFailure = (open: Open, { response, after }: Reply, now: Now): Wrong => {
     const denials = denialsIn(after, open);
     for (const { invariant } of open.signer === 'signed' ? denials : []) {
       if (invariant === WITHDRAWN) mark("a device's credential was withdrawn during signing");
@@ -90,8 +107,8 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
     const hasIssuer = issuersOf(open, applicantOf(open.command, run)).every(Boolean);
     const reasons = hasIssuer ? denials : [...denials, denial('no issuer is offered')];
     const wrong =
-      guesses.count(open.command, response, monoMs) ??
-      wrongRefusal(open, response, reasons, syncs, world);
+      guesses.count(open.command, response, now.monoMs) ??
+      wrongRefusal(open, response, reasons, () => mayBeOverLimit(open, after, now), syncs, world);
     return wrong === undefined ? undefined : [SERVED, wrong];
   };
 
@@ -114,6 +131,11 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
         guesses.seeOpen(open.command, world);
       }
     },
+    write: ({ records }, held, { now }) => {
+      for (const record of policy.rules ? records : [])
+        if (isCounted(record, held)) usage.count(record, now);
+      return undefined;
+    },
     effect: (effect, held) => {
       if (effect.kind === 'persist') commit = effect;
       if (effect.kind !== 'issue') return undefined;
@@ -128,9 +150,16 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
       requests.delete(reply.input.request);
       world.judged();
       const isIssued = reply.response.status === 200;
-      return found(isIssued ? wrongSuccess(open, reply) : wrongFailure(open, reply, now.monoMs));
+      return found(isIssued ? wrongSuccess(open, reply) : wrongFailure(open, reply, now));
     },
   };
+}
+
+/** The account of a request, which is empty before its first certificate, and its names. */
+function subjectsOf(command: Enroll, enrolled: Enrolled) {
+  const { identity = '', names = [] } = applicantOf(command, enrolled) ?? {};
+  const values = names.map((name) => name.slice(name.indexOf(':') + 1));
+  return { id: enrolled.accounts.get(identity) ?? '', names: values };
 }
 
 function wrongDespite([first]: readonly Denial[], action: string): Wrong {

@@ -1,6 +1,7 @@
 // Judges the refusals of one process. A device does not retry after a 401 or a 403, so each needs a
 // reason that no reachable peer could take away. Wrong passwords must be throttled, but not early.
-// Misses: a rate limit that is applied early to a device or a workload.
+// A rate limit must have been reached by this requester, its names or its address.
+// Misses: a rate limit that is applied to a renewal that is exempt.
 
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import { bodyOf } from '../../../check/response-body.ts';
@@ -25,9 +26,10 @@ export interface Open {
 
 /** Describes what is wrong with a response other than 200, if anything. */
 export function wrongRefusal(
-  { command, arrived, policies, signer }: Open,
+  { command, arrived, signer }: Open,
   response: WebResponse,
   denials: readonly Denial[],
+  mayBeOverLimit: () => boolean,
   syncs: Syncs,
   world: WorldView,
 ): string | undefined {
@@ -36,8 +38,7 @@ export function wrongRefusal(
   const refusal = `refuses a ${command.credential.type} with ${status} "${error}"`;
   const has = (kind: Denial['kind']): boolean => denials.some((each) => each.kind === kind);
   if (status === 503) return undefined;
-  if (problem === 'rateLimited')
-    return policies.at(-1)!.rules?.ordersPerHour === undefined ? refusal : undefined;
+  if (problem === 'rateLimited') return mayBeOverLimit() ? undefined : `${refusal} below the limit`;
   const mayBeGuess = command.credential.type === 'password' && (has('invalid') || has('absent'));
   if (status === 429) return mayBeGuess ? undefined : refusal;
   if (has('invalid')) return status === 401 ? undefined : refusal;
