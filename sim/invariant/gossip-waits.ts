@@ -30,9 +30,6 @@ const INVARIANT = 'every wait of gossip ends within its bound';
 /** A call whose end the node has not noted blocks the next one for this long. */
 const ABANDON_MS = 30_000;
 
-/** A node may count failures that no input shows, such as when it resumes after yielding. */
-const SPARE_FAILURES = 2;
-
 /** The subject of the waits that concern no peer. */
 const ITSELF = '';
 
@@ -64,6 +61,8 @@ class Process implements Judge {
   readonly #waits = new Map<string, Deadlines<Duty>>();
   /** By peer, the last own write since the two last synced. */
   readonly #unpushed = new Map<string, Dot>();
+  /** By peer, the syncs that have failed since its last message. Each message ends the back-off. */
+  readonly #failures = new Map<string, number>();
   readonly #handshakes = new Map<string, Handshakes>();
   #unidentified: readonly string[] = [];
   #peers: readonly string[] = [];
@@ -98,6 +97,12 @@ class Process implements Judge {
 
   #receive(input: Input): void {
     const traffic = this.#traffic;
+    if (input.kind === 'unreachable')
+      this.#failures.set(input.peer, (this.#failures.get(input.peer) ?? 0) + 1);
+    // A response that is of no use counts as a failure, and one that waits for a read may be such.
+    else if (input.kind === 'sync-response')
+      this.#failures.set(input.from, traffic.answered && traffic.isExact ? 0 : 1);
+    else if (input.kind === 'sync-request') this.#failures.set(input.from, traffic.isExact ? 0 : 1);
     if (input.kind === 'sync-request') {
       const link = traffic.to(input.from);
       this.#unpushed.delete(link.peer);
@@ -160,7 +165,7 @@ class Process implements Judge {
     if (this.#traffic.links.includes(link)) this.#of(link.peer).set(duty, true, 0);
   }
 
-  #expectSync({ peer, inFlight, failures, isRejected }: PeerTraffic): void {
+  #expectSync({ peer, inFlight, isRejected }: PeerTraffic): void {
     const traffic = this.#traffic;
     const options = this.#options;
     const waits = this.#of(peer);
@@ -173,7 +178,8 @@ class Process implements Judge {
     // A peer may come first in one rotation and last in the next.
     const rounds = options.fanOut === 0 ? 1 : 2 * (roundsPerRotation(traffic, options) + 1);
     waits.set('started a round with', isUp, rounds * options.gossipIntervalMs);
-    const retryMs = backOffMs(isRejected ? Infinity : failures + SPARE_FAILURES, options);
+    const failures = Math.max(1, this.#failures.get(peer) ?? 0);
+    const retryMs = backOffMs(isRejected ? Infinity : failures, options);
     waits.set('retried its failed sync with', !isUp, retryMs);
     waits.set('pushed a held write to', isUp && this.#held > 0, LIMITS.acknowledgeRetryMs);
     const write = options.fanOut === 0 && isUp ? this.#unpushed.get(peer) : undefined;

@@ -3,6 +3,7 @@
 // the bounds. Times are on the stopwatch of check/traffic.ts, so no fault excuses a delay.
 
 import { INQUIRY_EVERY_MS } from '../../core/gossip/members/duplicates.ts';
+import { RECENT_MS } from '../../core/gossip/members/sightings.ts';
 import type { Checker, Finding, Observed } from '../check/checker.ts';
 import { Deadlines } from '../check/deadlines.ts';
 import { nodeFinding } from '../check/explanation.ts';
@@ -15,8 +16,8 @@ const INVARIANT = 'every wait of gossip ends within its bound';
 const SENT = 'sent the handshakes of its inquiry';
 const ENDED = 'ended its inquiry without a sign of a copy';
 
-/** Well beyond the 12 s that an inquiry takes after the last sign of a copy. */
-const END_MS = 20_000;
+/** The last sign of a copy counts for a while, and the next handshakes then end the inquiry. */
+const END_MS = RECENT_MS + INQUIRY_EVERY_MS;
 
 class Process implements Judge {
   readonly #traffic: Traffic;

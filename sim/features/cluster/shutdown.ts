@@ -1,7 +1,7 @@
 // Checks the command `leave`, which a server sends before it stops. The node must release its leases,
 // except on email challenges, and must not reclaim a named lease. It must try every peer again, give
-// up early only on unreachable ones, keep to its timeout, and name exactly the peers that are missing
-// its writes.
+// up early only on unreachable ones, finish as soon as the others have its writes, keep to its
+// timeout, and name exactly the peers that are missing its writes.
 // Misses: the release of leases whose records have to be read first, or that need several steps, and a
 // `leave` that waits for a single peer, which the simulator does not send.
 
@@ -23,10 +23,15 @@ import { isUnknownCommand } from '../results.ts';
 
 const INVARIANT = 'a node that stops hands over its leases and its writes';
 
+const FINISHED = 'finished leaving';
+const NOTICED = 'noticed that its peers have its writes';
+
+type Duty = typeof FINISHED | typeof NOTICED;
+
 /** A `leave` that has no result yet. */
 interface Leave {
   readonly sinceMonoMs: number;
-  readonly deadlines: Deadlines<'finished leaving'>;
+  readonly deadlines: Deadlines<Duty>;
   /** How many leases it has released; undefined if that takes more than one step. */
   readonly left: number | undefined;
 }
@@ -52,6 +57,8 @@ class Process implements Judge {
       wrong = this.#begin(input.request, step) ?? wrong;
     for (const [request, leave] of this.#open) {
       wrong ??= leave.deadlines.takeOverdue();
+      const isDone = leave.left !== undefined && this.#awaited() === undefined;
+      leave.deadlines.set(NOTICED, isDone, 2 * LIMITS.waitCheckMs);
       const at = effects.findIndex((one) => one.kind === 'respond' && one.request === request);
       const effect = effects[at];
       if (effect?.kind !== 'respond') continue;
@@ -67,8 +74,8 @@ class Process implements Judge {
 
   #begin(request: number, step: Observed<'step'>): string | undefined {
     const { context, gossip, isExact } = this.#traffic;
-    const deadlines = new Deadlines<'finished leaving'>(this.#traffic);
-    deadlines.set('finished leaving', true, SHUTDOWN_LIMITS.leaveMs + 2 * LIMITS.waitCheckMs);
+    const deadlines = new Deadlines<Duty>(this.#traffic);
+    deadlines.set(FINISHED, true, SHUTDOWN_LIMITS.leaveMs + 2 * LIMITS.waitCheckMs);
     const released = storedBy(step).filter((record) => leaseOf(record)?.released);
     const { own } = context.leases!;
     const isOneStep = released.length + own.length <= SHUTDOWN_LIMITS.leftAtOnce;
@@ -100,20 +107,31 @@ class Process implements Judge {
   }
 
   #judgeResult(leave: Leave, result: JsonObject, monoMs: number): string | undefined {
-    const { context, gossip } = this.#traffic;
-    const { membership, links } = gossip;
+    const { membership } = this.#traffic.gossip;
     if (membership.isStopped) return undefined;
-    const behind = membership.peers.filter((peer) => {
-      const { seen = EMPTY_VECTOR } = links.to(peer);
-      return hasUnseenWrites(membership.self.node, vectorOf(context.replica), seen);
-    });
+    const behind = this.#behind();
     const waitedMs = monoMs - leave.sinceMonoMs;
-    const reachable = behind.find((peer) => links.to(peer).mayBeUp());
+    const reachable = this.#awaited();
     if (reachable !== undefined && waitedMs < SHUTDOWN_LIMITS.leaveMs)
       return `leaves after ${waitedMs} ms, although ${reachable} may be up and is missing its writes`;
     const lacking = behind.length > 0 ? behind.map((peer) => membership.urlOf(peer)) : undefined;
     const wrong = difference('result', result, { left: leave.left ?? result['left'], lacking });
     return wrong && `runs leave: ${wrong}`;
+  }
+
+  /** The peers that are missing writes of the node. */
+  #behind(): readonly string[] {
+    const { context, gossip } = this.#traffic;
+    const { membership, links } = gossip;
+    return membership.peers.filter((peer) => {
+      const { seen = EMPTY_VECTOR } = links.to(peer);
+      return hasUnseenWrites(membership.self.node, vectorOf(context.replica), seen);
+    });
+  }
+
+  /** One of them that may be up. */
+  #awaited(): string | undefined {
+    return this.#behind().find((peer) => this.#traffic.gossip.links.to(peer).mayBeUp());
   }
 }
 
