@@ -176,6 +176,8 @@ export const SYMPTOMS = {
     'A client would see {record} stuck in processing.',
   'a node waits for its turn to take over':
     '{node} would repeat work on {record} that another node has just taken over.',
+  'a named lease is claimed and renewed on time':
+    'No node would hold {record} for a while, so its job would not run.',
   'a reachable lease holder works alone':
     '{node} would repeat work on {record} that another node is still doing.',
   'a node assists only for a waiting client, and with a pause':

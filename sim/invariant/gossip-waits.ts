@@ -1,11 +1,13 @@
 // Checks that every wait of gossip ends within its bound. The next round makes up for most mistakes,
 // so without this a node that forgets a push, a retry or an alarm would only be slower.
 // Times are on the stopwatch of check/traffic.ts, so no fault excuses a delay.
-// Misses: syncs of a node that is passive or downloading; pushes with a fan-out; the initial sync
-// (readiness.ts), barriers and held answers (waits.ts), and inquiries (inquiry-waits.ts).
+// Misses: syncs of a passive node; with a fan-out, every push but the first, and any while a peer is
+// busy or down; the initial sync (readiness.ts), barriers and held answers (waits.ts), and inquiries
+// (inquiry-waits.ts).
 
 import type { Dot } from '../../core/crdt/record.ts';
-import { covers, EMPTY_VECTOR } from '../../core/crdt/version-vector.ts';
+import { vectorOf } from '../../core/crdt/replica.ts';
+import { covers, coversAll, EMPTY_VECTOR } from '../../core/crdt/version-vector.ts';
 import { CALL_GRACE_MS } from '../../core/gossip/links/rounds.ts';
 import type { Json, JsonObject } from '../../core/lib/json.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
@@ -40,6 +42,7 @@ type Duty =
   | 'called back'
   | 'requested the rest of a delta from'
   | 'pushed its write to'
+  | 'pushed new records to any peer'
   | 'pushed a held write to'
   | 'pushed a held write to any peer'
   | 'sent a removal notice to'
@@ -61,6 +64,12 @@ class Process implements Judge {
   readonly #waits = new Map<string, Deadlines<Duty>>();
   /** By peer, the last own write since the two last synced. */
   readonly #unpushed = new Map<string, Dot>();
+  /** With a fan-out, the peers that were behind at the last commit, until any sync begins. */
+  #behind: readonly PeerTraffic[] = [];
+  /** When a commit or a response may last have scheduled a push. */
+  #scheduledMs = -Infinity;
+  /** The bound of a push that falls due in this step. */
+  #pushMs = 0;
   /** By peer, the syncs that have failed since its last message. Each message ends the back-off. */
   readonly #failures = new Map<string, number>();
   readonly #handshakes = new Map<string, Handshakes>();
@@ -81,9 +90,11 @@ class Process implements Judge {
   judge({ node, input, effects }: Observed<'step'>, world: WorldView): Finding | undefined {
     let overdue: string | undefined;
     for (const [subject, waits] of this.#waits) overdue ??= waits.takeOverdue(subject);
+    this.#pushMs = Math.max(LIMITS.pushDelayMs, LIMITS.pushPaceMs + CALL_GRACE_MS);
     this.#receive(input);
     for (let at = 0; at < effects.length; at++) this.#follow(effects, at);
     for (const link of this.#traffic.links) this.#expectSync(link);
+    this.#expectFanOut();
     this.#expectHandshakes();
     this.#expectUpkeep();
     world.judged();
@@ -106,9 +117,11 @@ class Process implements Judge {
     if (input.kind === 'sync-request') {
       const link = traffic.to(input.from);
       this.#unpushed.delete(link.peer);
+      this.#behind = [];
       const wasDown = traffic.isExact && !traffic.gossip.links.to(link.peer).isUp();
       if (wasDown && !link.isRejected) this.#expectNow(link, 'called back');
     } else if (input.kind === 'sync-response') {
+      this.#scheduledMs = traffic.stopwatchMs;
       if (input.from === this.#source) this.#of(ITSELF).end('given up its stalled download');
       const { records, next, isEstablished } = input.page as JsonObject;
       const hasMore = next && isEstablished && (records as Json[]).length > 0;
@@ -134,6 +147,7 @@ class Process implements Judge {
     if (effect.kind === 'send-sync') {
       this.#of(effect.peer).clear();
       this.#unpushed.delete(effect.peer);
+      this.#behind = [];
       this.#newlyHeld.clear();
     } else if (effect.kind === 'send-handshake') this.#handshakesAt(effect.url).inFlight++;
     else if (effect.kind === 'persist') this.#noteCommit(effect, isMergeAt(effects, at));
@@ -142,6 +156,7 @@ class Process implements Judge {
       for (const peer of [...this.#leaving, ...this.#peers]) this.#waits.delete(peer);
       this.#peers = links.map(({ peer }) => peer);
       this.#unpushed.clear();
+      this.#behind = [];
       this.#leaving = effect.leaving;
     } else if (effect.kind === 'release') {
       this.#held--;
@@ -157,8 +172,18 @@ class Process implements Judge {
   #noteCommit({ records }: Extract<Effect, { kind: 'persist' }>, isMerge: boolean): void {
     // The scrub reads its rows again if any have changed meanwhile.
     this.#scrub = undefined;
-    if (isMerge || records.length === 0) return;
-    for (const { peer } of this.#traffic.links) this.#unpushed.set(peer, records.at(-1)!.dot);
+    if (records.length === 0) return;
+    const { links, stopwatchMs } = this.#traffic;
+    // Only a node under steady load paces its pushes, or waits for the peer to call.
+    const quietMs = LIMITS.pushDelayMs + 3 * LIMITS.pushPaceMs;
+    if (stopwatchMs > this.#scheduledMs + quietMs) this.#pushMs = LIMITS.pushDelayMs;
+    this.#scheduledMs = stopwatchMs;
+    if (this.#options.fanOut > 0 && this.#behind.length === 0) {
+      this.#behind = links;
+      this.#of(ITSELF).end('pushed new records to any peer');
+    }
+    if (isMerge) return;
+    for (const { peer } of links) this.#unpushed.set(peer, records.at(-1)!.dot);
   }
 
   #expectNow(link: PeerTraffic, duty: Duty): void {
@@ -169,7 +194,10 @@ class Process implements Judge {
     const traffic = this.#traffic;
     const options = this.#options;
     const waits = this.#of(peer);
-    if (inFlight > 0 || !traffic.hasRounds) {
+    const { source, membership } = traffic.gossip;
+    // A new node calls only the source of its download.
+    const isSource = peer === source && !membership.isPassive && !membership.isOffline;
+    if (inFlight > 0 || !(traffic.hasRounds || isSource)) {
       waits.clear();
       return;
     }
@@ -184,8 +212,19 @@ class Process implements Judge {
     waits.set('pushed a held write to', isUp && this.#held > 0, LIMITS.acknowledgeRetryMs);
     const write = options.fanOut === 0 && isUp ? this.#unpushed.get(peer) : undefined;
     const isBehind = write !== undefined && !covers(link.seen ?? EMPTY_VECTOR, write);
-    const pushMs = Math.max(LIMITS.pushDelayMs, LIMITS.pushPaceMs + CALL_GRACE_MS);
-    waits.set('pushed its write to', isBehind, pushMs);
+    waits.set('pushed its write to', isBehind, this.#pushMs);
+  }
+
+  /** With a fan-out, a node also passes on what it has merged. It may pick any peer that is behind. */
+  #expectFanOut(): void {
+    const { gossip, context, hasRounds, links } = this.#traffic;
+    this.#behind = this.#behind.filter(({ peer }) => {
+      return !coversAll(gossip.links.to(peer).seen ?? EMPTY_VECTOR, vectorOf(context.replica));
+    });
+    const isBusy = ({ peer, inFlight }: PeerTraffic) =>
+      inFlight > 0 || !gossip.links.to(peer).isUp();
+    if (this.#behind.length > 0 && (!hasRounds || links.some(isBusy))) this.#behind = [];
+    this.#of(ITSELF).set('pushed new records to any peer', this.#behind.length > 0, this.#pushMs);
   }
 
   #handshakesAt(url: string): Handshakes {

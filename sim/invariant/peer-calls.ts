@@ -1,6 +1,6 @@
 // Checks that each call to a peer ends once and within its timeout, and that each request from a peer
 // gets a response or a refusal in time. The time starts over when a process resumes after a pause or
-// a stall.
+// a stall. A sync gets the time for a reverse sync only if its peer has polled this process.
 // Detects: a timer that is never set, an outcome that is lost or reported twice, a reverse poll that
 // is held too long. Misses: which of several calls to one peer has ended; forwarded requests (waits.ts).
 
@@ -33,6 +33,8 @@ interface AtNode {
   /** Oldest first. */
   readonly pending: Pending[];
   resumedUs: number;
+  /** The peers that have polled for reverse syncs. */
+  readonly pollers: Set<string>;
 }
 
 export function peerCalls(): Checker {
@@ -43,7 +45,7 @@ export function peerCalls(): Checker {
   };
   const hooks = on({
     start: ({ node, atUs }) => {
-      nodes[node] = { pending: [], resumedUs: atUs };
+      nodes[node] = { pending: [], resumedUs: atUs, pollers: new Set() };
     },
     fault: ({ decision, atUs, isOver }) => {
       if (decision.kind === 'pause' && isOver) resume(decision.node, atUs);
@@ -57,15 +59,15 @@ export function peerCalls(): Checker {
     visible: ({ node, effect, atUs }, { options }) => {
       const call = callIn(effect);
       if (call === undefined) return;
-      const timeoutMs = Math.max(options.exchangeTimeoutMs, SHORT_CALL_MS);
-      // A sync whose direct call has failed may still be offered to the peer's polls.
-      const boundMs = timeoutMs + (call.name === 'sync' ? LIMITS.reverseSyncMs : 0);
+      const { exchangeTimeoutMs } = options;
+      const boundMs = Math.max(exchangeTimeoutMs, effect.kind === 'call' ? SHORT_CALL_MS : 0);
       nodes[node]!.pending.push({ ...call, sinceUs: atUs, boundMs });
     },
-    delivered: ({ message: { from, to, content }, atUs }, world) => {
+    delivered: ({ message: { from, to, senderId, content }, atUs }, world) => {
       if (content.kind !== 'ask' && content.kind !== 'redeem' && content.kind !== 'poll') return;
       const isPoll =
         content.kind === 'ask' && isJsonObject(content.ask) && 'reverse' in content.ask;
+      if (isPoll) nodes[to]?.pollers.add(senderId!);
       const isHeld = isPoll && hasFeature(world.nodes[to]!, 'reverse-syncs');
       const boundMs = isHeld ? LIMITS.reversePollMs : REPLY_MS;
       nodes[to]?.pending.push({ ...requestOf(from, content), sinceUs: atUs, boundMs });
@@ -90,12 +92,16 @@ export function peerCalls(): Checker {
 }
 
 function overdue(at: AtNode, node: number, world: WorldView): Finding | undefined {
-  const index = at.pending.findIndex(({ sinceUs, boundMs }) => {
-    return world.nowUs > Math.max(sinceUs, at.resumedUs) + boundMs * MS;
+  // A sync whose direct call has failed may still be offered to the peer's polls.
+  const limitMs = ({ name, peer, boundMs }: Pending): number =>
+    boundMs + (name === 'sync' && at.pollers.has(peer) ? LIMITS.reverseSyncMs : 0);
+  const index = at.pending.findIndex((call) => {
+    return world.nowUs > Math.max(call.sinceUs, at.resumedUs) + limitMs(call) * MS;
   });
   if (index < 0) return undefined;
-  const { name, peer, sinceUs, boundMs } = at.pending.splice(index, 1)[0]!;
-  const what = `has not ended its ${name} of ${timeText(sinceUs)} with ${peer} within ${boundMs} ms`;
+  const call = at.pending.splice(index, 1)[0]!;
+  const { name, peer, sinceUs } = call;
+  const what = `has not ended its ${name} of ${timeText(sinceUs)} with ${peer} within ${limitMs(call)} ms`;
   return nodeFinding(world, INVARIANT, node, what);
 }
 

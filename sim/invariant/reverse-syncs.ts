@@ -1,7 +1,7 @@
-// Checks that a node whose sync with a peer has failed invites reverse syncs when that peer calls.
+// Checks that a node whose sync with a peer fails or hangs invites reverse syncs when that peer calls.
 // Otherwise a one-way firewall would cut it off, and clients alone cannot tell that from a partition.
 // While its own calls get through, it must invite none, because polling doubles the messages.
-// Misses: an invitation that the peer ignores; calls that hang but have not failed yet.
+// Misses: an invitation that the peer ignores (reverse-polls.ts).
 
 import { isJsonObject } from '../../core/lib/json.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
@@ -21,6 +21,8 @@ interface Link {
   requestMonoMs?: number | undefined;
   /** No sync has failed or been reversed since the latest one got a direct response. */
   isOpen: boolean;
+  /** The only sync in flight was sent directly, and nothing has arrived since that may end it. */
+  isUnanswered?: boolean;
 }
 
 export function reverseSyncs(): Checker {
@@ -46,12 +48,12 @@ export function reverseSyncs(): Checker {
         const one = link(node, effect.peer);
         if (one.pending++ === 0) one.sentMonoMs = world.nodes[node]!.now().monoMs;
         one.requestMonoMs = effect.requestMonoMs;
+        one.isUnanswered = one.isOpen && one.pending === 1;
       }
-      if (effect.kind === 'members')
-        for (const one of Object.values(links[node]!)) one.failures = 0;
+      if (effect.kind === 'members') for (const one of Object.values(links[node]!)) forgive(one);
     },
     delivered: ({ message: { to, senderId, content } }) => {
-      if (content.kind === 'page') link(to, senderId).failures = 0;
+      if (content.kind === 'page') forgive(link(to, senderId));
     },
     sent: ({ message }, world) => {
       const { from, to } = message;
@@ -62,19 +64,24 @@ export function reverseSyncs(): Checker {
       if (!hasFeature(world.nodes[from]!, 'reverse-syncs')) return;
       const caller = world.nodes[to]!;
       if (!caller.isUp || caller.boot !== content.boot) return;
-      const { failures, isOpen, pending, sentMonoMs } = link(from, caller.id);
+      const { failures, isOpen, isUnanswered, pending, sentMonoMs } = link(from, caller.id);
       const { isStalled } = world.nodes[from]!;
-      if (isOpen && !isStalled && content.page['reverse'] === true) {
-        const waitedMs = pending === 0 ? 0 : world.nodes[from]!.now().monoMs - sentMonoMs;
-        if (waitedMs < LIMITS.directSyncMs)
-          return nodeFinding(world, NEEDLESS, from, `can call n${to}, but sends it an invitation`);
-      }
+      const waitedMs = pending === 0 ? 0 : world.nodes[from]!.now().monoMs - sentMonoMs;
+      const isSlow = waitedMs >= LIMITS.directSyncMs;
+      if (isOpen && !isStalled && !isSlow && content.page['reverse'] === true)
+        return nodeFinding(world, NEEDLESS, from, `can call n${to}, but sends it an invitation`);
       // A single failure may be that of a sync from before the last response.
-      if (failures < 2) return;
+      if (failures < 2 && !(isSlow && isUnanswered)) return;
       world.judged();
       if (content.page['reverse'] === true) return;
       return nodeFinding(world, INVARIANT, from, `cannot call n${to}, but sends it no invitation`);
     },
   });
   return { name: 'reverse-syncs', ...hooks };
+}
+
+/** Notes that the node may no longer count its calls as failing. */
+function forgive(link: Link): void {
+  link.failures = 0;
+  link.isUnanswered = false;
 }

@@ -85,6 +85,22 @@ export const LEASES: readonly Mutant[] = [
     },
     patches: [stoppingAtLiveLease()],
   },
+  {
+    name: 'renews a named lease only once it has expired',
+    what: 'the holder loses its lease for a while in every TTL',
+    violates: 'a named lease is claimed and renewed on time',
+    seeds: 2,
+    workload: 'kv',
+    options: { ownershipTtlSecs: 10, flowsPerHour: 3600 },
+    patches: [
+      patch(Leases, 'stateOf', (real) => {
+        return function (this: Leases, record, monoMs) {
+          const state = real.call(this, record, monoMs);
+          return state === 'aging' ? 'held' : state;
+        };
+      }),
+    ],
+  },
 ];
 
 function stoppingAtLiveLease(): Patch {

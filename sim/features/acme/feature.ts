@@ -13,7 +13,7 @@ import { durableBeforeVisible } from './invariant/durable-before-visible.ts';
 import { fairQueue } from './invariant/fair-queue.ts';
 import { grants } from './invariant/grants.ts';
 import { history } from './invariant/history.ts';
-import { leases } from './invariant/leases.ts';
+import { jobsLease, leases } from './invariant/leases.ts';
 import { liveness } from './invariant/liveness.ts';
 import { manualIssuance } from './invariant/manual-issuance.ts';
 import { nonceSingleUse } from './invariant/nonce-single-use.ts';
@@ -51,6 +51,7 @@ export const ACME: Feature = {
     fairQueue,
     reportedKeys,
     signerOutages,
+    jobsLease,
     takeovers,
     assists,
     polls,

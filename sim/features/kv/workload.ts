@@ -20,6 +20,7 @@ import { leaseChecker } from '../../invariant/leases.ts';
 import { members } from '../../invariant/members.ts';
 import { merges } from '../../invariant/merges.ts';
 import { monotonicityStored } from '../../invariant/monotonicity-stored.ts';
+import { namedLeaseChecker } from '../../invariant/named-leases.ts';
 import { readiness } from '../../invariant/readiness.ts';
 import { repairCost } from '../../invariant/repair-cost.ts';
 import { resurrection } from '../../invariant/resurrection.ts';
@@ -39,7 +40,7 @@ import { ESTABLISHED, hasAheadKey } from '../../world/disk.ts';
 import { wasAnyRebuilt } from '../../world/rebuilds.ts';
 import type { WorldView } from '../../world/world.ts';
 import { APPLICATION } from './application.ts';
-import { KvClients, kvWrites, planKv } from './clients.ts';
+import { KvClients, type KvCommand, kvWrites, planKv } from './clients.ts';
 import { kvHolders } from './holders.ts';
 import { kvReads } from './reads.ts';
 
@@ -47,6 +48,11 @@ const acknowledged: Acknowledges = ({ input, response: { status }, written }) =>
   const isWrite = input.kind === 'command' && /^kv-(put|delete)$/.test(input.command.kind);
   return isWrite && status === 200 ? written.filter(({ kind }) => kind === 'kv-entry') : [];
 };
+
+function requestedLease(command: unknown): string | undefined {
+  const { kind, key } = command as KvCommand;
+  return kind === 'kv-lease' ? `kv/${key}` : undefined;
+}
 
 /** A new node that knows of lost data waits for an operator. No command here ends that wait. */
 function deadEnd(world: WorldView): DeadEnd | undefined {
@@ -77,6 +83,7 @@ export const KV: Workload = {
     convergence,
     situationsChecker,
     () => leaseChecker({ isLeased: ({ kind }) => kind === 'lease' }),
+    () => namedLeaseChecker(requestedLease),
     members,
     firstContact,
     deletions,

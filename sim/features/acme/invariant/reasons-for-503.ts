@@ -23,9 +23,8 @@ import { certificateOf, validOutcomes } from '../model/model.ts';
 import { modelStores, type NodeModelStore } from '../model/store.ts';
 import { WORKLOADS } from '../profiles.ts';
 import { serialOfRenewal } from '../serial-number.ts';
+import { SignerBackoff } from './signer-backoff.ts';
 
-/** How long a node avoids a signer that has failed. */
-const SIGNER_BACKOFF_MS = 16_000;
 /** How long a node waits for the answer to a forwarded request. */
 const FORWARD_TIMEOUT_MS = 5000;
 /** Another node may have shown a later status of these objects. */
@@ -57,6 +56,8 @@ interface Open {
   mayBeQueued?: boolean;
   /** The signer or the disk was still busy when its wait for a signature ran out. */
   isSignerLate?: boolean;
+  /** Since it arrived, a signature has failed, or the node was backing off from a signer that it needs. */
+  isSignerOut?: boolean;
 }
 
 /** One process. Times are on its monotonic clock. */
@@ -64,7 +65,7 @@ interface AtNode {
   readonly model: NodeModelStore;
   readonly open: Map<number, Open>;
   readonly syncs: Syncs;
-  signerFailedMs: number;
+  readonly backoff: SignerBackoff;
   /** How many reads and signatures it has requested and not got yet. */
   readonly pending: { loads: number; signatures: number };
   /** Its parked tasks before this step. */
@@ -75,7 +76,7 @@ export function reasonsFor503(): Checker {
   const createStore = modelStores();
   const start = (seen: Observed<'start'>, world: WorldView): AtNode => {
     const model = createStore(seen, world);
-    const idle = { signerFailedMs: -Infinity, parked: 0, pending: { loads: 0, signatures: 0 } };
+    const idle = { backoff: new SignerBackoff(), parked: 0, pending: { loads: 0, signatures: 0 } };
     return { model, open: new Map(), syncs: syncsOf(seen), ...idle };
   };
   return { name: 'reasons-for-503', assumesHonestPeers: true, ...perProcess(start, judge) };
@@ -87,6 +88,7 @@ function judge(at: AtNode, step: Observed<'step'>, world: WorldView) {
   noteDelays(at, step, world);
   follow(at, step, world);
   countPending(at, step);
+  noteSigner(at, step);
   for (const effect of effects) {
     if (effect.kind === 'persist') at.model.apply(effect.records, effect.forget);
     const relayed =
@@ -138,6 +140,17 @@ function countPending({ pending }: AtNode, { input, effects }: Observed<'step'>)
   }
 }
 
+function noteSigner({ open, backoff, pending }: AtNode, step: Observed<'step'>): void {
+  const { input, now } = step;
+  const { kind } = input;
+  const hasFailed =
+    kind === 'unsigned' || kind === 'crl-unsigned' || (kind === 'issued' && !input.result.ok);
+  backoff.see(step, pending.loads > 0);
+  // A direct request asks the signer even during a back-off.
+  for (const each of open.values())
+    each.isSignerOut ||= hasFailed || (backoff.isActive(now.monoMs) && !DIRECT.has(routeOf(each)));
+}
+
 function follow(at: AtNode, step: Observed<'step'>, { options }: WorldView): void {
   const { input, now } = step;
   const { kind } = input;
@@ -145,8 +158,6 @@ function follow(at: AtNode, step: Observed<'step'>, { options }: WorldView): voi
     at.open.set(input.request, { input, sinceMs: now.monoMs, sinceStep: at.syncs.now });
   if (kind === 'abandon') at.open.delete(input.request);
   if (kind === 'configure') at.model.policy = input.policy;
-  if (kind === 'unsigned' || kind === 'crl-unsigned' || (kind === 'issued' && !input.result.ok))
-    at.signerFailedMs = now.monoMs;
   for (const [request, open] of at.open) {
     open.mayBeQueued ||= NEW_WORK.has(routeOf(open)) && step.effects.some(isQueueMark);
     open.isLost ||=
@@ -189,8 +200,7 @@ function findReason(
     const renewals = at.model.renewalsOf(metadataOf(open.input.web).ids[0]!);
     if (renewals.some(({ fields }) => fields['status'] !== 'valid')) return 'renewal-pending';
   }
-  const isSignerOut = at.signerFailedMs + SIGNER_BACKOFF_MS >= open.sinceMs || open.isSignerLate;
-  if (SIGNING.has(route) && isSignerOut) return 'cannot-sign';
+  if (SIGNING.has(route) && (open.isSignerOut || open.isSignerLate)) return 'cannot-sign';
   if (lacksCaKey(at, open)) return 'cannot-sign';
   if (meetsClosedGate(open, world.nodes[node]!)) return 'earlier-release';
   if (meetsHeldEntry(at, open)) return 'held-entry';

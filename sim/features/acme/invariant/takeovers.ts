@@ -4,9 +4,9 @@
 // Time is the node's own and counts only at its ticks, so a pause or a clock fault never makes it
 // late, but failing to ask for a tick does.
 // Detects: a takeover before or after the node's turn; a wrong rank; waiting for a dead peer's turn.
-// Misses: the write slot and named leases, which are taken over only on demand; leases first seen
-// while the watch list is full, or after the rescan that follows; a takeover before the node's turn
-// that needs a read, or whose lease was on the disk at the start.
+// Misses: leases that are taken over on demand (named-leases.ts, and the log's timing.test.ts); leases
+// first seen while the watch list is full, or after the rescan that follows; a takeover before the
+// node's turn that needs a read, or whose lease was on the disk at the start.
 // The deadline includes the time for pending loads and earlier batches of takeovers.
 
 import { keyText, type StoredRecord } from '../../../../core/crdt/record.ts';

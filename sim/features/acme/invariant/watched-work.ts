@@ -21,9 +21,7 @@ import type { Options } from '../../../plan/options.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { Contacts } from './contacts.ts';
 import { holdsAgainstClients } from './reasons-for-503.ts';
-
-/** The longest time for which a node takes no orders after its signer has failed. */
-const SIGNER_BACKOFF_MS = 16_000;
+import { SignerBackoff } from './signer-backoff.ts';
 
 /** One version of the lease on active work. */
 export interface Watched {
@@ -113,7 +111,7 @@ export class WatchedWork {
   readonly #node: NodeView;
   readonly #options: Options;
   #runsLog: boolean;
-  #backoffEndMonoMs = -Infinity;
+  readonly #backoff = new SignerBackoff();
   /** The `leave` commands that have no result yet. */
   readonly #leaves = new Set<number>();
   #awayUntilMonoMs = -Infinity;
@@ -128,13 +126,12 @@ export class WatchedWork {
     for (const record of disk.records()) this.#store(record, undefined);
   }
 
-  see({ now, input, effects }: Observed<'step'>): void {
+  see(step: Observed<'step'>): void {
+    const { now, input, effects } = step;
     if (this.superseded.size > 0) this.superseded.clear();
     if (input.kind === 'tick') this.wakeMonoMs = Infinity;
     if (input.kind === 'loaded') this.loads.delete(input.load);
     if (input.kind === 'configure') this.#runsLog = input.policy.log !== undefined;
-    if (input.kind === 'unsigned' || input.kind === 'crl-unsigned')
-      this.#backoffEndMonoMs = now.monoMs + SIGNER_BACKOFF_MS;
     if (input.kind === 'command' && input.command.kind === 'leave') this.#leaves.add(input.request);
     if (this.#leaves.size > 0) this.#awayUntilMonoMs = now.monoMs + SHUTDOWN_LIMITS.awayMs;
     for (const effect of effects) {
@@ -149,6 +146,7 @@ export class WatchedWork {
       for (const record of effect.records) this.#store(record, now.monoMs);
       for (const key of effect.forget) this.#forget(keyText(key));
     }
+    this.#backoff.see(step, this.loads.size > 0);
   }
 
   /** Why the node may leave this work to others now. One that is stopping starts no validation. */
@@ -158,7 +156,7 @@ export class WatchedWork {
     // Until it expires, an order for the issuance log's CA is left to the nodes that run the log.
     const spec = orderSpec(record);
     const lacksLog = !this.#runsLog && caOf(spec) === LOG_CA && now.wallMs < spec.expiresMs;
-    return lacksLog || now.monoMs < this.#backoffEndMonoMs ? 'cannot-sign' : undefined;
+    return lacksLog || this.#backoff.isActive(now.monoMs, caOf(spec)) ? 'cannot-sign' : undefined;
   }
 
   #store(record: StoredRecord, monoMs: number | undefined): void {

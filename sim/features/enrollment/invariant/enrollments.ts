@@ -156,7 +156,7 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
 }
 
 /** The account of a request, which is empty before its first certificate, and its names. */
-function subjectsOf(command: Enroll, enrolled: Enrolled) {
+function subjectsOf(command: Open['command'], enrolled: Enrolled) {
   const { identity = '', names = [] } = applicantOf(command, enrolled) ?? {};
   const values = names.map((name) => name.slice(name.indexOf(':') + 1));
   return { id: enrolled.accounts.get(identity) ?? '', names: values };
