@@ -3,18 +3,21 @@
 import { once } from 'node:events';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { connect as connectTls } from 'node:tls';
 import fc from 'fast-check';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runs } from '../../core/testing/property-runs.ts';
+import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
 import { createProcessLog } from '../log.ts';
 import { withEntryCount } from '../testing/budget.ts';
 import { tempDir } from '../testing/temp-dir.ts';
 import { watchConnectionLimits } from './connection-limit.ts';
-import { drain, listen } from './listen.ts';
+import { closeIdle, drain, listen } from './listen.ts';
 
 /** Long enough not to be confused with a busy machine. */
 const GRACE_MS = 120_000;
@@ -123,6 +126,33 @@ test('only an open request extends the grace period, not a silent connection', a
   assert.match(answer, /done/);
   assert.ok(performance.now() - startedMs < GRACE_MS / 2, 'it did not wait for the extension');
 });
+
+for (const scheme of ['http', 'https']) {
+  test(`an ${scheme} connection is not idle before its first request, but after it`, async () => {
+    const { certificateFile, keyFile } = makeTlsIdentity(tempDir(), Date.now());
+    const [cert, key] = [readFileSync(certificateFile), readFileSync(keyFile)];
+    const isTls = scheme === 'https';
+    const server: Server = isTls ? createTlsServer({ cert, key }) : createServer();
+    server.on('request', (_, reply) => reply.end('done')).keepAliveTimeout = 0;
+    const port = Number((await listen(server, '127.0.0.1:0', 'listen_addr')).split(':')[1]);
+    const to = { host: '127.0.0.1', port };
+    const client = isTls ? connectTls({ ...to, ca: cert, servername: 'localhost' }) : connect(to);
+    client.on('error', () => {});
+    try {
+      const [accepted] = await once(server, isTls ? 'secureConnection' : 'connection');
+      closeIdle(server);
+      assert.not(accepted.destroyed, 'a client that has just connected must be spared');
+      client.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
+      const [, reply] = await once(server, 'request');
+      await once(reply, 'close');
+      closeIdle(server);
+      assert.ok(accepted.destroyed, 'it must be closed once it has its response');
+    } finally {
+      client.destroy();
+      await drain(server, 0);
+    }
+  });
+}
 
 function reachConnectionLimit(server: Server): void {
   const log = createProcessLog({ level: 'info', format: 'text' }, false, () => {});

@@ -33,10 +33,15 @@ const LISTEN_ERRORS: { readonly [code: string]: Explained } = {
 /** How often a server that is draining looks for connections without a request. */
 const IDLE_CHECK_MS = 50;
 
-/** The in-flight responses of each server. */
-const inFlight = new WeakMap<Server, InFlight<ServerResponse>>();
-/** The responses that wait behind another on each connection. */
-const pipelined = new WeakMap<Socket, Set<ServerResponse>>();
+interface Connection {
+  readonly socket: Socket;
+  /** More than one if the client pipelines its requests. */
+  readonly replies: ServerResponse[];
+  /** How much the client had sent when its latest response closed. */
+  answeredBytes: number;
+}
+
+const connections = new WeakMap<Server, InFlight<Connection>>();
 
 /**
  * Starts listening and returns the address in use, as text. With `everywhere`, only the port counts,
@@ -51,7 +56,7 @@ export async function listen(
   const address = parseListenAddress(text);
   if (address === undefined)
     throw new OperatorError(`${key}: "${text}" is not a valid listen address`);
-  if (!inFlight.has(server)) follow(server);
+  if (!connections.has(server)) follow(server);
   try {
     if (address.kind === 'unix') await removeStaleSocket(address.path);
     server.listen(everywhere && address.kind === 'tcp' ? { port: address.port } : address);
@@ -78,12 +83,13 @@ export function stopListening(server: Server): void {
   NetServer.prototype.close.call(server);
 }
 
-/** Spares a response that is still being flushed, which Node.js counts as idle if it is `finished`. */
+/**
+ * Closes the connections whose requests have all been answered. Node.js's `closeIdleConnections` also
+ * drops a response that is still being flushed and, from version 26, a client that has just connected.
+ */
 export function closeIdle(server: Server): void {
-  const flushing = (inFlight.get(server)?.members() ?? []).filter((reply) => reply.writableEnded);
-  for (const reply of flushing) reply.finished = false;
-  server.closeIdleConnections();
-  for (const reply of flushing) reply.finished = true;
+  for (const { socket, replies, answeredBytes } of connections.get(server)?.members() ?? [])
+    if (replies.length === 0 && socket.bytesRead === answeredBytes) socket.destroy();
 }
 
 /**
@@ -95,7 +101,7 @@ export function drain(server: Server, graceMs: number, responseMs = 0): Promise<
   return new Promise((resolve) => {
     const endMs = performance.now() + graceMs;
     const sweeper = setInterval(() => {
-      const extraMs = inFlight.get(server)?.size ? responseMs : 0;
+      const extraMs = openReplies(server).length > 0 ? responseMs : 0;
       if (performance.now() >= endMs + extraMs) server.closeAllConnections();
       else closeIdle(server);
     }, IDLE_CHECK_MS);
@@ -111,7 +117,7 @@ export function drain(server: Server, graceMs: number, responseMs = 0): Promise<
 /** From now on, every response closes its connection, so the client's next request is rebalanced. */
 export function endKeepAlive(server: Server): void {
   if (server.listeners('request').includes(closeAfter)) return;
-  for (const reply of inFlight.get(server)?.members() ?? []) reply.shouldKeepAlive = false;
+  for (const reply of openReplies(server)) reply.shouldKeepAlive = false;
   server.prependListener('request', closeAfter);
 }
 
@@ -119,28 +125,40 @@ function closeAfter(_: unknown, reply: ServerResponse): void {
   reply.shouldKeepAlive = false;
 }
 
-/** Tracks in-flight responses for `endKeepAlive`. */
-function follow(server: Server): void {
-  const replies = new InFlight<ServerResponse>();
-  inFlight.set(server, replies);
-  server.prependListener('request', ({ socket }, reply: ServerResponse) => {
-    const ticket = replies.add(reply);
-    reply.once('close', () => replies.take(ticket));
-    if (reply.socket === null) closeWithConnection(socket, reply);
-  });
+function openReplies(server: Server): readonly ServerResponse[] {
+  return (
+    connections
+      .get(server)
+      ?.members()
+      .flatMap(({ replies }) => replies) ?? []
+  );
 }
 
-/** Node.js 20 never closes a pipelined response whose connection ends before its turn. */
-function closeWithConnection(socket: Socket, reply: ServerResponse): void {
-  const queue = pipelined.get(socket) ?? new Set();
-  if (!pipelined.has(socket)) {
-    pipelined.set(socket, queue);
+/** Tracks each connection from its first request on. */
+function follow(server: Server): void {
+  const open = new InFlight<Connection>();
+  const bySocket = new WeakMap<Socket, Connection>();
+  connections.set(server, open);
+  const add = (socket: Socket): Connection => {
+    const connection: Connection = { socket, replies: [], answeredBytes: 0 };
+    bySocket.set(socket, connection);
+    const ticket = open.add(connection);
     socket.once('close', () => {
-      for (const each of queue) if (!each.destroyed) each.destroy().emit('close');
+      open.take(ticket);
+      // Node.js 20 never closes a pipelined response whose connection ends before its turn.
+      const queued = connection.replies.filter((each) => each.socket === null && !each.destroyed);
+      for (const reply of queued) reply.destroy().emit('close');
     });
-  }
-  queue.add(reply);
-  reply.once('socket', () => queue.delete(reply));
+    return connection;
+  };
+  server.prependListener('request', ({ socket }, reply: ServerResponse) => {
+    const connection = bySocket.get(socket) ?? add(socket);
+    connection.replies.push(reply);
+    reply.once('close', () => {
+      connection.replies.splice(connection.replies.indexOf(reply), 1);
+      connection.answeredBytes = socket.bytesRead;
+    });
+  });
 }
 
 /**

@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { get, request, type Server } from 'node:http';
 import { request as requestTls } from 'node:https';
 import { connect, type Socket } from 'node:net';
-import { createServer as createTlsServer } from 'node:tls';
+import { connect as connectTls, createServer as createTlsServer } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { drain, listen } from '../../io/http/listen.ts';
+import { closeIdle, drain, listen } from '../../io/http/listen.ts';
 import type { Log } from '../../io/log.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
@@ -76,6 +76,23 @@ test('closing the server also closes silent and half-handshaken connections', as
   await new Promise((done) => get({ port, host: '127.0.0.1', agent: false }, done));
   await drain(server, 100);
   await closed;
+});
+
+test('a TLS connection is not idle before its first request', async () => {
+  const { server, port } = await start();
+  const client = connectTls({
+    host: '127.0.0.1',
+    port,
+    ca: IDENTITY.cert,
+    servername: 'localhost',
+  });
+  // The server sends its session ticket once it has finished the handshake.
+  await once(client, 'session');
+  closeIdle(server);
+  client.write('GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n');
+  const response = await client.toArray().catch(() => []);
+  await drain(server, 1_000);
+  assert.match(response.join(''), 'true 0', 'its request must be answered');
 });
 
 test('a PROXY protocol header is logged', async () => {
