@@ -1,14 +1,20 @@
-// Sending through a mail server that offers STARTTLS, or rejects the login or the sender.
+// Which mail servers get a password or a mail, what their rejections mean, and aborting a delivery.
 
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { FILE_CA, serversOf } from '../../own-tls/testing/identities.ts';
+import { Listener, NOTHING, overTls, smtp, smtps } from '../../own-tls/testing/listener.ts';
 import { type MailError, sendMail } from './mailer.ts';
 import { makeChallengeCertificate } from './testing/certificate.ts';
 import { MailServer } from './testing/mail-server.ts';
 
 const MAIL = { from: 'ca@a.test', to: 'ops@a.test', subject: 'x', text: 'x' };
 const SELF_SIGNED = makeChallengeCertificate({ names: [{ type: 'dns', value: 'mail.test' }] });
+const SERVERS = Object.entries(serversOf(FILE_CA));
+const TRUST = { secureContext: createSecureContext({ ca: FILE_CA.pem }) };
 
 /** `edit` changes the server's URL. Resolves to the outcome. */
 async function send(server: MailServer, edit = (url: string) => url): Promise<string> {
@@ -20,6 +26,53 @@ async function send(server: MailServer, edit = (url: string) => url): Promise<st
     )
     .finally(() => server.close());
 }
+
+// One letter for each server: TLS, cleartext, or a dash for nothing.
+for (const [template, letters] of [
+  // Valid, wrong name, expired, unknown CA, no TLS.
+  ['smtps://ca:hunter2@0.0.0.0:PORT', 'T----'],
+  ['smtps://127.0.0.1:PORT', 'T----'],
+  ['smtp://ca:hunter2@0.0.0.0:PORT', 'T----'],
+  ['smtp://0.0.0.0:PORT', 'T---c'],
+  ['smtp://ca:hunter2@127.0.0.1:PORT', 'TTTTc'],
+  ['smtp://localhost:PORT', 'TTTTc'],
+  // The library reads options from the URL.
+  ['smtp://ca:hunter2@0.0.0.0:PORT?requireTLS=false&tls.rejectUnauthorized=false', 'T----'],
+  ['smtps://ca:hunter2@0.0.0.0:PORT?secure=false', 'T----'],
+] as const) {
+  test(`${template}: only the servers that the URL allows get a login or a mail`, async () => {
+    const listener = await Listener.start(template.startsWith('smtps:') ? smtps : smtp);
+    const url = template.replace('PORT', String(listener.port));
+    const reports = { T: overTls('127.0.0.1'), c: 'cleartext', '-': NOTHING };
+    for (const [index, [server, identity]] of SERVERS.entries()) {
+      const expected = reports[letters[index] as keyof typeof reports];
+      const report = await listener.report(identity, () =>
+        sendMail({ url, tls: () => TRUST }, MAIL),
+      );
+      assert.is(report, expected, `${server} must get ${expected}`);
+    }
+    listener.close();
+  });
+}
+
+test('aborting a delivery closes its connection', async () => {
+  const server = createServer().unref();
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `smtp://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  let delivery: { readonly destroy: () => void };
+  const outcome = sendMail({ url, tls: () => TRUST }, MAIL, (handle) => {
+    delivery = handle;
+  }).catch(({ message }: MailError) => message);
+  const [socket] = await once(server, 'connection');
+  socket.on('error', () => {}).write('220 test\r\n');
+  await once(socket, 'data');
+  delivery!.destroy();
+  // A client that is still there would go on, and fail on this reply to EHLO.
+  socket.write('421 closing\r\n');
+  await new Promise((resolve) => socket.once('close', resolve));
+  server.close();
+  assert.match(await outcome, /abort/i, 'the abort must end the delivery');
+});
 
 test('a server on this host may offer STARTTLS with a self-signed certificate', async () => {
   const named = (url: string) => url.replace('127.0.0.1', 'localhost');

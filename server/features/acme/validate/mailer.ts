@@ -65,9 +65,11 @@ export async function sendMail(
     disableFileAccess: true,
     disableUrlAccess: true,
   });
-  started({ destroy: () => transport.close() });
+  const aborting = new AbortController();
+  started({ destroy: () => aborting.abort() });
   try {
-    const { response = '', rejected = [] } = await transport.sendMail(mail);
+    const { signal } = aborting;
+    const { response = '', rejected = [] } = await transport.sendMail({ ...mail, signal });
     return { response, rejected: rejected.map(String) };
   } catch (error) {
     throw mailError(error);
