@@ -5,15 +5,14 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createProcessLog } from '../log.ts';
 import { watchConnectionLimits } from './connection-limit.ts';
+import { CLOSE_IDLE } from './listen.ts';
 
 test('a burst of rejected connections causes one scan for idle ones and one log line', () => {
   const lines: string[] = [];
   const write = (line: string): void => void lines.push(line);
   const server = createServer();
   let looks = 0;
-  server.closeIdleConnections = () => {
-    looks += 1;
-  };
+  server.on(CLOSE_IDLE, () => looks++);
   const log = createProcessLog({ level: 'info', format: 'text' }, false, write);
   const limits = watchConnectionLimits([server], log);
   for (let client = 0; client < 1_000; client += 1) server.emit('drop');

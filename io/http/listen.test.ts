@@ -143,8 +143,8 @@ for (const scheme of ['http', 'https']) {
       closeIdle(server);
       assert.not(accepted.destroyed, 'a client that has just connected must be spared');
       client.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n');
-      const [, reply] = await once(server, 'request');
-      await once(reply, 'close');
+      await once(client, 'data');
+      await nextTurn();
       closeIdle(server);
       assert.ok(accepted.destroyed, 'it must be closed once it has its response');
     } finally {

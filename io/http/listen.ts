@@ -33,6 +33,9 @@ const LISTEN_ERRORS: { readonly [code: string]: Explained } = {
 /** How often a server that is draining looks for connections without a request. */
 const IDLE_CHECK_MS = 50;
 
+/** The event with which `closeIdle` asks for the same of connections that do not speak HTTP. */
+export const CLOSE_IDLE = 'closeIdle';
+
 interface Connection {
   readonly socket: Socket;
   /** More than one if the client pipelines its requests. */
@@ -88,6 +91,7 @@ export function stopListening(server: Server): void {
  * drops a response that is still being flushed and, from version 26, a client that has just connected.
  */
 export function closeIdle(server: Server): void {
+  server.emit(CLOSE_IDLE);
   for (const { socket, replies, answeredBytes } of connections.get(server)?.members() ?? [])
     if (replies.length === 0 && socket.bytesRead === answeredBytes) socket.destroy();
 }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { get, request, type Server } from 'node:http';
 import { request as requestTls } from 'node:https';
 import { connect, type Socket } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect as connectTls, createServer as createTlsServer } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -88,6 +89,7 @@ test('a TLS connection is not idle before its first request', async () => {
   });
   // The server sends its session ticket once it has finished the handshake.
   await once(client, 'session');
+  await nextTurn();
   closeIdle(server);
   client.write('GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n');
   const response = await client.toArray().catch(() => []);

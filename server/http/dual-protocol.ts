@@ -40,5 +40,5 @@ export function acceptTlsOnSamePort(
     };
     peek(() => true, dispatch);
   });
-  closeToo(server, 'closeAllConnections', () => outer);
+  closeToo(server, () => outer);
 }

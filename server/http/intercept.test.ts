@@ -48,7 +48,6 @@ test('however connections begin and end, none stays held, and no timer or listen
       const served = new Set<FakeSocket>();
       const newServer = () => new EventEmitter().on('connection', (socket) => served.add(socket));
       const server = Object.assign(newServer(), {
-        closeIdleConnections() {},
         closeAllConnections() {},
       });
       const tls = newServer() as unknown as TlsServer;

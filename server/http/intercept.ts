@@ -4,6 +4,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { Server as TlsServer } from 'node:tls';
+import { CLOSE_IDLE } from '../../io/http/listen.ts';
 import type { Log } from '../../io/log.ts';
 import { PeerLog } from '../../io/peer/peer-log.ts';
 import { HTTP_LIMITS } from './server.ts';
@@ -51,10 +52,11 @@ export function intercept(server: Server, handle: (connection: Intercepted) => v
     };
     handle({ socket, serve, peek });
   });
-  const isIdle = (socket: Socket): boolean =>
-    performance.now() - held.get(socket)! >= FIRST_BYTES_MS;
-  closeToo(server, 'closeIdleConnections', () => [...held.keys()].filter(isIdle));
-  closeToo(server, 'closeAllConnections', () => held.keys());
+  server.on(CLOSE_IDLE, () => {
+    for (const [socket, atMs] of held)
+      if (performance.now() - atMs >= FIRST_BYTES_MS) socket.destroy();
+  });
+  closeToo(server, () => held.keys());
 }
 
 /** Returns a function that closes a connection and logs why. All senders share one rate limit. */
@@ -69,13 +71,9 @@ export function rejectWithWarning(
 }
 
 /** The HTTP server knows only the connections that were handed to it. */
-export function closeToo(
-  server: Server,
-  method: 'closeIdleConnections' | 'closeAllConnections',
-  sockets: () => Iterable<Socket>,
-): void {
-  const close = server[method].bind(server);
-  server[method] = () => {
+export function closeToo(server: Server, sockets: () => Iterable<{ destroy(): void }>): void {
+  const close = server.closeAllConnections.bind(server);
+  server.closeAllConnections = () => {
     for (const socket of sockets()) socket.destroy();
     close();
   };

@@ -6,7 +6,7 @@ import { connect as connectTls } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { bytesToIp } from '../../core/lib/names/ip-address.ts';
-import { drain, listen } from '../../io/http/listen.ts';
+import { closeIdle, drain, listen } from '../../io/http/listen.ts';
 import type { Log } from '../../io/log.ts';
 import { LOG_RATE } from '../../io/peer/peer-log.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
@@ -150,7 +150,7 @@ test('a health check that is reset before it is accepted is not logged', async (
 
 test('a connection that has only just arrived is not closed as idle', async () => {
   const { server, port } = await startServer();
-  server.on('connection', () => server.closeIdleConnections());
+  server.on('connection', () => closeIdle(server));
   assert.is(await (await fetch(`http://127.0.0.1:${port}`)).text(), '127.0.0.1');
   await drain(server, 1_000);
 });

@@ -8,6 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ChannelRefusal } from '../../../core/channel/refusal.ts';
 import { ExchangeError } from '../../../io/driver/driver.ts';
+import { closeIdle } from '../../../io/http/listen.ts';
 import { createProcessLog } from '../../../io/log.ts';
 import { createMetrics } from '../../../io/metrics.ts';
 import { Handover } from '../../../io/peer/handover.ts';
@@ -79,7 +80,7 @@ test('after any requests, frames and disconnects, nothing counts as in flight', 
       const intake = new Intake(LIMITS);
       const server = Object.assign(new EventEmitter(), {
         listening: true,
-        closeIdleConnections() {},
+        closeAllConnections() {},
       });
       let isStopped = false;
       const [endpoints, entries] = withEntryCount(() => {
@@ -133,7 +134,7 @@ test('after any requests, frames and disconnects, nothing counts as in flight', 
         end: () => void connection().emit('end'),
         'upgrade while stopped': () => whileStopped(upgrade),
         'frame while stopped': () => connection() && whileStopped(() => send(frame)),
-        'close idle': () => server.closeIdleConnections(),
+        'close idle': () => closeIdle(server as unknown as Server),
       };
       return {
         limit: LIMITS.requestsOfOne,
@@ -144,7 +145,7 @@ test('after any requests, frames and disconnects, nothing counts as in flight', 
         },
         assertIdle: async () => {
           server.listening = false;
-          server.closeIdleConnections();
+          closeIdle(server as unknown as Server);
           assert.not(
             sockets.some(({ writable }) => writable),
             'a connection without calls must close at once',

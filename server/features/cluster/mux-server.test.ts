@@ -5,7 +5,7 @@ import { get, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { drain } from '../../../io/http/listen.ts';
+import { closeIdle, drain } from '../../../io/http/listen.ts';
 import { NoAnswer, PeerClient } from '../../../io/peer/https-client.ts';
 import { Intake } from '../../../io/peer/intake.ts';
 import { MuxClient } from '../../../io/peer/mux-client.ts';
@@ -129,7 +129,7 @@ test('a shortage of connections closes an unused connection, but not a busy one'
     const unused = await peer.rawSocket();
     const call = post('hold');
     await peer.untilHeld();
-    peer.server.closeIdleConnections();
+    closeIdle(peer.server);
     await closed(unused);
     assert.is(String((await post('next')).body), 'next');
     peer.held[0]!();

@@ -5,6 +5,7 @@
 
 import { IncomingMessage, type Server } from 'node:http';
 import type { Socket } from 'node:net';
+import { CLOSE_IDLE } from '../../../io/http/listen.ts';
 import {
   CLOSING,
   encodeFrame,
@@ -13,6 +14,7 @@ import {
   MUX_PATH,
   MUX_PROTOCOL,
 } from '../../../io/peer/mux-frames.ts';
+import { closeToo } from '../../http/intercept.ts';
 import { HTTP_LIMITS } from '../../http/server.ts';
 import type { Endpoints, MuxEndpoint } from './endpoints.ts';
 
@@ -59,16 +61,11 @@ export function acceptMux(server: Server, endpoints: Pick<Endpoints, 'openMux'>)
     socket.once('close', () => sessions.delete(session));
   });
   // The HTTP server no longer tracks an upgraded socket, but its `close` still waits for it.
-  const { closeIdleConnections, closeAllConnections } = server;
-  server.closeIdleConnections = () => {
+  server.on(CLOSE_IDLE, () => {
     // A server that still listens is only short of connections, and this one replaces many.
     for (const session of sessions) if (!(server.listening && session.isBusy)) session.finish();
-    closeIdleConnections.call(server);
-  };
-  server.closeAllConnections = () => {
-    for (const session of sessions) session.destroy();
-    closeAllConnections.call(server);
-  };
+  });
+  closeToo(server, () => sessions);
   return server;
 }
 
