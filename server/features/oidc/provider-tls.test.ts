@@ -1,0 +1,17 @@
+// TLS to the identity provider.
+
+import { test } from 'uvu';
+import { testDestination } from '../own-tls/testing/destinations.ts';
+import { discover } from './provider.ts';
+import type { OidcConfig } from './settings.ts';
+
+testDestination('a provider', {
+  destination: 'oidc',
+  hasProxy: true,
+  call: (address, tlsFor, proxy) => {
+    const oidc = { issuer: `https://${address}`, clientId: 'akamu', proxy };
+    return discover(oidc as OidcConfig, tlsFor('oidc'));
+  },
+});
+
+test.run();

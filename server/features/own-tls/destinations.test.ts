@@ -1,0 +1,43 @@
+// TLS to syslog, peers, cosigners and issuers of tokens. Other features test their own destinations.
+
+import { test } from 'uvu';
+import { PeerClient } from '../../../io/peer/https-client.ts';
+import type { PositionedLine } from '../audit/feed.ts';
+import { Syslog } from '../audit/syslog.ts';
+import { IssuerKeys } from '../enrollment/issuer-keys.ts';
+import type { TokenConfig } from '../enrollment/settings.ts';
+import { LOG, testDestination } from './testing/destinations.ts';
+
+const REQUEST = { path: '/', headers: {}, body: new Uint8Array(), timeoutMs: 60_000, maxBytes: 9 };
+
+for (const destination of ['peers', 'cosigners'] as const) {
+  testDestination(`each of the ${destination}`, {
+    destination,
+    call: (address, tlsFor) => {
+      const client = new PeerClient(tlsFor(destination));
+      return client.post({ url: `https://${address}`, ...REQUEST }).finally(() => client.close());
+    },
+  });
+}
+
+let syslog: Syslog | undefined;
+test.after(() => syslog?.close());
+
+testDestination('a syslog server', {
+  destination: 'syslog',
+  call: (address, tlsFor) => {
+    // The previous one would try again.
+    void syslog?.close();
+    syslog = new Syslog(`tls://${address}`, LOG, tlsFor('syslog'));
+    return syslog.take([{ atMs: 0, text: '{}' } as PositionedLine]);
+  },
+});
+
+testDestination('an issuer of tokens', {
+  destination: 'oidc',
+  hasProxy: true,
+  call: (address, tlsFor, proxy) =>
+    new IssuerKeys(tlsFor('oidc')).cached({ issuer: `https://${address}`, proxy } as TokenConfig),
+});
+
+test.run();
