@@ -124,7 +124,7 @@ const OPERATIONS: { readonly [name: string]: Operation } = {
   },
   'an order that needs the issuance log': {
     needs: [...GATE, 'account', 'EAB key'],
-    policy: { ...LOGGING, profiles: new Map([['plain', PLAIN], ...LOGGING.profiles]) },
+    policy: { ...LOGGING, profiles: new Map([...POLICY.profiles!, ...LOGGING.profiles]) },
     prepare: (rig) => ordering(rig, GRANTED, { profile: MTC_PROFILE }),
   },
   'a STAR renewal': {
@@ -302,14 +302,14 @@ function interrupt(
   right?: Right,
 ): boolean {
   const { metadata, policy, now, voteFile } = before;
-  const log = policy.log && { log: { ...policy.log, voteFile: voteFile ?? policy.log.voteFile } };
+  const log = policy.log && voteFile !== undefined && { log: { ...policy.log, voteFile } };
   const database = new Map(before.database);
   const options = { node: 'a', database, metadata, wallMs: now.wallMs, issuer };
   const rig = new Rig({ ...options, policy: { ...policy, ...log } });
   if (scene.client !== undefined) scene.client.rig = rig;
   const start = measured(operation, rig);
   const takeWait = holdWait(rig, nth);
-  const ticks = Array.from({ length: log ? 8 : 0 }, () => () => rig.advance(250));
+  const ticks = Array.from({ length: policy.log ? 8 : 0 }, () => () => rig.advance(250));
   let expected: readonly number[] | undefined;
   let hasWaited = false;
   for (const step of [...scene.steps, ...ticks]) {

@@ -2,9 +2,7 @@
 // Invariant: a passphrase comes from a file or a prompt, never from the command line.
 
 import { OperatorError } from '../operator-error.ts';
-import { newPassphrase } from '../pki/crypto/random-passphrase.ts';
 import { readTextFile } from './operator-file.ts';
-import { replaceFiles } from './replace.ts';
 import { syncSecret } from './sync.ts';
 
 /** A stolen file can be attacked offline. Reading accepts any length, for older backups. */
@@ -22,10 +20,6 @@ export function readPassphrase(file: string): string {
     problem: `the first line of ${file} is empty`,
     fix: 'put the passphrase there',
   });
-}
-
-export function writeNewPassphrase(path: string): void {
-  replaceFiles({ path, content: `${newPassphrase()}\n`, becomesPrivate: true });
 }
 
 /** `file` is undefined if the passphrase was typed. */

@@ -15,7 +15,7 @@ import { createLog } from '../../io/log.ts';
 import { makeJoinRequest } from '../../io/peer/channel/join-config.ts';
 import { GOSSIP_PATHS } from '../../io/peer/paths.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
-import { AcmeClient } from '../../tools/rig/acme-client.ts';
+import { AcmeClient, type ClientOptions } from '../../tools/rig/acme-client.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import type { Config } from '../config/config.ts';
@@ -140,8 +140,14 @@ async function acceptsProxyHeader(port: number): Promise<boolean> {
   return (await readAll(socket).catch(() => '')).startsWith('HTTP/1.1 200');
 }
 
+/** Registering needs none. */
+const NO_SOLVER = {} as ClientOptions['solver'];
+
 async function register(): Promise<number> {
-  const client = new AcmeClient(urlOf('acme', '/acme/directory'), { failFast: true });
+  const client = new AcmeClient(urlOf('acme', '/acme/directory'), {
+    failFast: true,
+    solver: NO_SOLVER,
+  });
   return client
     .register({})
     .then(

@@ -36,7 +36,7 @@ function fakeProcess(hold: Hold): ChildProcess {
     child.emit('exit');
   };
   const write = (line: string): void => {
-    if (line.startsWith('[')) last = last.then(() => child.hasFailed || answer());
+    if (line.startsWith('[')) last = last.then(() => (child.hasFailed ? undefined : answer()));
   };
   const child = Object.assign(new EventEmitter(), {
     pid: 1,

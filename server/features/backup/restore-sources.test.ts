@@ -15,7 +15,7 @@ import { configAt, createCas, enter, put } from '../../cli/testing/node-director
 import { openStore } from '../../node/store.ts';
 import { SCHEMA } from '../../testing/config.ts';
 import { servicePaths, thisSystem } from '../installation/systemd/system.ts';
-import { missingFiles, sealFiles } from './node-files.ts';
+import { missingFiles, sealFiles, unsealFiles } from './node-files.ts';
 import { planRestore } from './restore-plan.ts';
 
 const PASSPHRASE = 'a passphrase for this test';
@@ -56,14 +56,15 @@ test("the config file is that of --config, of this directory, of the service, or
   await readBackup(`${root}/old/backup`, async (backup) => {
     for (const sealed of [ofService!, byHand!]) {
       const usual = sealed === ofService ? service.config : 'akamu.toml';
+      const saved = unsealFiles({ ...backup, sealed }, { text: PASSPHRASE, file: 'passphrase' });
       for (const present of subsets(['option', 'directory', 'service'] as const)) {
         // Whether a command is meant for an installed service is decided in find-node.ts.
         if (sealed === byHand && present.includes('service')) continue;
         for (const file of Object.values(files)) rmSync(file, { force: true });
         for (const source of present) put({ [files[source]]: configNamed(source) });
         const configFile = present.includes('option') ? files.option : undefined;
-        const options = { system, schema: SCHEMA, passphrase: PASSPHRASE, configFile };
-        const { config, target } = await planRestore({ ...backup, sealed }, options);
+        const options = { system, schema: SCHEMA, saved, configFile, isForced: false };
+        const { config, target } = await planRestore(backup, options);
         const [winner] = present;
         assert.equal(
           [config.baseUrl, target.file, target.isNew],

@@ -4,9 +4,10 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { errorMessage } from '../../../core/lib/errors.ts';
-import { requireLength, writeNewPassphrase } from '../../../io/files/passphrase.ts';
+import { requireLength } from '../../../io/files/passphrase.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../io/own-addresses.ts';
+import { writeNewPassphrase } from '../../../io/pki/crypto/random-passphrase.ts';
 import { problemText } from '../../../io/problem-text.ts';
 import { type Context, type OptionValues, textOption } from '../../cli/command.ts';
 import { WIDTH } from '../../cli/layout.ts';

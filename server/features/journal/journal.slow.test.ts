@@ -11,6 +11,7 @@ import {
   findings,
   issue,
   onHost,
+  post,
   problems,
   revoke,
   withLaterRevocation,

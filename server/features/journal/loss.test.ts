@@ -123,7 +123,7 @@ async function trackerOf(loss: Partial<Loss>, hasOwnVolume = false) {
 test("a peer's acceptance ends a loss only if it covers all of it", async () => {
   const endsAt = async (seq: number, loss: Partial<Loss> = {}) => {
     const { tracker } = await trackerOf({ writes: upTo(5), ...loss });
-    await tracker.settleWith({ periods: [], accepted: { [ORIGIN]: seq } });
+    await tracker.settleWith({ periods: [], accepted: [[ORIGIN, seq]] });
     return (await tracker.current()) === undefined;
   };
   assert.equal([await endsAt(4), await endsAt(5)], [false, true]);
@@ -135,17 +135,17 @@ test("no peer's acceptance covers another CA's journal, or a volume that may be 
   for (const hasOwnVolume of [false, true]) {
     const { tracker, setAside, files } = await trackerOf({}, hasOwnVolume);
     for (const suffix of ['1.foreign', '1.missing']) setAside(suffix);
-    await tracker.settleWith({ periods: [{ fromMs: 0, toMs: Date.now() }], accepted: {} });
+    await tracker.settleWith({ periods: [{ fromMs: 0, toMs: Date.now() }], accepted: [] });
     assert.equal(files(), ['journal.1.foreign', ...(hasOwnVolume ? ['journal.1.missing'] : [])]);
   }
 });
 
 test('peers hear of a loss only once it is accepted, and of no period while the journal is in doubt', async () => {
   const { tracker, setAside } = await trackerOf({ writes: upTo(5) });
-  assert.equal(await tracker.peerReport(), { periods: [{ fromMs: 0, toMs: 0 }], accepted: {} });
+  assert.equal(await tracker.peerReport(), { periods: [{ fromMs: 0, toMs: 0 }], accepted: [] });
   await tracker.accept();
   const { periods, accepted } = await tracker.peerReport();
-  assert.equal([periods[0]!.toMs > 0, accepted], [true, { [ORIGIN]: 5 }]);
+  assert.equal([periods[0]!.toMs > 0, accepted], [true, [[ORIGIN, 5]]]);
   setAside('1.damaged');
   assert.equal((await tracker.peerReport()).periods, []);
 });

@@ -81,9 +81,14 @@ test("a node must not take the log's write slot back", () => {
   assert.match(leaving(returnsAtOnce, options, PEER_DOWN), 'although it is leaving');
 });
 
-test('a node must not wait beyond its timeout', () => {
+test('a node must not wait once its peers have its writes, nor beyond its timeout', () => {
   const neverEnds = onEffect(() => (effect) => (effect.kind === 'result' ? [] : [effect]));
-  assert.match(leaving(neverEnds), 'has not finished leaving');
+  assert.match(leaving(neverEnds), 'has not noticed that its peers have its writes');
+  const options = { exchangeTimeoutMs: 60_000 };
+  const before = [
+    { kind: 'pause', atUs: 3 * SECOND, node: 1, forUs: 60 * SECOND, suspend: false },
+  ] as const;
+  assert.match(leaving(neverEnds, options, { before }), 'has not finished leaving');
 });
 
 test('the result counts the leases, and names only peers that are behind', () => {

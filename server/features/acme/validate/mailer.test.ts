@@ -71,7 +71,7 @@ test('aborting a delivery closes its connection', async () => {
   socket.write('421 closing\r\n');
   await new Promise((resolve) => socket.once('close', resolve));
   server.close();
-  assert.match(await outcome, /abort/i, 'the abort must end the delivery');
+  assert.match(String(await outcome), /abort/i, 'the abort must end the delivery');
 });
 
 test('a server on this host may offer STARTTLS with a self-signed certificate', async () => {

@@ -3,8 +3,8 @@
 
 import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { writeNewPassphrase } from '../../../../io/files/passphrase.ts';
 import { makeDurable } from '../../../../io/files/sync.ts';
+import { writeNewPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import type { Context } from '../../../cli/command.ts';
 import { note, warn } from '../../../cli/server-command.ts';
