@@ -1,7 +1,5 @@
 // DNS responses that are forged, malformed or too long for UDP.
 
-// DNS responses that are forged, malformed or too long for UDP.
-
 import dgram, { createSocket } from 'node:dgram';
 import { EventEmitter, getEventListeners } from 'node:events';
 import fc from 'fast-check';

@@ -33,7 +33,7 @@ const LISTEN_ERRORS: { readonly [code: string]: Explained } = {
 /** How often a server that is draining looks for connections without a request. */
 const IDLE_CHECK_MS = 50;
 
-/** The event with which `closeIdle` asks for the same of connections that do not speak HTTP. */
+/** Emitted by `closeIdle`, so that the owners of non-HTTP connections close their idle ones. */
 export const CLOSE_IDLE = 'closeIdle';
 
 interface Connection {
@@ -87,12 +87,12 @@ export function stopListening(server: Server): void {
 }
 
 /**
- * Closes the connections whose requests have all been answered. Node.js's `closeIdleConnections` also
- * drops a response that is still being flushed and, from version 26, a client that has just connected.
+ * Closes the connections that have sent nothing since their last response. `closeIdleConnections`
+ * also drops a response that is still being flushed and, on Node.js 26, a client that has just connected.
  */
 export function closeIdle(server: Server): void {
   server.emit(CLOSE_IDLE);
-  for (const { socket, replies, answeredBytes } of connections.get(server)?.members() ?? [])
+  for (const { socket, replies, answeredBytes } of connectionsOf(server))
     if (replies.length === 0 && socket.bytesRead === answeredBytes) socket.destroy();
 }
 
@@ -129,13 +129,12 @@ function closeAfter(_: unknown, reply: ServerResponse): void {
   reply.shouldKeepAlive = false;
 }
 
+function connectionsOf(server: Server): readonly Connection[] {
+  return connections.get(server)?.members() ?? [];
+}
+
 function openReplies(server: Server): readonly ServerResponse[] {
-  return (
-    connections
-      .get(server)
-      ?.members()
-      .flatMap(({ replies }) => replies) ?? []
-  );
+  return connectionsOf(server).flatMap(({ replies }) => replies);
 }
 
 /** Tracks each connection from its first request on. */

@@ -8,9 +8,10 @@ import type { Json } from '../../core/lib/json.ts';
 import type { Command } from '../../core/modules.ts';
 import { done } from '../../core/runtime/result.ts';
 import { Cluster } from '../../core/testing/cluster.ts';
-import { createLog, createProcessLog } from '../../io/log.ts';
+import { createLog } from '../../io/log.ts';
 import { assertBudgetIsRestored } from '../../io/testing/budget.ts';
 import { withFakeTimers } from '../../io/testing/fake-timers.ts';
+import { SILENT_LOG } from '../../io/testing/silent-log.ts';
 import { until } from '../../tools/rig/until.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
 import type { OperatorSide } from './engine.ts';
@@ -277,7 +278,7 @@ for (const slowStep of ['isWanted', 'run'] as const) {
             () => (state === 'node stopped' ? 'stopped' : nodeOf(() => ({}))),
             async () => state !== 'lease lost',
             [task],
-            createProcessLog({ level: 'error', format: 'text' }, false, () => {}),
+            SILENT_LOG,
             1,
           );
           return {

@@ -168,7 +168,7 @@ test('a removed voter is dropped after a pause, even if it was the writer', () =
     assert.is(msUntilVoters(cluster, others[0]!, others), logPauseMs + STEP_MS);
     assert.ok(
       msUntilVoters(cluster, others, others) <= 2 * STEP_MS,
-      'the other voter must be told',
+      'the other voter must be notified',
     );
   }
 });
@@ -178,7 +178,10 @@ test('a new node becomes a voter within one retry', () => {
   cluster.add('d', urlOf('d'));
   msUntil(cluster, () => cluster.rig('d').node.ready);
   assert.ok(msUntilVoters(cluster, 'a', 'abcd') <= logRetryMs + 2 * logPauseMs + STEP_MS);
-  assert.ok(msUntilVoters(cluster, 'bcd', 'abcd') <= 2 * STEP_MS, 'the other voters must be told');
+  assert.ok(
+    msUntilVoters(cluster, 'bcd', 'abcd') <= 2 * STEP_MS,
+    'the other voters must be notified',
+  );
 });
 
 test('a voter that has lost its votes recovers them a pause after it has caught up', () => {

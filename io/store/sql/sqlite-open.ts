@@ -11,7 +11,12 @@ import { creating, directoryError } from '../../files/unwritable-directory.ts';
 import { type SqliteInfo, StoreError } from '../store.ts';
 import { RESTORE_REVOKED_TERMS } from './revoked-terms.ts';
 import { MIGRATIONS, type Migration } from './schema.ts';
-import { chooseDriver, type SqliteConnection, type SqliteDriver } from './sqlite-driver.ts';
+import {
+  chooseDriver,
+  connectSqlite,
+  type SqliteConnection,
+  type SqliteDriver,
+} from './sqlite-driver.ts';
 import { explainSqlite } from './sqlite-remedies.ts';
 
 /** "AKAM": identifies the database's application to `file` and sqlite3. */
@@ -197,6 +202,17 @@ function lock(path: string, connect: (file: string) => SqliteConnection): () => 
   return () => {
     holder.close();
   };
+}
+
+/** Whether a node has this database open. */
+export function isLocked(file: string): boolean {
+  const path = realpathSync(file);
+  try {
+    if (existsSync(`${path}.lock`)) lock(path, connectSqlite)();
+    return false;
+  } catch (error) {
+    return error instanceof StoreError && error.fault === 'locked';
+  }
 }
 
 /** Rejects a database that belongs to another program. */

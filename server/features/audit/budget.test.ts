@@ -5,16 +5,14 @@ import { Writable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createProcessLog } from '../../../io/log.ts';
 import { assertBudgetIsRestored } from '../../../io/testing/budget.ts';
 import { withStub } from '../../../io/testing/builtin-stub.ts';
 import { withFakeTimers } from '../../../io/testing/fake-timers.ts';
+import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { nodeEvent } from '../../node/events.ts';
 import { AuditLog } from './audit-log.ts';
 import { Syslog } from './syslog.ts';
-
-const LOG = createProcessLog({ level: 'error', format: 'text' }, false, () => {});
 
 test('after any refusals by the core, every event is stored once, one batch at a time', () =>
   withFakeTimers((timers) =>
@@ -28,7 +26,7 @@ test('after any refusals by the core, every event is stored once, one batch at a
         if (ok) unstored -= lines.length;
         return { ok };
       };
-      const audit = new AuditLog({ sinks: [], log: LOG, now: () => 0 });
+      const audit = new AuditLog({ sinks: [], log: SILENT_LOG, now: () => 0 });
       audit.view = () => ({ command }) as unknown as OperatorSide;
       return {
         limit: 1,
@@ -64,7 +62,7 @@ test('after any broken connections, the whole queue of syslog is free again', as
             unref: () => stream,
           });
         };
-        const syslog = new Syslog('tcp://127.0.0.1:1', LOG, undefined, () => 0);
+        const syslog = new Syslog('tcp://127.0.0.1:1', SILENT_LOG, undefined, () => 0);
         const { capacity } = syslog;
         const line = { chain: 'a', page: 0, line: 0, atMs: 0, text: '{}' };
         const start = {

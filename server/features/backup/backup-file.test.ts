@@ -6,12 +6,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { explanationText } from '../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../core/modules.ts';
-import { createProcessLog } from '../../../io/log.ts';
 import { copyAll } from '../../../io/store/copy.ts';
 import { copySqlite, readBackup, writeBackup } from '../../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
+import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
@@ -82,7 +82,7 @@ test('CA files are backed up under a passphrase, and restored if missing', () =>
     for (const name of ['key.pem', 'log-key.pem', 'akamu.db']) rmSync(path(name));
     writeFileSync(path('wrong'), 'incorrect horse');
     const refused = await akamu('restore', path('b'), '--ca-files', path('wrong'));
-    assert.match(refused.err, `${path('wrong')} has the wrong passphrase for ${path('b')}`);
+    assert.match(refused.err, `the passphrase in ${path('wrong')} is wrong for ${path('b')}`);
     assert.not(existsSync(path('akamu.db')), 'nothing was begun');
     const restored = await akamu('restore', path('b'), '--ca-files', path('secret'));
     assert.is(restored.code, 0, restored.err);
@@ -138,7 +138,7 @@ test('an interrupted restore is finished or refused, and no node starts on it', 
   withNode(async ({ path, akamu, database }) => {
     await akamu('backup', path('b'));
     rmSync(path('akamu.db'));
-    const log = createProcessLog({ level: 'error', format: 'text' }, false, () => {});
+    const log = SILENT_LOG;
     await readBackup(path('b'), async (source) => {
       const store = await openStore(SCHEMA, database, { mustExist: false });
       const broken = { ...source, kindAfter: () => Promise.reject(new Error('broken off')) };
@@ -159,7 +159,23 @@ test('an interrupted restore is finished or refused, and no node starts on it', 
     assert.match((await akamu('restore', other)).err, 'is not empty');
     const again = await akamu('restore', path('b'));
     assert.is(again.code, 0, again.err);
+    assert.match(again.err, 'the backup was made');
     await (await awaitStore(SCHEMA, database, log)).close();
+  }));
+
+test('a forced restore that cannot work is refused before its plan, and a dry run says so', () =>
+  withNode(async ({ path, akamu, database }) => {
+    await akamu('backup', path('b'));
+    const assertRefused = async (reason: string) => {
+      const { code, err } = await akamu('restore', path('b'), '--force');
+      assert.equal([code, err.includes(reason), err.includes('was made')], [1, true, false], err);
+      const tried = await akamu('restore', path('b'), '--force', '--dry-run');
+      assert.match(tried.err, `a restore would be refused: ${reason}`);
+    };
+    const running = await openStore(SCHEMA, database, { mustExist: true });
+    await assertRefused('the node is running').finally(() => running.close());
+    writeFileSync(path('akamu.db.before-restore'), '');
+    await assertRefused(`${path('akamu.db.before-restore')} from an earlier restore`);
   }));
 
 test('a database is not moved aside while it is being read', () =>

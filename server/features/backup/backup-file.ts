@@ -2,6 +2,7 @@
 // Invariant: no database is overwritten. Never here: the format (io/store/sql/sqlite-backup.ts).
 
 import { existsSync, lstatSync, realpathSync, renameSync, statSync } from 'node:fs';
+import type { Explanation } from '../../../core/lib/explanation.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import { parseDatabaseUrl } from '../../../io/address.ts';
 import { createNodeFile, type FormerPermissions } from '../../../io/files/ownership.ts';
@@ -10,9 +11,12 @@ import type { Progress } from '../../../io/progress.ts';
 import { COUNT_RECORDS, copyAll, UNFINISHED } from '../../../io/store/copy.ts';
 import { openSqlite } from '../../../io/store/sql/sqlite.ts';
 import { type Backup, copySqlite, writeBackup } from '../../../io/store/sql/sqlite-backup.ts';
+import { isLocked } from '../../../io/store/sql/sqlite-open.ts';
 import type { Store } from '../../../io/store/store.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
 import { databaseLocation, openSnapshot, openStore } from '../../node/store.ts';
+
+const SET_ASIDE = '.before-restore';
 
 /** Saves a snapshot of the database. The node may be running. */
 export async function backUp(
@@ -49,35 +53,35 @@ export async function emptyStore(
   const meta = await store.meta();
   if (meta.size === 0 || meta.get(UNFINISHED) === mark) return { store, before: undefined };
   await store.close();
-  const target = parseDatabaseUrl(database.url);
-  const name = databaseLocation(database);
-  if (target?.kind !== 'sqlite') {
-    throw new OperatorError({
-      problem: `${name} is not empty`,
-      fix: 'rename or dump it, and create an empty one in its place',
-    });
-  }
-  const before = `${name}.before-restore`;
-  if (!isForced || existsSync(before)) {
-    const problem = `${name} is not empty`;
-    throw new OperatorError(
-      isForced
-        ? {
-            problem: `${problem}; ${before} from an earlier restore is in the way`,
-            fix: 'move it away first',
-          }
-        : { problem, fix: `use --force to replace it and keep the old one as ${before}` },
-    );
-  }
+  const refusal = replacementRefusal(database, isForced);
+  if (refusal !== undefined) throw new OperatorError(refusal);
+  const path = databaseLocation(database);
   // A remaining WAL means that the file is still open. That program would delete the new WAL.
-  if (existsSync(`${target.path}-wal`)) {
+  if (existsSync(`${path}-wal`)) {
     throw new OperatorError({
-      problem: `${name} is in use by another program`,
+      problem: `${path} is in use by another program`,
       fix: 'stop that program first',
     });
   }
-  renameSync(target.path, before);
+  const before = path + SET_ASIDE;
+  renameSync(path, before);
   return { store: await openForServer(database, () => statSync(before)), before };
+}
+
+/** Why a database that is not empty cannot be set aside, if it cannot. */
+export function replacementRefusal(
+  database: DatabaseConfig,
+  isForced: boolean,
+): Explanation | undefined {
+  const name = databaseLocation(database);
+  const [problem, before] = [`${name} is not empty`, name + SET_ASIDE];
+  if (parseDatabaseUrl(database.url)?.kind !== 'sqlite')
+    return { problem, fix: 'rename or dump it, and create an empty one in its place' };
+  if (isLocked(name)) return { problem: 'the node is running', fix: 'stop it first' };
+  if (!isForced)
+    return { problem, fix: `use --force to replace it and keep the old one as ${before}` };
+  if (!existsSync(before)) return undefined;
+  return { problem: `${before} from an earlier restore is in the way`, fix: 'move it away first' };
 }
 
 /** Creates SQLite's files first, so that they belong to the server's user. Its WAL follows suit. */

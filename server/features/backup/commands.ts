@@ -42,7 +42,7 @@ export const BACKUP_COMMANDS: readonly Command[] = [
         doc: 'Also restore the missing keys, config file and service, using the passphrase in FILE.',
       },
       { name: 'force', doc: 'Rename an existing SQLite database and restore in its place.' },
-      { name: 'dry-run', doc: 'Verify the backup and show what it lacks, but change nothing.' },
+      { name: 'dry-run', doc: 'Verify the backup and show what is missing, but change nothing.' },
       YES,
       JSON_OPTION,
     ],

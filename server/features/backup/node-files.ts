@@ -117,7 +117,7 @@ export function unsealFiles({ file, sealed }: Backup, passphrase: Passphrase): S
   const content = unseal(key, CONTEXT, sealed.subarray(SALT_BYTES));
   if (content === undefined)
     throw new OperatorError({
-      problem: `${passphrase.file} has the wrong passphrase for ${file}`,
+      problem: `the passphrase in ${passphrase.file} is wrong for ${file}`,
       fix: 'use the one given to akamu backup --ca-files',
     });
   const contents = new Map<string, string>(JSON.parse(Buffer.from(content).toString()));

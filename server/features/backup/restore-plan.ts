@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { SERVER } from '../../../core/features/acme/records/server-account.ts';
 import type { Explained, Explanation } from '../../../core/lib/explanation.ts';
-import { isWildcard, parseDatabaseUrl, parseListenAddress } from '../../../io/address.ts';
+import { isWildcard, parseListenAddress } from '../../../io/address.ts';
 import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { isLocalAddress } from '../../../io/own-addresses.ts';
 import { SET_PASSWORD } from '../../../io/pki/signer/password.ts';
-import { COUNT_RECORDS } from '../../../io/store/copy.ts';
+import { COUNT_RECORDS, UNFINISHED } from '../../../io/store/copy.ts';
 import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
 import { InvalidConfig } from '../../cli/command.ts';
 import { requireConfig } from '../../cli/server-command.ts';
@@ -20,10 +20,11 @@ import type { Config, Schema } from '../../config/config.ts';
 import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
 import { clientAddresses } from '../../config/node/client-listeners.ts';
 import { readConfig } from '../../config/read.ts';
-import { peek } from '../ca/stored.ts';
+import { peek, readMetadata } from '../ca/stored.ts';
 import { isCredential, type System, servicePaths } from '../installation/systemd/system.ts';
 import { logRestoreWarnings } from '../issuance-log/files.ts';
 import { type JournalPreview, previewStart } from '../journal/preview.ts';
+import { replacementRefusal } from './backup-file.ts';
 import { checkKeys } from './keys.ts';
 import { missingFiles, type SavedFiles } from './node-files.ts';
 import { type BackupSource, readSource } from './source.ts';
@@ -50,8 +51,8 @@ export interface RestorePlan extends JournalPreview {
   readonly files: readonly string[];
   /** How many more unexpired certificates the current database has. */
   readonly newerCertificates: number;
-  /** The current database has records, and --force is missing or cannot set it aside. */
-  readonly isBlocked: boolean;
+  /** Why the current database cannot be replaced. */
+  readonly refusal: Explanation | undefined;
   readonly warnings: readonly Explained[];
 }
 
@@ -188,20 +189,22 @@ async function compareWithCurrent(
   backup: Backup,
   { schema, isForced }: PlanOptions,
   target: Target,
-): Promise<Pick<RestorePlan, 'newerCertificates' | 'isBlocked'>> {
-  const empty = { newerCertificates: 0, isBlocked: false };
+): Promise<Pick<RestorePlan, 'newerCertificates' | 'refusal'>> {
+  const empty = { newerCertificates: 0, refusal: undefined };
   // The backup's own config file may name the database of a node that is running elsewhere.
   if (target.isNew) return empty;
   // The node replaces its own certificates at every start.
   const values = [SERVER, Date.now()];
   try {
     const { database } = readTarget(schema, target, 'database');
-    const canSetAside = isForced && parseDatabaseUrl(database.url)?.kind === 'sqlite';
     const current = await peek(database, async (reader) => {
       const [row] = await reader.rows(COUNT_UNEXPIRED, values);
       const newer = Number(row?.[0]) - backup.count(COUNT_UNEXPIRED, values);
-      const any = await reader.rows('SELECT 1 FROM records LIMIT 1', []);
-      return { newerCertificates: Math.max(0, newer), isBlocked: any.length > 0 && !canSetAside };
+      const meta = await readMetadata(reader);
+      // An interrupted restore may be resumed.
+      const isInUse = meta.size > 0 && !meta.has(UNFINISHED);
+      const refusal = isInUse ? replacementRefusal(database, isForced) : undefined;
+      return { newerCertificates: Math.max(0, newer), refusal };
     });
     return current ?? empty;
   } catch {

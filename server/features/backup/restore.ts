@@ -74,8 +74,8 @@ import { planRestore, type RestorePlan, readTarget, type Target } from './restor
 import { resolvePermissions } from './saved-permissions.ts';
 
 const WHAT_RETURNS =
-  'whatever was withdrawn after the backup works again, such as revoked certificates and CA keys, ' +
-  'replaced tokens, EAB keys, deactivated accounts and removed nodes';
+  'withdrawals since the backup are undone, such as revoked certificates and CA keys, replaced ' +
+  'tokens, EAB keys, deactivated accounts and removed nodes';
 const IMPORT_CRL = {
   fix: 'once the node runs, get the newest CRL from a client or a cache, and run',
   command: 'akamu cert import FILE',
@@ -95,13 +95,17 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
   return readBackup(textOption(values, 'FILE')!, async (backup) => {
     const saved = passphrase && unsealFiles(backup, passphrase);
     const plan = await planRestore(backup, { system, schema, saved, configFile, isForced });
+    if (plan.refusal && !values.has('dry-run')) throw new OperatorError(plan.refusal);
+    note(context, describeBackup(plan));
+    const risks = describeRisks(plan);
+    for (const risk of risks) warn(context, risk);
+    if (plan.isJournalMissing || plan.isJournalOutdated)
+      warn(context, describeMissingJournal(plan));
+    if (plan.held.length > 0) warn(context, describeHeld(plan));
     if (values.has('dry-run')) {
-      announce(plan, context);
       showPlan(plan, values, context);
       return EXIT.ok;
     }
-    // A blocked restore goes straight to its refusal, unless it resumes an interrupted one.
-    const risks = plan.isBlocked ? [] : announce(plan, context);
     const mustAsk = risks.length > 0 && context.prompt !== undefined;
     if (mustAsk && !(await confirm(values, context, QUESTION, 'nothing was restored'))) {
       return EXIT.failure;
@@ -109,16 +113,6 @@ export async function restoreBackup(values: OptionValues, context: Context): Pro
     await applyPlan(system, plan, values, context);
     return EXIT.ok;
   });
-}
-
-/** Describes the backup and what it is missing. Returns the risks that need a confirmation. */
-function announce(plan: RestorePlan, context: Context): readonly Explained[] {
-  note(context, describeBackup(plan));
-  const risks = describeRisks(plan);
-  for (const risk of risks) warn(context, risk);
-  if (plan.isJournalMissing || plan.isJournalOutdated) warn(context, describeMissingJournal(plan));
-  if (plan.held.length > 0) warn(context, describeHeld(plan));
-  return risks;
 }
 
 function describeBackup({ backup, source, reapplied = [] }: RestorePlan): string {
@@ -227,11 +221,7 @@ function showPlan(plan: RestorePlan, values: OptionValues, context: Context): vo
     return messageText(lines.join('\n'), context.widths?.print);
   });
   for (const warning of plan.warnings) warn(context, warning);
-  if (plan.isBlocked) {
-    const fix =
-      'stop the node, then add --force (SQLite), or set the database aside and create an empty one';
-    warn(context, { problem: 'the database is not empty', fix: `to restore, ${fix}` });
-  }
+  if (plan.refusal) warn(context, withContext('a restore would be refused', plan.refusal));
 }
 
 async function applyPlan(

@@ -1,8 +1,9 @@
 import { setImmediate as settle } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLog, createProcessLog, type Log } from '../../../io/log.ts';
+import { createLog, type Log } from '../../../io/log.ts';
 import { assertRunsAgain } from '../../../io/testing/budget.ts';
+import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
 import type { Authorities } from './issuers.ts';
 import { TokenWatch } from './token-watch.ts';
 
@@ -52,7 +53,7 @@ test('after any outages, a token is probed again, and only once at a time', () =
     };
     const key = { lastCause: () => error, lastError: () => error, probe, ping: probe };
     const cas = new Map([['a', { id: 'a', issuer: { key }, successors: [] }]]);
-    const log = createProcessLog({ level: 'error', format: 'text' }, false, () => {});
+    const log = SILENT_LOG;
     const watch = new TokenWatch(cas as unknown as Authorities, () => {}, log);
     // A token that works is pinged at every third check.
     return () => [watch.check(), watch.check(), watch.check()];

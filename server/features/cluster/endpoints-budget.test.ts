@@ -9,7 +9,6 @@ import * as assert from 'uvu/assert';
 import { ChannelRefusal } from '../../../core/channel/refusal.ts';
 import { ExchangeError } from '../../../io/driver/driver.ts';
 import { closeIdle } from '../../../io/http/listen.ts';
-import { createProcessLog } from '../../../io/log.ts';
 import { createMetrics } from '../../../io/metrics.ts';
 import { Handover } from '../../../io/peer/handover.ts';
 import { Intake } from '../../../io/peer/intake.ts';
@@ -19,13 +18,14 @@ import { PeerLog } from '../../../io/peer/peer-log.ts';
 import { assertEmpty } from '../../../io/peer/testing/empty-intake.ts';
 import { assertBudgetIsRestored, type Hold, withEntryCount } from '../../../io/testing/budget.ts';
 import { fakeRequest } from '../../../io/testing/fake-http.ts';
+import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
 import { Endpoints, type PeerSide } from './endpoints.ts';
 import { acceptMux } from './mux-server.ts';
 
 const LIMITS = { bytes: 300, bytesOfOne: 200, requestsOfOne: 5 };
 const { type, maxBytes } = GOSSIP_PATHS.fast;
 const METRICS = createMetrics();
-const NOTICES = new PeerLog(createProcessLog({ level: 'error', format: 'text' }, false, () => {}));
+const NOTICES = new PeerLog(SILENT_LOG);
 
 class FakeSocket extends EventEmitter {
   readonly remoteAddress = 'a';

@@ -12,7 +12,7 @@ import { renewalFiles, rootListFile } from '../ca/authority/testing/ceremony.ts'
 import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { readStoredCas } from '../ca/stored.ts';
 import { identitySource } from '../own-tls/server-identity.ts';
-import { caContext, Host, replaceFiles, settingsOf } from './testing/secret-host.ts';
+import { caContext, replaceFiles, SecretHost, settingsOf } from './testing/secret-host.ts';
 
 async function publish({ engine }: ServerNode, files: readonly LaterFile[]): Promise<void> {
   const view = engine.operator();
@@ -26,7 +26,7 @@ function keyIdsOf({ policy }: ServerNode): Record<string, string> {
 
 test('another default CA keeps the secret, even if it could not be saved', async () => {
   for (const isSaved of [true, false]) {
-    const host = new Host(`default-${isSaved}`);
+    const host = new SecretHost(`default-${isSaved}`);
     if (!isSaved) host.server = `cluster_secret_file = "${host.path('akamu.db/secret.pem')}"`;
     const before = await host.fingerprint();
     assert.is(/cannot save the cluster secret/.test(host.lines.join()), !isSaved);
@@ -36,7 +36,7 @@ test('another default CA keeps the secret, even if it could not be saved', async
 });
 
 test('a secret that cannot be saved is a failure until a retry succeeds', async () => {
-  const host = new Host('unsaved');
+  const host = new SecretHost('unsaved');
   await host.fingerprint();
   writeFileSync(host.path('obstacle'), '');
   host.server = `cluster_secret_file = "${host.path('obstacle/secret.pem')}"`;
@@ -49,7 +49,7 @@ test('a secret that cannot be saved is a failure until a retry succeeds', async 
 });
 
 test('replaced files keep the secret and the first key, even on a node that is added later', async () => {
-  const host = new Host('replaced');
+  const host = new SecretHost('replaced');
   const [secret, before] = [await host.fingerprint(), await host.run(keyIdsOf)];
   await replaceFiles(host);
   const after = await host.run((node) => {
@@ -61,7 +61,7 @@ test('replaced files keep the secret and the first key, even on a node that is a
   assert.is(Object.keys(after).length, 2);
   const { files } = await host.run((node) => readStoredCas(node.store));
   assert.is(files.length, 2, 'a restart shares nothing new');
-  const added = new Host('added');
+  const added = new SecretHost('added');
   added.copy(host, 'key', 'cert', 'cluster-secret');
   added.server = `cluster_secret_file = "${added.path('writable.pem')}"`;
   await added.run((node) => publish(node, files));
@@ -70,7 +70,7 @@ test('replaced files keep the secret and the first key, even on a node that is a
 });
 
 test('files that are replaced during an upgrade get a warning', async () => {
-  const host = new Host('upgraded');
+  const host = new SecretHost('upgraded');
   const settings = await host.run(async (node) => {
     const meta = new Map(['ca-key/default', 'cluster-secret'].map((name) => [name, null]));
     await node.store.commit({ records: [], forget: [], meta });
@@ -83,7 +83,7 @@ test('files that are replaced during an upgrade get a warning', async () => {
 });
 
 test('a revoked key signs nothing and is not certified again, whatever becomes of its file', async () => {
-  const host = new Host('revoked');
+  const host = new SecretHost('revoked');
   const revoking = (node: ServerNode, reason: number): LaterFile => {
     const { serial } = node.defaultCa.issuer.certificate;
     return rootListFile(settingsOf(node), caContext(), [{ serial, atMs: Date.now(), reason }]);

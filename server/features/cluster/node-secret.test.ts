@@ -6,17 +6,17 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { openCa } from '../ca/authority/testing/open-ca.ts';
 import { plainConfig } from '../ca/plain-config.ts';
-import { caContext, Host, replaceFiles } from './testing/secret-host.ts';
+import { caContext, replaceFiles, SecretHost } from './testing/secret-host.ts';
 
 test('replaced files are refused if keys must not be replicated', async () => {
-  const host = new Host('forbidden');
+  const host = new SecretHost('forbidden');
   host.server = 'forbid_key_replication = true';
   await replaceFiles(host);
   await host.refuses(/forbid_key_replication is set.*next_key_files/);
 });
 
 test("replaced files are refused if another CA's plain key would open the new one", async () => {
-  const host = new Host('weaker');
+  const host = new SecretHost('weaker');
   host.cas.push(['prod', 'prod']);
   const settings = await host.run(({ config }) => plainConfig(config, config.ca[1]!));
   const keyPasswordFile = host.path('password');
@@ -28,14 +28,14 @@ test("replaced files are refused if another CA's plain key would open the new on
 });
 
 test('without the secret, replaced files are refused with a remedy', async () => {
-  const host = new Host('lost');
+  const host = new SecretHost('lost');
   await replaceFiles(host);
   host.remove('ca/cluster-secret.pem');
   await host.refuses(/cluster secret is missing; put the previous files back/);
 });
 
 test("a database refuses another secret, and a deleted CA's secret is not reused", async () => {
-  const [first, second] = [new Host('first'), new Host('second')];
+  const [first, second] = [new SecretHost('first'), new SecretHost('second')];
   const secret = await first.fingerprint();
   assert.is.not(await second.fingerprint(), secret);
   second.copy(first, 'key', 'cert', 'root');

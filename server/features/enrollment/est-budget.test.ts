@@ -2,9 +2,9 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createProcessLog } from '../../../io/log.ts';
 import { assertBudgetIsRestored } from '../../../io/testing/budget.ts';
 import { disconnectFrom, fakeRequest, respondTo } from '../../../io/testing/fake-http.ts';
+import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
 import { readConfig } from '../../testing/config.ts';
 import { type EstOptions, estHandler } from './est.ts';
 import { PROFILE, section } from './testing/issuer.ts';
@@ -43,7 +43,7 @@ test('after any requests, errors and disconnects, all 1,000 slots are free again
         policy: () => ({ profiles: new Set([label]) }),
         issuerKeys: { cached: () => hold().then(() => outage) },
         observe() {},
-        log: createProcessLog({ level: 'error', format: 'text' }, false, () => {}),
+        log: SILENT_LOG,
       } as unknown as EstOptions);
       return {
         limit: 1_000,

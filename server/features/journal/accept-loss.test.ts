@@ -14,7 +14,10 @@ test('a restore says what it loses, and a better backup is kept until the loss i
     await issue(host.node);
     const replace = `backup ${host.path('noon')} --force`;
     await host.run(replace);
-    assert.match(await restore(host, '--dry-run'), /^0 .*is not empty.*would reapply revocation/);
+    assert.match(
+      await restore(host, '--dry-run'),
+      /^0 .*node is running.*would reapply revocation/,
+    );
     await host.stop();
     const noon = readFileSync(host.path('noon'));
     assert.match(

@@ -7,9 +7,9 @@ import * as assert from 'uvu/assert';
 import { NO_EVENT } from '../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import type { Failure } from '../../../io/failure.ts';
-import { createProcessLog } from '../../../io/log.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
 import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
+import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { findLoss, hasLostData, type Loss, NO_LOSS, readLoss, saveLoss } from './loss.ts';
 import { LossTracker } from './loss-tracker.ts';
@@ -50,6 +50,13 @@ test('a database has lost what the journal has beyond it', async () => {
   assert.equal([older?.writes, older?.fromMs, older?.toMs], [upTo(5), 4000, 5000]);
   const empty = await findLoss(journalAt(5), new MemoryStore(SCHEMA));
   assert.equal([empty?.writes, empty?.fromMs], [upTo(5), undefined]);
+});
+
+test('a mixed state has gone back, even if its newest stamp is that of the journal', async () => {
+  const store = await databaseAt(5, 2);
+  await supply(store, 3);
+  const loss = await findLoss(journalAt(5), store);
+  assert.equal([loss?.writes, loss?.isUnverifiable], [upTo(5), false]);
 });
 
 test('one that was written to after going back has a loss that no peer can end', async () => {
@@ -111,7 +118,7 @@ async function trackerOf(loss: Partial<Loss>, hasOwnVolume = false) {
     file: join(directory, 'journal.log'),
     hasOwnVolume,
     writer: () => undefined,
-    log: createProcessLog({ level: 'error', format: 'text' }, false, () => {}),
+    log: SILENT_LOG,
   });
   const store = await databaseAt(3);
   await saveLoss(store, { ...NO_LOSS, ...loss });

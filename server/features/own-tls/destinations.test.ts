@@ -2,11 +2,12 @@
 
 import { test } from 'uvu';
 import { PeerClient } from '../../../io/peer/https-client.ts';
+import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
 import type { PositionedLine } from '../audit/feed.ts';
 import { Syslog } from '../audit/syslog.ts';
 import { IssuerKeys } from '../enrollment/issuer-keys.ts';
 import type { TokenConfig } from '../enrollment/settings.ts';
-import { LOG, testDestination } from './testing/destinations.ts';
+import { testDestination } from './testing/destinations.ts';
 
 const REQUEST = { path: '/', headers: {}, body: new Uint8Array(), timeoutMs: 60_000, maxBytes: 9 };
 
@@ -28,7 +29,7 @@ testDestination('a syslog server', {
   call: (address, tlsFor) => {
     // The previous one would try again.
     void syslog?.close();
-    syslog = new Syslog(`tls://${address}`, LOG, tlsFor('syslog'));
+    syslog = new Syslog(`tls://${address}`, SILENT_LOG, tlsFor('syslog'));
     return syslog.take([{ atMs: 0, text: '{}' } as PositionedLine]);
   },
 });

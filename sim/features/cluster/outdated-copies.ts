@@ -1,5 +1,5 @@
 // Checks both directions of the guard that follows a rekey, for every generation of the secret. A
-// process that lacks one gets no response to its requests and handshakes, and its own responses are
+// process without one gets no response to its requests and handshakes, and its own responses are
 // dropped, unless the receiver knows its share to be pending. A member is not refused for secrets
 // that it has yet to confirm.
 // Misses: join requests, which are not simulated; messages to a paused node; duplicates.

@@ -24,7 +24,7 @@ const FOR_ACCOUNTS = {
     default: [],
     example: ['example.com', '10.0.0.0/8'],
     doc: 'Domains (including their subdomains) and IP networks that may be ordered.',
-    breaks: 'Everything else is rejected. An empty list counts as omitted.',
+    breaks: 'Everything else is rejected. An empty list inherits, or else allows all names.',
   },
   denied_names: {
     type: 'texts',

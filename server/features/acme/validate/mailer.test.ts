@@ -63,7 +63,7 @@ test('aborting a delivery closes its connection', async () => {
   const outcome = sendMail({ url, tls: () => TRUST }, MAIL, (handle) => {
     delivery = handle;
   }).catch(({ message }: MailError) => message);
-  const [socket] = await once(server, 'connection');
+  const [socket] = await once(server, 'connection', { signal: AbortSignal.timeout(60_000) });
   socket.on('error', () => {}).write('220 test\r\n');
   await once(socket, 'data');
   delivery!.destroy();

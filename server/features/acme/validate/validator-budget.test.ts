@@ -22,7 +22,7 @@ const DIGEST = hash('sha256', REQUEST.keyAuthorization, 'base64url');
 
 for (const [name, afterMs, capacity] of [
   ['slot and the whole queue', 0, { limit: 5, running: 2 }],
-  ['place for a pause', 1, { limit: 4, running: 0 }],
+  ['slot for a pause', 1, { limit: 4, running: 0 }],
 ] as const) {
   test(`after any validations, errors and timeouts, every ${name} can be used again`, () =>
     withFakeTimers((timers) =>

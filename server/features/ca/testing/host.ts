@@ -25,6 +25,7 @@ export class Host {
   readonly #start: Start;
   readonly #directory: string;
   #node: Member | undefined;
+  #isStopped = false;
 
   constructor(start: Start, directory: string) {
     this.#start = start;
@@ -45,11 +46,13 @@ export class Host {
 
   async start(): Promise<Member> {
     this.#node = await this.#start('a', { settings: this.settings });
+    this.#isStopped = false;
     await this.#node.caWatch.refresh();
     return this.#node;
   }
 
   stop(): Promise<void> {
+    this.#isStopped = true;
     return this.node.close();
   }
 
@@ -63,12 +66,16 @@ export class Host {
   /** Runs `akamu LINE`. Returns the exit code and all output, on one line. */
   async run(line: string, context: Partial<Context> = {}): Promise<string> {
     const file = this.path('akamu.toml');
+    // Another test may get the port of a stopped node.
+    const admin = this.#isStopped
+      ? `unix:${this.path('none.sock')}`
+      : `127.0.0.1:${this.node.port}`;
     const sections = [
       'listen_addr = "127.0.0.1:8443"',
       configText(this.#directory, this.settings),
       ...(this.settings.includes('[server]') ? [] : ['[server]']),
       `cluster_secret_file = "${this.path('a/cluster-secret.pem')}"`,
-      `[admin]\nlisten_addr = "127.0.0.1:${this.node.port}"`,
+      `[admin]\nlisten_addr = "${admin}"`,
       `[database]\nurl = "sqlite://${this.path('a.db')}"`,
     ];
     const keyFile = this.path('ca/key.pem');

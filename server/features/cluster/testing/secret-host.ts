@@ -17,7 +17,7 @@ import { plainConfig } from '../../ca/plain-config.ts';
 const directory = tempDir();
 
 /** A node's folder. `ca` holds the files of its CA. */
-export class Host {
+export class SecretHost {
   readonly path: (file: string) => string;
   readonly lines: string[] = [];
   cas = [['default', 'ca']];
@@ -70,7 +70,7 @@ key_file = "${this.path(`${folder}/key.pem`)}"\ncert_file = "${this.path(`${fold
     assert.match(await this.fingerprint().catch((error: Error) => error.message), pattern);
   }
 
-  copy(other: Host, ...files: readonly string[]): void {
+  copy(other: SecretHost, ...files: readonly string[]): void {
     for (const file of files) cpSync(other.path(`ca/${file}.pem`), this.path(`ca/${file}.pem`));
   }
 
@@ -88,7 +88,7 @@ export function settingsOf({ config }: ServerNode) {
 }
 
 /** Overwrites the CA's files with a new intermediate under the same root. */
-export async function replaceFiles(host: Host): Promise<void> {
+export async function replaceFiles(host: SecretHost): Promise<void> {
   const settings = await host.run(settingsOf);
   host.remove('ca/key.pem', 'ca/cert.pem');
   openCa(settings, caContext());

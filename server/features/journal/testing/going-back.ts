@@ -43,7 +43,10 @@ export async function goesBackWhileRunning(
   await sql(PUT_BACK[kind]);
   if (writesFirst) await view.command({ kind: 'revoke', serial: later! });
   const served = await crlOf(member);
-  assert.ok(served === undefined || served.includes(lost!), 'no CRL may lack the revocation');
+  assert.ok(
+    served === undefined || served.includes(lost!),
+    'every CRL must contain the revocation',
+  );
   await member.logged(/recovered/);
   assert.ok((await crlOf(member))!.includes(lost!));
   assert.match(

@@ -4,7 +4,7 @@
 import { randomBytes, X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createProcessLog, type Log } from '../../../../io/log.ts';
+import { SILENT_LOG } from '../../../../io/testing/silent-log.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import type { Config } from '../../../config/config.ts';
 import { readConfig } from '../../../testing/config.ts';
@@ -29,7 +29,6 @@ interface Kind {
   readonly call: (address: string, tlsFor: TlsFor, proxy: string | undefined) => Promise<unknown>;
 }
 
-export const LOG: Log = createProcessLog({ level: 'error', format: 'text' }, false, () => {});
 const CA_DIRECTORY = tempDir();
 const FILES = `cert_file = "${CLIENT_CERT_FILE}"\nkey_file = "${CLIENT_KEY_FILE}"\n`;
 
@@ -69,7 +68,7 @@ function outboundOf(settings: string): OutboundTls {
       refresh: () => {},
       issuersOf: (serial) => (serial === revoked ? ['default'] : []),
     },
-    log: LOG,
+    log: SILENT_LOG,
   });
 }
 
