@@ -58,4 +58,13 @@ test("a database refuses another secret, and a deleted CA's secret is not reused
   assert.not(existsSync(`${file}.new`));
 });
 
+test("another CA's secret is not set aside once it has been rotated", async () => {
+  const [first, second] = [new SecretHost('rotated'), new SecretHost('newcomer')];
+  await first.run(({ secret }) => secret.save(secret.current.rotate(randomBytes(32))));
+  await second.fingerprint();
+  second.remove('akamu.db');
+  second.copy(first, 'cluster-secret');
+  await second.refuses(/is the cluster secret of a different CA/);
+});
+
 test.run();

@@ -1,6 +1,7 @@
-// The cluster secret after many rotations. server/features/cluster/cli/rekey.slow.test.ts covers the command.
+// When a rekey is refused, and the secret after many. cli/rekey.slow.test.ts covers the command.
 
 import { randomBytes } from 'node:crypto';
+import { mkdirSync, rmdirSync, rmSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { text } from '../../../core/crdt/shape.ts';
@@ -11,6 +12,29 @@ import { sealShare } from '../../../io/peer/identity/secret-share.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { withMembers } from '../../testing/members.ts';
+
+test('a rekey is refused for a member that was not approved or is down, or if it cannot be saved', () =>
+  withMembers(async (start) => {
+    const a = await start('a', { gossip: {} });
+    const b = await start('b', { gossip: { peers: [a.url] } });
+    const approved = [a.node, b.node];
+    const { rekey, command } = a.engine.operator() as OperatorSide;
+    await until(
+      async () => JSON.stringify(await command({ kind: 'rekey-members' })).includes(b.node),
+      () => 'b is not a member',
+    );
+    const assertRefused = async (members: readonly string[], reason: RegExp) => {
+      assert.match(JSON.stringify(await rekey.start(members, 'test')), reason);
+      assert.is(a.secret.current.generation, 0, 'the secret must stay');
+    };
+    await assertRefused([a.node], /members .*changed/);
+    rmSync(a.secret.file);
+    mkdirSync(a.secret.file);
+    await assertRefused(approved, /cannot write the cluster secret/);
+    rmdirSync(a.secret.file);
+    await b.close();
+    await assertRefused(approved, /cannot reach node/);
+  }));
 
 test('a node finds a new share behind a page of others, and the largest share is valid', () => {
   return withMembers(async (start) => {

@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import {
   appendFileSync,
+  existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -150,6 +151,22 @@ test(
     host.restore();
     rmSync(join(host.folder, 'cluster-secret.pem'));
     assert.equal(await crlOf(await start('a')), [serial]);
+  }),
+);
+
+test(
+  "no new journal is started while an unreadable one may be the missing one",
+  onHost(async (start, host) => {
+    await withLaterRevocation(start, host);
+    host.restore();
+    mkdirSync(join(host.folder, 'journal-0123456789ab.log'));
+    renameSync(host.journal, `${host.journal}.away`);
+    const member = await start('a');
+    assert.match((await problems(member)).join(), 'journal-0123456789ab.log');
+    await member.close();
+    assert.not(existsSync(host.journal));
+    renameSync(`${host.journal}.away`, host.journal);
+    assert.is((await crlOf(await start('a'))).length, 1, 'the revocation must be back');
   }),
 );
 
