@@ -159,13 +159,15 @@ test(
   onHost(async (start, host) => {
     await withLaterRevocation(start, host);
     host.restore();
-    mkdirSync(join(host.folder, 'journal-0123456789ab.log'));
-    renameSync(host.journal, `${host.journal}.away`);
+    const { journal } = host;
+    const unreadable = join(host.folder, 'journal-0123456789ab.log');
+    symlinkSync(unreadable, unreadable);
+    renameSync(journal, `${journal}.away`);
     const member = await start('a');
-    assert.match((await problems(member)).join(), 'journal-0123456789ab.log');
+    assert.match((await problems(member)).join(), unreadable);
     await member.close();
-    assert.not(existsSync(host.journal));
-    renameSync(`${host.journal}.away`, host.journal);
+    assert.not(existsSync(journal));
+    renameSync(`${journal}.away`, journal);
     assert.is((await crlOf(await start('a'))).length, 1, 'the revocation must be back');
   }),
 );
