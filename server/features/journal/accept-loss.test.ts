@@ -1,19 +1,23 @@
 // What `restore`, `backup` and `node accept-loss` say and refuse when data is lost.
 
-import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, writeFileSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { withHost } from '../ca/testing/host.ts';
 import { issue, problems } from './testing/host.ts';
 import { filesOf, restore, revokeAfterBackup } from './testing/restore.ts';
 import { lose } from './testing/rows.ts';
 
+useCheapPassphrases(test);
+
 test('a restore says what it loses, and a better backup is kept until the loss is accepted', () =>
   withHost(async (host) => {
     await revokeAfterBackup(host);
     await issue(host.node);
+    writeFileSync(host.path('passphrase'), 'twelve chars');
     const replace = `backup ${host.path('noon')} --force`;
-    await host.run(replace);
+    assert.match(await host.run(`${replace} --ca-files ${host.path('passphrase')}`), /^0 /);
     assert.match(
       await restore(host, '--dry-run'),
       /^0 .*node is running.*would reapply revocation/,

@@ -52,8 +52,8 @@ test('a database has lost what the journal has beyond it', async () => {
   assert.equal([empty?.writes, empty?.fromMs], [upTo(5), undefined]);
 });
 
-test('a mixed state has gone back, even if its newest stamp is that of the journal', async () => {
-  const store = await databaseAt(5, 2);
+test('a mixed state has gone back, even if both of its stamps have reached the journal', async () => {
+  const store = await databaseAt(9, 5);
   await supply(store, 3);
   const loss = await findLoss(journalAt(5), store);
   assert.equal([loss?.writes, loss?.isUnverifiable], [upTo(5), false]);

@@ -155,7 +155,7 @@ test(
 );
 
 test(
-  "no new journal is started while an unreadable one may be the missing one",
+  'no new journal is started while an unreadable one may be the missing one',
   onHost(async (start, host) => {
     await withLaterRevocation(start, host);
     host.restore();
