@@ -1,6 +1,6 @@
 // What `restore`, `backup` and `node accept-loss` say and refuse when data is lost.
 
-import { appendFileSync, readFileSync, rmSync, writeFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
