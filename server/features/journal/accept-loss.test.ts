@@ -16,8 +16,8 @@ test('a restore says what it loses, and a better backup is kept until the loss i
     await revokeAfterBackup(host);
     await issue(host.node);
     writeFileSync(host.path('passphrase'), 'twelve chars');
-    const replace = `backup ${host.path('noon')} --force`;
-    assert.match(await host.run(`${replace} --ca-files ${host.path('passphrase')}`), /^0 /);
+    const replace = `backup ${host.path('noon')} --force --ca-files ${host.path('passphrase')}`;
+    assert.match(await host.run(replace), /^0 /);
     assert.match(
       await restore(host, '--dry-run'),
       /^0 .*node is running.*would reapply revocation/,

@@ -53,7 +53,7 @@ test('a database has lost what the journal has beyond it', async () => {
 });
 
 test('a mixed state has gone back, even if both of its stamps have reached the journal', async () => {
-  const store = await databaseAt(9, 5);
+  const store = await databaseAt(8, 5);
   await supply(store, 3);
   const loss = await findLoss(journalAt(5), store);
   assert.equal([loss?.writes, loss?.isUnverifiable], [upTo(5), false]);
