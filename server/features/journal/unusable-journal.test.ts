@@ -168,7 +168,7 @@ test(
     await member.close();
     assert.not(existsSync(journal));
     renameSync(`${journal}.away`, journal);
-    assert.is((await crlOf(await start('a'))).length, 1, 'the revocation must be back');
+    assert.is((await crlOf(await start('a')))?.length, 1, 'the revocation must be back');
   }),
 );
 
