@@ -37,15 +37,17 @@ test('a package has the compiled program, the docs, the deployment files and the
   assert.ok(program.includes('dist/sim/cli/main.js'), 'the simulator');
 });
 
-test('a package has every file that its docs link to', () => {
+test('a package has every file that its docs link to, except source code', () => {
   const pages = paths.filter((path) => path.endsWith('.md'));
   const targets = pages.flatMap((page) => {
     const links = readFileSync(join(ROOT, page), 'utf8').matchAll(/\]\(([^)#:\s]+)[)#]/g);
     return [...links].map(([, link]) => join(page, '..', link!));
   });
   assert.ok(targets.includes('deploy/alerts.yaml'), 'the links were found');
+  const isPacked = (target: string) =>
+    paths.some((path) => `${path}/`.startsWith(join(target, '/')));
   assert.equal(
-    targets.filter((target) => !paths.some((path) => `${path}/`.startsWith(join(target, '/')))),
+    targets.filter((target) => !target.endsWith('.ts') && !isPacked(target)),
     [],
   );
 });

@@ -140,6 +140,7 @@ test('a restore says what it loses, and the node reports that until it is accept
   await issue();
   await akamu('backup ../noon');
   await node.stop();
+  rmSync(`${node.databaseFile}.before-restore`, { force: true });
   const declined = await runCommand(['restore', '../night', '--force'], {
     prompt: async () => 'no',
   });
