@@ -9,12 +9,14 @@ import { connect } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Identifier } from '../../../core/lib/names/identifier.ts';
+import { skipIf } from '../../../core/testing/skip.ts';
 import { nullValue, objectIdentifier, sequence } from '../../../io/pki/der.ts';
 import { toPem } from '../../../io/pki/pem.ts';
 import { basicConstraintsCa, subjectAltName } from '../../../io/pki/x509/extensions.ts';
 import { generateCaKey } from '../../../io/pki/x509/keys.ts';
 import { makeCsr, signCsr } from '../../../io/pki/x509/make-csr.ts';
 import { encodeName } from '../../../io/pki/x509/name.ts';
+import { NO_LOOPBACK_RANGE } from '../../../tools/rig/requirements.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { FileNode } from '../cluster/testing/file-node.ts';
 import { placeholderIdentity } from '../own-tls/own-certificate.ts';
@@ -212,17 +214,22 @@ test("only a CSR's key and hosts reach the certificate", async () => {
   );
 });
 
-test('wrong passwords are throttled by address, and the right one still works', async () => {
-  const from = (localAddress: string, auth: string) =>
-    send(node, 'simpleenroll', { auth, localAddress }, base64(DER));
-  const wrong = `${shared.kid}:${'x'.repeat(43)}`;
-  for (let count = 0; count < 10; count++) refused(await from('127.0.0.2', wrong), 401, /wrong/);
-  const throttled = await from('127.0.0.2', wrong);
-  refused(throttled, 429, /too many failed attempts/);
-  assert.ok(Number(throttled.headers['retry-after']) > 0);
-  refused(await from('127.0.0.3', wrong), 401, /wrong/);
-  certificatesIn(await from('127.0.0.2', shared.auth));
-});
+const loopbackTest = skipIf(test, NO_LOOPBACK_RANGE);
+
+loopbackTest(
+  'wrong passwords are throttled by address, and the right one still works',
+  async () => {
+    const from = (localAddress: string, auth: string) =>
+      send(node, 'simpleenroll', { auth, localAddress }, base64(DER));
+    const wrong = `${shared.kid}:${'x'.repeat(43)}`;
+    for (let count = 0; count < 10; count++) refused(await from('127.0.0.2', wrong), 401, /wrong/);
+    const throttled = await from('127.0.0.2', wrong);
+    refused(throttled, 429, /too many failed attempts/);
+    assert.ok(Number(throttled.headers['retry-after']) > 0);
+    refused(await from('127.0.0.3', wrong), 401, /wrong/);
+    certificatesIn(await from('127.0.0.2', shared.auth));
+  },
+);
 
 test('no log has a password, and the flight recording still replays', async () => {
   const secret = shared.auth.slice(shared.kid.length + 1);
