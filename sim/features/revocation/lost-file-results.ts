@@ -75,7 +75,8 @@ export const LOST_FILE_MODELS: CommandModels = {
     const changes = records.flatMap((record) => {
       const { serial, subject, revokedMs } = INDEX_LINE.read(record, 'line');
       const vouched = revokedMs === undefined ? 'valid' : 'revoked';
-      if (INDEX_LINE.read(record, 'vouched') === vouched) return [];
+      // A concurrent import can make a revoked line valid again, which needs no new approval.
+      if ([vouched, 'revoked'].includes(INDEX_LINE.read(record, 'vouched') ?? '')) return [];
       const event = { event: 'index-line-vouched', serial, subject, by: BY };
       return { write: [`index-line/${record.id}`, { vouched }], event };
     });

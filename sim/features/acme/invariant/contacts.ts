@@ -58,6 +58,8 @@ export class Contacts {
       this.#deferred.add(input.from);
       if (this.#peers.includes(input.from)) this.#arrivedMonoMs.set(input.from, now.monoMs);
     }
+    // A forwarded request counts only if it gets as far as its route.
+    if (input.kind === 'request' && input.via !== undefined) this.#deferred.add(input.via.from);
     for (const peer of this.#deferred) this.#handledMonoMs.set(peer, now.monoMs);
     if (!isLoading && this.#deferred.size > 0) this.#deferred.clear();
     this.#noteOutcome(step, !isLoading && !this.#wasLoading);
