@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { toBase64, toUtf8 } from '../../lib/bytes.ts';
+import { toBase64 } from '../../lib/bytes.ts';
 import { incomingPoll } from '../../testing/calls.ts';
 import { issue } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
@@ -17,7 +17,7 @@ import {
   type LoggedEntry,
   serialAt,
 } from './rows.ts';
-import { LOG } from './testing/logged.ts';
+import { LOG, storeOwnCertificate } from './testing/logged.ts';
 import { firstVotes } from './votes.ts';
 
 const policy = { log: LOG };
@@ -47,20 +47,6 @@ function clusterOf(names: readonly string[]): Cluster {
   const cluster = new Cluster(names, { policy });
   cluster.run(6);
   return cluster;
-}
-
-function storeOwnCertificate(rig: Rig, number: number): void {
-  const serial = number.toString(16).padStart(4, '0');
-  const issued = { serial, notBeforeMs: 0, notAfterMs: 1, spkiHash: 'x' };
-  // The log reads this JSON as DER, whose lengths need the padding.
-  const certificate = { ...issued, der: toBase64(toUtf8(JSON.stringify(issued).padEnd(128))) };
-  rig.administer({
-    kind: 'own-certificate',
-    ca: 'default',
-    order: 'o',
-    identifiers: [],
-    certificate,
-  });
 }
 
 function requireSame(rigs: readonly Rig[]): void {

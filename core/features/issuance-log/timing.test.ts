@@ -3,14 +3,13 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { toBase64, toUtf8 } from '../../lib/bytes.ts';
 import { LIMITS } from '../../lib/limits.ts';
 import { Cluster, urlOf } from '../../testing/cluster.ts';
 import { Rig } from '../../testing/rig.ts';
 import type { DurableVotes } from './issuance-log.ts';
 import { LOG_LIMITS } from './limits.ts';
 import { checkpointKey, votesKey } from './rows.ts';
-import { LOG } from './testing/logged.ts';
+import { LOG, storeOwnCertificate } from './testing/logged.ts';
 import { hasAllVotes } from './votes.ts';
 
 const { logPauseMs, logRetryMs, logSignPauseMs } = LOG_LIMITS;
@@ -22,17 +21,7 @@ const TTL_MS = 8000;
 let serials = 0;
 
 function storeCertificate(rig: Rig): void {
-  const serial = (++serials).toString(16).padStart(4, '0');
-  const issued = { serial, notBeforeMs: 0, notAfterMs: 1, spkiHash: 'x' };
-  // The log reads this JSON as DER, whose lengths need the padding.
-  const certificate = { ...issued, der: toBase64(toUtf8(JSON.stringify(issued).padEnd(128))) };
-  rig.administer({
-    kind: 'own-certificate',
-    ca: 'default',
-    order: 'o',
-    identifiers: [],
-    certificate,
-  });
+  storeOwnCertificate(rig, ++serials);
 }
 
 function votesOf(rig: Rig): DurableVotes['votes'] | undefined {

@@ -11,7 +11,7 @@ import { type HeldJournal, HeldJournals, type Holder } from './held.ts';
 const ENTRY = { kind: 'certificate', id: '01', fields: {} };
 
 test('after any failures, held journals are compared again, and only once at a time', () =>
-  // The clock stands still, because a slow comparison pauses the next.
+  // The clock is frozen, because a slow comparison would delay the next one.
   withStub(
     performance,
     'now',
