@@ -3,7 +3,7 @@
 import { createServer } from 'node:http';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createProcessLog } from '../log.ts';
+import { textLog } from '../testing/logs.ts';
 import { watchConnectionLimits } from './connection-limit.ts';
 import { CLOSE_IDLE } from './listen.ts';
 
@@ -13,7 +13,7 @@ test('a burst of rejected connections causes one scan for idle ones and one log 
   const server = createServer();
   let looks = 0;
   server.on(CLOSE_IDLE, () => looks++);
-  const log = createProcessLog({ level: 'info', format: 'text' }, false, write);
+  const log = textLog(write);
   const limits = watchConnectionLimits([server], log);
   for (let client = 0; client < 1_000; client += 1) server.emit('drop');
   limits.stop();

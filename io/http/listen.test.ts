@@ -13,8 +13,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runs } from '../../core/testing/property-runs.ts';
 import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
-import { createProcessLog } from '../log.ts';
 import { withEntryCount } from '../testing/budget.ts';
+import { SILENT_LOG } from '../testing/logs.ts';
 import { tempDir } from '../testing/temp-dir.ts';
 import { watchConnectionLimits } from './connection-limit.ts';
 import { closeIdle, drain, listen } from './listen.ts';
@@ -155,8 +155,7 @@ for (const scheme of ['http', 'https']) {
 }
 
 function reachConnectionLimit(server: Server): void {
-  const log = createProcessLog({ level: 'info', format: 'text' }, false, () => {});
-  const limits = watchConnectionLimits([server], log);
+  const limits = watchConnectionLimits([server], SILENT_LOG);
   server.emit('drop');
   limits.stop();
 }

@@ -12,8 +12,8 @@ import type { Json } from '../../core/lib/json.ts';
 import type { Relayed } from '../../core/lib/web.ts';
 import type { Unanswered } from '../../core/runtime/peer-call.ts';
 import { until } from '../../tools/rig/until.ts';
-import { createLog } from '../log.ts';
 import { createMetrics } from '../metrics.ts';
+import { textLog } from '../testing/logs.ts';
 import { type FindTimeout, withHeldTimeouts } from '../testing/timeouts.ts';
 import { Calls } from './calls.ts';
 import { BOOT_HEADER, type Channel, FAST_BYTES, NODE_ID_HEADER } from './channel/channel.ts';
@@ -109,13 +109,7 @@ async function meetAndRun(
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const lines: string[] = [];
-  const log = createLog({
-    level: 'warn',
-    format: 'text',
-    timestamps: false,
-    now: Date.now,
-    write: (line) => lines.push(line),
-  });
+  const log = textLog((line) => lines.push(line), 'warn');
   const metrics = createMetrics();
   const calls = new Calls(own, new PeerLog(log), metrics);
   calls.members({ kind: 'members', members: [theirs.descriptor], removed: [], leaving: [] });

@@ -5,7 +5,7 @@ import { ChannelRefusal } from '../../core/channel/refusal.ts';
 import type { Call } from '../../core/runtime/peer-call.ts';
 import { createMetrics } from '../metrics.ts';
 import { assertRunsAgain } from '../testing/budget.ts';
-import { SILENT_LOG } from '../testing/silent-log.ts';
+import { SILENT_LOG } from '../testing/logs.ts';
 import { Calls } from './calls.ts';
 import type { Channel } from './channel/channel.ts';
 import { PeerLog } from './peer-log.ts';
@@ -16,8 +16,7 @@ test('after any failures, a missing session key is fetched again, and callers sh
       sealFast: () => Promise.reject(new ChannelRefusal('no-fast-key')),
       sealSync: () => hold().then(() => Promise.reject(new ChannelRefusal('busy'))),
     } as unknown as Channel;
-    const log = SILENT_LOG;
-    const calls = new Calls(channel, new PeerLog(log), createMetrics());
+    const calls = new Calls(channel, new PeerLog(SILENT_LOG), createMetrics());
     const call = { method: 'poll', peer: 'b', url: 'http://127.0.0.1:1', body: { ask: {} } };
     return () => calls.call(call as unknown as Call);
   }));

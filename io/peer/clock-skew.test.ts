@@ -1,7 +1,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLog } from '../log.ts';
 import { createMetrics } from '../metrics.ts';
+import { SILENT_LOG, textLog } from '../testing/logs.ts';
 import { ClockSkew } from './clock-skew.ts';
 import { PeerLog } from './peer-log.ts';
 
@@ -9,13 +9,7 @@ const NOW_MS = Date.UTC(2026, 0, 1, 12, 0, 0, 400);
 
 function observed(dates: readonly (string | undefined)[]): { secs: unknown; lines: string[] } {
   const lines: string[] = [];
-  const log = createLog({
-    level: 'debug',
-    format: 'text',
-    timestamps: false,
-    now: () => 0,
-    write: (line) => lines.push(line.trimEnd()),
-  });
+  const log = textLog((line) => lines.push(line.trimEnd()), 'debug');
   const skew = new ClockSkew(createMetrics(), new PeerLog(log), undefined, () => ({
     wallMs: NOW_MS,
     monoMs: 0,
@@ -47,14 +41,7 @@ test('a clock that is ten seconds off in either direction is logged', () => {
 
 /** A node whose peers show these times, in minutes from noon, and whose clock `now` gives. */
 function among(minutes: readonly number[], now: () => number): ClockSkew {
-  const log = createLog({
-    level: 'error',
-    format: 'text',
-    timestamps: false,
-    now: () => 0,
-    write: () => {},
-  });
-  const skew = new ClockSkew(createMetrics(), new PeerLog(log), undefined, () => ({
+  const skew = new ClockSkew(createMetrics(), new PeerLog(SILENT_LOG), undefined, () => ({
     wallMs: now(),
     monoMs: 0,
   }));

@@ -2,15 +2,14 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createProcessLog } from '../log.ts';
+import { textLog } from '../testing/logs.ts';
 import { OtherNodeError } from './contact-errors.ts';
 import { Outages } from './outages.ts';
 import { PeerLog } from './peer-log.ts';
 
 function observed(run: (absences: Outages) => void): readonly string[] {
   const lines: string[] = [];
-  const write = (line: string): void => void lines.push(line.trimEnd().replace(/^\S+ /, ''));
-  const log = createProcessLog({ level: 'info', format: 'text' }, false, write);
+  const log = textLog((line) => lines.push(line.trimEnd()));
   run(new Outages(new PeerLog(log)));
   return lines;
 }

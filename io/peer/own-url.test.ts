@@ -6,8 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLog } from '../log.ts';
 import { createMetrics } from '../metrics.ts';
+import { SILENT_LOG } from '../testing/logs.ts';
 import { Calls } from './calls.ts';
 import type { Channel } from './channel/channel.ts';
 import { channelOf, end, NOW } from './channel/testing/pair.ts';
@@ -34,14 +34,7 @@ test.after(async () => {
 });
 
 function ownCalls(): Calls {
-  const log = createLog({
-    level: 'warn',
-    format: 'text',
-    timestamps: false,
-    now: Date.now,
-    write: () => {},
-  });
-  return new Calls(own, new PeerLog(log), createMetrics());
+  return new Calls(own, new PeerLog(SILENT_LOG), createMetrics());
 }
 
 async function yieldsAfterCheck(): Promise<boolean> {

@@ -1,18 +1,12 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLog } from '../log.ts';
+import { textLog } from '../testing/logs.ts';
 import { PeerLog } from './peer-log.ts';
 
 function watched(): { peerLog: PeerLog; lines: string[]; clock: { ms: number } } {
   const lines: string[] = [];
   const clock = { ms: 0 };
-  const log = createLog({
-    level: 'debug',
-    format: 'text',
-    timestamps: false,
-    now: () => 0,
-    write: (line) => lines.push(line.trimEnd()),
-  });
+  const log = textLog((line) => lines.push(line.trimEnd()), 'debug');
   return { peerLog: new PeerLog(log, () => clock.ms), lines, clock };
 }
 

@@ -2,9 +2,9 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createProcessLog } from '../../io/log.ts';
 import { createMetrics } from '../../io/metrics.ts';
 import { assertRunsAgain } from '../../io/testing/budget.ts';
+import { textLog } from '../../io/testing/logs.ts';
 import { checkContext } from '../testing/checks.ts';
 import { type Check, check, type FindingType } from './check.ts';
 import { HealthMonitor } from './monitor.ts';
@@ -18,7 +18,7 @@ function fixture(type: Partial<FindingType> = {}, more: Partial<Check> = {}) {
   const monitor = new HealthMonitor({
     checks: [{ finds, run: (...args) => state.run(...args), ...more }],
     context: () => checkContext({ nowMs: state.monoMs }),
-    log: createProcessLog({ level: 'info', format: 'text' }, false, (line) => lines.push(line)),
+    log: textLog((line) => lines.push(line)),
     monoMs: () => state.monoMs,
   });
   const codesAfter = async (run: Check['run']) => {

@@ -9,7 +9,7 @@ import * as assert from 'uvu/assert';
 import { runs } from '../../core/testing/property-runs.ts';
 import { withEntryCount } from '../../io/testing/budget.ts';
 import { withFakeTimers } from '../../io/testing/fake-timers.ts';
-import { SILENT_LOG } from '../../io/testing/silent-log.ts';
+import { SILENT_LOG } from '../../io/testing/logs.ts';
 import { acceptTlsOnSamePort, TLS_HANDSHAKE } from './dual-protocol.ts';
 
 class FakeSocket extends EventEmitter {
@@ -43,7 +43,6 @@ const EVENTS = {
 test('however connections begin and end, none stays held, and no timer or listener is left', () =>
   withFakeTimers(async (timers) => {
     const events = fc.array(fc.constantFrom(...(Object.keys(EVENTS) as (keyof typeof EVENTS)[])));
-    const log = SILENT_LOG;
     const property = fc.property(events, (events) => {
       const served = new Set<FakeSocket>();
       const newServer = () => new EventEmitter().on('connection', (socket) => served.add(socket));
@@ -52,7 +51,7 @@ test('however connections begin and end, none stays held, and no timer or listen
       });
       const tls = newServer() as unknown as TlsServer;
       const [, entries] = withEntryCount(() =>
-        acceptTlsOnSamePort(server as unknown as Server, () => tls, log),
+        acceptTlsOnSamePort(server as unknown as Server, () => tls, SILENT_LOG),
       );
       const sockets = events.map((event) => {
         const socket = new FakeSocket();

@@ -8,10 +8,9 @@ import type { Json } from '../../core/lib/json.ts';
 import type { Command } from '../../core/modules.ts';
 import { done } from '../../core/runtime/result.ts';
 import { Cluster } from '../../core/testing/cluster.ts';
-import { createLog } from '../../io/log.ts';
 import { assertBudgetIsRestored } from '../../io/testing/budget.ts';
 import { withFakeTimers } from '../../io/testing/fake-timers.ts';
-import { SILENT_LOG } from '../../io/testing/silent-log.ts';
+import { SILENT_LOG, textLog } from '../../io/testing/logs.ts';
 import { until } from '../../tools/rig/until.ts';
 import { holdsJobsLease } from '../features/cluster/jobs-lease.ts';
 import type { OperatorSide } from './engine.ts';
@@ -36,10 +35,7 @@ test('only the lease holder runs cluster-wide jobs, and a failing job does not b
       { what: 'do it', isWanted, run: async () => void done.push('once') },
       { what: 'do it', runsOnEveryNode: true, run: async () => void done.push('each') },
     ],
-    createLog({
-      ...{ level: 'warn', format: 'text', timestamps: false, now: Date.now },
-      write: (line) => lines.push(line),
-    }),
+    textLog((line) => lines.push(line), 'warn'),
     5,
   );
   const wait = (): Promise<void> => until(() => done.length > 4, String);
@@ -64,10 +60,7 @@ test('a slow job is started once, and does not block others', async () => {
       end = resolve;
     });
   };
-  const log = createLog({
-    ...{ level: 'warn', format: 'text', timestamps: false, now: Date.now },
-    write: assert.unreachable,
-  });
+  const log = textLog(assert.unreachable, 'warn');
   const tasks = [
     { what: 'take long', isWanted, run: long },
     { what: 'be quick', isWanted, run: async () => void done.push('quick') },
@@ -101,10 +94,7 @@ test('a stopping server does not reclaim the lease that it just released', async
     requests.push(kind);
     return { isOurs: true };
   });
-  const log = createLog({
-    ...{ level: 'warn', format: 'text', timestamps: false, now: Date.now },
-    write: assert.unreachable,
-  });
+  const log = textLog(assert.unreachable, 'warn');
   const before = found;
   const { stop } = runSingletonJobs(
     () => node,
@@ -128,10 +118,7 @@ test('a job aborted by shutdown is not a failure', async () => {
       cut = () => reject(new Error('closed'));
     });
   };
-  const log = createLog({
-    ...{ level: 'warn', format: 'text', timestamps: false, now: Date.now },
-    write: (line) => lines.push(line),
-  });
+  const log = textLog((line) => lines.push(line), 'warn');
   const task = { what: 'take long', isWanted: async () => true, run };
   const { stop } = runSingletonJobs(
     () => nodeOf(() => ({ isOurs: true })),
@@ -157,15 +144,7 @@ test('the jobs lease is not requested while there is nothing to do', async () =>
     return false;
   };
   const run = (): Promise<void> => Promise.reject(new Error('not wanted'));
-  const log = createLog({
-    ...{
-      level: 'warn',
-      format: 'text',
-      timestamps: false,
-      now: Date.now,
-      write: assert.unreachable,
-    },
-  });
+  const log = textLog(assert.unreachable, 'warn');
   const { stop } = runSingletonJobs(
     () => node,
     holdsJobsLease,
@@ -197,7 +176,7 @@ test('a job that keeps failing is a failure until it succeeds or moves to anothe
       { what: 'prune', isWanted: async () => true, run },
       { what: 'check', runsOnEveryNode: true, run },
     ],
-    createLog({ level: 'error', format: 'text', timestamps: false, now: Date.now, write() {} }),
+    SILENT_LOG,
     5,
   );
   const failing = () => jobs.failures.map(({ action, reason }) => `${action}: ${reason}`).sort();
@@ -218,13 +197,6 @@ test('a job that keeps failing is a failure until it succeeds or moves to anothe
 });
 
 test('jobs run every time, on one node, although the lease is shorter than their interval', async () => {
-  const log = createLog({
-    level: 'error',
-    format: 'text',
-    timestamps: false,
-    now: Date.now,
-    write: String,
-  });
   for (const ownershipTtlMs of [5_000, 30_000, 45_000]) {
     const cluster = new Cluster(['a', 'b'], { ownershipTtlMs });
     const runs: string[] = [];
@@ -241,7 +213,7 @@ test('jobs run every time, on one node, although the lease is shorter than their
           () => node,
           holdsJobsLease,
           [task],
-          log,
+          SILENT_LOG,
           30_000,
           leasePollMs(ownershipTtlMs),
         );

@@ -6,8 +6,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../core/modules.ts';
 import type { Log } from '../../io/log.ts';
-import { createProcessLog } from '../../io/log.ts';
 import { MemoryStore } from '../../io/store/memory.ts';
+import { textLog } from '../../io/testing/logs.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { awaitStore, warnIfStartHangs } from './store.ts';
 
@@ -31,7 +31,7 @@ test('startup waits for a late database server, logs that once, and reports any 
     // The server was down. Now it is up, but the database is missing.
     server.listen(port, '127.0.0.1');
   };
-  const log = createProcessLog({ level: 'info', format: 'text' }, false, write);
+  const log = textLog(write);
   const server = refusing('3D000');
   const error = await awaitStore(SCHEMA, { url, maxConnections: 1, requireTls: false }, log).catch(
     (e) => e,

@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { ClientService } from '../../core/gossip/readiness.ts';
 import { drain, listen } from '../../io/http/listen.ts';
-import { createLog } from '../../io/log.ts';
+import { textLog } from '../../io/testing/logs.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import { ClientPorts } from './client-ports.ts';
@@ -38,7 +38,7 @@ async function setUp() {
     listeners: [acme, ca],
     service: () => node.service,
     probeCrl: (done) => done(node.hasCrl),
-    log: createLog({ level: 'error', format: 'text', timestamps: false, now: Date.now, write }),
+    log: textLog(write, 'error'),
   });
   const serve = (service: ClientService) => {
     node.service = service;

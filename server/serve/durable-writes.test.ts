@@ -12,7 +12,6 @@ import { SCHEMA } from '../../core/modules.ts';
 import { NO_ANCESTRY } from '../../core/runtime/journal-ancestry.ts';
 import { createNodeFile } from '../../io/files/ownership.ts';
 import { replaceFiles } from '../../io/files/replace.ts';
-import { createLog } from '../../io/log.ts';
 import { ClusterSecret } from '../../io/peer/identity/cluster-secret.ts';
 import { readPin } from '../../io/pki/signer/token-pin.ts';
 import { parseTokenUri, type TokenUri } from '../../io/pki/signer/token-uri.ts';
@@ -20,6 +19,7 @@ import { MIGRATIONS } from '../../io/store/sql/schema.ts';
 import { writeBackup } from '../../io/store/sql/sqlite-backup.ts';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { openDatabase } from '../../io/store/sql/sqlite-open.ts';
+import { SILENT_LOG } from '../../io/testing/logs.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { withDisk } from '../../io/testing/unsynced.ts';
 import { writeNewFile } from '../cli/new-file.ts';
@@ -54,13 +54,6 @@ interface Writer {
   readonly survivesFailure?: boolean;
 }
 
-const LOG = createLog({
-  level: 'error',
-  format: 'text',
-  timestamps: false,
-  now: Date.now,
-  write: () => {},
-});
 const OWNER = { host: 'h', config: 'c', address: 'a', database: 'd' };
 const HEADER = { id: 'j', owner: OWNER, caKeyIds: ['ca'], ...NO_ANCESTRY, lost: [] };
 const LOCATION: Location = { directories: ['.'], owner: OWNER, role: 'single' };
@@ -197,19 +190,26 @@ const NODE: Record<string, Writer> = {
     renames: ['akamu.toml'],
   },
   'the first line of an audit file': {
-    prepare: () => () => new AuditFile('audit', LOG).take([AUDIT_LINE]),
+    prepare: () => () => new AuditFile('audit', SILENT_LOG).take([AUDIT_LINE]),
     leaves: { audit: 'event\n' },
   },
   'an audit line after a rotation, behind a link': {
     files: { 'logs/audit': '' },
     prepare: async () => {
       symlinkSync('logs/audit', 'link');
-      const sink = new AuditFile('link', LOG);
+      const sink = new AuditFile('link', SILENT_LOG);
       await sink.take([AUDIT_LINE]);
       renameSync('logs/audit', 'logs/audit.1');
       return () => sink.take([AUDIT_LINE]);
     },
     leaves: { 'logs/audit': 'event\n' },
+  },
+  'an audit line in a file that a crash left behind': {
+    prepare: () => () => {
+      put({ audit: 'earlier\n' });
+      return new AuditFile('audit', SILENT_LOG).take([AUDIT_LINE]);
+    },
+    leaves: { audit: 'event\n' },
   },
   'the marker of a rejected PIN': {
     files: { pin: '1234' },
@@ -334,7 +334,14 @@ type JournalWork = (writer: JournalWriter) => Promise<void>;
 function journalWriter(work: JournalWork, more: Partial<WriterOptions> = {}): Write {
   // The scan never ends, so that nothing is appended in the background.
   const store = { select: () => new Promise<never>(() => {}) };
-  const options = { schema: SCHEMA, path: 'j.log', store, log: LOG, trustedMs: () => 0, ...more };
+  const options = {
+    schema: SCHEMA,
+    path: 'j.log',
+    store,
+    log: SILENT_LOG,
+    trustedMs: () => 0,
+    ...more,
+  };
   const writer = new JournalWriter(options, HEADER, new Map());
   opened.push(writer);
   return () => work(writer).then(() => writer.error === undefined);

@@ -11,9 +11,9 @@ import { text as readAll } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createResolver } from '../../io/dns/resolver.ts';
-import { createLog } from '../../io/log.ts';
 import { makeJoinRequest } from '../../io/peer/channel/join-config.ts';
 import { GOSSIP_PATHS } from '../../io/peer/paths.ts';
+import { textLog } from '../../io/testing/logs.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { AcmeClient, type ClientOptions } from '../../tools/rig/acme-client.ts';
 import { freeStablePorts } from '../../tools/rig/ports.ts';
@@ -105,8 +105,7 @@ function reload(next: Written): void {
 test.before(async () => {
   const [acme, ca, est, admin] = await freeStablePorts(4);
   Object.assign(ports, { acme, ca, est, admin });
-  const write = (line: string) => lines.push(line);
-  const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+  const log = textLog((line) => lines.push(line));
   server = await Server.open({ loaded: readConfig(), readConfig, log, validator, checks: [check] });
   await server.start();
   await until(

@@ -6,8 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLog } from '../../io/log.ts';
 import { GOSSIP_PATHS } from '../../io/peer/paths.ts';
+import { textLog } from '../../io/testing/logs.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
@@ -59,7 +59,7 @@ async function checkStart(listenOnlyWhenReady: boolean): Promise<void> {
   const server = await Server.open({
     loaded,
     readConfig: () => loaded,
-    log: createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write }),
+    log: textLog(write),
   });
   try {
     await server.start();

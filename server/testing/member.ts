@@ -7,8 +7,8 @@ import { copyFileSync, mkdirSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { createResolver } from '../../io/dns/resolver.ts';
-import { createLog } from '../../io/log.ts';
 import { processSampler } from '../../io/process-sampler.ts';
+import { textLog } from '../../io/testing/logs.ts';
 import { freeStablePort } from '../../tools/rig/ports.ts';
 import { until } from '../../tools/rig/until.ts';
 import type { Config } from '../config/config.ts';
@@ -106,7 +106,7 @@ export class Member {
     const server = await Server.open({
       loaded,
       readConfig: read,
-      log: createLog({ level, format: 'text', timestamps: false, now: Date.now, write }),
+      log: textLog(write, level),
       validator: standInValidator(options.validate),
       checks: await portableChecks(),
       sampleProcess,

@@ -19,8 +19,8 @@ import { openSecret } from '../../../server/features/cluster/node-secret.ts';
 import { openStore } from '../../../server/node/store.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
-import { createLog } from '../../log.ts';
 import { ClusterSecret } from '../../peer/identity/cluster-secret.ts';
+import { textLog } from '../../testing/logs.ts';
 import { tempDir } from '../../testing/temp-dir.ts';
 import { isInMemory } from '../x509/keys.ts';
 import { NO_SIGN_ONLY, SoftToken } from './testing/softhsm.ts';
@@ -33,13 +33,7 @@ const failure = (promise: Promise<unknown>): Promise<string> =>
 /** Starts a node with an empty database, as far as its CAs and its secret. */
 async function start() {
   const config = configAt();
-  const log = createLog({
-    level: 'error',
-    format: 'text',
-    timestamps: false,
-    now: Date.now,
-    write: console.error,
-  });
+  const log = textLog(console.error, 'error');
   const store = await openStore(
     SCHEMA,
     { ...config.database, url: 'sqlite::memory:' },

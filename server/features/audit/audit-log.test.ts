@@ -13,7 +13,7 @@ import type { Command } from '../../../core/modules.ts';
 import { done, type Result } from '../../../core/runtime/result.ts';
 import { Client } from '../../../core/testing/client.ts';
 import { Rig } from '../../../core/testing/rig.ts';
-import { createLog } from '../../../io/log.ts';
+import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { until } from '../../../tools/rig/until.ts';
 import type { OperatorSide } from '../../node/engine.ts';
@@ -24,11 +24,6 @@ import { AuditFile } from './file-sink.ts';
 
 const directory = tempDir();
 const file = join(directory, 'audit.jsonl');
-
-const LOG = createLog({
-  ...{ level: 'error', format: 'text', timestamps: false, now: Date.now },
-  write: () => {},
-});
 
 /** A core that reports its stored lines to one audit log at a time. */
 class Core {
@@ -65,7 +60,7 @@ class Core {
 }
 
 function open(core: Core, ...sinks: readonly AuditSink[]): AuditLog {
-  const audit = new AuditLog({ sinks, log: LOG, now: () => 0, retrySinkMs: 3_600_000 });
+  const audit = new AuditLog({ sinks, log: SILENT_LOG, now: () => 0, retrySinkMs: 3_600_000 });
   audit.view = () => core;
   audit.read = core.read;
   core.audit = audit;
@@ -99,7 +94,7 @@ test('failed logins cannot crowd out operators, and one line counts those that w
 
 test('lines are queued while the node does not accept them, and arrive in order', async () => {
   const core = new Core();
-  const audit = open(core, new AuditFile(file, LOG));
+  const audit = open(core, new AuditFile(file, SILENT_LOG));
   core.isRunning = false;
   audit.report(stopping('one'));
   await audit.settled();
@@ -123,7 +118,7 @@ test('a line truncated by a crash or a full disk does not corrupt later lines', 
   const [core, rows] = [new Core(), () => readFileSync(cut, 'utf8').split('\n')];
   appendFileSync(cut, '{"node":"n","li');
   for (const event of ['one', 'two']) {
-    const audit = open(core, new AuditFile(cut, LOG));
+    const audit = open(core, new AuditFile(cut, SILENT_LOG));
     audit.report(stopping(event));
     await audit.close();
   }
@@ -137,7 +132,7 @@ test('a line truncated by a crash or a full disk does not corrupt later lines', 
 
 test('a file that hangs holds up no operator, and later gets each line once', async () => {
   const hung = join(directory, 'hung.jsonl');
-  const audit = open(new Core(), new AuditFile(hung, LOG, 10));
+  const audit = open(new Core(), new AuditFile(hung, SILENT_LOG, 10));
   // Opening a pipe blocks until it has a reader.
   rmSync(hung);
   execFileSync('mkfifo', [hung]);
@@ -265,7 +260,7 @@ test('lines that were in flight when the process died are resent', async () => {
 test('an unwritable file fails startup', () => {
   appendFileSync(join(directory, 'plain'), '');
   const inFile = join(directory, 'plain', 'audit.jsonl');
-  assert.throws(() => new AuditFile(inFile, LOG), /cannot write .* audit_log_file = ".*"/);
+  assert.throws(() => new AuditFile(inFile, SILENT_LOG), /cannot write .* audit_log_file = ".*"/);
 });
 
 test.run();

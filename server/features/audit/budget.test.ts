@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert';
 import { assertBudgetIsRestored } from '../../../io/testing/budget.ts';
 import { withStub } from '../../../io/testing/builtin-stub.ts';
 import { withFakeTimers } from '../../../io/testing/fake-timers.ts';
-import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
+import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { nodeEvent } from '../../node/events.ts';
 import { AuditLog } from './audit-log.ts';

@@ -9,8 +9,9 @@ import { createServer as createTlsServer } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../core/testing/skip.ts';
-import { createLog, type Log } from '../../../io/log.ts';
+import type { Log } from '../../../io/log.ts';
 import { hostTls } from '../../../io/pki/client-tls.ts';
+import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../tools/rig/ports.ts';
 import { until } from '../../../tools/rig/until.ts';
@@ -26,8 +27,7 @@ const numbered = (...numbers: readonly number[]): readonly PositionedLine[] => {
 };
 
 function logTo(logged: string[]): Log {
-  const write = (line: string): void => void logged.push(line);
-  return createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+  return textLog((line) => logged.push(line));
 }
 
 /** A listener that records what it receives. */

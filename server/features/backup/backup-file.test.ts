@@ -11,7 +11,7 @@ import { copySqlite, readBackup, writeBackup } from '../../../io/store/sql/sqlit
 import { connectSqlite } from '../../../io/store/sql/sqlite-driver.ts';
 import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
 import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
-import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
+import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import type { DatabaseConfig } from '../../config/node/settings.ts';
@@ -138,14 +138,13 @@ test('an interrupted restore is finished or refused, and no node starts on it', 
   withNode(async ({ path, akamu, database }) => {
     await akamu('backup', path('b'));
     rmSync(path('akamu.db'));
-    const log = SILENT_LOG;
     await readBackup(path('b'), async (source) => {
       const store = await openStore(SCHEMA, database, { mustExist: false });
       const broken = { ...source, kindAfter: () => Promise.reject(new Error('broken off')) };
       await copyAll(broken, store).catch(() => {});
       await store.close();
     });
-    const started = await awaitStore(SCHEMA, database, log).then(
+    const started = await awaitStore(SCHEMA, database, SILENT_LOG).then(
       () => 'started',
       (error: Error) => error.message,
     );
@@ -160,7 +159,7 @@ test('an interrupted restore is finished or refused, and no node starts on it', 
     const again = await akamu('restore', path('b'));
     assert.is(again.code, 0, again.err);
     assert.match(again.err, 'the backup was made');
-    await (await awaitStore(SCHEMA, database, log)).close();
+    await (await awaitStore(SCHEMA, database, SILENT_LOG)).close();
   }));
 
 test('a forced restore that cannot work is refused before its plan, and a dry run says so', () =>

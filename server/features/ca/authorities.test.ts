@@ -7,9 +7,10 @@ import { suite } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { StoredRecord } from '../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../core/modules.ts';
-import { createLog, type Log } from '../../../io/log.ts';
+import type { Log } from '../../../io/log.ts';
 import type { Store } from '../../../io/store/store.ts';
 import { MARIADB, POSTGRES, suiteOn } from '../../../io/store/testing/test-database.ts';
+import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Config } from '../../config/config.ts';
 import { openStore } from '../../node/store.ts';
@@ -43,8 +44,7 @@ async function withFixture(url: string | undefined, run: (fixture: Fixture) => P
   const database = url ?? `sqlite://${join(directory, 'akamu.db')}`;
   const config = configOf(directory, database, ['default']);
   const lines: string[] = [];
-  const write = (line: string): unknown => lines.push(line);
-  const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+  const log = textLog((line) => lines.push(line));
   const store = await openStore(SCHEMA, config.database, { mustExist: false });
   const open: Fixture['open'] = async (ids = ['default']) => {
     return (await openAuthorities(configOf(directory, database, ids), store, log, hasIssued))

@@ -1,14 +1,13 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { done, refusal } from '../../../core/runtime/result.ts';
-import { createLog } from '../../../io/log.ts';
+import { textLog } from '../../../io/testing/logs.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { FileSharer } from './file-sharer.ts';
 
 test('a file that is refused is logged once, and is a failure until a pass stores it', async () => {
   const lines: string[] = [];
-  const write = (line: string): unknown => lines.push(line);
-  const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+  const log = textLog((line) => lines.push(line));
   const sharer = new FileSharer(log);
   const pass = (result: object) =>
     sharer.pass({ command: async () => result } as unknown as OperatorSide, async (share) => {

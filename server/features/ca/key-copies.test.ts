@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../core/modules.ts';
-import { createLog } from '../../../io/log.ts';
 import { openSqlite } from '../../../io/store/sql/sqlite.ts';
 import { chooseDriver } from '../../../io/store/sql/sqlite-driver.ts';
 import { LOADED_DRIVERS } from '../../../io/store/testing/sqlite-drivers.ts';
+import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { saveCopies } from './key-copies.ts';
 
@@ -19,14 +19,7 @@ for (const driver of LOADED_DRIVERS) {
     const reader = chooseDriver([driver]).connect(file, 1);
     const start = async (key?: string): Promise<string> => {
       const lines: string[] = [];
-      const write = (line: string) => lines.push(line);
-      const log = createLog({
-        level: 'info',
-        format: 'text',
-        timestamps: false,
-        now: Date.now,
-        write,
-      });
+      const log = textLog((line) => lines.push(line));
       await saveCopies(store, new Map([['ca-key/a', JSON.stringify({ pem: '', key })]]), log);
       return lines.join('');
     };

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLog } from '../../../io/log.ts';
+import { textLog } from '../../../io/testing/logs.ts';
 import type { Config } from '../../config/config.ts';
 import { readConfig } from '../../testing/config.ts';
 import type { CertificateAuthority } from './authority/ca.ts';
@@ -72,13 +72,7 @@ test('an EKU that is listed by both name and OID counts once', () => {
 test('a profile that its CA cannot issue is not offered, and the log says why', () => {
   const text = web('eku = ["client_auth"]');
   const lines: string[] = [];
-  const log = createLog({
-    level: 'info',
-    format: 'text',
-    timestamps: false,
-    now: () => 0,
-    write: (line) => lines.push(line),
-  });
+  const log = textLog((line) => lines.push(line));
   const serverOnly = (id: string) => opened(id, '1.3.6.1.5.5.7.3.1');
   for (const issuing of [serverOnly, () => undefined]) {
     assert.is(buildProfiles(config(text), issuing).size, 0);

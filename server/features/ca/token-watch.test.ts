@@ -1,9 +1,9 @@
 import { setImmediate as settle } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLog, type Log } from '../../../io/log.ts';
+import type { Log } from '../../../io/log.ts';
 import { assertRunsAgain } from '../../../io/testing/budget.ts';
-import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
+import { SILENT_LOG, textLog } from '../../../io/testing/logs.ts';
 import type { Authorities } from './issuers.ts';
 import { TokenWatch } from './token-watch.ts';
 
@@ -16,8 +16,7 @@ test('failed keys reconnect one at a time, and changing module output is logged 
   };
   const cas = new Map(['a', 'b'].map((id) => [id, { id, issuer: { key }, successors: [] }]));
   const lines: string[] = [];
-  const write = (line: string): unknown => lines.push(line);
-  const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+  const log = textLog((line) => lines.push(line));
   new TokenWatch(cas as unknown as Authorities, () => {}, log).check();
   for (const count of [1, 2]) {
     await settle();
@@ -53,8 +52,7 @@ test('after any outages, a token is probed again, and only once at a time', () =
     };
     const key = { lastCause: () => error, lastError: () => error, probe, ping: probe };
     const cas = new Map([['a', { id: 'a', issuer: { key }, successors: [] }]]);
-    const log = SILENT_LOG;
-    const watch = new TokenWatch(cas as unknown as Authorities, () => {}, log);
+    const watch = new TokenWatch(cas as unknown as Authorities, () => {}, SILENT_LOG);
     // A token that works is pinged at every third check.
     return () => [watch.check(), watch.check(), watch.check()];
   }));

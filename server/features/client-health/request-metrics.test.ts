@@ -2,8 +2,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseProblemType } from '../../../core/features/acme/web/problem.ts';
 import type { WebResponse } from '../../../core/lib/web.ts';
-import { createLog } from '../../../io/log.ts';
 import { createMetrics } from '../../../io/metrics.ts';
+import { textLog } from '../../../io/testing/logs.ts';
 import type { ObservedRequest } from '../../http/server.ts';
 import { ALL_METRICS } from '../../metrics.ts';
 import { readExchange } from './outcomes/exchange.ts';
@@ -15,7 +15,7 @@ function loggedFor(level: 'info' | 'debug', status: number, body: WebResponse['b
   const write = (line: string): void => {
     text += line;
   };
-  const log = createLog({ level, format: 'text', timestamps: false, now: Date.now, write });
+  const log = textLog(write, level);
   const request = {
     message: { headers: {}, socket: {} },
     target: '/acme/new-order',

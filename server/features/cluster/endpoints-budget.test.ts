@@ -18,7 +18,7 @@ import { PeerLog } from '../../../io/peer/peer-log.ts';
 import { assertEmpty } from '../../../io/peer/testing/empty-intake.ts';
 import { assertBudgetIsRestored, type Hold, withEntryCount } from '../../../io/testing/budget.ts';
 import { fakeRequest } from '../../../io/testing/fake-http.ts';
-import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
+import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { Endpoints, type PeerSide } from './endpoints.ts';
 import { acceptMux } from './mux-server.ts';
 

@@ -7,7 +7,6 @@ import * as assert from 'uvu/assert';
 import type { Relayed, Via, WebRequest, WebResponse } from '../../../core/lib/web.ts';
 import type { Answered } from '../../../core/runtime/host/host.ts';
 import type { Unanswered } from '../../../core/runtime/peer-call.ts';
-import { createLog } from '../../../io/log.ts';
 import { createMetrics } from '../../../io/metrics.ts';
 import { type Channel, NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
 import { readOutcome } from '../../../io/peer/channel/fast-call.ts';
@@ -19,6 +18,7 @@ import { makeNodeKeys } from '../../../io/peer/identity/node-keys.ts';
 import { Intake } from '../../../io/peer/intake.ts';
 import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
 import { PeerLog } from '../../../io/peer/peer-log.ts';
+import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { withHeldTimeouts } from '../../../io/testing/timeouts.ts';
 import { until } from '../../../tools/rig/until.ts';
 import { createServer, send } from '../../http/server.ts';
@@ -72,17 +72,10 @@ async function withNode(
     },
   };
   const side = { channel: called, driver, calls, handover: core.handover } as unknown as PeerSide;
-  const log = createLog({
-    level: 'error',
-    format: 'text',
-    timestamps: false,
-    now: Date.now,
-    write() {},
-  });
   const endpoints = new Endpoints(
     () => side,
     () => undefined,
-    new PeerLog(log),
+    new PeerLog(SILENT_LOG),
     createMetrics(),
     new Intake(),
   );

@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { assertBudgetIsRestored } from '../../../io/testing/budget.ts';
 import { disconnectFrom, fakeRequest, respondTo } from '../../../io/testing/fake-http.ts';
-import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
+import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { readConfig } from '../../testing/config.ts';
 import { type EstOptions, estHandler } from './est.ts';
 import { PROFILE, section } from './testing/issuer.ts';

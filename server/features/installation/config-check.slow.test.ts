@@ -14,7 +14,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { SCHEMA as RECORDS } from '../../../core/modules.ts';
-import { createProcessLog } from '../../../io/log.ts';
+import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, createCas, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
@@ -77,9 +77,7 @@ async function checkService(
 async function start(): Promise<string> {
   const config = configAt();
   const lines: string[] = [];
-  const log = createProcessLog({ level: 'warn', format: 'text' }, false, (line) =>
-    lines.push(line),
-  );
+  const log = textLog((line) => lines.push(line), 'warn');
   const store = await openStore(RECORDS, config.database, { mustExist: false });
   try {
     const { authorities } = await openAuthorities(config, store, log, hasIssued);

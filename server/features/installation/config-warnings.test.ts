@@ -6,8 +6,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Selection } from '../../../core/crdt/columns.ts';
 import { NO_EVENT } from '../../../core/crdt/record.ts';
-import { createLog } from '../../../io/log.ts';
 import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
+import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { LiveConfig } from '../../node/live-config.ts';
 import { runChecks } from '../../testing/checks.ts';
@@ -47,14 +47,13 @@ function runningNode(first: string, kinds: readonly string[] = []) {
   };
   const loaded = read();
   assert.ok(loaded.ok, JSON.stringify(loaded));
-  const log = createLog({
-    level: 'error',
-    format: 'text',
-    timestamps: false,
-    now: Date.now,
-    write() {},
+  const live = new LiveConfig(loaded, {
+    read,
+    check: () => [],
+    apply() {},
+    log: SILENT_LOG,
+    report() {},
   });
-  const live = new LiveConfig(loaded, { read, check: () => [], apply() {}, log, report() {} });
   const select = async ({ kind }: Selection) =>
     kinds.includes(kind) ? [{ kind, id: '1', fields: {}, dot: NO_EVENT }] : [];
   const node = { records: { select } };

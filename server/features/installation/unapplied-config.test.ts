@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createLog } from '../../../io/log.ts';
+import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { LiveConfig } from '../../node/live-config.ts';
 import { runChecks } from '../../testing/checks.ts';
 import { readConfig } from '../../testing/config.ts';
@@ -19,18 +19,11 @@ function runningNode() {
   };
   const loaded = read();
   assert.ok(loaded.ok);
-  const log = createLog({
-    level: 'error',
-    format: 'text',
-    timestamps: false,
-    now: Date.now,
-    write() {},
-  });
   const live = new LiveConfig(loaded, {
     read,
     check: () => [],
     apply() {},
-    log,
+    log: SILENT_LOG,
     report() {},
   });
   return {

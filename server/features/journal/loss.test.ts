@@ -9,7 +9,7 @@ import { SCHEMA } from '../../../core/modules.ts';
 import type { Failure } from '../../../io/failure.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
 import { batchOf, sampleRecord } from '../../../io/store/testing/samples.contract.ts';
-import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
+import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { findLoss, hasLostData, type Loss, NO_LOSS, readLoss, saveLoss } from './loss.ts';
 import { LossTracker } from './loss-tracker.ts';

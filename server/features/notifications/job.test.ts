@@ -8,9 +8,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { refusal } from '../../../core/runtime/result.ts';
-import { createLog } from '../../../io/log.ts';
 import { hostTls } from '../../../io/pki/client-tls.ts';
 import type { Reader } from '../../../io/store/reader.ts';
+import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Config } from '../../config/config.ts';
 import type { Check } from '../../health/check.ts';
@@ -99,13 +99,6 @@ function node(
   let nowMs = Date.now();
   const monoMs = () => nowMs;
   const { host } = new URL(config.baseUrl);
-  const log = createLog({
-    level: 'error',
-    format: 'text',
-    timestamps: false,
-    now: Date.now,
-    write: () => {},
-  });
   const disk = diskCheck(async () => ({
     bavail: space.freeBytes,
     blocks: space.diskBytes,
@@ -125,14 +118,19 @@ function node(
       node: side(),
       self: { name: host, host },
     });
-  const health = new HealthMonitor({ checks: [...checks, ...moreChecks], context, log, monoMs });
+  const health = new HealthMonitor({
+    checks: [...checks, ...moreChecks],
+    context,
+    log: SILENT_LOG,
+    monoMs,
+  });
   const channels = () => createChannels(config.notices, tlsFor);
   const notifier = new Notifier({
     config: () => config,
     channels,
     health,
     failed,
-    log,
+    log: SILENT_LOG,
     monoMs,
   });
   return async (moment) => {

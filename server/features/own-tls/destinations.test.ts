@@ -2,7 +2,7 @@
 
 import { test } from 'uvu';
 import { PeerClient } from '../../../io/peer/https-client.ts';
-import { SILENT_LOG } from '../../../io/testing/silent-log.ts';
+import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import type { PositionedLine } from '../audit/feed.ts';
 import { Syslog } from '../audit/syslog.ts';
 import { IssuerKeys } from '../enrollment/issuer-keys.ts';

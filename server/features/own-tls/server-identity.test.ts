@@ -9,9 +9,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { drain, listen } from '../../../io/http/listen.ts';
-import { createLog } from '../../../io/log.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import type { CaKeyType } from '../../../io/pki/x509/keys.ts';
+import { SILENT_LOG, textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import type { Config } from '../../config/config.ts';
 import { HTTP_LIMITS } from '../../http/server.ts';
@@ -58,8 +58,7 @@ function put({ cert, key }: TlsIdentity): void {
 /** The certificate maintained for `config`, and the lines logged. */
 function kept(config: Config): { readonly tls: ListenerTls; readonly lines: string[] } {
   const lines: string[] = [];
-  const write = (line: string): unknown => lines.push(line.trimEnd());
-  const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+  const log = textLog((line) => lines.push(line.trimEnd()));
   return {
     tls: new ListenerTls(
       config,
@@ -200,13 +199,9 @@ test('our own certificate is renewed in time, and after the clock is corrected',
 
 test('only a revoked or recalled certificate of ours is replaced', async () => {
   const withdrawn = new Set<string>();
-  const log = createLog({
-    ...{ level: 'error', format: 'text', timestamps: false, now: Date.now },
-    write: () => {},
-  });
   const config = configOf('');
   const source = identitySource(config, () => authority);
-  const tls = new ListenerTls(config, source, log, undefined, async (serial) => {
+  const tls = new ListenerTls(config, source, SILENT_LOG, undefined, async (serial) => {
     return withdrawn.has(serial);
   });
   await withServer(tls, async (port) => {
@@ -223,11 +218,7 @@ test('only a revoked or recalled certificate of ours is replaced', async () => {
 });
 
 test('the admin listener closes a silent connection as quickly as the other listeners', () => {
-  const log = createLog({
-    ...{ level: 'error', format: 'text', timestamps: false, now: Date.now },
-    write: () => {},
-  });
-  const own = { config: configOf(''), hosts: ['localhost'], log };
+  const own = { config: configOf(''), hosts: ['localhost'], log: SILENT_LOG };
   const tls = new AdminTls({ ...own, issuing: () => authority, issued: () => {} });
   const server = tls.server()!;
   // Node.js exposes the timeout nowhere else, and waiting for it would be slow.
@@ -239,14 +230,10 @@ test('the admin listener closes a silent connection as quickly as the other list
 });
 
 test("the admin listener's certificate has the console's host, also after a reload", () => {
-  const log = createLog({
-    ...{ level: 'error', format: 'text', timestamps: false, now: Date.now },
-    write: () => {},
-  });
   let consoleHost: string | undefined;
   const names: string[] = [];
   const tls = new AdminTls({
-    ...{ config: configOf(''), hosts: ['localhost'], log, issuing: () => authority },
+    ...{ config: configOf(''), hosts: ['localhost'], log: SILENT_LOG, issuing: () => authority },
     consoleHost: () => consoleHost,
     issued: (own) => void names.push(JSON.stringify(own)),
   });

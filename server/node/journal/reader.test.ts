@@ -7,8 +7,8 @@ import type { Draft } from '../../../core/crdt/record.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import type { JournalEntries } from '../../../core/runtime/journal.ts';
 import { NO_ANCESTRY } from '../../../core/runtime/journal-ancestry.ts';
-import { createProcessLog } from '../../../io/log.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
+import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { headerLine } from './lines.ts';
 import { readHeader, readJournal } from './reader.ts';
@@ -31,7 +31,7 @@ function blockedKey(id: string): Draft {
 
 /** Returns the size of the file when each commit was acknowledged. */
 async function writeJournal(path: string): Promise<readonly number[]> {
-  const log = createProcessLog({ level: 'warn', format: 'text' }, false, assert.unreachable);
+  const log = textLog(assert.unreachable, 'warn');
   const options = { schema: SCHEMA, path, store: new MemoryStore(SCHEMA), log, trustedMs: () => 0 };
   const writer = new JournalWriter(options, HEADER, new Map());
   writeFileSync(path, headerLine(HEADER));

@@ -7,8 +7,8 @@ import { DAY_MS } from '../../../core/lib/time.ts';
 import { SCHEMA } from '../../../core/modules.ts';
 import type { JournalEntries } from '../../../core/runtime/journal.ts';
 import { NO_ANCESTRY } from '../../../core/runtime/journal-ancestry.ts';
-import { createProcessLog } from '../../../io/log.ts';
 import { MemoryStore } from '../../../io/store/memory.ts';
+import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { readJournal } from './reader.ts';
 import { JournalWriter } from './writer.ts';
@@ -27,7 +27,7 @@ function revocation(serial: number, notAfterMs: number): Draft {
 /** Appends enough repeated entries to start a compaction, and 100 new ones while that runs. */
 async function compact(name: string, trustedMs: number) {
   const path = join(root, `${name}.log`);
-  const log = createProcessLog({ level: 'warn', format: 'text' }, false, assert.unreachable);
+  const log = textLog(assert.unreachable, 'warn');
   const options = {
     schema: SCHEMA,
     path,

@@ -8,11 +8,11 @@ import { setTimeout } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { drain, listen } from '../../../../io/http/listen.ts';
-import { createLog } from '../../../../io/log.ts';
 import { fromPem, toPem } from '../../../../io/pki/pem.ts';
 import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { generateCaKey } from '../../../../io/pki/x509/keys.ts';
 import { makeCsr } from '../../../../io/pki/x509/make-csr.ts';
+import { textLog } from '../../../../io/testing/logs.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { createServer } from '../../../http/server.ts';
 import type { TlsIdentity } from '../../../http/tls.ts';
@@ -74,8 +74,7 @@ async function withListener(
   const read = readConfig(text, 'test');
   assert.ok(read.ok, JSON.stringify(read));
   const lines: string[] = [];
-  const write = (line: string): unknown => lines.push(line);
-  const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+  const log = textLog((line) => lines.push(line));
   const trust = clientTrust(read.config, () => [ours]);
   const tls = new ListenerTls(
     read.config,

@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { WebRequest, WebResponse } from '../../../../core/lib/web.ts';
 import { drain, listen } from '../../../../io/http/listen.ts';
-import { createLog } from '../../../../io/log.ts';
+import { textLog } from '../../../../io/testing/logs.ts';
 import { createServer, HTTP_LIMITS, send } from '../../../http/server.ts';
 import type { RequestHandler } from '../../../node/engine.ts';
 import { edge } from './edge.ts';
@@ -56,8 +56,7 @@ test('a chunked body beyond the cap is refused once, and its connection closed',
 
 test('a listener that throws fails and logs one request, and the next is served', async () => {
   const lines: string[] = [];
-  const write = (line: string): unknown => lines.push(line);
-  const log = createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write });
+  const log = textLog((line) => lines.push(line));
   const server = createServer(({ url }, reply) => {
     if (url === '/bad?secret') throw new Error('planted');
     reply.end('fine');

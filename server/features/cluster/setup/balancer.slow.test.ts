@@ -11,7 +11,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../../core/testing/skip.ts';
-import { createProcessLog } from '../../../../io/log.ts';
+import { SILENT_LOG } from '../../../../io/testing/logs.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePorts } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
@@ -44,12 +44,11 @@ function unreadyNode(config: Config, hasCrl: boolean): Server {
     clockDoubt: undefined,
     reason: undefined,
   };
-  const log = createProcessLog(config.log, false, () => {});
   return caServer(
     config,
     engine,
     edge({ maxBodyBytes: 1 }, answer, () => {}),
-    log,
+    SILENT_LOG,
   );
 }
 

@@ -2,8 +2,8 @@
 
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createLog } from '../../../../io/log.ts';
 import { processSampler } from '../../../../io/process-sampler.ts';
+import { textLog } from '../../../../io/testing/logs.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { freeStablePort } from '../../../../tools/rig/ports.ts';
 import { until } from '../../../../tools/rig/until.ts';
@@ -89,7 +89,7 @@ ${gossip}\n`;
     const server = await Server.open({
       loaded,
       readConfig: () => loadConfig(this.file),
-      log: createLog({ level: 'info', format: 'text', timestamps: false, now: Date.now, write }),
+      log: textLog(write),
       sampleProcess,
     });
     running.set(this, server);

@@ -5,7 +5,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../../../core/modules.ts';
-import { createLog } from '../../../../io/log.ts';
+import { textLog } from '../../../../io/testing/logs.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { openStore } from '../../../node/store.ts';
 import { ServerNode } from '../../../serve/node.ts';
@@ -39,14 +39,7 @@ key_file = "${this.path(`${folder}/key.pem`)}"\ncert_file = "${this.path(`${fold
 [server]\n${this.server}\n[gossip]\n${cas.join('\n')}\n${this.ca}`;
     const read = readConfig(text, 'test');
     assert.ok(read.ok);
-    const write = (line: string): unknown => this.lines.push(line);
-    const log = createLog({
-      level: 'info',
-      format: 'text',
-      timestamps: false,
-      now: Date.now,
-      write,
-    });
+    const log = textLog((line) => this.lines.push(line));
     const store = await openStore(SCHEMA, read.config.database, { mustExist: false });
     const loaded = { ...read, file: undefined, text: '' };
     const options = { loaded, readConfig: () => loaded, store, log };

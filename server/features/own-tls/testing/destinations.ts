@@ -4,7 +4,7 @@
 import { randomBytes, X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { SILENT_LOG } from '../../../../io/testing/silent-log.ts';
+import { SILENT_LOG } from '../../../../io/testing/logs.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import type { Config } from '../../../config/config.ts';
 import { readConfig } from '../../../testing/config.ts';
