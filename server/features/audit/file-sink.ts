@@ -27,8 +27,8 @@ export class AuditFile implements AuditSink {
   readonly #writtenLate = new Set<string>();
   #isWriting = false;
   #failure: Failure | undefined;
-  /** A crash or a full disk may have left a part of a line. */
-  #mayBeCut = true;
+  /** A crash or a full disk may have left a part of a line, or an unsynced directory. */
+  #mayBeUnfinished = true;
 
   /** Throws when the file cannot be written. */
   constructor(file: string, log: Log, deadlineMs: number = DEADLINE_MS) {
@@ -76,13 +76,14 @@ export class AuditFile implements AuditSink {
   async #write(texts: readonly string[]): Promise<boolean> {
     this.#isWriting = true;
     try {
-      const start = this.#mayBeCut && (await endsInLine(this.#file)) ? '\n' : '';
-      await append(this.#file, start + texts.map((text) => `${text}\n`).join(''));
-      this.#mayBeCut = false;
+      const start = this.#mayBeUnfinished && (await endsInLine(this.#file)) ? '\n' : '';
+      const lines = texts.map((text) => `${text}\n`).join('');
+      await append(this.#file, start + lines, this.#mayBeUnfinished);
+      this.#mayBeUnfinished = false;
       return true;
     } catch (error) {
       this.#report(describeError(error));
-      this.#mayBeCut = true;
+      this.#mayBeUnfinished = true;
       return false;
     } finally {
       this.#isWriting = false;
@@ -100,14 +101,16 @@ export class AuditFile implements AuditSink {
 }
 
 /** Reopens the file each time, so that it can be rotated. */
-async function append(file: string, text: string): Promise<void> {
+async function append(file: string, text: string, mayBeUnfinished: boolean): Promise<void> {
   const handle = await open(file, 'a', MODE);
   try {
+    const before = await handle.stat();
     await handle.appendFile(text);
     // Pipes and terminals cannot be synced.
-    if (!(await handle.stat()).isFile()) return;
+    if (!before.isFile()) return;
     await handle.datasync();
-    // The file may be new, as after a rotation.
+    // An empty file may be new, as after a rotation.
+    if (before.size > 0 && !mayBeUnfinished) return;
     await realpath(file)
       .then((target) => syncDirectoryOf(LOCAL_CALLS, target))
       .catch((error) => ignoreUnlessDiskFailed(file, error));
