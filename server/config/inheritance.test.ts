@@ -283,10 +283,7 @@ const authorities = new Map<string, OpenedCa>();
 test.before(() => {
   enter(realpathSync(tempDir()));
   const config = configWith(CAS);
-  const context = {
-    nowMs: Date.now(),
-    random: (length: number) => new Uint8Array(randomBytes(length)),
-  };
+  const context = { nowMs: Date.now(), random: randomBytes };
   for (const ca of config.ca) authorities.set(ca.id, openCa(plainConfig(config, ca), context));
 });
 test.after(() => process.chdir(home));

@@ -9,7 +9,6 @@ import { createServer as createTlsServer } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { skip } from '../../../core/testing/skip.ts';
-import type { Log } from '../../../io/log.ts';
 import { hostTls } from '../../../io/pki/client-tls.ts';
 import { textLog } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
@@ -26,9 +25,7 @@ const numbered = (...numbers: readonly number[]): readonly PositionedLine[] => {
   return numbers.map((line) => ({ chain: 'n', page: 0, line, atMs: 0, text: `{"line":${line}}` }));
 };
 
-function logTo(logged: string[]): Log {
-  return textLog((line) => logged.push(line));
-}
+const logTo = (logged: string[]) => textLog((line) => logged.push(line));
 
 /** A listener that records what it receives. */
 class Listener {

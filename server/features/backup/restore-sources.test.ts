@@ -1,13 +1,12 @@
 // What a restore takes from the backup, and what from the host, if both have it.
 
-import crypto from 'node:crypto';
 import { realpathSync, rmSync } from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA as RECORDS } from '../../../core/modules.ts';
 import { subsets } from '../../../core/testing/combinations.ts';
 import { readBackup } from '../../../io/store/sql/sqlite-backup.ts';
+import { useCheapPassphrases } from '../../../io/testing/cheap-passphrases.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { requireConfig } from '../../cli/server-command.ts';
 import { runCommand } from '../../cli/testing/command.ts';
@@ -20,18 +19,9 @@ import { planRestore } from './restore-plan.ts';
 
 const PASSPHRASE = 'a passphrase for this test';
 const home = process.cwd();
-const { scryptSync } = crypto;
 
-// Deriving the backup's key would take half a second for each case.
-test.before(() => {
-  crypto.scryptSync = (password, salt, length) => scryptSync(password, salt, length, { N: 2 });
-  syncBuiltinESMExports();
-});
-test.after(() => {
-  crypto.scryptSync = scryptSync;
-  syncBuiltinESMExports();
-  process.chdir(home);
-});
+useCheapPassphrases(test);
+test.after(() => process.chdir(home));
 
 const configNamed = (name: string): string => `base_url = "https://${name}.test"\n`;
 

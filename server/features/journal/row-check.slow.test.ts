@@ -15,7 +15,7 @@ import {
   assertRevoked,
   KEEP,
   lose,
-  problems,
+  problemsAfterScrub,
   repairWhileRunning,
 } from './testing/rows.ts';
 
@@ -98,7 +98,7 @@ test(
     await untilStored(second);
     await second.ready();
     await assertRevoked(second, id);
-    assert.is(await problems(second), '');
+    assert.is(await problemsAfterScrub(second), '');
   }),
 );
 
@@ -112,7 +112,7 @@ test(
     host.sql(lose('certificate'));
     for (let round = 0; round < 2; round++) {
       const member = await start('a');
-      assert.match(await problems(member), /lost some rows/);
+      assert.match(await problemsAfterScrub(member), /lost some rows/);
       await member.close();
     }
     host.restore();
@@ -155,8 +155,8 @@ test(
     );
     await member.logged(/recovered/);
     await member.ready();
-    assert.match(await problems(member), 'has lost changes made');
-    assert.not.match(await problems(member), 'rows');
+    assert.match(await problemsAfterScrub(member), 'has lost changes made');
+    assert.not.match(await problemsAfterScrub(member), 'rows');
   }),
 );
 
@@ -169,7 +169,7 @@ for (const hasSecret of [true, false]) {
       if (!hasSecret) rmSync(join(host.folder, 'cluster-secret.pem'));
       const member = await start('a');
       await assertRevoked(member, serial);
-      assert.not.match(await problems(member), 'rows');
+      assert.not.match(await problemsAfterScrub(member), 'rows');
     }),
   );
 }
@@ -182,7 +182,7 @@ test(
     host.sql(lose('order'));
     const member = await start('a');
     await assertRevoked(member, serial);
-    assert.match(await problems(member), 'rows');
+    assert.match(await problemsAfterScrub(member), 'rows');
     await post(member, '/admin/data-loss/accept');
     await member.close();
     await assertHealthy(await start('a'));

@@ -10,7 +10,7 @@ import {
   assertRevoked,
   KEEP,
   lose,
-  problems,
+  problemsAfterScrub,
   repairWhileRunning,
   revert,
 } from './testing/rows.ts';
@@ -39,7 +39,7 @@ for (const [how, damage, isRunning] of [
         await repairWhileRunning(member);
       } else member = await start('a');
       await assertRevoked(member, serial);
-      assert.match(await problems(member), /lost some rows\n.*journal: 1 revocation/);
+      assert.match(await problemsAfterScrub(member), /lost some rows\n.*journal: 1 revocation/);
       await post(member, '/admin/data-loss/accept');
       await member.close();
       await assertHealthy(await start('a'));
@@ -90,7 +90,7 @@ test(
     await first.close();
     host.sql("UPDATE records SET fields = '{' WHERE kind = 'order'");
     const second = await start('a');
-    assert.match(await problems(second), /lost some rows/);
+    assert.match(await problemsAfterScrub(second), /lost some rows/);
     await issue(second);
     assert.not.match(second.lines.join('\n'), /restarting/);
   }),

@@ -1,3 +1,5 @@
+// Loses or reverts single rows of a member's database, and checks what it makes of that.
+
 import * as assert from 'uvu/assert';
 import { until } from '../../../../tools/rig/until.ts';
 import type { Member } from '../../../testing/member.ts';
@@ -12,8 +14,7 @@ export async function assertRevoked(member: Member, serial: string): Promise<voi
   assert.equal(await crlOf(member), [serial]);
 }
 
-/** Waits for the scrub. */
-export async function problems({ engine, health }: Member): Promise<string> {
+export async function problemsAfterScrub({ engine, health }: Member): Promise<string> {
   await until(
     () => engine.running?.node.context.replica.scrub === null,
     () => 'the scrub never ended',
@@ -25,7 +26,7 @@ export async function problems({ engine, health }: Member): Promise<string> {
 
 export async function assertHealthy(member: Member): Promise<void> {
   await member.checkRows();
-  assert.is(await problems(member), '');
+  assert.is(await problemsAfterScrub(member), '');
   assert.not.match(member.lines.join('\n'), /missing or corrupted|restarting/);
 }
 

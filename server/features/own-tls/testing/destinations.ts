@@ -41,7 +41,7 @@ export function configOf(text: string): Config {
 
 const OWN_CA = openCa(configOf('').ca[0] as Parameters<typeof openCa>[0], {
   nowMs: Date.now(),
-  random: (length) => new Uint8Array(randomBytes(length)),
+  random: randomBytes,
 });
 const URLS = HOSTS.map((host) => `https://${host}`);
 const REVOKED = issueToServer(URLS, OWN_CA, 30, Date.now());
