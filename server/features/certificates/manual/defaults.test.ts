@@ -156,7 +156,7 @@ test('eab list shows the profile in [policy.bindings], or else the one that a ke
   );
   member.reload({ settings: SETTINGS + bindings.join('') });
   const listed = JSON.parse(await akamu('eab', 'list', '--json'));
-  const items: { kid: string; profile: string | null }[] = listed.items ?? listed;
+  const items: { kid: string; profile: string | null }[] = listed.items;
   assert.equal(
     Object.fromEntries(items.map(({ kid, profile }) => [kid, profile])),
     Object.fromEntries(cases.map((sources, kid) => [`key-${kid}`, sources[0] ?? null])),
