@@ -7,11 +7,9 @@ import * as assert from 'uvu/assert';
 import type { Selection } from '../../../core/crdt/columns.ts';
 import { NO_EVENT } from '../../../core/crdt/record.ts';
 import { ClusterSecret } from '../../../io/peer/identity/cluster-secret.ts';
-import { SILENT_LOG } from '../../../io/testing/logs.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
-import { LiveConfig } from '../../node/live-config.ts';
 import { runChecks } from '../../testing/checks.ts';
-import { readConfig } from '../../testing/config.ts';
+import { liveConfigOf } from '../../testing/live-config.ts';
 import { writeSecretFile } from '../ca/authority/files/cluster-secret-file.ts';
 import { CONFIG_WARNINGS_CHECK } from './config-warnings.ts';
 
@@ -40,27 +38,14 @@ const CASES: readonly (readonly [text: string, ...codes: readonly string[]])[] =
 
 /** `kinds` are those of which its database has a record. */
 function runningNode(first: string, kinds: readonly string[] = []) {
-  let text = first;
-  const read = () => {
-    const result = readConfig(text, 'akamu.toml');
-    return result.ok ? { ...result, file: 'akamu.toml', text } : result;
-  };
-  const loaded = read();
-  assert.ok(loaded.ok, JSON.stringify(loaded));
-  const live = new LiveConfig(loaded, {
-    read,
-    check: () => [],
-    apply() {},
-    log: SILENT_LOG,
-    report() {},
-  });
+  const { live, write } = liveConfigOf(first);
   const select = async ({ kind }: Selection) =>
     kinds.includes(kind) ? [{ kind, id: '1', fields: {}, dot: NO_EVENT }] : [];
   const node = { records: { select } };
   const findings = () => runChecks([CONFIG_WARNINGS_CHECK], { live, node, config: live.current });
   return {
     reload: (next: string): void => {
-      text = next;
+      write(next);
       live.reload();
     },
     findings,

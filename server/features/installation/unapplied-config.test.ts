@@ -2,35 +2,18 @@
 
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { SILENT_LOG } from '../../../io/testing/logs.ts';
-import { LiveConfig } from '../../node/live-config.ts';
 import { runChecks } from '../../testing/checks.ts';
-import { readConfig } from '../../testing/config.ts';
+import { liveConfigOf } from '../../testing/live-config.ts';
 import { UNAPPLIED_CONFIG_CHECK } from './unapplied-config.ts';
 
 const BASE = 'base_url = "https://ca.test"\n';
 const RELOADABLE = '[log]\nlevel = "warn"\n';
 
 function runningNode() {
-  let text = BASE;
-  const read = () => {
-    const result = readConfig(text, 'akamu.toml');
-    return result.ok ? { ...result, file: 'akamu.toml', text } : result;
-  };
-  const loaded = read();
-  assert.ok(loaded.ok);
-  const live = new LiveConfig(loaded, {
-    read,
-    check: () => [],
-    apply() {},
-    log: SILENT_LOG,
-    report() {},
-  });
+  const { live, write } = liveConfigOf(BASE);
   return {
     reload: live.reload,
-    edit: (settings: string): void => {
-      text = BASE + settings;
-    },
+    edit: (settings: string): void => write(BASE + settings),
     /** The details of each finding, by its code. */
     found: async (): Promise<Record<string, string>> => {
       const findings = await runChecks([UNAPPLIED_CONFIG_CHECK], { live });
