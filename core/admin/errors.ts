@@ -62,6 +62,13 @@ export function notReady(reason: string): Refusal {
   return refusal('unavailable', `this node is not ready: ${reason}`, fix);
 }
 
+/** See `Transaction.lacksPeer`. */
+export const NO_PEER: Refusal = refusal(
+  'unavailable',
+  'nothing was issued, because durability is strict and no peer is reachable',
+  { fix: 'use another node, or start or reconnect a peer; see', command: 'akamu cluster status' },
+);
+
 /** `subject` is what a held journal entry withdraws, such as "this account". */
 export function heldRefusal(subject: string): Refusal {
   return refusal('unavailable', `this node holds a withdrawal of ${subject}`, {

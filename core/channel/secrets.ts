@@ -15,7 +15,7 @@ export function shareId(node: string, fingerprint: string): string {
   return `${node}/${fingerprint}`;
 }
 
-/** Twice the longest back-off of a refused node, at the default gossip interval. */
+/** A refused node of 0.9 or earlier may pause for half this long, at the default gossip interval. */
 const OUTDATED_MS = 600_000;
 
 export class Secrets {

@@ -25,3 +25,11 @@ export function holdPoll(tx: Transaction, record: Draft, pauseMs = 0): Outcome |
   const leftMs = 2 * holdMs - runningMs;
   return runningMs >= -holdMs && leftMs > 0 ? wait(leftMs) : undefined;
 }
+
+/**
+ * The Retry-After for a poll, given the seconds until the next result. certbot stops after 30 polls, so
+ * one that was not held asks for that much longer a pause.
+ */
+export function pollPauseSecs(tx: Transaction, secs: number): number {
+  return tx.memory.waited ? secs : secs + ACME_LIMITS.longPollMs / 1000;
+}

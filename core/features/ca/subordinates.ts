@@ -4,6 +4,7 @@
 // record can replace it, so replacements form no cycle.
 // Never here: parsing or verifying a certificate, which the server does.
 
+import { NO_PEER } from '../../admin/errors.ts';
 import { journaledAs, pickFields } from '../../crdt/journal-rule.ts';
 import { field, kind, type Value } from '../../crdt/kind.ts';
 import { first, last } from '../../crdt/lattice.ts';
@@ -171,6 +172,7 @@ export function addSubordinate(
   const id = subordinateId(subordinate);
   const isNew = getSubordinate(tx, id) === undefined;
   if (isNew) {
+    if (tx.lacksPeer('a subordinate CA')) return NO_PEER;
     // The predecessor may come from a node whose clock is ahead.
     const atMs = Math.max(tx.now.wallMs, (predecessor?.atMs ?? 0) + 1);
     const spec = { ...subordinate, atMs, keepsNamesakes: true };

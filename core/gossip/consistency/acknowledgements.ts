@@ -61,12 +61,16 @@ export class Acknowledgements {
     if (this.#durability === 'local') return false;
     const { isPassive, members } = this.#membership;
     // A cluster of one has no peer to wait for, and nothing to warn about.
-    return this.#durability === 'strict' || !isPassive || members.size > 0;
+    return this.isStrict || !isPassive || members.size > 0;
+  }
+
+  get isStrict(): boolean {
+    return this.#durability === 'strict';
   }
 
   /** Whether any write would be rejected at once: it needs a peer, and none is reachable. */
   get rejectsWrites(): boolean {
-    return this.#durability === 'strict' && this.#reachable.length === 0;
+    return this.isStrict && this.#reachable.length === 0;
   }
 
   /** Whether it rejects writes while its peers may not, because they are enough to form a pair. */
@@ -167,11 +171,10 @@ export class Acknowledgements {
   }
 
   #giveUp(request: number, reason: string, monoMs: number, out: Effects): void {
-    const isStrict = this.#durability === 'strict';
-    this.#end(request, isStrict ? 'rejected' : 'unreplicated', out);
+    this.#end(request, this.isStrict ? 'rejected' : 'unreplicated', out);
     this.#unconfirmed++;
     if (monoMs < this.#warnedMonoMs + LIMITS.acknowledgeWarningMs) return;
-    const message = isStrict
+    const message = this.isStrict
       ? 'returning 503 for writes that no peer has stored'
       : 'acknowledging writes that no peer has stored';
     out.log('warn', message, { reason, requests: this.#unconfirmed });

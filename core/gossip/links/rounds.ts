@@ -2,7 +2,7 @@
 // in shuffled rotation. Soon after a write, the peers that seem to lack it follow. An unreachable
 // peer may just be starting, so it is retried with exponential back-off, and at once when it is
 // heard from.
-// Invariant: every peer has a turn in each rotation.
+// Invariant: every peer has a turn in each rotation, and an unreachable one in each interval.
 // Never here: whether a peer is up (link.ts).
 
 import { coversAll, type VersionVector } from '../../crdt/version-vector.ts';
@@ -134,12 +134,13 @@ export class Rounds {
     link.noteResponse(monoMs);
   }
 
-  /** Notes a failed request, and backs off: for longer if its response was rejected. */
+  /** Notes a failed request, and backs off: for up to an interval, or longer after a rejection. */
   noteFailure(peer: string, monoMs: number, isRejected = false): void {
     const { intervalMs } = this.#options;
     const firstMs = isRejected ? intervalMs : LIMITS.firstBackOffMs;
+    const longestMs = isRejected ? LIMITS.backOffIntervals * intervalMs : intervalMs;
     this.links.to(peer).noteFailure(isRejected ? 'rejection' : 'failure', monoMs, (failures) => {
-      const pauseMs = Math.min(firstMs * 2 ** (failures - 1), LIMITS.backOffIntervals * intervalMs);
+      const pauseMs = Math.min(firstMs * 2 ** (failures - 1), longestMs);
       return monoMs + pauseMs - this.#draw(Math.ceil(pauseMs / 4));
     });
   }

@@ -146,6 +146,12 @@ export function formatSerial({ content }: DerValue): string {
   return `${value < 0n ? '-' : ''}${digits.length % 2 === 0 ? '' : '0'}${digits}`;
 }
 
+/** Two nodes may sign for one order, so the signatures can differ. */
+export function isSameCertificate(a: Certificate, b: Certificate): boolean {
+  const parts = ['issuer', 'spki', 'validity'] as const;
+  return a.serial === b.serial && parts.every((part) => equalBytes(a[part], b[part]));
+}
+
 /** A root names itself as issuer. */
 export function isSelfIssued({ issuer, subject }: Certificate): boolean {
   return equalBytes(issuer, subject);

@@ -3,7 +3,6 @@
 
 import { first } from '../../../crdt/lattice.ts';
 import type { Draft } from '../../../crdt/record.ts';
-import { toBase64 } from '../../../lib/bytes.ts';
 import type { Json } from '../../../lib/json.ts';
 import type { Identifier } from '../../../lib/names/identifier.ts';
 import { pemBlock } from '../../../lib/pem.ts';
@@ -20,6 +19,7 @@ import type { Policy } from '../policy.ts';
 import { holderOf } from '../records/certificate-holder.ts';
 import { certificatePath } from '../records/creator.ts';
 import type { Enrollment, Workload } from '../records/enrolled.ts';
+import { matchesSpec } from '../records/genuine-certificate.ts';
 import { CERTIFICATE } from '../records/kinds.ts';
 import {
   type CertificateSpec,
@@ -188,7 +188,8 @@ function findCertificate(tx: Transaction, der: Uint8Array): Draft {
   if (!reading.ok)
     throw problem('malformed', `"certificate" is not a valid certificate: ${reading.reason}`);
   const found = issuedCertificate(tx, reading.value.serial);
-  if (found === undefined || certificateSpec(found).der !== toBase64(der)) {
+  // Two nodes may have signed it, and the client may have the signature that the merge dropped.
+  if (found === undefined || !matchesSpec(certificateSpec(found), reading.value)) {
     // Any member may have issued it, at any time.
     const extras = { status: 404, syncWith: 'all' } as const;
     const detail =

@@ -3,7 +3,7 @@
 // Invariant: nothing is stored until the certificate is signed, and then the certificate and its audit
 // line commit together.
 
-import { heldRefusal } from '../../../admin/errors.ts';
+import { heldRefusal, NO_PEER } from '../../../admin/errors.ts';
 import { isDevice } from '../../../lib/names/device.ts';
 import { type Identifier, sortIdentifiers } from '../../../lib/names/identifier.ts';
 import { done, type Refusal, refusal } from '../../../runtime/result.ts';
@@ -56,6 +56,8 @@ const CODES: ReadonlyMap<number, Refusal['code']> = new Map([
 export function issueManually(tx: Transaction, command: ManualCommand, by: string = LOCAL) {
   try {
     const signed = signerResult(tx);
+    // The caller would drop its key, while the certificate stays on record as a renewal.
+    if (tx.lacksPeer('a manual issuance')) return audited(tx, NO_PEER, by);
     return signed ? conclude(tx, command, signed, by) : askSigner(tx, planned(tx, command));
   } catch (error) {
     const refused = refusalFor(error);

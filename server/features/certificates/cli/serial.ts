@@ -8,7 +8,9 @@ import { formatTime } from '../../../../core/lib/time.ts';
 import { FileError } from '../../../../io/files/operator-file.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { readX509Certificates } from '../../../../io/pki/credentials.ts';
-import { toPem } from '../../../../io/pki/pem.ts';
+import { fromPem, toPem } from '../../../../io/pki/pem.ts';
+import { isSameCertificate, parseCertificate } from '../../../../io/pki/x509/certificate.ts';
+import { unlessMalformed } from '../../../../io/pki/x509/refusal.ts';
 import { summarize } from '../../../../io/pki/x509/summary.ts';
 import { printableData, quote, shellWord } from '../../../../io/printable.ts';
 import { AdminFailure, type AdminServer, callRoute } from '../../../cli/admin-client.ts';
@@ -34,7 +36,7 @@ export async function resolveTarget(
   if (!mayMeanFile(text, file)) return { serial };
   const stored = await fetchCertificate(server, serial);
   if (stored === undefined) return { file };
-  if (pemIn(file) === stored.pem) return { serial };
+  if (isCopyOf(stored.pem, leafIn(file))) return { serial };
   throw new UsageError({
     problem: `${quote(text)} is both a file and the serial number of another certificate`,
     fix: `give ${shellWord(`./${text}`)} for the file, or 0x${serial} for the serial number`,
@@ -101,7 +103,7 @@ export async function lookUpFile(server: AdminServer, file: string) {
   const pem = toPem('CERTIFICATE', leaf.raw);
   const serial = serialOf(leaf.serialNumber);
   const found = serial === undefined ? undefined : await fetchCertificate(server, serial);
-  const stored = found?.pem === pem ? found : undefined;
+  const stored = found && isCopyOf(found.pem, leaf) ? found : undefined;
   if (stored === undefined && leaf.ca) await refuseSubordinate(server, leaf.serialNumber);
   return { leaf, pem, serial, stored };
 }
@@ -112,7 +114,7 @@ export function mayMeanFile(text: string, file: string): boolean {
   // The shell creates an empty file for a command's own output.
   if (!stats?.isFile() || stats.size === 0) return false;
   // A long name is no coincidence: such a file is about the certificate with that number.
-  return serialPrefix(text) === undefined || pemIn(file) !== undefined;
+  return serialPrefix(text) === undefined || leafIn(file) !== undefined;
 }
 
 /** An expired certificate may have been pruned with its revocation, and an import would skip it. */
@@ -140,10 +142,15 @@ async function fullSerial(server: AdminServer, text: string): Promise<string> {
   }
 }
 
+function isCopyOf(pem: string, leaf: X509Certificate | undefined): boolean {
+  const given = leaf && unlessMalformed(() => parseCertificate(leaf.raw));
+  return given !== undefined && isSameCertificate(given, parseCertificate(fromPem(pem)[0]!.der));
+}
+
 /** Undefined if the file cannot be read as one certificate. */
-function pemIn(file: string): string | undefined {
+function leafIn(file: string): X509Certificate | undefined {
   try {
-    return toPem('CERTIFICATE', readLeaf(file).raw);
+    return readLeaf(file);
   } catch (error) {
     if (error instanceof FileError) return undefined;
     throw error;

@@ -10,7 +10,11 @@ import {
 } from '../../../../../io/pki/credential-file.ts';
 import { splitDerValues } from '../../../../../io/pki/der-kind.ts';
 import { toPem } from '../../../../../io/pki/pem.ts';
-import { type Certificate, parseCertificate } from '../../../../../io/pki/x509/certificate.ts';
+import {
+  type Certificate,
+  isSameCertificate,
+  parseCertificate,
+} from '../../../../../io/pki/x509/certificate.ts';
 import { findExtension } from '../../../../../io/pki/x509/extension-reader.ts';
 import { spkiOfPrivateKey } from '../../../../../io/pki/x509/keys.ts';
 import { unlessMalformed } from '../../../../../io/pki/x509/refusal.ts';
@@ -33,8 +37,11 @@ export function certificateIn({ kind, der }: Part): Certificate | undefined {
   return unlessMalformed(() => parseCertificate(splitDerValues(der)[0]!));
 }
 
-export function copiesOf({ der }: Certificate, { parts }: CredentialFile): readonly Part[] {
-  return parts.filter((part) => equalBytes(part.der.subarray(0, der.length), der));
+export function copiesOf(certificate: Certificate, { parts }: CredentialFile): readonly Part[] {
+  return parts.filter((part) => {
+    const own = certificateIn(part);
+    return own !== undefined && isSameCertificate(own, certificate);
+  });
 }
 
 export function keysOf({ spki }: Certificate, { parts }: CredentialFile): readonly Part[] {

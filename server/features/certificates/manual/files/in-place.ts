@@ -134,7 +134,7 @@ function withKeyAt(path: string, file: CredentialFile, old: Certificate): Output
 }
 
 function edited(file: CredentialFile, old: Certificate, isKeyFile: boolean): Target {
-  if (copiesOf(old, file).some(({ der }) => der.length > old.der.length)) {
+  if (copiesOf(old, file).some((part) => part.der.length > certificateIn(part)!.der.length)) {
     const problem = "has OpenSSL's trust settings, which would be lost";
     throw new FileError(file.path, problem, 'name another file with --out FILE');
   }
