@@ -21,9 +21,11 @@ function paced() {
   return { send, take: () => started.splice(0).join(' ') };
 }
 
-test('a burst is spread over turns in order, and later requests start at once again', async () => {
+test('a burst is spread over turns in order, and later requests start in their own turn again', async () => {
   const { send, take } = paced();
   send('a b c d e');
+  assert.is(take(), '');
+  await turn();
   assert.is(take(), 'a b');
   await turn();
   assert.is(take(), 'c d');
@@ -32,6 +34,7 @@ test('a burst is spread over turns in order, and later requests start at once ag
   assert.is(take(), 'e g');
   await turn();
   send('h');
+  await turn();
   assert.is(take(), 'h');
 });
 
@@ -60,6 +63,7 @@ test('after any bursts, every request has started once and in order, and the sli
     for (let turns = 0; turns <= sent; turns++) await turn();
     assert.is(started, sent);
     [SLICE_MS - 1, 1, 1].forEach(send);
+    await turn();
     assert.is(started, sent - 1);
   });
   await fc.assert(property, runs(30));
