@@ -1,7 +1,6 @@
 // The outage phase, with the option `permanentFault`. All other faults have ended, and this one stays
 // until every surviving node is ready and has served new clients, so no progress can rely on its end.
 
-import { DURABILITIES } from '../core/gossip/contract.ts';
 import type { Pending } from './check/checker.ts';
 import { completesDownload } from './check/explanation.ts';
 import { HoldUps } from './check/hold-ups.ts';
@@ -169,10 +168,7 @@ function isRecovering({ isReady, distrustsClock, disk }: NodeView): boolean {
 function serviceDeadlineUs(options: Options): number {
   const { nodes, fanOut, gossipIntervalMs, exchangeTimeoutMs } = options;
   const latencyUs = options.delayUs + options.diskUs + options.readUs;
-  const isStrict = DURABILITIES[options.durability] === 'strict';
   const rotation = fanOut === 0 ? 1 : Math.ceil((nodes - 1) / fanOut);
-  // A strict node needs a peer, and may still be backing off from it after the earlier faults.
-  const intervals = 2 * rotation + (isStrict ? options.backOffIntervals : 0);
-  const detectionMs = intervals * gossipIntervalMs + exchangeTimeoutMs;
+  const detectionMs = 2 * rotation * gossipIntervalMs + exchangeTimeoutMs;
   return detectionMs * MS + ORDER_US + ORDER_STEPS * latencyUs;
 }

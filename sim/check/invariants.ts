@@ -9,6 +9,8 @@ export const SYMPTOMS = {
   'the core never throws': '{node} would crash, and its clients would lose their connections.',
   'the cluster recovers after the faults end':
     'The cluster would stay unhealthy after every fault was repaired.',
+  'nodes sync soon after the faults end':
+    'After a repair, {node} would go on missing revocations, or refusing clients if it is strict.',
   'nodes serve clients despite a permanent fault':
     'One lasting fault would keep clients of the surviving nodes from being served.',
   'a node is unready only for a reason':
@@ -186,6 +188,8 @@ export const SYMPTOMS = {
     'A client of {node} would wait for the lease on {record} to expire, or give up.',
   'a poll is held exactly when a result is near':
     'A client of {node} would get {record} later, or lose its connection in a crash more often.',
+  'a validation ends before a client runs out of polls':
+    'certbot would give up on {record} with neither a certificate nor a reason.',
 
   // ACME
   'responses match the reference model':

@@ -136,24 +136,27 @@ export interface Judge {
 
 const TRAFFIC = new WeakMap<Context, Traffic>();
 
-/** The hooks of a checker that has a judge for each process. All checkers share its traffic. */
+/** The traffic of a step's process, which all checkers share. Call it for every step. */
+export function trafficOf(step: Observed<'step'>, world: WorldView): Traffic | undefined {
+  const context: Context | undefined = world.nodes[step.node]!.node?.context;
+  if (context?.gossip === undefined) return undefined;
+  if (!TRAFFIC.has(context)) TRAFFIC.set(context, new Traffic(context, context.gossip));
+  const traffic = TRAFFIC.get(context)!;
+  traffic.see(step);
+  return traffic;
+}
+
+/** The hooks of a checker that has a judge for each process. */
 export function perTraffic(
   create: (traffic: Traffic, world: WorldView, node: number) => Judge,
 ): Hooks {
-  const processes: ({ readonly traffic: Traffic; readonly judge: Judge } | undefined)[] = [];
+  const judges: (Judge | undefined)[] = [];
   return on({
-    start: ({ node }) => void (processes[node] = undefined),
+    start: ({ node }) => void (judges[node] = undefined),
     step: (step, world) => {
-      const { node } = step;
-      if (processes[node] === undefined) {
-        const context: Context | undefined = world.nodes[node]!.node?.context;
-        if (context?.gossip === undefined) return undefined;
-        const traffic = TRAFFIC.get(context) ?? new Traffic(context, context.gossip);
-        TRAFFIC.set(context, traffic);
-        processes[node] = { traffic, judge: create(traffic, world, node) };
-      }
-      processes[node].traffic.see(step);
-      return processes[node].judge.judge(step, world);
+      const traffic = trafficOf(step, world);
+      if (traffic === undefined) return undefined;
+      return (judges[step.node] ??= create(traffic, world, step.node)).judge(step, world);
     },
   });
 }
@@ -165,8 +168,7 @@ export function hasRounds({ membership, source }: Gossip): boolean {
 
 /** The back-off after so many failures in a row, before jitter takes up to a quarter off. */
 export function backOffMs(failures: number, { gossipIntervalMs }: Options): number {
-  const longestMs = LIMITS.backOffIntervals * gossipIntervalMs;
-  return Math.min(LIMITS.firstBackOffMs * 2 ** (failures - 1), longestMs);
+  return Math.min(LIMITS.firstBackOffMs * 2 ** (failures - 1), gossipIntervalMs);
 }
 
 /** The rounds that it takes to reach every peer. */

@@ -29,6 +29,7 @@ import { peerCalls } from './peer-calls.ts';
 import { pendingEffects } from './pending-effects.ts';
 import { readiness } from './readiness.ts';
 import { succession } from './rebuilt-nodes.ts';
+import { recovery } from './recovery.ts';
 import { repairCost } from './repair-cost.ts';
 import { repairWaits } from './repair-waits.ts';
 import { replays } from './replays.ts';
@@ -91,6 +92,7 @@ export const REPLICATION_CHECKERS: readonly CheckerFactory[] = [
   linkStatus,
   memberStatus,
   gossipWaits,
+  recovery,
   repairWaits,
   inquiryWaits,
   syncCost,

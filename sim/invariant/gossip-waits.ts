@@ -207,7 +207,8 @@ class Process implements Judge {
     const rounds = options.fanOut === 0 ? 1 : 2 * (roundsPerRotation(traffic, options) + 1);
     waits.set('started a round with', isUp, rounds * options.gossipIntervalMs);
     const failures = Math.max(1, this.#failures.get(peer) ?? 0);
-    const retryMs = backOffMs(isRejected ? Infinity : failures, options);
+    const quarantineMs = LIMITS.backOffIntervals * options.gossipIntervalMs;
+    const retryMs = isRejected ? quarantineMs : backOffMs(failures, options);
     waits.set('retried its failed sync with', !isUp, retryMs);
     waits.set('pushed a held write to', isUp && this.#held > 0, LIMITS.acknowledgeRetryMs);
     const write = options.fanOut === 0 && isUp ? this.#unpushed.get(peer) : undefined;

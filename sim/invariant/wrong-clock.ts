@@ -127,7 +127,7 @@ function mayBeMisled(past: Past, isServed: boolean, world: WorldView): boolean {
   });
   // A node serves with a wrong clock unless it has lately heard that a peer can.
   const untilUs = Math.max(past.hiddenUntilUs, isServed ? past.lostUs : -Infinity);
-  const intervals = options.backOffIntervals + 2 * nodes.length;
+  const intervals = 1 + 2 * nodes.length;
   const resyncMs = intervals * options.gossipIntervalMs + options.exchangeTimeoutMs;
   return hasDrifted || nowUs < untilUs + resyncMs * MS + steadyUs(world);
 }

@@ -15,7 +15,7 @@ const VARY = stream('options.vary');
 /** Records that one flow creates, counting the intermediate versions that get synced. */
 const RECORDS_PER_FLOW = 8;
 const MAX_SETTLE_SECS = 100_000;
-/** Gossip rounds for the longest back-off to end, and for a few syncs and takeovers after it. */
+/** Gossip rounds for the longest quarantine to end, and for a few syncs and takeovers after it. */
 const SETTLE_ROUNDS = 30;
 
 /** The usual values for a cluster that is large enough to be split. */

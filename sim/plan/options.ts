@@ -63,6 +63,14 @@ export const RUN_OPTIONS = {
     swarm: [15_000, 15_000, 15_000, 60_000],
     about: 'Client request timeout.',
   },
+  impatientPpm: {
+    default: 0,
+    min: 0,
+    max: 1_000_000,
+    swarm: [0, 200_000],
+    about:
+      'Chance that the client of an order counts its polls, as certbot does. Its host may hang.',
+  },
   operatorsPerHour: {
     default: 0,
     min: 0,

@@ -111,6 +111,8 @@ export const OPERATIONS: {
       begins: OFF,
       wish: RENEWAL_REQUEST,
       slow: OFF,
+      countsPolls: OFF,
+      stallsSecs: PICK,
     },
     'new-authorization': { identifiers: NAMES, forgets: OFF, hastes: OFF },
     abandon: { identifiers: NAMES, stage: STAGE },

@@ -28,8 +28,8 @@ export function holdPoll(tx: Transaction, record: Draft, pauseMs = 0): Outcome |
 
 /**
  * The Retry-After for a poll, given the seconds until the next result. certbot stops after 30 polls, so
- * one that was not held asks for that much longer a pause.
+ * one that was not held for its second adds that to the pause.
  */
 export function pollPauseSecs(tx: Transaction, secs: number): number {
-  return tx.memory.waited ? secs : secs + ACME_LIMITS.longPollMs / 1000;
+  return tx.memory.waited ? secs : secs + 1;
 }

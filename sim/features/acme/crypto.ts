@@ -61,8 +61,11 @@ export interface SimCrypto {
   newKey(name: string, keyType?: 'rsa:2048'): SimKey;
   /** A CSR as base64url, for these names and signed with this key. */
   encodeCsr(names: readonly Identifier[], key: SimKey): string;
-  /** Issues a certificate, as a pure function of the request. */
-  issue(request: IssueRequest): IssueResult;
+  /**
+   * Issues a certificate, as a pure function of its arguments. As with ECDSA, `entropy` changes only the
+   * signature. Real keys sign deterministically, and ignore it.
+   */
+  issue(request: IssueRequest, entropy?: string): IssueResult;
   buildCrl(order: ListOrder): Uint8Array;
 }
 
@@ -86,7 +89,7 @@ export function cheapCrypto(validityMs: number = DEFAULT_VALIDITY_MS): SimCrypto
     encodeCsr: (names, { spkiHash, thumbprint, keyType }) => {
       return toBase64Url(toUtf8(JSON.stringify({ names, spkiHash, thumbprint, keyType })));
     },
-    issue: (request) => issue(request, validityMs),
+    issue: (request, entropy = '') => issue(request, validityMs, entropy),
     buildCrl: (order) => toUtf8(JSON.stringify(order)),
   };
 }
@@ -181,7 +184,7 @@ function signatureOf(x: string, message: string): Uint8Array {
   return stretch(keyedDigest(toUtf8(x), message, SALT.signature), 64);
 }
 
-function issue(request: IssueRequest, validityMs: number): IssueResult {
+function issue(request: IssueRequest, validityMs: number, signature: string): IssueResult {
   const reading = readPlain(fromBase64Url(request.csr) ?? new Uint8Array(0), 'names');
   if (!reading.ok) return { ok: false, problem: 'badCSR', detail: reading.reason };
   const { spkiHash } = reading.value as CsrInfo;
@@ -194,8 +197,13 @@ function issue(request: IssueRequest, validityMs: number): IssueResult {
   const { ca, order, identifiers, notBeforeMs, terms } = request;
   const notAfterMs = request.notAfterMs ?? notBeforeMs + (terms?.validityMs ?? validityMs);
   const leaf = { serial, spkiHash, ca, order, identifiers, notBeforeMs, notAfterMs, terms };
-  const der = toBase64(toUtf8(JSON.stringify(leaf)));
+  const der = toBase64(toUtf8(JSON.stringify({ ...leaf, signature })));
   return { ok: true, certificate: { serial, der, notBeforeMs, notAfterMs, spkiHash } };
+}
+
+/** What the certificates of two signers for one order have in common. */
+export function withoutSignature(der: Uint8Array): string {
+  return String.fromCharCode(...der).replace(/"signature":"[^"]*"/, '');
 }
 
 function readPlain(der: Uint8Array, member: string): Reading<unknown> {

@@ -18,6 +18,7 @@ import { liveness } from './invariant/liveness.ts';
 import { manualIssuance } from './invariant/manual-issuance.ts';
 import { nonceSingleUse } from './invariant/nonce-single-use.ts';
 import { oneCertificate } from './invariant/one-certificate.ts';
+import { pollLimit } from './invariant/poll-limit.ts';
 import { polls } from './invariant/polls.ts';
 import { reasonsFor503 } from './invariant/reasons-for-503.ts';
 import { reportedKeys } from './invariant/reported-keys.ts';
@@ -55,6 +56,7 @@ export const ACME: Feature = {
     takeovers,
     assists,
     polls,
+    pollLimit,
     cutOff,
     grants,
     configuredKeys,

@@ -97,6 +97,8 @@ export class SimulatedInternet implements Internet {
   readonly #world: World;
   readonly #published = new Map<string, Published[]>();
   readonly #slowNames = new Set<string>();
+  /** By challenge token, until when its server accepts connections but does not respond. */
+  readonly #stalledUntilUs = new Map<string, number>();
   readonly #cache: DnsCache;
   /** The simulated mail system. */
   readonly post: SimulatedMail;
@@ -122,6 +124,11 @@ export class SimulatedInternet implements Internet {
   /** Gives these names slow name servers, until the faults end. */
   slowDown(names: readonly Identifier[]): void {
     for (const { value } of names) this.#slowNames.add(value);
+  }
+
+  /** Makes the server of a challenge hang. That is no fault of the CA, so it outlasts the faults. */
+  stall(token: string, forUs: number): void {
+    if (forUs > 0) this.#stalledUntilUs.set(token, this.#world.nowUs + forUs);
   }
 
   /** Publishes a challenge response where validators look for it, optionally with an expiry. */
@@ -198,14 +205,15 @@ export class SimulatedInternet implements Internet {
     // Keyed by challenge and time, so that adding or removing a validation affects no other.
     const probe = stream(`${request.type}/${request.token}`);
     const fails = !this.#isHealed && draws.chance(options.serverFailPpm, FAIL, probe, nowUs);
-    const stalls = fails && draws.below(4, STALL, probe, nowUs) === 0;
+    const isStalled = nowUs < (this.#stalledUntilUs.get(request.token) ?? 0);
+    const stalls = isStalled || (fails && draws.below(4, STALL, probe, nowUs) === 0);
     const slownessUs = this.#slownessUs([request.identifier]);
     const travelUs = 1 + slownessUs + draws.exponential(TRAVEL_US, TRAVEL, probe, nowUs);
     if (stalls) this.#world.mark('a validation stalled', node);
     this.#world.schedule(nowUs + (stalls ? TIMEOUT_US : travelUs), () => {
       this.#inFlight--;
-      if (!fails) answer(this.#look(node, request));
-      else answer(stalls ? TIMED_OUT : this.#failure(request, probe));
+      if (stalls) answer(TIMED_OUT);
+      else answer(fails ? this.#failure(request, probe) : this.#look(node, request));
     });
   }
 

@@ -29,7 +29,9 @@ export function acmePorts(
     issue: (request, done) => {
       const signing = signingOutcome(env, machine, request.ca);
       const fails = signing?.fails || running.distrustsClock;
-      const finish = (): void => done(fails ? 'unavailable' : issueOrLog(env.crypto, request));
+      const entropy = `n${index} at ${env.queue.nowUs}`;
+      const finish = (): void =>
+        done(fails ? 'unavailable' : issueOrLog(env.crypto, request, entropy));
       if (signing === undefined) finish();
       else running.later(signing.afterUs, finish);
     },

@@ -1,6 +1,6 @@
 // The simulated CA that issues through the log. It first returns the log entry, and then, given an
 // inclusion proof from that entry to a signed subtree, the certificate.
-// Invariant: like every simulated CA, it is a pure function of the request.
+// Invariant: like every simulated CA, it is a pure function of its arguments.
 
 import type { IssueAnswer, IssueRequest, IssueResult } from '../../../core/features/ca/issuance.ts';
 import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
@@ -15,13 +15,13 @@ import type { Primitives } from '../../../core/lib/primitives.ts';
 /** The CA that signs directly. */
 interface DirectCa {
   readonly primitives: Pick<Primitives, 'sha256'>;
-  issue(request: IssueRequest): IssueResult;
+  issue(request: IssueRequest, entropy?: string): IssueResult;
 }
 
 /** Issues for an order, with whichever CA it names. */
-export function issueOrLog(crypto: DirectCa, request: IssueRequest): IssueAnswer {
+export function issueOrLog(crypto: DirectCa, request: IssueRequest, entropy?: string): IssueAnswer {
   const { proof, ...rest } = request;
-  const issued = crypto.issue(rest);
+  const issued = crypto.issue(rest, entropy);
   if (request.ca !== LOG_CA || !issued.ok) return issued;
   const data = toUtf8(`${request.order} ${request.csr}`);
   const entry = encodeEntry({ extensions: [], type: FORMAT.certificateEntry, data });

@@ -13,9 +13,10 @@ import type { Identifier } from '../../../../core/lib/names/identifier.ts';
 import { DAY_MS, formatTime } from '../../../../core/lib/time.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import { bodyOf } from '../../../check/response-body.ts';
-import { EPOCH_MS, MS } from '../../../lib/clock.ts';
+import { EPOCH_MS, MS, SECOND } from '../../../lib/clock.ts';
 import { encodeToken, type SimKey } from '../crypto.ts';
 import { PROPAGATION_US } from '../internet.ts';
+import { countsPolls, nextPoll } from './certbot.ts';
 import { headerOf, problemOf } from './exchange-metadata.ts';
 import {
   done,
@@ -165,7 +166,7 @@ export const CERTIFICATE_STAGES: Stages = {
       const isGone = response.status === 400 && problemOf(response) === 'malformed';
       if (response.status !== 200 && !isGone) return failure(response);
       if (context.flow.memory.second !== undefined) return go('second-challenge');
-      return go('poll-authorization', pollUs(context, response));
+      return firstPoll(context, response);
     },
   },
 
@@ -176,18 +177,21 @@ export const CERTIFICATE_STAGES: Stages = {
     },
     take: (context, response) => {
       context.flow.memory.second = undefined;
-      return go('poll-authorization', pollUs(context, response));
+      return firstPoll(context, response);
     },
   },
 
   'poll-authorization': {
     request: ({ flow }) => {
       const { authorizations = [], at = 0 } = flow.memory;
-      return { target: pathOf(authorizations[at]!), payload: 'look' };
+      const poll = countsPolls(flow) ? flow.memory.polls : undefined;
+      return { target: pathOf(authorizations[at]!), payload: 'look', poll };
     },
     take: (context, response) => {
       if (response.status !== 200) return failure(response);
       const { status } = bodyOf(response);
+      if (status === 'pending' && countsPolls(context.flow))
+        return nextPoll(context.flow, response);
       if (status === 'pending') {
         const { insists } = context.client.habits;
         const repeats = repeatsLostResponse(context) || insists;
@@ -363,6 +367,7 @@ function prepare(context: FlowContext, body: JsonObject): Next {
   const ends = isStaying && !flow.mustSucceed && flow.number % 3 === 0;
   const untilMs = ends ? EPOCH_MS + Math.floor(context.world.nowUs / MS) + RECORD_MS : undefined;
   if (!forgets) internet.publish(type, recordDomain, token, keyAuthorization, untilMs);
+  internet.stall(token, Number(flow.with['stallsSecs'] ?? 0) * SECOND);
   // Some clients wait for DNS propagation; the others risk a failed validation.
   const waits = isForDomains(type) && (flow.mustSucceed || flow.with['hastes'] !== true);
   return go('challenge', waits ? PROPAGATION_US : 0);
@@ -395,6 +400,11 @@ function follow(context: FlowContext, response: WebResponse): Next {
     default:
       return refused('the order is invalid');
   }
+}
+
+function firstPoll(context: FlowContext, response: WebResponse): Next {
+  if (countsPolls(context.flow)) return nextPoll(context.flow, response);
+  return go('poll-authorization', pollUs(context, response));
 }
 
 function poll(context: FlowContext, response: WebResponse, stage: string): Next {

@@ -2,12 +2,16 @@
 // time per client. After faults have stopped, clients each order one last certificate.
 // Invariant: every flow that starts ends as done, refused or lost.
 
+import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
+import { fromBase64Url, toBase64 } from '../../../../core/lib/bytes.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
+import { readField } from '../../../check/read-field.ts';
 import type { ClientDecision, Decision } from '../../../plan/plan.ts';
 import type { Wait } from '../../../world/wait.ts';
 import type { ActorFactory, Visit, World } from '../../../world/world.ts';
 import type { InternetActor } from '../internet.ts';
 import { SimulatedInternet } from '../internet.ts';
+import { readSerial } from '../serial-number.ts';
 import { ACCOUNT_STAGES } from './account.ts';
 import { CERTIFICATE_STAGES } from './certificate.ts';
 import { idOf, problemOf } from './exchange-metadata.ts';
@@ -72,6 +76,7 @@ class Clients implements InternetActor {
     for (let index = 0; index < Math.min(options.clients, LAST_ONES); index++) {
       this.#orderLast(this.#client(index));
     }
+    for (const client of this.#clients) this.#revokeOtherSignatures(client);
   }
 
   visit(node: number): Visit {
@@ -98,6 +103,22 @@ class Clients implements InternetActor {
     this.#transport.send(second, flow, spec, (response) => {
       if (response?.status === 200) this.#world.mark('a client interfered with its own order');
     });
+  }
+
+  /** Two nodes seldom sign one certificate, so a random revocation would hardly ever pick it. */
+  #revokeOtherSignatures(client: ClientState): void {
+    for (const [pick, { der }] of client.certificates.entries()) {
+      const bytes = fromBase64Url(der)!;
+      const other = this.#world.cluster.find(({ disk }) => {
+        const record = disk.get('certificate', readSerial(bytes) ?? '');
+        const stored = readField(CERTIFICATE, record, 'made');
+        return stored !== undefined && stored.der !== toBase64(bytes);
+      });
+      if (other === undefined) continue;
+      this.#world.mark('a client held a signature that a node had not stored');
+      const by = pick % 2 === 0 ? 'account' : 'key';
+      this.#begin(client, 'revoke', { by, pick, node: other.index }, false);
+    }
   }
 
   #orderLast(client: ClientState): void {

@@ -35,6 +35,8 @@ export interface RequestMetadata {
   readonly defect: Defect | undefined;
   readonly isPreflight?: boolean;
   readonly refusal?: ExpectedRefusal | undefined;
+  /** Which poll of an authorization it is, from 1, if its client counts them. */
+  readonly poll?: number | undefined;
 }
 
 /** How a request must be rejected: its status and problem type, and a pattern for its detail. */

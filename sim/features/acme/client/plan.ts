@@ -33,6 +33,7 @@ const FLOW = stream('client.flow');
 const FIRST_INVALID = stream('client.first-invalid');
 const RESUME = stream('client.resume');
 const SLOW = stream('client.slow');
+const IMPATIENT = stream('client.impatient');
 const RULED_FLOW = stream('client.ruled-flow');
 
 const some: Operation['draw'] = (sequence) => ({ pick: sequence.below(1000) });
@@ -156,6 +157,8 @@ function planClient(draws: Draws, options: Options, client: number): readonly Cl
       ...other,
       ...(name === 'certificate' &&
         draws.chance(options.aimedPpm, SLOW, client, count) && { slow: true }),
+      ...(name === 'certificate' &&
+        drawImpatience(draws.sequence(IMPATIENT, client * 65_536 + count), options)),
       ...(options.grants === 1 && name === 'certificate' && drawBorderNames(sequence)),
     };
     decisions.push({ kind: 'client', atUs, client, operation: name, with: what });
@@ -191,6 +194,12 @@ function drawCertificate(sequence: Sequence, client: number): With {
     mails: sequence.chance(60_000),
     doubles: sequence.chance(40_000),
   };
+}
+
+/** A host that hangs may recover early or late in the CA's retry period, or only after it. */
+function drawImpatience(sequence: Sequence, { impatientPpm }: Options): With {
+  if (!sequence.chance(impatientPpm)) return {};
+  return { countsPolls: true, stallsSecs: sequence.pick([0, 0, 0, 5, 25, 45, 70]) };
 }
 
 /** Subdomain orders, key types, requested periods, unusual STAR terms, and wildcard pairs. */

@@ -13,6 +13,7 @@ import {
   type ExpectedRefusal,
   type Inner,
   noteRequest,
+  type RequestMetadata,
   routeOf,
 } from './exchange-metadata.ts';
 import type { ClientState } from './state.ts';
@@ -37,6 +38,7 @@ export interface RequestSpec {
   /** The signed object nested in the payload. */
   readonly inner?: Inner;
   readonly method?: string;
+  readonly poll?: RequestMetadata['poll'];
 }
 
 /** The parts of a client's state that go into a signed request. */
@@ -107,6 +109,7 @@ export function signedRequest(
     payload: spec.meaning ?? payload,
     defect,
     refusal: spec.refusal,
+    poll: spec.poll,
   });
   return web;
 }

@@ -31,6 +31,8 @@ const FORWARD_TIMEOUT_MS = 5000;
 const STATEFUL = new Set(['order', 'finalize', 'authz', 'challenge']);
 const NOT_IDEMPOTENT = new Set(['key-change', 'revoke-cert', 'account', 'authz', 'order']);
 const NEW_WORK = new Set(['new-order', 'new-authz', 'enroll']);
+/** A strict node syncs before these. */
+const NEEDS_PEER = new Set(['issue-manually', 'add-subordinate-ca']);
 const DIRECT = new Set(['issue-manually', 'preview-manually', 'enroll']);
 const LOGINS = new Set(['identify', 'oidc-login', 'create-operator']);
 const SIGNER_RESULTS = new Set(['issued', 'unsigned', 'crl-built', 'crl-unsigned']);
@@ -195,6 +197,8 @@ function findReason(
   // history.ts checks that the node was right to stop waiting.
   if (open.isUnconfirmed) return isStrict ? 'no-second-disk' : undefined;
   if (NEW_WORK.has(route) && isStrict && mayBeAlone(at, world)) return 'no-second-disk';
+  const isUnsynced = open.isPeerOut || mayBeAlone(at, world);
+  if (NEEDS_PEER.has(route) && isStrict && isUnsynced) return 'no-second-disk';
   // On a fast clock, the core gives up before the transport does.
   const isLost = open.isLost || (open.isForwarded && waitedMs >= FORWARD_TIMEOUT_MS);
   if (isLost && NOT_IDEMPOTENT.has(route)) return 'forwarding-lost';

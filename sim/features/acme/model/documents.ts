@@ -125,7 +125,7 @@ function order(exchange: Exchange): Document {
       'allow-certificate-get': autoRenewal.allowsGet,
     },
   };
-  const retryAfter = status === 'processing' ? '1' : undefined;
+  const retryAfter = status === 'processing' ? /^[12]$/ : undefined;
   return { body, headers: { Location: url('order', id), 'Retry-After': retryAfter } };
 }
 
@@ -193,9 +193,13 @@ function challengeBody(record: StoredRecord, type: OfferedType, { policy }: Exch
   };
 }
 
-/** A node may ask for three seconds, if its index shows that a TXT record could be cached. */
+/**
+ * A poll that was not held may ask for a second more. A challenge may ask for three, if the node's index
+ * shows that a TXT record could be cached.
+ */
 function retryAfter(record: StoredRecord, type?: OfferedType): object {
   const secs = Math.ceil(retryDelayMs(failuresOf(record)) / 1000);
+  if (type === undefined) return { 'Retry-After': new RegExp(`^(?:${secs}|${secs + 1})$`) };
   const mayBeLonger = secs < 3 && (type === 'dns-01' || type === 'dns-account-01');
   return { 'Retry-After': mayBeLonger ? new RegExp(`^[${secs}3]$`) : String(secs) };
 }

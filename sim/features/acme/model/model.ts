@@ -17,11 +17,12 @@ import {
   orderSpec,
 } from '../../../../core/features/acme/records/records.ts';
 import { SERVER } from '../../../../core/features/acme/records/server-account.ts';
-import { fromBase64Url, fromUtf8, toBase64 } from '../../../../core/lib/bytes.ts';
+import { fromBase64, fromBase64Url, fromUtf8 } from '../../../../core/lib/bytes.ts';
 import type { Json } from '../../../../core/lib/json.ts';
 import { type Identifier, identifierKey } from '../../../../core/lib/names/identifier.ts';
 import { CLOCK_GRACE_MS, parseTime } from '../../../../core/lib/time.ts';
 import type { Defect, Inner, RequestMetadata } from '../client/exchange-metadata.ts';
+import { withoutSignature } from '../crypto.ts';
 import { POLICY } from '../policy.ts';
 import { ADMITTED } from '../profiles.ts';
 import { readSerial, serialOfRenewal } from '../serial-number.ts';
@@ -400,10 +401,12 @@ function revocation(
   return [isNews ? '200' : '400 alreadyRevoked'];
 }
 
+/** Two nodes may have signed it, so any signature will do. */
 export function certificateOf(model: ModelStore, text: string): StoredRecord | undefined {
   const der = fromBase64Url(text);
   const record = created(model, 'certificate', der && readSerial(der));
-  return record && certificateSpec(record).der === toBase64(der!) ? record : undefined;
+  const stored = record && fromBase64(certificateSpec(record).der);
+  return stored && withoutSignature(stored) === withoutSignature(der!) ? record : undefined;
 }
 
 /** §7.3.5: the new key must not belong to any account. */

@@ -1,0 +1,35 @@
+// Tracks since when no fault has been active, for the checkers of what a healthy cluster owes its users.
+// Invariant: it never reports a time earlier than the end of a fault or the start of a process.
+
+import type { Observation } from '../world/observation.ts';
+import type { WorldView } from '../world/world.ts';
+
+export class Calm {
+  /** The faults that have begun and will end by themselves. */
+  #active = 0;
+  #lastUs = 0;
+
+  /** Add these to the checker's own hooks. */
+  readonly hooks = {
+    fault: (seen: Extract<Observation, { kind: 'fault' }>): void => {
+      if ('forUs' in seen.decision && seen.decision.forUs > 0) this.#active += seen.isOver ? -1 : 1;
+      this.#note(seen);
+    },
+    phase: (seen: Observation): void => {
+      this.#active = 0;
+      this.#note(seen);
+    },
+    start: (seen: Observation): void => this.#note(seen),
+  };
+
+  /** Infinite while a fault is active. */
+  sinceUs({ cluster, options, phase }: WorldView): number {
+    const isLossy = phase === 'safety' && options.lossPpm + options.corruptPpm > 0;
+    const isFaulty = this.#active > 0 || isLossy || cluster.some(({ isUp }) => !isUp);
+    return isFaulty ? Infinity : this.#lastUs;
+  }
+
+  #note({ atUs }: Observation): void {
+    this.#lastUs = atUs;
+  }
+}

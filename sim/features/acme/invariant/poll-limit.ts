@@ -1,0 +1,39 @@
+// Checks that a client that counts its polls, as certbot does, learns the result of its challenge
+// before they run out, or the reason why it failed.
+// Misses: a validation during which any fault was active.
+
+import { Calm } from '../../../check/calm.ts';
+import { type Checker, on } from '../../../check/checker.ts';
+import { explainRecord } from '../../../check/explanation.ts';
+import { bodyOf } from '../../../check/response-body.ts';
+import { CERTBOT } from '../client/certbot.ts';
+import { metadataOf } from '../client/exchange-metadata.ts';
+
+const INVARIANT = 'a validation ends before a client runs out of polls';
+
+export function pollLimit(): Checker {
+  const calm = new Calm();
+  /** By authorization, when its challenge was first requested. */
+  const begunUs = new Map<string, number>();
+  /** By call, the authorization of a client's last poll. */
+  const lastPolls = new Map<number, string>();
+  const hooks = on({
+    ...calm.hooks,
+    call: ({ call, web, atUs }, world) => {
+      const { route, ids, poll } = metadataOf(web);
+      if (route === 'challenge' && !begunUs.has(ids[0]!)) begunUs.set(ids[0]!, atUs);
+      if (poll === 1) world.judged();
+      if (poll === CERTBOT.polls) lastPolls.set(call, ids[0]!);
+    },
+    reply: ({ call, node, reply }, world) => {
+      const id = lastPolls.get(call);
+      if (id === undefined || reply.kind !== 'response') return undefined;
+      if (bodyOf(reply.response)['status'] !== 'pending') return undefined;
+      if (begunUs.get(id)! < calm.sinceUs(world)) return undefined;
+      const end = `n${node} shows it as pending at the client's last poll`;
+      const key = { kind: 'authorization', id };
+      return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, key, end) };
+    },
+  });
+  return { name: 'poll-limit', assumesHonestPeers: true, ...hooks };
+}
