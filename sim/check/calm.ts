@@ -3,6 +3,7 @@
 
 import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
+import type { Observed } from './checker.ts';
 
 export class Calm {
   /** The faults that have begun and will end by themselves. */
@@ -11,7 +12,7 @@ export class Calm {
 
   /** Add these to the checker's own hooks. */
   readonly hooks = {
-    fault: (seen: Extract<Observation, { kind: 'fault' }>): void => {
+    fault: (seen: Observed<'fault'>): void => {
       if ('forUs' in seen.decision && seen.decision.forUs > 0) this.#active += seen.isOver ? -1 : 1;
       this.#note(seen);
     },
@@ -20,6 +21,10 @@ export class Calm {
       this.#note(seen);
     },
     start: (seen: Observation): void => this.#note(seen),
+    // A restored secret is a fault until the operator has replaced it.
+    mark: (seen: Observed<'mark'>): void => {
+      if (seen.name === 'a message was refused: outdated cluster secret') this.#note(seen);
+    },
   };
 
   /** Infinite while a fault is active. */

@@ -17,6 +17,8 @@ export const SYMPTOMS = {
     'Clients of {node} would get 503, and the load balancer would drop a healthy node.',
   'a strict node refuses clients exactly while it is cut off':
     'Clients would get 503 from {node} although its peers can issue, or be refused by a healthy node.',
+  'a strict node issues for an operator only while it has a peer':
+    'An operator would lose a new key at {node}, and the certificate in use would count as renewed.',
   'a new node waits for every listed peer':
     'Clients of {node} would find their accounts unknown, and revoked certificates missing from CRLs.',
   'a new node never serves without data that it knows of':

@@ -2,6 +2,7 @@
 
 import { Acknowledgements } from '../../core/gossip/consistency/acknowledgements.ts';
 import { Barrier } from '../../core/gossip/consistency/barrier.ts';
+import { Link } from '../../core/gossip/links/link.ts';
 import { Rounds } from '../../core/gossip/links/rounds.ts';
 import type { Json } from '../../core/lib/json.ts';
 import { ReverseSync } from '../../core/runtime/host/reverse-sync.ts';
@@ -19,6 +20,7 @@ import {
 } from '../check/mutant.ts';
 import { SECOND } from '../lib/clock.ts';
 import type { Options } from '../plan/options.ts';
+import { partition } from '../timing/script.ts';
 
 /** A sync is nearly always in flight. */
 const BARRIERS: Partial<Options> = { delayUs: 100_000, gossipIntervalMs: 200, flowsPerHour: 3600 };
@@ -144,6 +146,21 @@ export const EXCHANGE: readonly Mutant[] = [
       const kept = [...changes.metadata].filter(([name]) => !name.startsWith('cursor/'));
       apply({ ...changes, metadata: new Map(kept) });
     }),
+  },
+  {
+    name: 'waits a minute before it retries a peer',
+    what: 'the back-off ignores the gossip interval',
+    violates: 'nodes sync soon after the faults end',
+    seeds: 1,
+    options: { clients: 0, safetySecs: 20, exchangeTimeoutMs: 3000 },
+    script: [partition(5, [0], [1], 15)],
+    patches: [
+      patch(Link, 'noteFailure', (real) => {
+        return function (this: Link, event, monoMs) {
+          real.call(this, event, monoMs, () => monoMs + 60_000);
+        };
+      }),
+    ],
   },
   {
     name: 'never responds to peers',

@@ -15,6 +15,7 @@ import { grants } from './invariant/grants.ts';
 import { history } from './invariant/history.ts';
 import { jobsLease, leases } from './invariant/leases.ts';
 import { liveness } from './invariant/liveness.ts';
+import { loneIssuance } from './invariant/lone-issuance.ts';
 import { manualIssuance } from './invariant/manual-issuance.ts';
 import { nonceSingleUse } from './invariant/nonce-single-use.ts';
 import { oneCertificate } from './invariant/one-certificate.ts';
@@ -61,6 +62,7 @@ export const ACME: Feature = {
     grants,
     configuredKeys,
     manualIssuance,
+    loneIssuance,
     availability,
     reasonsFor503,
     transactions,

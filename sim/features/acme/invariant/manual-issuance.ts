@@ -1,7 +1,6 @@
 // Checks manual issuance against docs/guide/manual-issuance.md: an operator gets a certificate exactly when
 // the policy in force at that moment allows it, with the requested names and key and after a CAA
 // check, and no manual certificate is stored that was not handed to an operator.
-// A strict node stores one only after it has heard from a peer.
 // A renewal keeps its profile, and is denied if the node knows that the old certificate is revoked.
 // Other checkers cover its audit line, its second disk, its feature gate, the issuance log and CRLs.
 
@@ -20,7 +19,6 @@ import { nodeFinding } from '../../../check/explanation.ts';
 import { readField } from '../../../check/read-field.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import { type Overlay, overlayOn } from '../../../check/writes.ts';
-import { durabilityOf } from '../../../world/build.ts';
 import type { WorldView } from '../../../world/world.ts';
 import { isInvalidCommand } from '../../results.ts';
 import { hasIdentityPatterns, hasPattern, hostnameIn, isIdentity } from '../model/identities.ts';
@@ -39,8 +37,6 @@ interface Open {
   readonly policies: Policy[];
   /** The signer or a CAA check has refused a certificate since it arrived. */
   wasRefused?: true;
-  /** A sync message has come from a peer since it arrived. */
-  hasSynced?: true;
 }
 
 /** One process. */
@@ -74,7 +70,7 @@ export function manualIssuance(): Checker {
 function follow(
   at: AtNode,
   known: Set<string>,
-  { node, input, effects }: Observed<'step'>,
+  { input, effects }: Observed<'step'>,
   world: WorldView,
 ) {
   if (input.kind === 'configure') {
@@ -83,9 +79,6 @@ function follow(
   }
   if (input.kind === 'issued' && !input.result.ok) {
     for (const open of at.open.values()) open.wasRefused = true;
-  }
-  if (input.kind === 'sync-response' || input.kind === 'sync-request') {
-    for (const open of at.open.values()) open.hasSynced = true;
   }
   if (
     input.kind === 'command' &&
@@ -108,8 +101,6 @@ function follow(
     if (effect.kind !== 'respond' || open === undefined) continue;
     at.open.delete(effect.request);
     world.judged();
-    if (fresh && !open.hasSynced && durabilityOf(world.nodes[node]!, world.options) === 'strict')
-      return `stores the certificate ${fresh.id}, although no peer may be there to confirm it`;
     const wrong = wrongAnswer(at, open, effect.response, fresh);
     if (wrong !== undefined) return wrong;
     fresh = undefined;

@@ -1,11 +1,12 @@
-// Mutants of assists, of held polls, and of the readiness of a strict node.
+// Mutants of assists, of held polls, and of a strict node that is cut off.
 
 import { Acknowledgements } from '../../../../core/gossip/consistency/acknowledgements.ts';
 import { Link } from '../../../../core/gossip/links/link.ts';
 import { Leases } from '../../../../core/lease/leases.ts';
+import { Transaction } from '../../../../core/runtime/transaction.ts';
 import { type Mutant, type Patch, patch } from '../../../check/mutant.ts';
 import type { Decision } from '../../../plan/plan.ts';
-import { crash, flow, partition } from '../../../timing/script.ts';
+import { crash, flow, operate, partition } from '../../../timing/script.ts';
 
 const QUIET = { nodes: 3, clients: 3, flowsPerHour: 0, safetySecs: 30, gossipIntervalMs: 1000 };
 
@@ -61,6 +62,15 @@ export const FAILOVER: readonly Mutant[] = [
     options: { ...QUIET, durability: 1, listenOnlyWhenReady: 1 },
     script: [partition(5, [0], [1, 2], 20), flow(20, { client: 0 }, 'directory', { node: 0 })],
     patches: [neverCutOff()],
+  },
+  {
+    name: 'issues for an operator without a peer',
+    what: 'a strict node stores a certificate that it cannot hand over',
+    violates: 'a strict node issues for an operator only while it has a peer',
+    seeds: 1,
+    options: { ...QUIET, durability: 1 },
+    script: [partition(5, [0], [1, 2], 20), operate(20, 0, 'issue-manually', { pick: 0 })],
+    patches: [patch(Transaction, 'lacksPeer', () => () => false)],
   },
 ];
 
