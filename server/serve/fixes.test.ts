@@ -17,7 +17,8 @@ const WITHOUT_CHANGE = `
   duplicate-node index-lines-unapplied log-paused no-crl-url no-notifications no-retention
   node-unstable not-ready ocsp-url-unserved oidc-unavailable one-way-link own-url-broken
   policy-section-unused
-  profile-unavailable recall-deadline requests-denied requests-failing revocations-unlisted
+  profile-unavailable recall-deadline removed-node-serving
+  requests-denied requests-failing revocations-unlisted
   revocations-unpublished root-key-online secret-outdated settings-differ strict-without-peer
   task-failing token-keys-unavailable unknown-accounts validations-failing
 `.match(/\S+/g)!;

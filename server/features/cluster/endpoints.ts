@@ -44,6 +44,7 @@ export interface PeerSide {
   readonly driver: Pick<Driver, 'serve' | 'request' | 'submit' | 'command'>;
   readonly calls: Pick<Calls, 'calledBy' | 'clockError' | 'clocks'>;
   readonly handover: Handover;
+  readonly isRemoved: boolean;
   /** Derives one key for each rotation, newest first. */
   readonly clusterSecrets: () => readonly Uint8Array[];
   /** The cluster's shared settings, for a joining node. */
@@ -203,6 +204,9 @@ export class Endpoints {
     const side = this.#side();
     if (typeof side === 'string') return response(name, unable(side, this.#unreadyReason()), []);
     const identityHeaders = names(side.channel);
+    // No node may join through a removed one. This also shows that it has stopped (running-nodes.ts).
+    if (name === 'settings' && side.isRemoved)
+      return response(name, unable('stopped', this.#unreadyReason()), identityHeaders);
     const { type, maxBytes } = GOSSIP_PATHS[name];
     const given = (message.headers['content-type'] ?? '').split(';', 1)[0]!.trim().toLowerCase();
     if (given !== type)

@@ -120,6 +120,7 @@ export const CLUSTER_STATUS = s.object('ClusterStatus', 'The cluster as seen fro
     s.texts('Configured peer URLs that have several addresses, but have led only to this node.'),
   ),
   removed: s.texts('IDs of removed nodes.'),
+  stillServing: s.addedLater(s.texts('URLs at which recently removed nodes still serve.')),
   replaced: s.addedLater(
     s.map(s.text('ID of its successor.'), 'Nodes that were rebuilt under a new ID, by old ID.'),
   ),

@@ -19,6 +19,7 @@ export type ProblemCode =
   | 'node-unreachable'
   | 'peer-never-reached'
   | 'peer-name-shared'
+  | 'removed-node-serving'
   | 'one-way-link'
   | 'secret-outdated'
   | 'data-differs'
@@ -257,7 +258,7 @@ function outage(
 
 /** The problems that a node can have on top of its condition: its URLs, clock and settings. */
 function setupProblems(status: ClusterStatus): readonly Problem[] {
-  const { url, members, sharedNames = [], settingsDrift = [] } = status;
+  const { url, members, sharedNames = [], stillServing = [], settingsDrift = [] } = status;
   const urlError = because(status, url);
   const brokenUrl: Problem = {
     code: 'own-url-broken',
@@ -277,6 +278,11 @@ function setupProblems(status: ClusterStatus): readonly Problem[] {
     ...sharedNames.map((subject): Problem => {
       const text = `${subject} has several addresses, but has led only to this node, so others may be serving with separate data`;
       return { code: 'peer-name-shared', subject, text, ...SHARED_NAME_FIX };
+    }),
+    ...stillServing.map((subject): Problem => {
+      const text = `the removed node at ${subject} is still serving, with separate data`;
+      const fix = 'stop it, and see "If two nodes have removed each other" in docs/topics/nodes.md';
+      return { code: 'removed-node-serving', subject, text, fix };
     }),
     ...members.filter(isSkewed).map(
       ({ node, clockSkewSecs }): Problem => ({

@@ -34,9 +34,9 @@ import type { Config } from '../../../config/config.ts';
 import { scanRecords } from '../../../node/scan-records.ts';
 import { openStopped } from '../../../node/store.ts';
 import { saveRejoin } from '../../cluster/rejoin.ts';
+import { findRunningNodes } from '../../cluster/running-nodes.ts';
 import { storedVoters } from '../../issuance-log/open.ts';
 import { readHistory } from '../../journal/history.ts';
-import { findRunningNodes } from './running-nodes.ts';
 
 type ShownPlan = Pick<RejoinPlan, 'removed'> & { readonly former: string | null };
 

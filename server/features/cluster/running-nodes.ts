@@ -1,21 +1,21 @@
 // Finds out which nodes run at some URLs. Every gossip response names its node, even a refusal, so
 // this needs no keys, and works after the cluster secret was rotated.
 // Invariant: it changes nothing on those nodes. The result is not authenticated, so it must only
-// hold a command back.
+// hold a command back, or raise a finding.
 
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import type { ProbeFailure, RejoinState } from '../../../../core/features/cluster/rejoin.ts';
-import { errorCode } from '../../../../core/lib/errors.ts';
-import { explainConnectionError } from '../../../../io/connection-error.ts';
-import { NODE_ID_HEADER } from '../../../../io/peer/channel/channel.ts';
-import { makeJoinRequest } from '../../../../io/peer/channel/join-config.ts';
-import { PeerClient } from '../../../../io/peer/https-client.ts';
-import { GOSSIP_PATHS } from '../../../../io/peer/paths.ts';
-import { trustingContext } from '../../../../io/pki/client-tls.ts';
-import { readTlsTrust } from '../../../../io/pki/trust-anchors.ts';
-import type { Config } from '../../../config/config.ts';
-import { caPaths } from '../../ca/authority/config.ts';
+import type { ProbeFailure, RejoinState } from '../../../core/features/cluster/rejoin.ts';
+import { errorCode } from '../../../core/lib/errors.ts';
+import { explainConnectionError } from '../../../io/connection-error.ts';
+import { NODE_ID_HEADER } from '../../../io/peer/channel/channel.ts';
+import { makeJoinRequest } from '../../../io/peer/channel/join-config.ts';
+import { PeerClient } from '../../../io/peer/https-client.ts';
+import { GOSSIP_PATHS } from '../../../io/peer/paths.ts';
+import { trustingContext } from '../../../io/pki/client-tls.ts';
+import { readTlsTrust } from '../../../io/pki/trust-anchors.ts';
+import type { Config } from '../../config/config.ts';
+import { caPaths } from '../ca/authority/config.ts';
 
 /** The errors of a connection that never reached the host. */
 const UNREACHABLE: readonly (string | undefined)[] = [
@@ -33,7 +33,7 @@ const NO_NODE_ID: ProbeFailure = { reason: 'the response has no node ID', isList
 export async function findRunningNodes(
   config: Config,
   urls: readonly string[],
-): Promise<Pick<RejoinState, 'running' | 'failures'>> {
+): Promise<Pick<RejoinState, 'running' | 'failures'> & { serving: ReadonlySet<string> }> {
   const roots = config.ca.map((ca) => caPaths(ca).rootCert).filter(existsSync);
   const ownCas = roots.map(readTlsTrust).join('');
   const client = new PeerClient(() => ({ secureContext: trustingContext(ownCas) }));
@@ -41,14 +41,16 @@ export async function findRunningNodes(
   const body = makeJoinRequest(randomBytes(32));
   const request = { ...endpoint, headers: { 'Content-Type': type }, body };
   const running = new Map<string, string>();
+  const serving = new Set<string>();
   const failures = new Map<string, ProbeFailure>();
   await Promise.all(
     [...new Set(urls)].map(async (url) => {
       try {
-        const { headers } = await client.post({ ...request, url });
+        const { status, headers } = await client.post({ ...request, url });
         const node = headers[NODE_ID_HEADER.toLowerCase()];
         if (typeof node === 'string') running.set(node, url);
         else failures.set(url, NO_NODE_ID);
+        if (typeof node === 'string' && status !== 503) serving.add(node);
       } catch (error) {
         const failure = probeFailure(error as Error);
         if (failure !== undefined) failures.set(url, failure);
@@ -56,7 +58,7 @@ export async function findRunningNodes(
     }),
   );
   client.close();
-  return { running, failures };
+  return { running, serving, failures };
 }
 
 /** Undefined if every address of the host refused the connection: only that shows that no node runs. */

@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { NoAnswer } from '../../../../io/peer/https-client.ts';
+import { NoAnswer } from '../../../io/peer/https-client.ts';
 import { probeFailure } from './running-nodes.ts';
 
 /** One code for each address of the host. */

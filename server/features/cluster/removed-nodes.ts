@@ -1,0 +1,49 @@
+// Finds removed nodes that still serve, as two do that have removed each other: neither gets a notice.
+// Invariant: it probes only a node's last URL, and only until `tombstone_ttl_secs` after its removal.
+
+import { descriptorFromRecord, NODE } from '../../../core/gossip/members/descriptor.ts';
+import { memberUrl } from '../../../core/gossip/members/replacement.ts';
+import type { Reader } from '../../../io/store/reader.ts';
+import { within } from '../../../io/timeout.ts';
+import { recordsWhere } from '../../api/find.ts';
+import type { Config } from '../../config/config.ts';
+import { findAudit } from '../audit/queries.ts';
+import { findRunningNodes } from './running-nodes.ts';
+
+/** How long a search may delay a status report. A later report gets its result. */
+const WAIT_MS = 300;
+const PAUSE_MS = 10_000;
+/** Only the audit log has the time of a removal. */
+const REMOVALS = { words: ['node removed for good'], chain: 'operators', limit: 64 } as const;
+
+export class RemovedNodes {
+  #serving: readonly string[] = [];
+  #dueMs = 0;
+
+  /** Returns their URLs. If a search fails, the previous result stands. */
+  async findServing(reader: Reader | undefined, config: Config): Promise<readonly string[]> {
+    if (reader && performance.now() >= this.#dueMs)
+      await within(WAIT_MS, this.#update(reader, config));
+    return this.#serving;
+  }
+
+  async #update(reader: Reader, config: Config): Promise<void> {
+    this.#dueMs = Infinity;
+    this.#serving = await search(reader, config).catch(() => this.#serving);
+    this.#dueMs = performance.now() + PAUSE_MS;
+  }
+}
+
+async function search(reader: Reader, config: Config): Promise<readonly string[]> {
+  const records = await recordsWhere(reader, NODE.name);
+  const taken = records.map(memberUrl);
+  const nodes = records.flatMap((record) => descriptorFromRecord(record) ?? []);
+  const former = nodes.filter(({ url }) => !taken.includes(url));
+  if (former.length === 0) return [];
+  const sinceMs = Date.now() - config.gossip!.tombstoneTtlSecs * 1000;
+  const { items } = await findAudit(reader, { ...REMOVALS, sinceMs });
+  const recent = former.filter(({ node }) => items.some(({ event }) => event['node'] === node));
+  const urls = recent.map(({ url }) => url);
+  const { serving } = await findRunningNodes(config, urls);
+  return recent.filter(({ node }) => serving.has(node)).map(({ url }) => url);
+}
