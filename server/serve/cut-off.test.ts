@@ -72,8 +72,15 @@ test('a node that reaches neither of two peers sends only its ACME clients away'
     [200, 200],
   );
 
+  assert.match((await node.run('cluster', 'status')).out, / ready +\S+ +\(this node\)/);
+  assert.not.match((await node.run('cluster', 'status')).out, 'not ready');
+
   await second.stop();
   await awaitGet(node, 'acme', '/acme/directory', 'ECONNREFUSED');
+  const { out } = await node.run('cluster', 'status');
+  assert.match(out, /not ready: durability is strict.* not ready +\S+ +\(this node\)/s);
+  node.edit((text) => text.replace(/^existing_cluster.*/m, ''));
+  await succeeds(node, 'cluster', 'mark');
   assert.is(await get(node, 'admin', '/readyz'), 503);
   assert.is(await get(node, 'crl', '/readyz'), 503);
   assert.is(await get(node, 'crl', '/readyz?for=crl'), 200);

@@ -3,7 +3,7 @@
 // Invariant: `status` changes nothing, and every error suggests a fix.
 
 import { digestFrom } from '../../crdt/digest.ts';
-import type { Draft } from '../../crdt/record.ts';
+import { type Draft, nodeOf } from '../../crdt/record.ts';
 import { compareDay, type ReplicaState, vectorOf } from '../../crdt/replica.ts';
 import type { VersionVector } from '../../crdt/version-vector.ts';
 import type { Gossip } from '../../gossip/gossip.ts';
@@ -62,11 +62,12 @@ export function clusterStatus(tx: Transaction, cluster: Gossip) {
     node: membership.self.node,
     url: membership.self.url,
     version: membership.announcements.own.label?.version ?? null,
-    names: nodeNames(membership),
+    names: nodeNames(membership, nodeOf(state.singleNodeOrigin ?? state.origin)),
     incarnation: incarnationOf(state.origin),
     ready: unready === undefined,
     reason: unready ?? null,
     isDuplicate: membership.isStopped && !membership.isRemoved,
+    isCutOff: unready === undefined && cluster.acknowledgements.isCutOff,
     awaitsData: cluster.awaitsData(tx),
     source: cluster.source ?? null,
     missingPeers: cluster.missingPeers,

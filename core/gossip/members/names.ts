@@ -9,14 +9,15 @@ const SHORT_ID_LENGTH = 6;
 /**
  * A member goes by its announced name or, failing that, by its address. A former member
  * goes by `name/short ID`, because its successor often has the same name and address.
+ * So does `earlierId`, the ID that this node had in single-node mode.
  */
-export function nodeNames(membership: MembershipView): NodeNames {
+export function nodeNames(membership: MembershipView, earlierId = membership.self.node): NodeNames {
   const { self, present, replaced, removed, announcements } = membership;
   const urls = new Map(present.map(({ node }) => [node, membership.urlOf(node)]));
   urls.set(self.node, self.url);
-  const nodes = [...new Set([...urls.keys(), ...replaced.keys(), ...removed])].sort();
+  const nodes = [...new Set([...urls.keys(), ...replaced.keys(), ...removed, earlierId])].sort();
   const candidates = nodes.map((node) => {
-    const name = announcements.labelOf(node)?.name;
+    const name = announcements.labelOf(node === earlierId ? self.node : node)?.name;
     const url = urls.get(node);
     const preferred = url === undefined ? [] : [name, url.split('/')[2]];
     const qualified = name && `${name}/${node.slice(0, SHORT_ID_LENGTH)}`;

@@ -100,6 +100,7 @@ export const CLUSTER_STATUS = s.object('ClusterStatus', 'The cluster as seen fro
   isDuplicate: s.addedLater(
     s.flag('True if this node has stopped because a copy of it is running.'),
   ),
+  isCutOff: s.addedLater(s.flag('True if it is not ready because strict durability needs a peer.')),
   secretRefusedBy: s.addedLater(s.texts("URLs of the peers that refuse this node's secret.")),
   awaitsData: s.addedLater(s.flag("True if this node is new, and waits for its cluster's data.")),
   source: s.addedLater(s.nullable(s.text('ID of the node that it is downloading from, if any.'))),

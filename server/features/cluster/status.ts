@@ -3,6 +3,7 @@
 import { DUPLICATE_REASON } from '../../../core/gossip/members/duplicates.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import type { Config } from '../../config/config.ts';
+import { CUT_OFF } from '../../http/health.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { reportsDuplicate } from './duplicate-reason.ts';
 import type { ClusterStatus } from './schemas.ts';
@@ -42,11 +43,11 @@ export async function fullStatus(
   const urls = [...own, ...strangers, ...away.map(({ url }) => url).filter(isOther)];
   const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
   const copied = away.filter(({ node }) => hasCopy(node)).map(({ url }) => [url, DUPLICATE_REASON]);
-  const readiness = unreadyReason === undefined ? {} : { ready: false, reason: unreadyReason };
+  const reason = unreadyReason ?? (status.isCutOff ? CUT_OFF.problem : undefined);
   const needsPeer = gossip?.durability === 'strict' && members.length === 0;
   return {
     ...status,
-    ...readiness,
+    ...(reason !== undefined && { ready: false, reason }),
     members,
     strangers,
     needsPeer,

@@ -26,7 +26,7 @@ export async function markMember(values: OptionValues, context: Context): Promis
   }
   const server = localServer(loaded, context);
   const status = await callRoute(server, 'GET /admin/gossip/status', {}, 'members');
-  if (!status.ready) {
+  if (!status.ready && !status.isCutOff) {
     throw new OperatorError({
       problem: 'this node is not ready',
       fix: 'try again after',
