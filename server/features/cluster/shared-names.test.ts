@@ -35,7 +35,7 @@ test('with several addresses it is an error, but the node keeps serving', async 
   });
 });
 
-test('one address of each family, as of a single pod, is fine, and a failed lookup changes nothing', async () => {
+test("one address of each family, or only this host's, is fine, and a failed lookup changes nothing", async () => {
   const node = await (await listingItself()).start();
   for (const [addresses, expected] of [
     [[], false],
@@ -43,6 +43,7 @@ test('one address of each family, as of a single pod, is fine, and a failed look
     [['192.0.2.1', '192.0.2.1', '2001:db8::1'], false],
     [['2001:db8::1', '2001:db8::2'], true],
     [[], true],
+    [['127.0.0.1', '127.0.1.1'], false],
     [['192.0.2.1'], false],
   ] as const) {
     await withAddresses(addresses, async () => {

@@ -24,7 +24,7 @@ export class SharedNames {
       const addresses = await lookUpHost(url);
       if (addresses === undefined) return this.found.includes(url);
       // A host with several interfaces may have an address on each.
-      const isOwn = url === ownUrl && addresses.every(({ address }) => isLocalAddress(address));
+      const isOwn = addresses.every(({ address }) => isLocalAddress(address));
       return hasSeveralOfOneFamily(addresses) && !isOwn;
     });
     const isShared = await Promise.all(verdicts);
