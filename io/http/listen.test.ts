@@ -51,6 +51,11 @@ test('a socket that is in use is not taken over', async () => {
   await drain(first, GRACE_MS);
 });
 
+test('an address that the host has lost points to the steps for moving a node', async () => {
+  // No interface has an address of the reserved range 240.0.0.0/4.
+  assert.match(await refusal(createServer(), '240.0.0.2:8082'), /not assigned.*node's address/);
+});
+
 test('a Unix socket is accessible only to its owner and group', async () => {
   const path = join(tempDir(), 'akamu.sock');
   const server = createServer();

@@ -27,7 +27,10 @@ const LISTEN_ERRORS: { readonly [code: string]: Explained } = {
     problem: 'ports below 1024 need CAP_NET_BIND_SERVICE',
     fix: 'choose another port or grant it',
   },
-  EADDRNOTAVAIL: 'this address is not assigned to this host',
+  EADDRNOTAVAIL: {
+    problem: 'this address is not assigned to this host',
+    fix: `use one that is. In a cluster, see "Change a node's address" in docs/topics/nodes.md`,
+  },
 };
 
 /** How often a server that is draining looks for connections without a request. */
