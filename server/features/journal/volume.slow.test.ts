@@ -150,7 +150,7 @@ for (const mountPoint of ['absent', 'empty', 'read-only']) {
     if (mountPoint === 'empty') mkdirSync(volume.directory);
     if (mountPoint === 'read-only') volume.makeReadOnly();
     await node.start();
-    assert.match(await findings(), /was missing.*mount its volume/);
+    assert.match(await findings(), /was missing.*mount (?:its|the journal's) volume/);
     assert.match(await revoke(second), WARNING);
     volume.mount();
     volume.repair();

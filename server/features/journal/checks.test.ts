@@ -1,0 +1,25 @@
+// The advice when a node has lost only its journal.
+
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import * as assert from 'uvu/assert';
+import { unwritable } from '../../node/journal/failures.ts';
+import { fixSuite, shell, singleNode } from '../../testing/fixes.ts';
+
+const test = fixSuite();
+
+test('the advice for a deleted journal starts with the case that needs no repair', async () => {
+  const node = await (await singleNode()).start();
+  await shell(node, 'akamu cert create www.example.com');
+  await node.stop();
+  const directory = join(node.data, 'ca');
+  for (const name of readdirSync(directory))
+    if (name.startsWith('journal-')) rmSync(join(directory, name));
+  const { health } = (await node.start()).server;
+  await health.refresh();
+  const { fix } = health.findings.find(({ code }) => code === 'journal-replaced')!;
+  assert.match(fix, /^nothing is lost unless the database was restored/);
+  assert.match(unwritable('ENOENT').fix!, /^if its directory was deleted, restart/);
+});
+
+test.run();
