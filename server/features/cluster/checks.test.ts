@@ -129,6 +129,13 @@ test('an unreachable node is called and removed by its name', () => {
   );
 });
 
+test('a peer that has not responded since the start is not taken for a new one', () => {
+  const change = withPeer({ reachable: null, lastExchangeMs: null });
+  const { nodes, problems } = healthOf({ ...NODE_A, ...change });
+  assert.is(nodes[1]!.text, 'no contact since start');
+  assert.match(problems[0]!.text, 'has been unreachable since this node started');
+});
+
 test('a node whose name is ambiguous is removed by its ID', () => {
   const change = { ...withPeer({ reachable: false }), names: { A: 'A', B: 'B' } };
   assert.is(findingsOf(change)[0]!.command, 'akamu node remove B');

@@ -200,7 +200,7 @@ function judgeMember(status: ClusterStatus, member: MemberStatus): Condition {
       OUTDATED_PEER.fix,
     );
   if (reachable !== true && !blocked) {
-    const text = reachable === null ? 'no contact yet' : 'unreachable';
+    const text = reachable === null ? 'no contact since start' : 'unreachable';
     return { text, tone: 'bad', problem: outage(status, member) };
   }
   if (member.digest === 'different') {
@@ -234,18 +234,14 @@ function outage(
   status: ClusterStatus,
   { node, url, lastExchangeMs, hasCopy }: MemberStatus,
 ): Problem {
-  const name = nodeName(status.names, node);
-  const state =
-    lastExchangeMs === null
-      ? 'is unreachable'
-      : `has been unreachable for ${formatDuration(lastExchangeMs)}`;
+  const period =
+    lastExchangeMs === null ? 'since this node started' : `for ${formatDuration(lastExchangeMs)}`;
+  const state = `${withUrl(nodeName(status.names, node), url)} has been unreachable ${period}`;
   const problem = { code: 'node-unreachable', subject: node } as const;
   // Removing it would also stop the copy that is to stay.
-  if (hasCopy ?? reportsDuplicate(status.reasons?.[url])) {
-    const text = `${withUrl(name, url)} ${state}: a copy of it is or was running`;
-    return { ...problem, text, fix: COPY_FIX };
-  }
-  const text = `${withUrl(name, url)} ${state}${because(status, url)}`;
+  if (hasCopy ?? reportsDuplicate(status.reasons?.[url]))
+    return { ...problem, text: `${state}: a copy of it is or was running`, fix: COPY_FIX };
+  const text = state + because(status, url);
   if (status.awaitsData)
     return { ...problem, text, fix: 'start it, or check the network; this node may need its data' };
   return {
@@ -284,14 +280,11 @@ function setupProblems(status: ClusterStatus): readonly Problem[] {
       const fix = 'stop it, and see "If two nodes have removed each other" in docs/topics/nodes.md';
       return { code: 'removed-node-serving', subject, text, fix };
     }),
-    ...members.filter(isSkewed).map(
-      ({ node, clockSkewSecs }): Problem => ({
-        code: 'clock-skew',
-        subject: node,
-        text: `the clock of ${nodeName(status.names, node)} is ${skewText(clockSkewSecs!)}`,
-        fix: 'check time synchronization (NTP) on that node and on this one',
-      }),
-    ),
+    ...members.filter(isSkewed).map(({ node, clockSkewSecs }): Problem => {
+      const text = `the clock of ${nodeName(status.names, node)} is ${skewText(clockSkewSecs!)}`;
+      const fix = 'check time synchronization (NTP) on that node and on this one';
+      return { code: 'clock-skew', subject: node, text, fix };
+    }),
     ...settingsDrift.map((drift): Problem => {
       const words = driftText(drift, status.node, (node) => nodeName(status.names, node));
       return { code: 'settings-differ', subject: drift.setting, ...words, fix: DRIFT_FIX };
