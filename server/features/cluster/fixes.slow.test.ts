@@ -65,7 +65,8 @@ test('nodes that each reach themselves through a shared name', async () => {
   b.copyKeys(await a.start());
   await b.start();
   await shell(a, 'akamu cert create www.example.com');
-  await withAddresses(['127.0.0.1', '192.0.2.2'], async () => {
+  // No interface has an address of the reserved range 240.0.0.0/4.
+  await withAddresses(['127.0.0.1', '240.0.0.2'], async () => {
     await followFix(b, 'peer-name-shared', 'akamu reload', { first: () => setPeers(b, a) });
   });
   await shell(b, 'akamu cert show www.example.com');
