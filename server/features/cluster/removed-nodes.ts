@@ -13,8 +13,9 @@ import { findRunningNodes } from './running-nodes.ts';
 /** How long a search may delay a status report. A later report gets its result. */
 const WAIT_MS = 300;
 const PAUSE_MS = 10_000;
-/** Only the audit log has the time of a removal. */
-const REMOVALS = { words: ['node removed for good'], chain: 'operators', limit: 64 } as const;
+/** Only the audit log has the time of a removal. This is the name of its event. */
+const EVENT = 'gossip: node removed for good';
+const REMOVALS = { words: [EVENT], chain: 'operators', limit: 64 } as const;
 
 export class RemovedNodes {
   #serving: readonly string[] = [];
