@@ -63,6 +63,8 @@ test('a local response waits for the disk, but one relayed from another node doe
   });
   const logged: unknown[] = [];
   for (let n = 0; n < 2; n++) driver.request(WEB, (response) => logged.push(response?.body));
+  // One turn to start them, and one to start their commit.
+  await turn();
   await turn();
   assert.equal(logged, ['theirs']);
   written();
@@ -70,11 +72,12 @@ test('a local response waits for the disk, but one relayed from another node doe
   assert.equal(logged, ['theirs', 'own']);
 });
 
-test('a forwarded request identifies the node that forwarded it', () => {
+test('a forwarded request identifies the node that forwarded it', async () => {
   const { driver, inputs } = driverOf(() => []);
   const via = { from: 'other', isSpent: true };
   driver.request(WEB, () => {});
   driver.request(WEB, () => {}, via);
+  await turn();
   const [, first, second] = inputs;
   assert.not.ok('via' in first!);
   assert.equal((second as Extract<Input, { kind: 'request' }>).via, via);
@@ -89,6 +92,7 @@ test('a burst does not hold up other inputs, and a request abandoned in it never
   const { driver, inputs } = driverOf(work, undefined, { now: () => ({ wallMs: 0, monoMs }) });
   const [, abandon] = [1, 2, 3].map(() => driver.request(WEB, () => {}));
   abandon!();
+  await turn();
   driver.submit({ kind: 'tick' });
   await turn();
   assert.equal(
@@ -204,6 +208,7 @@ test('close waits for the commit in flight, and then turns requests away', async
   written();
   await closed;
   driver.request(WEB, (response) => seen.push(response));
+  await turn();
   assert.equal(seen, ['closed', undefined]);
 });
 

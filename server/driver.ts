@@ -82,8 +82,8 @@ export class Driver extends RuntimeDriver<Akamu, Command> {
   }
 
   /**
-   * Handles a client's request; `via` names the peer that forwarded it. `answered` is called once,
-   * possibly before this returns. The returned function abandons the request.
+   * Handles a client's request; `via` names the peer that forwarded it. `answered` is called once.
+   * The returned function abandons the request.
    */
   request(web: WebRequest, answered: Answered<Akamu['response']>, via?: Via): () => void {
     let request: number | undefined;
