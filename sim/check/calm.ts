@@ -1,5 +1,5 @@
 // Tracks since when no fault has been active, for the checkers of what a healthy cluster owes its users.
-// Invariant: it never reports a time earlier than the end of a fault or the start of a process.
+// Invariant: it never reports a time earlier than the end of a fault, a lost message or a start.
 
 import type { Observation } from '../world/observation.ts';
 import type { WorldView } from '../world/world.ts';
@@ -21,6 +21,7 @@ export class Calm {
       this.#note(seen);
     },
     start: (seen: Observation): void => this.#note(seen),
+    dropped: (seen: Observation): void => this.#note(seen),
     // A restored secret is a fault until the operator has replaced it.
     mark: (seen: Observed<'mark'>): void => {
       if (seen.name === 'a message was refused: outdated cluster secret') this.#note(seen);
@@ -28,9 +29,8 @@ export class Calm {
   };
 
   /** Infinite while a fault is active. */
-  sinceUs({ cluster, options, phase }: WorldView): number {
-    const isLossy = phase === 'safety' && options.lossPpm + options.corruptPpm > 0;
-    const isFaulty = this.#active > 0 || isLossy || cluster.some(({ isUp }) => !isUp);
+  sinceUs({ cluster }: WorldView): number {
+    const isFaulty = this.#active > 0 || cluster.some(({ isUp }) => !isUp);
     return isFaulty ? Infinity : this.#lastUs;
   }
 

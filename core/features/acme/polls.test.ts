@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Client, path } from '../../testing/client.ts';
+import { Client, path, read } from '../../testing/client.ts';
 import { Cluster } from '../../testing/cluster.ts';
 import { encodeCsr, Rig } from '../../testing/rig.ts';
 
@@ -35,6 +35,17 @@ for (const kind of ['authorization', 'order'] as const) {
   test(`in a cluster, a poll of an ${kind} is held only in the first two seconds of the work`, () => {
     const { isHeld } = working(new Cluster(['a', 'b']).rig('a'), kind);
     assert.equal([isHeld(0), isHeld(1900), isHeld(200), isHeld(5000)], [true, true, false, false]);
+  });
+
+  test(`a poll of an ${kind} that is not held asks for a longer pause`, () => {
+    const rig = new Cluster(['a', 'b']).rig('a');
+    const { poll } = working(rig, kind);
+    const pauses = [1, 2].map(() => {
+      const request = poll();
+      rig.advance(3000);
+      return read(rig.response(request)!).header('Retry-After');
+    });
+    assert.equal(pauses, ['1', '2']);
   });
 
   test(`a node without peers holds every poll of an ${kind}`, () => {

@@ -44,6 +44,19 @@ test('nothing is recorded until every node supports subordinate CAs', () => {
   assert.equal(statuses(), [200, 1]);
 });
 
+test('a strict node records a subordinate CA only while it has a peer', () => {
+  const cluster = new Cluster(['a', 'b'], { durability: 'strict' });
+  const a = cluster.rig('a');
+  const add = (serial: string) => {
+    const subordinate = { ...SIGNED, serial };
+    return a.administer({ kind: 'add-subordinate-ca', ca: 'default', subordinate })?.status;
+  };
+  cluster.run(4);
+  assert.is(add('01'), 200);
+  cluster.stop('b');
+  assert.equal([add('02'), readSubordinates([...a.database.values()]).length], [503, 1]);
+});
+
 test('the latest certificate for a subject and key replaces the others, even if it expires first', () => {
   const subordinates = new Subordinates([NEW, OLD], []);
   assert.equal(statesOf(subordinates), ['replaced', 'valid']);

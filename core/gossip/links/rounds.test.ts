@@ -64,51 +64,48 @@ test('a peer gets no new request while one is in flight, until it times out', ()
   assert.is(schedule.beginRequest('b', 30_000), true);
 });
 
-test('the back-off for a failing peer grows, and resets as soon as it responds', () => {
+test('the back-off after invalid responses grows to 20 intervals, and ends with a valid one', () => {
   const schedule = rounds(0, ['b']);
   const pauses: number[] = [];
   let now = 0;
   for (let i = 0; i < 12; i++) {
-    assert.is(schedule.beginRequest('b', now), true);
-    schedule.noteFailure('b', now);
+    schedule.noteFailure('b', now, true);
     const failedAt = now;
     while (!schedule.beginRequest('b', now)) now += 50;
-    schedule.noteFailure('b', now);
     pauses.push(now - failedAt);
-    now += 60_000;
   }
-  assert.ok(pauses[0]! <= 1_050 && pauses[2]! > 2_000, pauses.join());
-  assert.ok(
-    pauses.every((ms) => ms <= 20_050),
-    pauses.join(),
-  );
-  assert.is(schedule.beginRequest('b', now), true);
+  assert.ok(pauses[0]! <= 1_000 && pauses[11]! >= 15_000, pauses.join());
+  assert.ok(Math.max(...pauses) <= 20_000, pauses.join());
   schedule.noteResponse('b', now);
   assert.is(schedule.beginRequest('b', now), true);
 });
 
-test('an unresponsive peer is retried quickly at first, then rarely', () => {
-  const schedule = new Rounds({ peers: ['b'], intervalMs: 15_000, fanOut: 0 }, 7);
-  const requests: number[] = [];
-  while (schedule.nextMonoMs < 3_600_000) {
-    const monoMs = schedule.nextMonoMs;
-    if (schedule.due(monoMs, EMPTY_VECTOR).length === 0) continue;
-    schedule.noteFailure('b', monoMs);
-    requests.push(monoMs);
+test('an unreachable peer is retried quickly at first, then once in each interval', () => {
+  for (const fanOut of [0, 1]) {
+    const schedule = new Rounds({ peers: PEERS, intervalMs: 15_000, fanOut }, 7);
+    const requests: number[] = [];
+    while (schedule.nextMonoMs < 86_400_000) {
+      const monoMs = schedule.nextMonoMs;
+      for (const peer of schedule.due(monoMs, EMPTY_VECTOR)) {
+        schedule.noteFailure(peer, monoMs);
+        if (peer === 'b') requests.push(monoMs);
+      }
+    }
+    const pauses = requests.slice(1).map((monoMs, at) => monoMs - requests[at]!);
+    assert.ok(pauses[0]! <= 250, 'it may be there in a moment');
+    assert.ok(pauses.every((ms) => ms <= 15_000));
+    assert.ok(pauses.slice(6).every((ms) => ms >= 11_250));
   }
-  assert.ok(requests[1]! <= 250, `it may be there in a moment: ${requests.join()}`);
-  assert.ok(requests.filter((monoMs) => monoMs < 5_000).length >= 5, requests.join());
-  assert.ok(requests.filter((monoMs) => monoMs >= 1_800_000).length <= 8, requests.join());
 });
 
 test('an unresponsive peer is retried as soon as it makes contact', () => {
   const schedule = rounds(0, ['b']);
   for (let count = 0; count < 9; count++) schedule.noteFailure('b', 0);
-  assert.equal(schedule.due(5_000, EMPTY_VECTOR), []);
-  schedule.links.to('b').noteSync(5_001, undefined);
-  assert.is(schedule.nextMonoMs, 5_001);
-  assert.equal(schedule.due(5_001, EMPTY_VECTOR), ['b']);
-  assert.ok(schedule.nextMonoMs > 5_001, 'once');
+  assert.equal(schedule.due(500, EMPTY_VECTOR), []);
+  schedule.links.to('b').noteSync(501, undefined);
+  assert.is(schedule.nextMonoMs, 501);
+  assert.equal(schedule.due(501, EMPTY_VECTOR), ['b']);
+  assert.ok(schedule.nextMonoMs > 501, 'once');
 });
 
 test('a former peer is not called', () => {

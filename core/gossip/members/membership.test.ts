@@ -185,9 +185,9 @@ test('an unresponsive URL is retried immediately when a new node appears', () =>
   assert.equal(tried(0), ['http://alias']);
   for (let count = 0; count < 9; count++)
     members.noteHandshakeFailure('http://alias', 'nobody is there', 1);
-  assert.equal(tried(5_000), []);
+  assert.equal(tried(500), []);
   members.observe(nodeRecord(descriptorOf('b')));
-  assert.equal(tried(5_001), ['http://alias']);
+  assert.equal(tried(501), ['http://alias']);
 });
 
 test('a URL that responds with our own ID is not logged, and not called again', () => {

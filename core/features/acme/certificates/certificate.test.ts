@@ -1,6 +1,6 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { fromBase64Url, toBase64Url, toUtf8 } from '../../../lib/bytes.ts';
+import { fromBase64Url, fromUtf8, toBase64Url, toUtf8 } from '../../../lib/bytes.ts';
 import { pemBlock } from '../../../lib/pem.ts';
 import { Client, derOf, path, serialIn } from '../../../testing/client.ts';
 import { accepted, refused } from '../../../testing/expect.ts';
@@ -146,6 +146,24 @@ test('RFC 8555 §7.6: a foreign certificate is 404, even if its serial matches o
     refused(reply, 'malformed', /certificate is unknown/, 404);
   }
   assert.is(stateOf(fixture), 'valid');
+});
+
+test('a certificate with another signature can be revoked, by those who may revoke the stored one', () => {
+  const fixture = createFixture();
+  const stored = JSON.parse(fromUtf8(fromBase64Url(derOf(fixture.pem))!)!);
+  const revoke = (client: Client, changes: object) => {
+    const certificate = toBase64Url(toUtf8(JSON.stringify({ ...stored, ...changes })));
+    return client.post('/acme/revoke-cert', { certificate });
+  };
+  for (const changes of [{ spkiHash: 'x' }, { notBeforeMs: 0 }, { notAfterMs: 0 }])
+    refused(revoke(fixture.client, changes), 'malformed', /certificate is unknown/, 404);
+  const stranger = Client.registered(fixture.rig);
+  stranger.certificate(['own.example.com']);
+  const identifiers = [{ type: 'dns', value: 'own.example.com' }];
+  refused(revoke(stranger, { identifiers }), 'unauthorized', /did not order/);
+  assert.is(stateOf(fixture), 'valid');
+  assert.is(revoke(fixture.client, { signature: 'other' }).status, 200);
+  assert.is(stateOf(fixture), 'revoked');
 });
 
 test('RFC 8555 §7.6: an account that neither ordered it nor controls its names is unauthorized', () => {

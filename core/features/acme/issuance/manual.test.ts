@@ -243,4 +243,58 @@ test('a renewal records its predecessors, unless it renews an ACME certificate',
   assert.equal(predecessors(serials[20]!), [serials[0], ...serials.slice(5, 20)]);
 });
 
+const OUTAGES: Record<string, (cluster: Cluster) => void> = {
+  'has been down for a while': (cluster) => {
+    cluster.stop('b');
+    cluster.run(5);
+  },
+  'has just stopped': (cluster) => cluster.stop('b'),
+  'has just gone silent': (cluster) => {
+    cluster.drops = () => true;
+  },
+};
+for (const [name, fail] of Object.entries(OUTAGES)) {
+  test(`a strict node signs nothing if its only peer ${name}`, () => {
+    const cluster = new Cluster(['a', 'b'], { durability: 'strict' });
+    const rig = cluster.rig('a');
+    const { serial } = issue(rig).body;
+    fail(cluster);
+    rig.advance(1);
+    for (const more of [{}, { renews: serial }]) {
+      const { status, body } = issue(rig, more, 'new');
+      assert.equal([status, body['code']], [503, 'unavailable']);
+      assert.match(body['error'], /nothing was issued.*no peer/);
+    }
+    assert.is(rig.effects.filter(({ kind }) => kind === 'issue').length, 1);
+    assert.is(certificates(rig), 1);
+  });
+
+  test(`a node still issues if its peer ${name}, unless it is strict and has no other`, () => {
+    for (const cluster of [
+      new Cluster(['a', 'b'], { durability: 'replicated' }),
+      new Cluster(['a', 'b', 'c'], { durability: 'strict' }),
+    ]) {
+      fail(cluster);
+      const { drops } = cluster;
+      cluster.drops = (from, to, message) => [from, to].includes('b') && drops(from, to, message);
+      assert.is(issue(cluster.rig('a')).status, 200);
+    }
+  });
+}
+
+test('a strict node stores nothing if it loses its peer while the signer is busy', () => {
+  const cluster = new Cluster(['a', 'b'], { durability: 'strict' });
+  const rig = cluster.rig('a');
+  rig.issuer = () => undefined;
+  rig.submit({ kind: 'command', request: 1000, command: commandOf() });
+  cluster.run(1);
+  const { request } = rig.effects.findLast((effect) => effect.kind === 'issue')!;
+  cluster.stop('b');
+  cluster.run(2);
+  const { order, csr } = request;
+  rig.submit({ kind: 'issued', order, csr, result: plainIssue(request) });
+  assert.match(read(rig.response(1000)!).body['error'], /no peer/);
+  assert.is(certificates(rig), 0);
+});
+
 test.run();

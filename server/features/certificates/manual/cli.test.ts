@@ -1,11 +1,13 @@
 // Where the key of `cert create` goes, and where it must not.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { knownDer } from '../../../../io/pki/der-kind.ts';
+import { toPem } from '../../../../io/pki/pem.ts';
+import { parseCertificate } from '../../../../io/pki/x509/certificate.ts';
 import { useCheapPassphrases } from '../../../../io/testing/cheap-passphrases.ts';
 import { ApiClient, Coverage } from '../../../api/testing/api-client.ts';
 import { runCommand } from '../../../cli/testing/command.ts';
@@ -59,6 +61,33 @@ test('a created key goes to private files only, and no file is overwritten by ac
     const raw = Buffer.from(secret, 'base64url').toString('latin1');
     for (const form of [secret, raw, generated.split('\n')[1]!, token])
       assert.not.ok(kept.includes(form));
+  }));
+
+test('a file names its certificate whichever signature it has, but not with another key or issuer', () =>
+  withMembers(async (start, _, directory) => {
+    const node = await start('a');
+    const first = node.first.open(Date.now());
+    const api = new ApiClient(node.url, new Coverage());
+    const { token } = await api.ok('POST', '/admin/session', { first });
+    const env = { AKAMU_SERVER: node.url, AKAMU_TOKEN: token };
+    const file = join(directory, 'nas.crt');
+    const options = ['--key-type', 'ec:P-256', '-o', file];
+    await runCommand(['cert', 'create', 'nas.example.com', ...options], { env });
+    const issued = parseCertificate(new X509Certificate(readFileSync(file)).raw);
+    const alter = (part: Uint8Array) => {
+      const der = Buffer.from(issued.der);
+      der[der.indexOf(part) + part.length - 1]! ^= 1;
+      writeFileSync(file, toPem('CERTIFICATE', der));
+    };
+    for (const part of [issued.issuer, issued.spki]) {
+      alter(part);
+      assert.match((await runCommand(['cert', 'show', file], { env })).err, /not a certificate/);
+    }
+    alter(issued.signature);
+    assert.match((await runCommand(['cert', 'show', file], { env })).out, issued.serial);
+    assert.is((await runCommand(['cert', 'renew', file, '--force'], { env })).code, 0);
+    alter(issued.signature);
+    assert.is((await runCommand(['revoke', file], { env })).code, 0);
   }));
 
 test.run();

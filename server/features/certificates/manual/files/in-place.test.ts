@@ -30,7 +30,8 @@ function certify(
   const period = { notBeforeMs: NOW_MS, notAfterMs: NOW_MS + 1000 };
   const plan = { ...names, ...period, spki: signer.publicKey.spki, extensions: [] };
   const der = signCertificate(plan, parent?.signer ?? signer);
-  return { subject, signer, der, pem: toPem('CERTIFICATE', der), key: signer.toPem() };
+  const signAgain = () => toPem('CERTIFICATE', signCertificate(plan, parent?.signer ?? signer));
+  return { signAgain, subject, signer, der, pem: toPem('CERTIFICATE', der), key: signer.toPem() };
 }
 
 const root = certify('root');
@@ -100,6 +101,16 @@ for (const [name, layout] of Object.entries(LAYOUTS)) {
     assert.equal(filesIn('.'), layout(NEW));
   });
 }
+
+test('a file may have the signature of another node, which can be longer or shorter', () => {
+  for (let count = 0; count < 20; count++) {
+    enterWith({ 'db.pem': OLD.signAgain() + OLD.key + DH });
+    const { warning } = csrRenewalOutput('db.pem', parseCertificate(OLD.der), NEW.der);
+    assert.match(warning!.problem, /loses the old one/);
+    renew('db.pem');
+    assert.equal(filesIn('.'), { 'db.pem': chain(NEW) + NEW.key + DH });
+  }
+});
 
 test('DER, UTF-16 and Latin-1 files stay so', () => {
   for (const encode of [
