@@ -20,13 +20,13 @@ const STEPS = 40;
 
 export function recovery(): Checker {
   const calm = new Calm();
-  /** By node and peer, since when a sync has been outstanding. */
+  /** By node and peer, since when a sync has been due. */
   const downUs: Map<number, number>[] = [];
 
   function step(seen: Observed<'step'>, world: WorldView) {
     const { node, atUs } = seen;
     const traffic = trafficOf(seen, world);
-    if (traffic === undefined || world.phase !== 'liveness') return undefined;
+    if (traffic === undefined) return undefined;
     const down: Map<number, number> = (downUs[node] ??= new Map());
     for (const { id, index } of world.cluster) {
       if (!owesSync(traffic, id)) {
@@ -34,6 +34,7 @@ export function recovery(): Checker {
         continue;
       }
       if (!down.has(index)) down.set(index, atUs);
+      if (world.phase !== 'liveness') continue;
       world.judged();
       const waitedUs = atUs - Math.max(down.get(index)!, calm.sinceUs(world));
       if (waitedUs <= deadlineUs(world.options)) continue;
@@ -44,7 +45,16 @@ export function recovery(): Checker {
     return undefined;
   }
 
-  return { name: 'recovery', assumesHonestPeers: true, ...on({ ...calm.hooks, step }) };
+  /** Idle nodes have the same records, so the run could end before they have synced. */
+  function unsettled({ cluster }: WorldView): string | undefined {
+    const late = cluster.find(({ index }) =>
+      cluster.some((peer) => downUs[index]?.has(peer.index)),
+    );
+    return late && `n${late.index} has not synced with every peer`;
+  }
+
+  const hooks = on({ ...calm.hooks, step });
+  return { name: 'recovery', assumesHonestPeers: true, unsettled, ...hooks };
 }
 
 function owesSync({ gossip, links, hasRounds }: Traffic, id: string): boolean {
