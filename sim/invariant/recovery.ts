@@ -26,7 +26,8 @@ export function recovery(): Checker {
   function step(seen: Observed<'step'>, world: WorldView) {
     const { node, atUs } = seen;
     const traffic = trafficOf(seen, world);
-    if (traffic === undefined) return undefined;
+    const isMember = world.cluster.some(({ index }) => index === node);
+    if (traffic === undefined || !isMember) return undefined;
     const down: Map<number, number> = (downUs[node] ??= new Map());
     for (const { id, index } of world.cluster) {
       if (!owesSync(traffic, id)) {
