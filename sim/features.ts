@@ -37,6 +37,7 @@ import { CLUSTER } from './features/cluster/feature.ts';
 import { planConfirmations, planRotations } from './features/cluster/operations.ts';
 import { ENROLLMENT } from './features/enrollment/feature.ts';
 import { planDevices } from './features/enrollment/plan.ts';
+import { planCredentialRaces } from './features/enrollment/races.ts';
 import type { Feature } from './features/feature.ts';
 import { ISSUANCE_LOG } from './features/issuance-log/feature.ts';
 import { JOURNAL } from './features/journal/feature.ts';
@@ -128,6 +129,7 @@ export const PLANNERS: readonly Planner[] = [
   planFailovers,
   planDevices,
   planOldCopy,
+  planCredentialRaces,
 ];
 
 const ACTORS: readonly ActorFactory[] = [clients, (world) => new Operator(world, FEATURES)];
@@ -161,6 +163,12 @@ const REQUIRED_MARKS: readonly MarkName[] = [
   "a device's credential was withdrawn during signing",
   'a workload was served while a peer was unreachable',
   'a subject was deactivated during signing',
+  'a withdrawal reached a node after the request that it refuses',
+  'a reload shut out a request during signing',
+  'a device reached a rate limit',
+  'a workload reached a rate limit',
+  'a due renewal exceeded a rate limit',
+  "an assisting node's policy denied the order",
   'an operator was authenticated',
   'an operator was refused',
   'an account needed an external account key',

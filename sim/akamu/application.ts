@@ -18,6 +18,7 @@ import { hasCaChanges } from '../features/ca/files.ts';
 import { watchCa, withCaKeys } from '../features/ca/watch.ts';
 import { rotationPorts } from '../features/cluster/ports.ts';
 import { followSecret } from '../features/cluster/rekey.ts';
+import { type Restriction, restricted } from '../features/enrollment/restrictions.ts';
 import { TOKEN_RULES } from '../features/enrollment/tokens.ts';
 import { signLog } from '../features/issuance-log/key.ts';
 import { LOG_LIES } from '../features/issuance-log/lies.ts';
@@ -80,8 +81,11 @@ export const APPLICATION: Application = {
     return supportedPolicy({ ...complete, ...held, label }, machine.release);
   },
   withSidecar: withVoteFile,
-  reloaded: ({ policy, index }, { keepsLog, ...changes }, options) => {
-    const next = reloaded(policy, changes);
+  reloaded: ({ policy, index }, { keepsLog, restriction, site = 0, ...changes }, options) => {
+    const edited = reloaded(policy, changes);
+    const next = restriction
+      ? restricted(edited, restriction as Restriction, Number(site))
+      : edited;
     return keepsLog === undefined ? next : withLog(next, index, options, keepsLog === true);
   },
   heal: (machine, options) => {

@@ -230,6 +230,10 @@ export const SYMPTOMS = {
     'A deactivation would miss a device or a workload, or would lock out another.',
   "a token's certificate never renews":
     'A workload could keep getting certificates from {node} without a token.',
+  'a node syncs with its reachable peers before it accepts a credential':
+    'A device or a workload could get a certificate from {node} just after another node has shut it out.',
+  'an enrollment obeys the policy of the node that signs it':
+    'A device or a workload would get a certificate from {node} that its settings or rate limits rule out.',
   'a device is refused only for a reason':
     'A device or a workload would give up on a good credential, or {node} would not throttle wrong passwords.',
 

@@ -446,6 +446,13 @@ const FAILOVERS: Focus = {
   },
 };
 
+/** Scripts change the settings of single nodes, which then assist, or serve devices and workloads. */
+const DRIFT: Focus = {
+  name: 'failovers with drifting settings',
+  isQuiet: true,
+  swarm: { ...FAILOVERS.swarm, reloadsPerHour: [1], rules: [1], manualPerHour: [600] },
+};
+
 /**
  * Slow links and a steady flow of entries keep the writer busy, so faults hit it in the middle of a
  * Paxos round. Its successor has more entries by then, and so proposes a different batch.
@@ -523,7 +530,7 @@ const TURNS: readonly (readonly [Focus, WorkloadName])[] = [
   [WRONG_CLOCKS, 'acme'],
   [AIMED_TAKEOVERS, 'kv'],
   [MIXED, 'acme'],
-  [FAILOVERS, 'acme'],
+  [DRIFT, 'acme'],
 ];
 
 export function focusOf(seed: number, overrides: Partial<Options>): Focus {

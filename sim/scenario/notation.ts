@@ -8,6 +8,7 @@ import { isRevocationReason } from '../../core/lib/revocation-reason.ts';
 import { nearest } from '../../core/lib/suggest.ts';
 import { REVOCATION_REASONS } from '../../core/lib/x509.ts';
 import { TEAM_SECRETS } from '../features/acme/team-key.ts';
+import { RESTRICTIONS } from '../features/enrollment/restrictions.ts';
 import { CLIENTS, type Endpoint } from '../plan/plan.ts';
 import { durationText, durationUs } from '../plan/text.ts';
 
@@ -112,7 +113,9 @@ const POLICY_MEMBERS: ReadonlyMap<string, Notation> = new Map([
   ['otherSecrets', SWITCH],
   ['profileHours', POSITIVE],
   ['renewalRetryAfterSecs', POSITIVE],
+  ['restriction', oneOf(RESTRICTIONS)],
   ['retentionMs', POSITIVE],
+  ['site', COUNT],
   ['teamKey', oneOf(TEAM_SECRETS)],
   ['validationRetryMs', POSITIVE],
 ]);

@@ -10,10 +10,9 @@ import { INTERFERENCES, RESUMABLE } from '../features/acme/client/interruptions.
 import { RENEWED_NAMES, TARGET_NAMES } from '../features/acme/client/misuse.ts';
 import { KEY_CHANGE_DEFECTS } from '../features/acme/client/request.ts';
 import { RENEWAL_REQUEST_NAMES } from '../features/acme/client/subscription.ts';
-import { CHOICES, KEYED } from '../features/acme/profiles.ts';
+import { CHOICES, KEYED, TRIAL } from '../features/acme/profiles.ts';
 import { TEAM_SECRETS } from '../features/acme/team-key.ts';
 import { KEY_KINDS } from '../features/enrollment/keys.ts';
-import { WITHDRAWALS } from '../features/enrollment/operations.ts';
 import {
   LABELS,
   PASSWORD_MISTAKES,
@@ -21,6 +20,7 @@ import {
   TOKEN_MISTAKES,
 } from '../features/enrollment/requests.ts';
 import { TOKEN_RULES } from '../features/enrollment/tokens.ts';
+import { TIMINGS, WITHDRAWALS } from '../features/enrollment/withdrawals.ts';
 import { FEATURES } from '../features.ts';
 import {
   COUNT,
@@ -69,7 +69,7 @@ const MISTAKE: OperationMember = {
   ]),
   default: 'none',
 };
-const PROFILE: OperationMember = { notation: oneOf([...CHOICES, KEYED]), default: 'none' };
+const PROFILE: OperationMember = { notation: oneOf([...CHOICES, KEYED, TRIAL]), default: 'none' };
 const RENEWAL_REQUEST: OperationMember = {
   notation: oneOf(['none', ...RENEWAL_REQUEST_NAMES]),
   default: 'none',
@@ -85,9 +85,12 @@ const DEVICE_KEY: Operation = {
 };
 const EST_REQUEST: Operation = {
   device: PICK,
-  label: noneOr(LABELS),
+  label: noneOr([...LABELS, TRIAL]),
+  keepsKey: OFF,
   withdraws: noneOr(WITHDRAWALS),
   of: OF,
+  timing: { notation: oneOf(TIMINGS), default: 'during' },
+  reason: { notation: REASON, isOptional: true },
 };
 
 /** Actor → operation → members of `with`. */

@@ -1,6 +1,6 @@
 // The profiles that simulated nodes offer. A reload changes their terms on one node at a time, so
 // an earlier order can be issued by a node whose profile now differs.
-// Invariant: profile names are the same on all nodes at all times.
+// Invariant: profile names are the same on all nodes, except for `TRIAL`.
 
 import type { Policy } from '../../../core/features/acme/policy.ts';
 import { MANUAL } from '../../../core/features/acme/records/records.ts';
@@ -21,6 +21,8 @@ export const KEY_TYPES: readonly string[] = ['ec:P-256', 'ed25519'];
 /** The profiles for identities, which only operators and tokens may choose. */
 export const PEOPLE = 'people';
 export const WORKLOADS = 'workloads';
+/** The profile that scripts add and remove, on one node at a time. */
+export const TRIAL = 'trial';
 export const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 

@@ -18,15 +18,19 @@ export function createdSecret(kid: string): Uint8Array {
   return new Uint8Array(32).fill(100 + kid.length + kid.charCodeAt(5));
 }
 
+export const HOURLY_LIMITS = {
+  ordersPerHour: 20,
+  nameOrdersPerHour: 6,
+  clientOrdersPerHour: 25,
+  clientAccountsPerHour: 5,
+} as const;
+
 const NOTHING: Rules = { excluded: {} };
 
 export function withRules(policy: Policy): Policy {
   const rules: OrderRules = {
     excluded: closed(1),
-    ordersPerHour: 20,
-    nameOrdersPerHour: 6,
-    clientOrdersPerHour: 25,
-    clientAccountsPerHour: 5,
+    ...HOURLY_LIMITS,
     bindings: new Map([
       ['kid-shared', { permitted: { dns: ['example'], ip: [] }, excluded: {}, ordersPerHour: 8 }],
       ['kid-1', NOTHING],

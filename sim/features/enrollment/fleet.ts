@@ -33,8 +33,11 @@ export interface Device {
   /** The profile for which a workload gets its tokens. */
   readonly tokenProfile: string | undefined;
   readonly tasks: Task[];
-  keyPairs: number;
+  requests: number;
+  /** The number of the request for which it generated its latest key pair. */
+  keyPair: number;
   certificate?: Issued;
+  predecessor?: Issued | undefined;
 }
 
 interface Fleet {
@@ -109,8 +112,10 @@ export function send(
       return;
     }
     if (status === 401 || status === 403) world.mark(`${senderOf(command)} was refused`, node);
-    if (status === 429 && command.credential.type === 'password')
+    const isLimited = body?.['problem'] === 'rateLimited';
+    if (status === 429 && !isLimited && command.credential.type === 'password')
       world.mark('a device was throttled', node);
+    if (isLimited) world.mark(`${senderOf(command)} reached a rate limit`, node);
     done(
       status === 200 ? issuedBy(world, node, `${body?.['serial']}`, `${body?.['der']}`) : undefined,
     );

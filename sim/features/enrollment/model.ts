@@ -4,24 +4,26 @@
 // descent from the responses of the run, never from the records that the core has written about them.
 
 import { CERTIFICATE, EAB } from '../../../core/features/acme/records/kinds.ts';
-import type { CertificateSpec } from '../../../core/features/acme/records/records.ts';
+import { type CertificateSpec, MANUAL } from '../../../core/features/acme/records/records.ts';
 import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import type { Invariant } from '../../check/invariants.ts';
 import { readField } from '../../check/read-field.ts';
 import { accountStatusOf } from '../acme/model/model.ts';
 import { grantCovers, nameKeys } from '../acme/model/names.ts';
-import { PEOPLE, WORKLOADS } from '../acme/profiles.ts';
+import { isAllowed } from '../acme/model/rules.ts';
+import { PEOPLE } from '../acme/profiles.ts';
 import type { Scene } from '../outcome.ts';
 import { type DeviceKey, keyWithId } from './keys.ts';
 import { type Enroll, hostsIn, isRightPassword } from './requests.ts';
-import { AUDIENCE, ISSUER, OWNER } from './tokens.ts';
+import { ISSUER } from './tokens.ts';
 
 export const WITHIN_GRANTS = 'a device gets only granted names, and a renewal changes nothing';
 export const WITHDRAWN = 'no node signs for a device whose credential it knows to be withdrawn';
 export const SINGLE_USE = 'a single-use key has at most one valid account';
 export const ADMITTED = 'a workload gets exactly the names of a token that its rule admits';
 export const DEACTIVATED = 'no node signs for a subject that it knows to be deactivated';
+export const OBEYS_POLICY = 'an enrollment obeys the policy of the node that signs it';
 const NEVER_RENEWS = "a token's certificate never renews";
 const TOLERANCE_SECS = 60;
 
@@ -58,7 +60,7 @@ export interface Denial {
   readonly kind: 'invalid' | 'forbidden' | 'absent';
 }
 
-export type View = Pick<Scene, 'world' | 'before' | 'nowMs'>;
+export type View = Pick<Scene, 'world' | 'before' | 'nowMs' | 'policy'>;
 
 /** Undefined for a certificate that descends from no enrollment. */
 export function applicantOf(command: Enroll, { certificates }: Enrolled): Applicant | undefined {
@@ -95,6 +97,7 @@ export function denialsOf(command: Enroll, view: View, enrolled: Enrolled): read
     ...(credential.type === 'token' ? tokenDenials(command, credential.claims, names, view) : []),
     ...(renewed ? certificateDenials(command, renewed, view) : []),
     ...(key ? keyDenials(command, key, account, view) : []),
+    ...policyDenials(applicant, view),
   ];
   if (holder !== undefined && accountStatusOf({ get: view.before }, holder) !== 'valid')
     denials.push(denial(`its account ${account} is not valid`, key ? WITHDRAWN : DEACTIVATED));
@@ -106,12 +109,16 @@ export function denialsOf(command: Enroll, view: View, enrolled: Enrolled): read
 /** The CA and the profile that a request must get; undefined if the policy does not offer them. */
 export function issuerOf(
   { label }: Enroll,
-  { key, renewed }: Applicant,
-  { profiles, cas }: Scene['policy'],
+  applicant: Applicant,
+  policy: Scene['policy'],
 ): { readonly ca: string; readonly profile: string | undefined } | undefined {
-  const old = renewed?.spec;
+  const { profiles, cas } = policy;
+  const old = applicant.renewed?.spec;
   const isProfile = label !== undefined && profiles?.has(label) === true;
-  const profile = old ? old.profile : (key?.profile ?? (isProfile ? label : undefined));
+  const profile = old
+    ? old.profile
+    : (imposedOn(applicant, policy) ?? (isProfile ? label : undefined));
+  if (!mayHaveProfile(applicant, profile, policy)) return undefined;
   const offered = profiles?.get(profile ?? '');
   const ca = configuredCa(offered?.terms ?? old ?? { ca: label ?? 'default' });
   const isAsLabelled = label === undefined || label === (isProfile ? profile : ca);
@@ -119,6 +126,20 @@ export function issuerOf(
   const isKept = old === undefined || ca === configuredCa(old);
   const isOpen = (offered?.allowedBindings.length ?? 0) === 0;
   return isAsLabelled && isUsable && isKept && isOpen ? { ca, profile } : undefined;
+}
+
+/** Whether the policy offers this profile, and imposes no other. */
+export function mayHaveProfile(
+  applicant: Applicant,
+  profile: string | undefined,
+  policy: Scene['policy'],
+): boolean {
+  const isOffered = profile === undefined || policy.profiles?.has(profile) === true;
+  return isOffered && (imposedOn(applicant, policy) ?? profile) === profile;
+}
+
+function imposedOn({ key }: Applicant, { rules }: Scene['policy']): string | undefined {
+  return key && (rules?.bindings.get(key.kid)?.profile ?? key.profile);
 }
 
 /** A CA's later keys, and its profiles, have its ID as their prefix. */
@@ -130,14 +151,16 @@ function* tokenDenials(
   { label, identifiers }: Enroll,
   { iss, aud, exp, nbf = 0, owner, job, repository }: JsonObject,
   names: readonly string[],
-  { nowMs }: View,
+  { nowMs, policy }: View,
 ): Generator<Denial> {
+  const rule = policy.tokens?.get(label ?? '');
   const invalid = (reason: string) => denial(reason, ADMITTED, 'invalid');
-  if (label !== WORKLOADS && label !== PEOPLE) yield invalid(`${label} accepts no tokens`);
-  if (iss !== ISSUER || ![aud].flat().includes(AUDIENCE)) yield invalid('its token is foreign');
+  if (rule === undefined) yield invalid(`${label} accepts no tokens`);
+  if (iss !== rule?.issuer || ![aud].flat().includes(rule?.audience))
+    yield invalid('its token is foreign');
   if (Number(exp) + TOLERANCE_SECS <= nowMs / 1000) yield invalid('its token has expired');
   if (Number(nbf) - TOLERANCE_SECS > nowMs / 1000) yield invalid('its token is not valid yet');
-  if (owner !== OWNER) yield denial(`its owner is ${owner}`, ADMITTED);
+  if (owner !== rule?.claims.get('owner')) yield denial(`its owner is ${owner}`, ADMITTED);
   const form = label === PEOPLE ? /^[\w.-]+$/ : /^[a-z0-9-]+$/;
   const leavesPrefix = label !== PEOPLE && String(repository).split('/').includes('..');
   if (typeof job !== 'string' || !form.test(job) || leavesPrefix)
@@ -180,6 +203,18 @@ function* keyDenials(
   // A journal brings back the use of a key, but not its secret.
   const needed = command.credential.type === 'password' ? 'secret' : 'status';
   if (key?.fields[needed] === undefined) yield absent('EAB key');
+}
+
+/** An operator vouches for a device's names, so the name policy for operators applies too. */
+function* policyDenials({ names, key }: Applicant, { policy: { rules } }: View): Generator<Denial> {
+  const lists = key
+    ? [[rules?.bindings.get(key.kid), rules], [rules?.accounts.get(MANUAL)]]
+    : [[rules]];
+  const hosts = names.filter((name) => name.startsWith('dns:')).map((name) => name.slice(4));
+  for (const value of hosts) {
+    if (!lists.every((all) => isAllowed(all, { type: 'dns', value })))
+      yield denial(`the name policy denies ${value}`, OBEYS_POLICY);
+  }
 }
 
 export function denial(

@@ -7,10 +7,8 @@ import { CERTIFICATE } from '../../../core/features/acme/records/kinds.ts';
 import { assert } from '../../../core/lib/assert.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import { readField } from '../../check/read-field.ts';
-import { MS } from '../../lib/clock.ts';
 import type { OperatorDecision } from '../../plan/plan.ts';
 import type { World } from '../../world/world.ts';
-import { act } from '../acme/operations.ts';
 import type { Operator, OperatorActions } from '../operator.ts';
 import { impersonate, register } from './acme-requests.ts';
 import { type Device, enqueue, fleetOf, type Issued, send, senderOf, withKey } from './fleet.ts';
@@ -22,16 +20,13 @@ import {
   requestOf,
   TOKEN_MISTAKES,
 } from './requests.ts';
-
-export const WITHDRAWALS = ['key', 'certificate', 'account'] as const;
+import { withWithdrawal } from './withdrawals.ts';
 
 type Action = Pick<OperatorDecision, 'node' | 'with'>;
 
 const LAST_RENEWALS = 3;
 /** More than the throttle allows. */
 const GUESSES = 12;
-/** Most CAA lookups take longer, so the withdrawal arrives between the two checks of a request. */
-const WITHDRAWAL_DELAY_US = 200 * MS;
 
 export const DEVICE_OPERATIONS: NonNullable<OperatorActions['operations']> = {
   'create-device-key': (operator, { node, with: what }) => {
@@ -72,7 +67,8 @@ function enroll(operator: Operator, action: Action): void {
     key: keyIn(what),
     tokenProfile,
     tasks: [],
-    keyPairs: 0,
+    requests: 0,
+    keyPair: 0,
   };
   devices.set(index, device);
   const planned = choiceIn(what, 'mistake');
@@ -113,14 +109,17 @@ function request(
   const mistakes: string[] = Array(planned === 'many wrong passwords' ? GUESSES : 1).fill(planned);
   const attempt = (): void => {
     const mistake = mistakes.shift() ?? 'none';
-    if (mistake === 'none') withdrawSoon(operator, device, what);
-    const label = choiceIn(what, 'label');
-    const command = requestOf(world, device, credentialFor(mistake), label, mistake);
+    withWithdrawal(operator, device, mistake === 'none' ? what : {}, () => sendWith(mistake));
+  };
+  const sendWith = (mistake: string): void => {
+    const choices = { label: choiceIn(what, 'label'), keepsKey: what['keepsKey'] === true };
+    const command = requestOf(world, device, credentialFor(mistake), choices, mistake);
     send(operator, node, command, (issued) => {
       if (issued !== undefined) {
         if (command.credential.type === 'certificate')
           markRenewal(world, device.certificate!, issued);
         else world.mark(`${senderOf(command)} enrolled`, issued.node);
+        device.predecessor = device.certificate;
         device.certificate = issued;
       }
       if (mistake === 'none' || world.phase !== 'safety') finish();
@@ -141,22 +140,6 @@ function withCertificate(
   enqueue(device.tasks, (finish) => {
     if (device.certificate === undefined) finish();
     else task(device, device.certificate, finish);
-  });
-}
-
-function withdrawSoon(operator: Operator, device: Device, what: JsonObject): void {
-  const withdraws = choiceIn(what, 'withdraws');
-  if (withdraws === undefined) return;
-  const { world } = operator;
-  const { serial, account } = device.certificate ?? {};
-  // keyCompromise and superseded.
-  const reason = device.index % 2 === 0 ? 1 : 4;
-  world.schedule(world.nowUs + WITHDRAWAL_DELAY_US, () => {
-    const at = Number(what['of'] ?? 0);
-    if (withdraws === 'key') act(operator, at, { kind: 'revoke-eab', kid: device.key.kid });
-    if (withdraws === 'certificate' && serial)
-      act(operator, at, { kind: 'revoke', serial, reason });
-    if (withdraws === 'account' && account) act(operator, at, { kind: 'deactivate', account });
   });
 }
 

@@ -9,7 +9,6 @@ import type { OperatorDecision, Planner } from '../../plan/plan.ts';
 import { PEOPLE, WORKLOADS } from '../acme/profiles.ts';
 import { planActs } from '../operators/plan.ts';
 import type { KeyKind } from './keys.ts';
-import { WITHDRAWALS } from './operations.ts';
 import { LABELS, PASSWORD_MISTAKES, RENEWAL_MISTAKES, TOKEN_MISTAKES } from './requests.ts';
 
 const GAP = stream('device.gap');
@@ -19,6 +18,8 @@ const KINDS: readonly KeyKind[] = ['single', 'single', 'shared', 'shared', 'prof
 const SITE_SIZE = 6;
 const STEPS = 4;
 const MAX_PAUSE_US = 10 * SECOND;
+
+const WITHDRAWALS = ['key', 'certificate', 'account'] as const;
 
 /** How the requests with each credential vary. `ppm` is the chance of each withdrawal. */
 const VARIATIONS = {

@@ -30,30 +30,37 @@ export const RENEWAL_MISTAKES = [
   'a certificate without an enrollment',
 ] as const;
 
+/** Devices whose numbers differ by a multiple of this share an address. */
+export const ADDRESSES = 256;
+
 /** The shortest start of a secret that is a password. */
 const PASSWORD_CHARACTERS = 24;
 
-/** Each request has a new key pair. Every third device has its serial number as its common name. */
+/** A request has a new key pair, unless it `keepsKey`. Every third device has its serial number as its common name. */
 export function requestOf(
   { crypto }: WorldView,
   device: Device,
   credential: Credential,
-  label: string | undefined,
+  { label, keepsKey }: { readonly label: string | undefined; readonly keepsKey: boolean },
   mistake: string,
 ): Enroll {
-  const pair = crypto.newKey(`device-${device.index}-key-${device.keyPairs++}`);
+  const number = device.requests++;
+  if (!keepsKey) device.keyPair = number;
+  const pair = crypto.newKey(`device-${device.index}-key-${device.keyPair}`);
   const { spkiHash, thumbprint, keyType } = pair;
   const identifiers = namesOf(device, credential, mistake);
   const serial = `sn${device.index}`;
   const hasSerial = device.tokenProfile === undefined && device.index % 3 === 2;
+  // Only the key of a CSR is used, so a name can make it unique.
+  const marker = keepsKey ? [{ type: 'dns', value: `request-${number}.example` } as const] : [];
   return {
     kind: 'enroll',
-    csr: crypto.encodeCsr(identifiers, pair),
+    csr: crypto.encodeCsr([...identifiers, ...marker], pair),
     key: { spkiHash, thumbprint, keyType },
     identifiers: hasSerial ? [{ type: 'dns', value: serial }, ...identifiers] : identifiers,
     ...(hasSerial && { commonName: serial, commonNames: [serial] }),
     label: label ?? device.tokenProfile,
-    client: `203.0.113.${device.index % 256}`,
+    client: `203.0.113.${device.index % ADDRESSES}`,
     credential,
   };
 }

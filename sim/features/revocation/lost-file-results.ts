@@ -1,6 +1,7 @@
 // The reference model for the commands that lost-files.ts sends.
 
 import { canonical, sameJson } from '../../../core/crdt/canonical.ts';
+import { certificateSpec } from '../../../core/features/acme/records/records.ts';
 import { INDEX_LINE } from '../../../core/features/revocation/index-lines.ts';
 import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { SERIAL_DIGITS } from '../../../core/lib/serial.ts';
@@ -18,7 +19,8 @@ export const LOST_FILE_MODELS: CommandModels = {
     const { before, after, policy, nowMs } = scene;
     if (mayBeGated(scene, 'certificate-import')) return undefined;
     if (serial.length === SERIAL_DIGITS) return refused('conflict', 'start of|shortened');
-    if (issued(before, serial))
+    const stored = issued(before, serial);
+    if (stored && certificateSpec(stored).ca.split(/[.:]/)[0] === ca)
       return REVOCATION_MODELS.revoke!({ kind: 'revoke', serial, reason }, scene);
     const keys = [...policy.cas, ...(policy.issuers ?? []).filter((key) => !key.isWithdrawn)];
     const issuers = [...new Set(keys.map(({ id }) => id))].filter((id) => id.split('.')[0] === ca);

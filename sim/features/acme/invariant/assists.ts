@@ -3,6 +3,7 @@
 // while the last attempt has no result. If it answers a client while it cannot call the holder, it is
 // in such a pause, or makes an attempt as soon as its disk allows. Reachability is judged from the
 // node's inputs, and not from its own view of the link.
+// An order that the gate denies during an assist must be left to the holder.
 // Misses: a STAR renewal that gets no assist; a holder whose last response had to wait for a read; an
 // assist that is logged, but does not reach the signer although the gate allows it.
 
@@ -13,18 +14,23 @@ import { leaseOf } from '../../../../core/lease/leases.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import type { Checker, Finding, Observed } from '../../../check/checker.ts';
 import { recordFinding } from '../../../check/explanation.ts';
+import type { MarkName } from '../../../check/marks.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import { isDisplaced } from '../../../invariant/history.ts';
 import { asSeenBy, hasBehaviour } from '../../../world/release.ts';
 import type { Effect, Input } from '../../../world/types.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
 import { metadataOf, type RequestMetadata } from '../client/exchange-metadata.ts';
+import { isClosedNow } from '../model/rules.ts';
 import { workOf } from './leases.ts';
 import { isValidating, type ProcessView, perView } from './watched-work.ts';
 
 const ALONE = 'a reachable lease holder works alone';
 const PACED = 'a node assists only for a waiting client, and with a pause';
 const HELPED = 'a client does not wait for an unreachable lease holder';
+
+const FAILURE = 'only the lease holder stores a failure';
+const DENIED = "an assisting node's policy denied the order";
 
 const PAUSE_MS = 2000;
 const TIMEOUT_MS = 10_000;
@@ -42,6 +48,7 @@ class Process {
   readonly #node: NodeView;
   readonly #world: WorldView;
   readonly #view: ProcessView;
+  readonly #marks: Map<MarkName, number>;
   /** The requests that may still cause an assist. Its task can outlast them while it reads. */
   readonly #requests = new Map<number, RequestMetadata>();
   readonly #ended = new Set<number>();
@@ -53,7 +60,13 @@ class Process {
   /** How many effects of the current step have been judged. Later writes do not count yet. */
   #effectCount = 0;
 
-  constructor(view: ProcessView, start: Observed<'start'>, world: WorldView) {
+  constructor(
+    view: ProcessView,
+    start: Observed<'start'>,
+    world: WorldView,
+    marks: Map<MarkName, number>,
+  ) {
+    this.#marks = marks;
     this.#index = start.node;
     this.#node = world.nodes[start.node]!;
     this.#world = world;
@@ -69,7 +82,7 @@ class Process {
     let finding: Finding | undefined;
     for (const effect of effects) {
       if (effect.kind === 'respond') this.#noteResponse(effect.request, effect.response, step);
-      else finding ??= this.#judgeWork(effect, now.monoMs);
+      else finding ??= this.#judgeWork(effect, now.monoMs) ?? this.#judgeDenial(effect);
       this.#effectCount++;
     }
     for (const [text, key] of this.#due) if (!this.#needsAssist(key, step)) this.#due.delete(text);
@@ -140,10 +153,33 @@ class Process {
     return isValidating(authorization) && !!this.#held(account);
   }
 
+  #isRuledOut(id: string): boolean {
+    const { policy } = this.#node;
+    const get = (kind: string, other: string) => this.#held({ kind, id: other });
+    const order = get('order', id)!;
+    const { profile } = orderSpec(order);
+    return isClosedNow({ policy, get }, order) || (!!profile && !policy.profiles?.has(profile));
+  }
+
+  /** The holder's policy may allow what this node's gate denies. leases.ts judges failed attempts. */
+  #judgeDenial(effect: Effect): Finding | undefined {
+    if (effect.kind !== 'log' || !/^issuance-(?:denied|failed)$/.test(effect.event ?? '')) return;
+    const key = { kind: 'order', id: String(effect.fields?.['order']) };
+    const record = this.#held(key);
+    const holder = record && leaseOf(asSeenBy(this.#node.release, record))?.node;
+    if (holder === undefined || holder === this.#node.id) return undefined;
+    if (this.#node.node?.context.gossip === undefined) return undefined;
+    const what = `fails the order ${key.id} under the lease of ${holder}`;
+    return recordFinding(this.#world, FAILURE, this.#index, key, what);
+  }
+
   #judgeWork(effect: Effect, monoMs: number): Finding | undefined {
     // The gate can end an assist before it reaches the signer. Only the log shows that one.
-    if (effect.kind === 'log' && /^order\//.test(assistedRecord(effect) ?? ''))
+    if (effect.kind === 'log' && /^order\//.test(assistedRecord(effect) ?? '')) {
       this.#noteAssist(assistedRecord(effect)!, monoMs);
+      if (this.#isRuledOut(assistedRecord(effect)!.slice('order/'.length)))
+        this.#marks.set(DENIED, (this.#marks.get(DENIED) ?? 0) + 1);
+    }
     const key = workOf(effect);
     const record = key && this.#held(key);
     const holder = record && leaseOf(asSeenBy(this.#node.release, record))?.node;
@@ -185,11 +221,12 @@ class Process {
 }
 
 export function assists(): Checker {
+  const marks = new Map<MarkName, number>();
   const hooks = perView(
-    (view, start, world) => new Process(view, start, world),
+    (view, start, world) => new Process(view, start, world, marks),
     (running, step, world) => (world.options.nodes > 1 ? running.judge(step) : undefined),
   );
-  return { name: 'assists', assumesHonestPeers: true, ...hooks };
+  return { name: 'assists', assumesHonestPeers: true, ...hooks, marks: () => marks };
 }
 
 function assistedRecord({ fields }: Extract<Effect, { kind: 'log' }>): string | undefined {

@@ -4,7 +4,7 @@
 // Detects: orders and signatures for forbidden names; one order, account or email too many; rate
 // limit errors below the limit; an order that queues although it is over a limit. Misses: usage on
 // nodes that have not synced yet, or from before the process started; the limits of orders that
-// replace a certificate, and of devices that renew, which may be exempt.
+// replace a certificate, which may be exempt. The checker `enrollments` judges devices that renew.
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import type { StoredRecord } from '../../../../core/crdt/record.ts';

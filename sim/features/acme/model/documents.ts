@@ -240,8 +240,7 @@ function starCertificate({ id, web, response, after, policy, nowMs }: Exchange) 
 }
 
 /** RFC 9773 §4.2: the window opens at two thirds of the lifetime, or has passed if renewal is due. */
-function renewalInformation({ id, after, policy, nowMs }: Exchange): Document {
-  const record = after('certificate', serialOfRenewal(id)!)!;
+export function renewalWindow(record: StoredRecord, policy: Exchange['policy'], nowMs: number) {
   const { ca, notBeforeMs, notAfterMs } = certificateSpec(record);
   const lifetimeMs = notAfterMs - notBeforeMs;
   const issuedMs = issuedMsOf(record);
@@ -249,14 +248,19 @@ function renewalInformation({ id, after, policy, nowMs }: Exchange): Document {
   const isUntrusted = periods.some(({ fromMs, untilMs = Infinity, expiresMs = 0 }) => {
     return fromMs <= issuedMs && issuedMs < untilMs && expiresMs <= nowMs && nowMs < notAfterMs;
   });
-  const recall = recallOf(record);
-  const isDue = CERTIFICATE.read(record, 'status') === 'revoked' || recall || isUntrusted;
+  const isDue = CERTIFICATE.read(record, 'status') === 'revoked' || recallOf(record) || isUntrusted;
   const startMs = isDue ? nowMs - DAY_MS : notAfterMs - Math.floor(lifetimeMs / 3);
   const endMs = startMs + (isDue ? DAY_MS / 2 : Math.max(1000, Math.floor(lifetimeMs / 45)));
+  return { startMs, endMs, lifetimeMs };
+}
+
+function renewalInformation({ id, after, policy, nowMs }: Exchange): Document {
+  const record = after('certificate', serialOfRenewal(id)!)!;
+  const { startMs, endMs, lifetimeMs } = renewalWindow(record, policy, nowMs);
   const retryAfterSecs = Math.min(policy.renewalRetryAfterSecs, Math.ceil(lifetimeMs / 90_000));
   const body = {
     suggestedWindow: { start: formatTime(startMs), end: formatTime(endMs) },
-    explanationURL: recall?.explanationUrl ?? policy.renewalExplanationUrl,
+    explanationURL: recallOf(record)?.explanationUrl ?? policy.renewalExplanationUrl,
   };
   return { body, headers: { 'Retry-After': String(retryAfterSecs) } };
 }

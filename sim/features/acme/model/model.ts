@@ -311,7 +311,15 @@ function finalization(
   const badCsr = isCertifiable(inner, order, model) && !isStolen ? [] : ['400 badCSR'];
   // The current policy applies, not the one at order time.
   const closed = isClosedNow(model, order) ? ['403 rejectedIdentifier'] : [];
-  return [...badCsr, ...closed, ...(hasLostGrant(model, order) ? ['403 unauthorized'] : [])];
+  const { profile } = orderSpec(order);
+  const isOffered = profile === undefined || model.policy.profiles?.has(profile);
+  const removed = isOffered ? [] : ['400 invalidProfile'];
+  return [
+    ...badCsr,
+    ...closed,
+    ...removed,
+    ...(hasLostGrant(model, order) ? ['403 unauthorized'] : []),
+  ];
 }
 
 /** dns-persist-01 §4.1: a STAR order must not outlast the DNS records that validated it. */

@@ -48,13 +48,20 @@ export function isTooMuchMail({ policy }: ModelStore, names: readonly Identifier
 export function mayOrder(
   model: Pick<ModelStore, 'policy' | 'get'>,
   account: string,
-  { type, value }: Identifier,
+  name: Identifier,
 ): boolean {
   const { rules } = model.policy;
   const holder = model.get('account', account);
   if (rules === undefined || holder === undefined) return true;
   const kid = String(registerMember(holder, 'eab', 'kid'));
-  const all = [rules.accounts.get(account), rules.bindings.get(kid), rules];
+  return isAllowed([rules.accounts.get(account), rules.bindings.get(kid), rules], name);
+}
+
+/** `all` begins with the most specific rules. */
+export function isAllowed(
+  all: readonly (Rules | undefined)[],
+  { type, value }: Identifier,
+): boolean {
   const isIn = (names: Rules['excluded'] | undefined): boolean | undefined => {
     if (type === 'email') return names?.dns?.some((base) => isWithin(value.split('@')[1]!, base));
     return names?.[type as 'dns' | 'ip']?.some((base) => isWithin(value, base));

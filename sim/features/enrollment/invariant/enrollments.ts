@@ -1,7 +1,7 @@
 // Checks every request of a device or a workload against the reference model (../model.ts): when the
 // node asks its signer, when it stores the certificate, and when it refuses (refusals.ts).
 // Other checkers cover the rest: the second disk (history, durability), the survival of audit lines
-// (kept-audit-lines), 503s (reasons-for-503), exceeded rate limits (rules) and CAA (manual-issuance).
+// (kept-audit-lines), 503s (reasons-for-503), the limit on new accounts (rules) and CAA (manual-issuance).
 
 import { registerMember } from '../../../../core/crdt/fields.ts';
 import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
@@ -18,7 +18,9 @@ import { bodyOf } from '../../../check/response-body.ts';
 import { type Syncs, syncsOf } from '../../../check/syncs.ts';
 import { type Held, perWrite, type Reply, type WriteJudge } from '../../../check/writes.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
-import { isCounted, keysFor, Usage } from '../../acme/invariant/usage.ts';
+import { unansweredLink } from '../../acme/invariant/history.ts';
+import { isCounted, keysFor, keysOf, Usage } from '../../acme/invariant/usage.ts';
+import { renewalWindow } from '../../acme/model/documents.ts';
 import { nameKeys } from '../../acme/model/names.ts';
 import { linesIn } from '../../audit/lines.ts';
 import { isUnknownCommand } from '../../results.ts';
@@ -34,6 +36,8 @@ import {
   denialsOf,
   type Enrolled,
   issuerOf,
+  mayHaveProfile,
+  OBEYS_POLICY,
   WITHDRAWN,
   WITHIN_GRANTS,
 } from '../model.ts';
@@ -42,6 +46,7 @@ import { Guesses, type Open, wrongRefusal } from './refusals.ts';
 const TOGETHER = "a device's certificate commits with its account and its audit lines";
 const SERVED = 'a device is refused only for a reason';
 const ONE_ACCOUNT = 'each device and each subject has one account of its own';
+const SYNCED = 'a node syncs with its reachable peers before it accepts a credential';
 
 type Wrong = readonly [Invariant, string] | undefined;
 
@@ -65,21 +70,48 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
   const usage = new Usage();
   let { policy } = node;
   let nowMs = 0;
+  let monoMs = 0;
+  /** By serial number, the limit that had been reached when a certificate of this step was stored. */
+  const exceeded = new Map<string, string>();
   /** The latest commit of this step. */
   let commit: EffectOf<'persist'> | undefined;
   const mark = (name: MarkName) => run.marks.set(name, (run.marks.get(name) ?? 0) + 1);
   const found = (wrong: Wrong) => wrong && nodeFinding(world, wrong[0], node.index, wrong[1]);
-  const denialsIn = (held: Held, { command }: Open) =>
-    denialsOf(command, { world, nowMs, before: (kind, id) => held({ kind, id }) }, run);
+  const denialsIn = (held: Held, { command }: Pick<Open, 'command'>) =>
+    denialsOf(command, { world, nowMs, policy, before: (kind, id) => held({ kind, id }) }, run);
 
   const wrongSuccess = (open: Open, reply: Reply): Wrong => {
     if (syncs.links.some(({ isDown }) => isDown))
       mark(`${senderOf(open.command)} was served while a peer was unreachable`);
     const denied = wrongDespite(denialsIn(reply.before, open), 'issues a certificate');
-    return denied ?? wrongCertificate(open, reply, commit, run);
+    return denied ?? wrongCertificate(open, reply, commit, run) ?? wrongExcess(open, reply);
   };
 
-  const mayBeOverLimit = ({ command }: Open, held: Held, now: Now): boolean => {
+  /** A peer may have withdrawn the credential. The node waits for each one until it times out. */
+  const wrongHaste = ({ arrived, arrivedMonoMs }: Open): Wrong => {
+    if (monoMs - arrivedMonoMs >= world.options.barrierMs) return undefined;
+    const link = unansweredLink(syncs, arrived, false, world);
+    return link && [SYNCED, `asks the signer before ${link.peer} has answered a new sync request`];
+  };
+
+  const isDueRenewal = ({ command }: Open, held: Held): boolean => {
+    const id = applicantOf(command, run)?.renewed?.serial ?? '';
+    const record = held({ kind: 'certificate', id });
+    return record !== undefined && renewalWindow(record, policy, nowMs).startMs <= nowMs;
+  };
+
+  const wrongExcess = (open: Open, { response, before }: Reply): Wrong => {
+    const reached = exceeded.get(String(bodyOf(response)['serial']));
+    if (reached === undefined) return undefined;
+    if (!isDueRenewal(open, before))
+      return [OBEYS_POLICY, `issues a certificate, although ${reached}`];
+    mark('a due renewal exceeded a rate limit');
+    return undefined;
+  };
+
+  const mayBeOverLimit = (open: Open, held: Held, now: Now): boolean => {
+    if (isDueRenewal(open, held)) return false;
+    const { command } = open;
     const { id, names } = subjectsOf(command, run);
     const queued = [...requests.values()].flatMap((other) => {
       const { id: account, names: values } = subjectsOf(other.command, run);
@@ -98,13 +130,18 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
     for (const { invariant } of open.signer === 'signed' ? denials : []) {
       if (invariant === WITHDRAWN) mark("a device's credential was withdrawn during signing");
       if (invariant === DEACTIVATED) mark('a subject was deactivated during signing');
+      if (open.policies.length > 1 && (invariant === OBEYS_POLICY || invariant === ADMITTED))
+        mark('a reload shut out a request during signing');
     }
+    if (!open.wasWithdrawn && open.signer === undefined && denials.some(isWithdrawal))
+      mark('a withdrawal reached a node after the request that it refuses');
     const stray = commit?.records.find((record) => {
       const spec = record.kind === 'certificate' && readField(CERTIFICATE, record, 'made');
       return spec && spec.spkiHash === open.command.key.spkiHash && !run.certificates.has(spec.der);
     });
     if (stray) return [TOGETHER, `refuses, but stores the certificate ${stray.id}`];
-    const hasIssuer = issuersOf(open, applicantOf(open.command, run)).every(Boolean);
+    const issuers = issuersOf(open, applicantOf(open.command, run));
+    const hasIssuer = issuers.every((each) => each && each.profile === issuers[0]?.profile);
     const reasons = hasIssuer ? denials : [...denials, denial('no issuer is offered')];
     const wrong =
       guesses.count(open.command, response, now.monoMs) ??
@@ -113,16 +150,19 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
   };
 
   return {
-    step: (step) => {
+    step: (step, held) => {
       const { input } = step;
       syncs.see(step);
-      nowMs = step.now.wallMs;
+      ({ wallMs: nowMs, monoMs } = step.now);
+      exceeded.clear();
       commit = undefined;
       if (input.kind === 'configure') policy = input.policy;
       if (input.kind === 'command' && input.command.kind === 'enroll') {
         const { command, request } = input;
         if (isUnknownCommand(node, command)) return;
-        requests.set(request, { command, arrived: syncs.now, policies: [policy] });
+        const arrival = { arrived: syncs.now, arrivedMonoMs: monoMs };
+        const wasWithdrawn = denialsIn(held, { command }).some(isWithdrawal);
+        requests.set(request, { command, ...arrival, wasWithdrawn, policies: [policy] });
       }
       for (const open of requests.values()) {
         if (input.kind === 'configure') open.policies.push(policy);
@@ -132,8 +172,14 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
       }
     },
     write: ({ records }, held, { now }) => {
-      for (const record of policy.rules ? records : [])
-        if (isCounted(record, held)) usage.count(record, now);
+      for (const record of policy.rules ? records : []) {
+        if (!isCounted(record, held)) continue;
+        const id = readField(CERTIFICATE, record, 'made')?.account;
+        const reached =
+          id && usage.reachedLimit(policy, keysOf(record), held({ kind: 'account', id }), now);
+        if (reached) exceeded.set(record.id, reached);
+        usage.count(record, now);
+      }
       return undefined;
     },
     effect: (effect, held) => {
@@ -142,7 +188,7 @@ function judgeOf(node: NodeView, world: WorldView, syncs: Syncs, run: Run): Writ
       const open = [...requests.values()].find(({ command }) => command.csr === effect.request.csr);
       if (open === undefined) return undefined;
       world.judged();
-      return found(wrongDespite(denialsIn(held, open), 'asks the signer'));
+      return found(wrongDespite(denialsIn(held, open), 'asks the signer') ?? wrongHaste(open));
     },
     reply: (reply, { now }) => {
       const open = requests.get(reply.input.request);
@@ -160,6 +206,10 @@ function subjectsOf(command: Open['command'], enrolled: Enrolled) {
   const { identity = '', names = [] } = applicantOf(command, enrolled) ?? {};
   const values = names.map((name) => name.slice(name.indexOf(':') + 1));
   return { id: enrolled.accounts.get(identity) ?? '', names: values };
+}
+
+function isWithdrawal({ invariant }: Denial): boolean {
+  return invariant === WITHDRAWN || invariant === DEACTIVATED;
 }
 
 function wrongDespite([first]: readonly Denial[], action: string): Wrong {
@@ -195,6 +245,19 @@ function wrongCertificate(
     difference('key', spec.spkiHash, open.command.key.spkiHash) ??
     difference('workload', registerMember(record, 'made', 'workload'), workload);
   if (terms) return [key ? WITHIN_GRANTS : ADMITTED, `issues ${serial}: ${terms}`];
+  const policy = open.policies.at(-1)!;
+  if (!mayHaveProfile(applicant, spec.profile, policy))
+    return [OBEYS_POLICY, `issues ${serial}, although the policy rules out its profile`];
+  // Otherwise it would not count against the limits of its address.
+  const client = policy.rules?.clientOrdersPerHour === undefined ? undefined : open.command.client;
+  const account = reply.before({ kind: 'account', id: spec.account })
+    ? []
+    : commit.records.filter(({ id }) => id === spec.account);
+  const stray = [record, ...account].find(
+    (each) => registerMember(each, 'made', 'client') !== client,
+  );
+  if (stray)
+    return [OBEYS_POLICY, `stores the wrong client address in the ${stray.kind} ${stray.id}`];
   const missing = missingCompanion(record.id, spec, applicant, linesIn(commit), reply);
   return missing === undefined ? undefined : [TOGETHER, `stores ${serial} without ${missing}`];
 }

@@ -1,7 +1,6 @@
 // Judges the refusals of one process. A device does not retry after a 401 or a 403, so each needs a
 // reason that no reachable peer could take away. Wrong passwords must be throttled, but not early.
 // A rate limit must have been reached by this requester, its names or its address.
-// Misses: a rate limit that is applied to a renewal that is exempt.
 
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import { bodyOf } from '../../../check/response-body.ts';
@@ -19,6 +18,9 @@ export interface Open {
   readonly command: Enroll;
   /** The step in which it arrived. */
   readonly arrived: number;
+  readonly arrivedMonoMs: number;
+  /** The node already knew of a revocation or a deactivation then. */
+  readonly wasWithdrawn: boolean;
   /** The policies in force since then. */
   readonly policies: NodeView['policy'][];
   signer?: 'signed' | 'refused';
@@ -34,10 +36,12 @@ export function wrongRefusal(
   world: WorldView,
 ): string | undefined {
   const { status } = response;
-  const { error, problem } = bodyOf(response);
+  const { error, problem, retryAfter } = bodyOf(response);
   const refusal = `refuses a ${command.credential.type} with ${status} "${error}"`;
   const has = (kind: Denial['kind']): boolean => denials.some((each) => each.kind === kind);
   if (status === 503) return undefined;
+  if (problem === 'rateLimited' && (status !== 429 || !retryAfter))
+    return `${refusal}, without a time to retry`;
   if (problem === 'rateLimited') return mayBeOverLimit() ? undefined : `${refusal} below the limit`;
   const mayBeGuess = command.credential.type === 'password' && (has('invalid') || has('absent'));
   if (status === 429) return mayBeGuess ? undefined : refusal;
