@@ -50,10 +50,10 @@ export const planFailovers: Planner = (draws, options) => {
 /** A slow order, which the other nodes rule out once it exists, or while they are signing it. */
 function driftOf(cast: Cast): readonly Decision[] | undefined {
   const { draw, node, nodes, options, pick: site } = cast;
-  if (draw.chance(300_000)) return undefined;
+  if (draw.chance(150_000)) return undefined;
   const isDenied = options.rules === 1 && draw.chance(600_000);
   const restriction: Restriction = isDenied ? 'denied names' : 'a removed profile';
-  const isLate = draw.chance(300_000);
+  const isLate = draw.chance(400_000);
   const changes = nodes.slice(1).map((other) => reload(1, other, { restriction, site }));
   const identifiers = [{ type: 'dns', value: hostOf(site) }];
   return [

@@ -1,5 +1,6 @@
 // Mutants of enrollment. Each runs a short script, with no ACME clients.
 
+import { Rates } from '../../../core/features/acme/records/rates.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import { Transaction } from '../../../core/runtime/transaction.ts';
 import {
@@ -12,7 +13,8 @@ import {
   patch,
   reading,
 } from '../../check/mutant.ts';
-import { operate, partition } from '../../timing/script.ts';
+import { operate, partition, reload } from '../../timing/script.ts';
+import { LOW_LIMIT } from './restrictions.ts';
 import { claimsOf, OWNER } from './tokens.ts';
 
 const SHORT = { clients: 0, safetySecs: 12, gossipIntervalMs: 2000 } as const;
@@ -127,10 +129,38 @@ const SCRIPTED: readonly Omit<Mutant, 'seeds'>[] = [
       return { credential: { type: 'token', claims: claimsOf(0, 'none', 0) } };
     }),
   },
+  {
+    name: 'does not sync before it accepts a credential',
+    what: 'a node misses a revocation that a peer has not pushed yet',
+    violates: 'a node syncs with its reachable peers before it accepts a credential',
+    script: [
+      ENROLL,
+      operate(4, 1, 'reenroll', { withdraws: 'certificate', of: 0, timing: 'just before' }),
+    ],
+    patches: [
+      patch(Transaction, 'trySync', (real) => {
+        return function trySync(this: Transaction, before) {
+          if (before !== 'an enrollment') real.call(this, before);
+        };
+      }),
+    ],
+  },
+  {
+    name: 'does not count enrollments against the rate limits',
+    what: 'a device renews a certificate that is not due, as often as it likes',
+    violates: 'an enrollment obeys the policy of the node that signs it',
+    options: { rules: 1 },
+    script: [
+      reload(2, 0, { restriction: 'orders per name' }),
+      ENROLL,
+      ...Array.from({ length: LOW_LIMIT }, () => operate(4, 0, 'reenroll')),
+    ],
+    patches: [patch(Rates, 'note', () => () => {})],
+  },
 ];
 
 export const ENROLLMENT_MUTANTS: readonly Mutant[] = SCRIPTED.map((mutant) => {
-  return { ...mutant, seeds: 3, options: SHORT };
+  return { ...mutant, seeds: 3, options: { ...SHORT, ...mutant.options } };
 });
 
 /** A command keeps the first record of this kind that it has read. */

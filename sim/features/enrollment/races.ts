@@ -121,7 +121,7 @@ function restriction(cast: Cast): readonly Decision[] {
   ];
 }
 
-/** Two requests compete for the last certificate. A recalled certificate can renew beyond the limit. */
+/** Neighbors compete for the last place under a limit. A recalled certificate can renew beyond it. */
 function limit(cast: Cast): readonly Decision[] {
   const { draw, node, peer, pick: site } = cast;
   const [change, credential] = pickFrom(cast, LIMITED);
