@@ -30,8 +30,8 @@ const WITHDRAWN: Table<Withdrawal> = {
   predecessor: ['certificate'],
   recall: ['certificate'],
 };
-/** It needs the second CA of runs with `edgeCases`. */
-const BY_SERIAL: Table<Withdrawal> = { serial: ['certificate'] };
+/** Only runs with `edgeCases` have the second CA that it needs, so they choose it more often. */
+const BY_SERIAL: Table<Withdrawal> = { serial: Array(3).fill('certificate') };
 const RESTRICTED: Table<Restriction> = {
   'a removed profile': DEVICES,
   'removed token rules': ['token'],

@@ -25,7 +25,7 @@ interface Lookup {
 }
 
 export function ocsp(): Checker {
-  /** By serial number, the highest rank that any node has written. */
+  /** By serial number, or by CA and serial number, the highest rank that any node has written. */
   const written = new Map<string, number>();
   const lookups = new WeakMap<object, Lookup>();
   const hooks = perWrite((node, world) => {
@@ -43,21 +43,25 @@ export function ocsp(): Checker {
         const imported = hasFeature({ release }, 'certificate-import')
           ? disk.get('revoked-serial', serial)
           : undefined;
-        const stored = rank(imported ?? disk.get('certificate', serial));
+        const isListed = imported && revokingCas(imported).includes(configuredId(ca!));
+        const stored = rank(isListed ? imported : disk.get('certificate', serial));
         lookups.set(input, { ca: ca!, serial, stored });
       },
       write: ({ records }) => {
-        for (const record of records.filter(
-          ({ kind }) => kind === 'certificate' || kind === 'revoked-serial',
-        ))
-          written.set(record.id, Math.max(rank(record), written.get(record.id) ?? 0));
+        for (const record of records) {
+          const { kind, id } = record;
+          if (kind === 'certificate') written.set(id, Math.max(rank(record), written.get(id) ?? 0));
+          for (const ca of kind === 'revoked-serial' ? revokingCas(record) : [])
+            written.set(`${ca} ${id}`, rank(record));
+        }
       },
       reply: ({ input, response }) => {
         if (!lookups.has(input) || response.status === 503) return undefined;
         const { ca, serial, stored } = lookups.get(input)!;
         world.judged();
         const status = response.status === 404 ? 'unknown' : String(bodyOf(response)['status']);
-        const own = STATUSES.slice(stored, Math.max(stored, written.get(serial) ?? 0) + 1);
+        const highest = written.get(`${configuredId(ca)} ${serial}`) ?? written.get(serial) ?? 0;
+        const own = STATUSES.slice(stored, Math.max(stored, highest) + 1);
         const right = own.map((each) => (each === 'good' && isCompromised(ca) ? 'revoked' : each));
         if (right.includes(status)) return undefined;
         const [issued] = world.ledger.writesOf({ kind: 'certificate', id: serial });
@@ -69,6 +73,16 @@ export function ocsp(): Checker {
     };
   });
   return { name: 'ocsp', assumesHonestPeers: true, ...hooks };
+}
+
+/** A revocation by serial number does not concern the certificates of another CA. */
+function revokingCas({ fields }: StoredRecord): readonly string[] {
+  return ((fields['entries'] ?? []) as readonly string[]).map(configuredId);
+}
+
+/** Of a CA's key, or of an entry, which begins with that key's ID. */
+function configuredId(text: string): string {
+  return text.split(/[. ]/)[0]!;
 }
 
 /** The index of a certificate's status in STATUSES. */
