@@ -105,7 +105,7 @@ test('all peers per round: a write reaches every node within 200 ms', () => {
   assert.ok(lags.at(-1)! < SECOND / 5, lags.join());
 });
 
-test('after a partition has healed, all nodes agree within a time-out and the back-off after it', () => {
+test('after a partition has healed, all nodes agree within a timeout and two intervals', () => {
   const from = [0, 1];
   const forUs = 20 * SECOND;
   const atUs = WRITE_US - SECOND;
@@ -114,9 +114,8 @@ test('after a partition has healed, all nodes agree within a time-out and the ba
     const seen = watch({ nodes: 4, safetySecs: 70 }, seed, [cut]);
     const lags = spread(seen);
     assert.is(lags.length, 4);
-    // A sync request lost in the cut times out after ten seconds. Twenty seconds allow for two or
-    // three, after which the peer is backed off for four intervals before the next round.
-    const boundUs = forUs + 10 * SECOND + 12 * INTERVAL_MS * 1000;
+    // A sync request lost in the cut times out after ten seconds.
+    const boundUs = forUs + 10 * SECOND + 2 * INTERVAL_MS * 1000;
     assert.ok(lags.at(-1)! < boundUs, `seed ${seed}: ${lags.join()}`);
   }
 });

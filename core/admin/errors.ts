@@ -62,11 +62,16 @@ export function notReady(reason: string): Refusal {
   return refusal('unavailable', `this node is not ready: ${reason}`, fix);
 }
 
-/** See `Transaction.lacksPeer`. */
+export const CUT_OFF = {
+  problem: 'durability is strict, and no peer is reachable',
+  fix: 'start or reconnect a peer; to see why they are unreachable, run',
+  command: 'akamu cluster status',
+} as const;
+
 export const NO_PEER: Refusal = refusal(
   'unavailable',
-  'nothing was issued, because durability is strict and no peer is reachable',
-  { fix: 'use another node, or start or reconnect a peer; see', command: 'akamu cluster status' },
+  `this node cannot issue: ${CUT_OFF.problem}`,
+  CUT_OFF,
 );
 
 /** `subject` is what a held journal entry withdraws, such as "this account". */

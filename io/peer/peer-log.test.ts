@@ -15,9 +15,15 @@ test('a flood on one subject logs a few lines, and the next says how many were s
   for (let n = 0; n < 1000; n++) peerLog.log('warn', 'gossip: a flood', 'x');
   const { length } = lines;
   assert.ok(length > 0 && length <= 10, `${length} lines`);
-  clock.ms += 60_000;
+  clock.ms += 300_000;
   peerLog.log('warn', 'gossip: a flood', 'x');
   assert.is(lines.at(-1), `WARN gossip: a flood peer="x" suppressed=${1000 - length}`);
+});
+
+test('a peer that is refused in every gossip interval is logged every five minutes', () => {
+  const { peerLog, lines, clock } = watched();
+  for (; clock.ms < 86_400_000; clock.ms += 15_000) peerLog.log('warn', 'refused', 'x');
+  assert.ok(lines.length > 280 && lines.length < 300, `${lines.length} lines`);
 });
 
 test('an unknown node causes a warning only if it stays unknown', () => {

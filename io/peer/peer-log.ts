@@ -10,6 +10,8 @@ type Level = 'error' | 'warn' | 'info';
 /** A subject is a combination of message and peer. */
 export const LOG_RATE: LogRate = { burst: 5, pauseMs: 12_000, subjects: 1_024 };
 
+/** A peer that is refused calls again in every gossip interval, for as long as the cause lasts. */
+const LONGEST_PAUSE_MS = 300_000;
 /** How long two nodes may take to learn of each other: two gossip rounds by default. */
 const FIRST_CONTACT_MS = 30_000;
 const MAX_ID_LENGTH = 64;
@@ -27,7 +29,7 @@ export class PeerLog {
     this.#log = log;
     this.#target = target;
     this.#nowMs = nowMs;
-    this.#paced = new RateLimitedLog(LOG_RATE, nowMs);
+    this.#paced = new RateLimitedLog({ ...LOG_RATE, longestMs: LONGEST_PAUSE_MS }, nowMs);
   }
 
   /**

@@ -1,6 +1,7 @@
 // The health checks, which every listener serves, and other plain-text pages.
 
 import type { RequestListener } from 'node:http';
+import { CUT_OFF } from '../../core/admin/errors.ts';
 import { type Explanation, explanationText, withContext } from '../../core/lib/explanation.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import type { Engine } from '../node/engine.ts';
@@ -19,11 +20,6 @@ export const MAINTENANCE_HEALTH = '/readyz?for=maintenance';
 
 /** Marks the only failure of `/readyz` during which commands work as on a ready node. */
 export const CUT_OFF_HEADER = 'Akamu-Cut-Off';
-export const CUT_OFF: Explanation = {
-  problem: 'durability is strict, and no peer is reachable',
-  fix: 'start or reconnect a peer; to see why they are unreachable, run',
-  command: 'akamu cluster status',
-};
 
 const TEXT = 'text/plain; charset=utf-8';
 const READY_PAGE: Page = { status: 200, type: TEXT, body: 'ready\n' };

@@ -2,6 +2,7 @@
 // console. Invariant: every request gets exactly one response, even if its handler fails.
 
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
+import { CUT_OFF } from '../../core/admin/errors.ts';
 import { toResponse } from '../../core/admin/response.ts';
 import { withContext } from '../../core/lib/explanation.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
@@ -30,7 +31,6 @@ import {
 import { addCrlHealth, withCrlHealth } from '../features/revocation/crl-health.ts';
 import { describeCaller } from '../http/client-address.ts';
 import {
-  CUT_OFF,
   degradedPage,
   healthPages,
   MAINTENANCE_HEALTH,

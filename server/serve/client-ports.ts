@@ -3,11 +3,11 @@
 // Invariant: a request in flight is never cut off.
 // Never here: which ports should be open (core/gossip/readiness.ts).
 
+import { CUT_OFF } from '../../core/admin/errors.ts';
 import { acceptsAcme, type ClientService } from '../../core/gossip/readiness.ts';
 import { errorMessage } from '../../core/lib/errors.ts';
 import { closeIdle, listen, stopListening } from '../../io/http/listen.ts';
 import type { Log } from '../../io/log.ts';
-import { CUT_OFF } from '../http/health.ts';
 import type { BoundListener } from '../http/listeners.ts';
 
 const CHECK_MS = 100;

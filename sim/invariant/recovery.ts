@@ -1,7 +1,7 @@
 // Checks that the nodes sync again within a few gossip intervals once the faults have ended. The bound
 // is what an operator expects, and takes nothing from the node's own back-off.
 // Misses: a peer whose response was invalid, which is avoided for longer; a node that makes no calls;
-// how long the data then takes to arrive (convergence.ts).
+// a link that is wrongly up (link-status.ts); how long the data then takes to arrive (convergence.ts).
 
 import { Calm } from '../check/calm.ts';
 import { type Checker, type Observed, on } from '../check/checker.ts';

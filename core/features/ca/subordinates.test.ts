@@ -54,6 +54,7 @@ test('a strict node records a subordinate CA only while it has a peer', () => {
   cluster.run(4);
   assert.is(add('01'), 200);
   cluster.stop('b');
+  assert.is(a.administer({ kind: 'check-subordinate-ca', key: 'key' })?.status, 503);
   assert.equal([add('02'), readSubordinates([...a.database.values()]).length], [503, 1]);
 });
 

@@ -150,6 +150,7 @@ export function readSubordinates(records: readonly Draft[]): readonly Subordinat
 export function checkSubordinate(tx: Transaction, { key }: Pick<Subordinate, 'key'>) {
   const gate = featureGate(tx.node, 'subordinate-cas');
   if (!gate.enabled) return closedGateRefusal(gate);
+  if (!tx.syncIfStrict('a subordinate CA')) return NO_PEER;
   // The ACME module declares this kind, and depends on this module.
   if (tx.get('compromised-key', key) === undefined) return done({});
   return refusal('invalid_request', 'this key was reported as compromised', 'generate a new key');
@@ -172,7 +173,6 @@ export function addSubordinate(
   const id = subordinateId(subordinate);
   const isNew = getSubordinate(tx, id) === undefined;
   if (isNew) {
-    if (tx.lacksPeer('a subordinate CA')) return NO_PEER;
     // The predecessor may come from a node whose clock is ahead.
     const atMs = Math.max(tx.now.wallMs, (predecessor?.atMs ?? 0) + 1);
     const spec = { ...subordinate, atMs, keepsNamesakes: true };

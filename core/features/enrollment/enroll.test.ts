@@ -209,8 +209,12 @@ test('a certificate is on a second disk before the device gets it', () => {
 test('a strict node without a peer signs nothing, so the key stays unused', () => {
   const cluster = new Cluster(['a', 'b'], { durability: 'strict' });
   const rig = grant(cluster.rig('a'), SINGLE);
+  cluster.drops = () => true;
+  rig.advance(1);
+  assert.equal([enroll(rig).status, count(rig, 'certificate')], [503, 0]);
+  cluster.drops = () => false;
   cluster.split(['a'], ['b']);
-  cluster.run(30);
+  cluster.run(40);
   assert.equal([enroll(rig).status, count(rig, 'certificate')], [503, 0]);
   cluster.heal();
   cluster.run(60);

@@ -2,6 +2,7 @@
 // Invariant: nothing is stored until the certificate is signed. Then every check runs again, and the
 // account, the use of its EAB key, the certificate and the audit lines commit together.
 
+import { NO_PEER } from '../../admin/errors.ts';
 import { sortIdentifiers } from '../../lib/names/identifier.ts';
 import { done, type Refusal, refusal } from '../../runtime/result.ts';
 import { queueWork, throttleOf } from '../../runtime/throttle.ts';
@@ -49,6 +50,8 @@ export function enroll(tx: Transaction, sent: EnrollCommand) {
     const holder = holderFor(tx, proof, requested);
     const command = withNames(requested, holder);
     enforceLimits(tx, command, holder);
+    // The device would get an error, although it has used up its EAB key.
+    if (!tx.syncIfStrict('an enrollment')) throw problem('serverInternal', NO_PEER.error);
     if (signed === undefined) return begin(tx, command, holder);
     if (!areSameNames(command.identifiers, signed.asked.request.identifiers)) {
       throw problem('serverInternal', 'the rules for these names have just changed; try again');

@@ -148,8 +148,7 @@ export function formatSerial({ content }: DerValue): string {
 
 /** Two nodes may sign for one order, so the signatures can differ. */
 export function isSameCertificate(a: Certificate, b: Certificate): boolean {
-  const parts = ['issuer', 'spki', 'validity'] as const;
-  return a.serial === b.serial && parts.every((part) => equalBytes(a[part], b[part]));
+  return equalBytes(a.tbs, b.tbs);
 }
 
 /** A root names itself as issuer. */

@@ -116,8 +116,8 @@ export const GOSSIP = {
       'How long a node holds the lease on a piece of work, such as an order, before ' +
       'another node may take over.',
     breaks:
-      '45 is recommended. With less, slow work is repeated; with more, clients that must ' +
-      'wait for a takeover may give up.',
+      '45 is recommended. With less, slow work is repeated, and may never end; with more, ' +
+      'clients that must wait for a takeover may give up.',
   },
   fan_out: {
     type: 'integer',

@@ -204,7 +204,7 @@ export class Endpoints {
     const side = this.#side();
     if (typeof side === 'string') return response(name, unable(side, this.#unreadyReason()), []);
     const identityHeaders = names(side.channel);
-    // No node may join through a removed one. This also shows that it has stopped (running-nodes.ts).
+    // No node may join through a removed one. The 503 also tells its peers that it has stopped serving.
     if (name === 'settings' && side.isRemoved)
       return response(name, unable('stopped', this.#unreadyReason()), identityHeaders);
     const { type, maxBytes } = GOSSIP_PATHS[name];

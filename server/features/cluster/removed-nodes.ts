@@ -1,6 +1,7 @@
 // Finds removed nodes that still serve, as two do that have removed each other: neither gets a notice.
 // Invariant: it probes only a node's last URL, and only until `tombstone_ttl_secs` after its removal.
 
+import { clusterEvent } from '../../../core/features/cluster/events.ts';
 import { descriptorFromRecord, NODE } from '../../../core/gossip/members/descriptor.ts';
 import { memberUrl } from '../../../core/gossip/members/replacement.ts';
 import type { Reader } from '../../../io/store/reader.ts';
@@ -13,9 +14,9 @@ import { findRunningNodes } from './running-nodes.ts';
 /** How long a search may delay a status report. A later report gets its result. */
 const WAIT_MS = 300;
 const PAUSE_MS = 10_000;
-/** Only the audit log has the time of a removal. This is the name of its event. */
-const EVENT = 'gossip: node removed for good';
-const REMOVALS = { words: [EVENT], chain: 'operators', limit: 64 } as const;
+/** Only the audit log has the time of a removal. */
+const EVENT = clusterEvent({ kind: 'node-removed', node: '', by: undefined });
+const REMOVALS = { words: [EVENT.name], chain: 'operators', limit: 64 } as const;
 
 export class RemovedNodes {
   #serving: readonly string[] = [];

@@ -1,9 +1,9 @@
 // The cluster's status as this node sees it, for its route and its check.
 
+import { CUT_OFF } from '../../../core/admin/errors.ts';
 import { DUPLICATE_REASON } from '../../../core/gossip/members/duplicates.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import type { Config } from '../../config/config.ts';
-import { CUT_OFF } from '../../http/health.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { reportsDuplicate } from './duplicate-reason.ts';
 import type { ClusterStatus } from './schemas.ts';
@@ -43,11 +43,12 @@ export async function fullStatus(
   const urls = [...own, ...strangers, ...away.map(({ url }) => url).filter(isOther)];
   const known = urls.flatMap((url) => (reasons.has(url) ? [[url, reasons.get(url)]] : []));
   const copied = away.filter(({ node }) => hasCopy(node)).map(({ url }) => [url, DUPLICATE_REASON]);
-  const reason = unreadyReason ?? (status.isCutOff ? CUT_OFF.problem : undefined);
+  const isCutOff = status.isCutOff && unreadyReason === undefined;
+  const reason = isCutOff ? CUT_OFF.problem : unreadyReason;
   const needsPeer = gossip?.durability === 'strict' && members.length === 0;
   return {
     ...status,
-    ...(reason !== undefined && { ready: false, reason }),
+    ...(reason !== undefined && { ready: false, reason, isCutOff }),
     members,
     strangers,
     needsPeer,

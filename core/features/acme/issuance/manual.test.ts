@@ -263,8 +263,9 @@ for (const [name, fail] of Object.entries(OUTAGES)) {
     for (const more of [{}, { renews: serial }]) {
       const { status, body } = issue(rig, more, 'new');
       assert.equal([status, body['code']], [503, 'unavailable']);
-      assert.match(body['error'], /nothing was issued.*no peer/);
+      assert.match(body['error'], /cannot issue.*no peer/);
     }
+    assert.is(rig.administer({ ...commandOf(), kind: 'preview-manually' })?.status, 503);
     assert.is(rig.effects.filter(({ kind }) => kind === 'issue').length, 1);
     assert.is(certificates(rig), 1);
   });

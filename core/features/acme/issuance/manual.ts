@@ -57,7 +57,7 @@ export function issueManually(tx: Transaction, command: ManualCommand, by: strin
   try {
     const signed = signerResult(tx);
     // The caller would drop its key, while the certificate stays on record as a renewal.
-    if (tx.lacksPeer('a manual issuance')) return audited(tx, NO_PEER, by);
+    if (!tx.syncIfStrict('a manual issuance')) return audited(tx, NO_PEER, by);
     return signed ? conclude(tx, command, signed, by) : askSigner(tx, planned(tx, command));
   } catch (error) {
     const refused = refusalFor(error);
@@ -94,7 +94,7 @@ export function previewManually(tx: Transaction, command: ManualCommand) {
   try {
     const request = planned(tx, command);
     requireApproved(directDenial(tx, request));
-    return done(summaryOf(request));
+    return tx.syncIfStrict('a manual issuance') ? done(summaryOf(request)) : NO_PEER;
   } catch (error) {
     return refusalFor(error);
   }

@@ -63,7 +63,7 @@ test('a created key goes to private files only, and no file is overwritten by ac
       assert.not.ok(kept.includes(form));
   }));
 
-test('a file names its certificate whichever signature it has, but not with another key or issuer', () =>
+test('a file names its certificate whichever signature it has, but not with other contents', () =>
   withMembers(async (start, _, directory) => {
     const node = await start('a');
     const first = node.first.open(Date.now());
@@ -79,7 +79,7 @@ test('a file names its certificate whichever signature it has, but not with anot
       der[der.indexOf(part) + part.length - 1]! ^= 1;
       writeFileSync(file, toPem('CERTIFICATE', der));
     };
-    for (const part of [issued.issuer, issued.spki]) {
+    for (const part of [issued.issuer, issued.subject, issued.spki]) {
       alter(part);
       assert.match((await runCommand(['cert', 'show', file], { env })).err, /not a certificate/);
     }

@@ -151,7 +151,8 @@ function ownState(status: ClusterStatus): NodeState {
   if (ready) return { ...self, text: 'ready', tone: 'good' };
   const text = `this node is not ready${reason === null ? '' : `: ${reason}`}`;
   const hasNoSource = status.awaitsData && !status.source && !status.sharedNames?.length;
-  const next = isolationFix(status) ?? (hasNoSource ? NO_SOURCE : {});
+  const cutOffFix = status.isCutOff && { fix: 'start or reconnect a peer' };
+  const next = isolationFix(status) ?? (hasNoSource ? NO_SOURCE : cutOffFix);
   return {
     ...self,
     text: 'not ready',

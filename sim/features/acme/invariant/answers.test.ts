@@ -7,6 +7,7 @@ import type { Command, Effect } from '../../../../core/modules.ts';
 import { EPOCH_MS } from '../../../lib/clock.ts';
 import { History, record, refusal, response } from '../../../testing/history.ts';
 import { type Defect, noteRequest } from '../client/exchange-metadata.ts';
+import { isCertifiable } from '../model/model.ts';
 import { answers } from './answers.ts';
 
 const URL = 'https://ca.sim/acme';
@@ -213,6 +214,15 @@ test('a certificate is missing while only its order or a note about it has arriv
   const missing = refusal('cert', 404, 'malformed');
   assert.is(verdict({ route: 'star-certificate', id: 'star' }, missing), undefined);
   assert.is(verdict({ route: 'cert', id: 'bb' }, missing), undefined);
+});
+
+test("a CSR with the account's own key is wrong, even if the row that leads to it was lost", () => {
+  const model = { accountsOf: () => [], get: (kind: string) => kind === 'account' && ACCOUNT };
+  const accepts = (thumbprint: string) => {
+    const key = { thumbprint, spkiHash: '', keyType: 'ec:P-256' };
+    return isCertifiable({ names: [], key }, ORDER, model as never);
+  };
+  assert.equal([accepts('t'), accepts('other')], [false, true]);
 });
 
 test.run();

@@ -1,6 +1,6 @@
 // Checks that a client that counts its polls, as certbot does, learns the result of its challenge
 // before they run out, or the reason why it failed.
-// Misses: a validation during which any fault was active.
+// Misses: a validation during which any fault was active, or whose lease is shorter than an attempt.
 
 import { Calm } from '../../../check/calm.ts';
 import { type Checker, on } from '../../../check/checker.ts';
@@ -10,6 +10,7 @@ import { CERTBOT } from '../client/certbot.ts';
 import { metadataOf } from '../client/exchange-metadata.ts';
 
 const INVARIANT = 'a validation ends before a client runs out of polls';
+const OUTLASTED = 'a result arrived after its lease expired';
 
 export function pollLimit(): Checker {
   const calm = new Calm();
@@ -19,6 +20,8 @@ export function pollLimit(): Checker {
   const lastPolls = new Map<number, string>();
   const hooks = on({
     ...calm.hooks,
+    // The lease may be any record's, so every validation in progress is exempt.
+    mark: (seen) => (seen.name === OUTLASTED ? begunUs.clear() : calm.hooks.mark(seen)),
     call: ({ call, web, atUs }, world) => {
       const { route, ids, poll } = metadataOf(web);
       if (route === 'challenge' && !begunUs.has(ids[0]!)) begunUs.set(ids[0]!, atUs);
@@ -29,7 +32,7 @@ export function pollLimit(): Checker {
       const id = lastPolls.get(call);
       if (id === undefined || reply.kind !== 'response') return undefined;
       if (bodyOf(reply.response)['status'] !== 'pending') return undefined;
-      if (begunUs.get(id)! < calm.sinceUs(world)) return undefined;
+      if ((begunUs.get(id) ?? -1) < calm.sinceUs(world)) return undefined;
       const end = `n${node} shows it as pending at the client's last poll`;
       const key = { kind: 'authorization', id };
       return { invariant: INVARIANT, nodes: [node], ...explainRecord(world, key, end) };

@@ -31,9 +31,9 @@ const FORWARD_TIMEOUT_MS = 5000;
 const STATEFUL = new Set(['order', 'finalize', 'authz', 'challenge']);
 const NOT_IDEMPOTENT = new Set(['key-change', 'revoke-cert', 'account', 'authz', 'order']);
 const NEW_WORK = new Set(['new-order', 'new-authz', 'enroll']);
-/** A strict node syncs before these. */
-const NEEDS_PEER = new Set(['issue-manually', 'add-subordinate-ca']);
 const DIRECT = new Set(['issue-manually', 'preview-manually', 'enroll']);
+/** A strict node syncs before these. */
+const NEEDS_PEER = new Set([...DIRECT, 'check-subordinate-ca', 'add-subordinate-ca']);
 const LOGINS = new Set(['identify', 'oidc-login', 'create-operator']);
 const SIGNER_RESULTS = new Set(['issued', 'unsigned', 'crl-built', 'crl-unsigned']);
 const SIGNING = new Set([

@@ -66,6 +66,13 @@ function ticks(history: History, ...times: readonly number[]): readonly string[]
   return history.invariants;
 }
 
+test('a lease that a node releases in a tick is due only at its next tick', () => {
+  const history = seeing([order({ node: 'n1' })]);
+  writes(history, [order({ node: 'n1', released: true })], 100);
+  assert.equal(history.invariants, []);
+  assert.equal(ticks(history, 101), LATE);
+});
+
 test("a takeover is neither early nor late only at the node's turn among its live peers", () => {
   for (const [lease, live, turnMs] of [
     [{}, [], LIMIT_MS],

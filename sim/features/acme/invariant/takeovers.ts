@@ -78,13 +78,15 @@ function late(at: AtNode, seen: Observed<'step'>, world: WorldView): Finding | u
     const turn = at.turns.get(watched) ?? { nextMonoMs: 0 };
     at.turns.set(watched, turn);
     const obstacle = watcher.obstacle(record, now);
+    // The tick in which a stopping node releases the lease is too early to take it over.
+    const isTurn = input.kind === 'tick' && !watcher.superseded.has(key);
     if (obstacle !== undefined) {
       const waitedMs = now.monoMs - (watched.sinceMonoMs ?? now.monoMs);
       if (obstacle !== 'stopping') world.excused(obstacle, waitedMs > expiryMs(record, world));
       // A node that declines a takeover tries again after every step.
       turn.nextMonoMs = now.monoMs + stepMs(world);
       turn.batchesLeft = undefined;
-    } else if (input.kind === 'tick') countTick(at, watched, turn, now.monoMs, world);
+    } else if (isTurn) countTick(at, watched, turn, now.monoMs, world);
     // Any pending load may be the one that a takeover, or the scan after a start, is waiting for.
     if (watcher.loads.size > 0) continue;
     watched.sinceMonoMs ??= now.monoMs;

@@ -70,7 +70,7 @@ export const FAILOVER: readonly Mutant[] = [
     seeds: 1,
     options: { ...QUIET, durability: 1 },
     script: [partition(5, [0], [1, 2], 20), operate(20, 0, 'issue-manually', { pick: 0 })],
-    patches: [patch(Transaction, 'lacksPeer', () => () => false)],
+    patches: [patch(Transaction, 'syncIfStrict', () => () => true)],
   },
 ];
 
