@@ -343,7 +343,7 @@ export function isCertifiable(
   if (names === undefined || key === undefined) return false;
   const { thumbprint } = key;
   // The order's own account is found even if the row that leads to it from its key was lost.
-  const own = created(model, 'account', orderSpec(order).account);
+  const own = model.get('account', orderSpec(order).account);
   const holders = model.accountsOf(thumbprint).concat(own ?? []);
   const wanted = orderSpec(order).identifiers.map(identifierKey);
   const isAccountKey = holders.some((holder) => accountKey(holder).thumbprint === thumbprint);
