@@ -79,6 +79,7 @@ test('a node that reaches neither of two peers sends only its ACME clients away'
   await awaitGet(node, 'acme', '/acme/directory', 'ECONNREFUSED');
   const { out } = await node.run('cluster', 'status');
   assert.match(out, /not ready: durability is strict.* not ready +\S+ +\(this node\)/s);
+  assert.match(out, /fix: start or reconnect a peer.*fix: check this node's own network first/s);
   node.edit((text) => text.replace(/^existing_cluster.*/m, ''));
   await succeeds(node, 'cluster', 'mark');
   assert.is(await get(node, 'admin', '/readyz'), 503);

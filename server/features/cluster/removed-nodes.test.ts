@@ -124,6 +124,23 @@ test('another node at the URL is not reported', () =>
     },
   ));
 
+test('a node that has only just become reachable gets time to learn of its removal', () => {
+  let status = 404;
+  return withRemovedUrl(
+    (id, { url }, reply) => {
+      reply.writeHead(status, { [NODE_ID_HEADER]: id }).end();
+      if (url === GOSSIP_PATHS.settings.path) status = 503;
+    },
+    async (node, _, probes) => {
+      await node.until('probe twice', async () => {
+        skipTime(PAUSE_MS);
+        assert.equal(await reported(node), []);
+        return probes() >= 2;
+      });
+    },
+  );
+});
+
 test('a member that has taken over the URL is not probed', async () => {
   const { a, b, ids } = await pair();
   await b.loseVolume();

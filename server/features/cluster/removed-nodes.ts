@@ -20,6 +20,8 @@ const REMOVALS = { words: [EVENT.name], chain: 'operators', limit: 64 } as const
 
 export class RemovedNodes {
   #serving: readonly string[] = [];
+  /** By URL, since when every search has found a node serving there. */
+  #sinceMs = new Map<string, number>();
   #dueMs = 0;
 
   /** Returns their URLs. If a search fails, the previous result stands. */
@@ -31,8 +33,13 @@ export class RemovedNodes {
 
   async #update(reader: Reader, config: Config): Promise<void> {
     this.#dueMs = Infinity;
-    this.#serving = await search(reader, config).catch(() => this.#serving);
-    this.#dueMs = performance.now() + PAUSE_MS;
+    const urls = await search(reader, config).catch(() => [...this.#sinceMs.keys()]);
+    const nowMs = performance.now();
+    this.#sinceMs = new Map(urls.map((url) => [url, this.#sinceMs.get(url) ?? nowMs]));
+    // After an outage, a node may take an interval to learn of its removal.
+    const untilMs = nowMs - config.gossip!.intervalSecs * 1000;
+    this.#serving = urls.filter((url) => this.#sinceMs.get(url)! < untilMs);
+    this.#dueMs = nowMs + PAUSE_MS;
   }
 }
 

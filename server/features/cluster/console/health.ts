@@ -245,10 +245,15 @@ function outage(
   const text = state + because(status, url);
   if (status.awaitsData)
     return { ...problem, text, fix: 'start it, or check the network; this node may need its data' };
+  // Otherwise both sides of a partition might remove each other.
+  const isAlone = status.members.length > 1 && status.members.every((each) => !each.reachable);
+  const first = isAlone
+    ? "check this node's own network first, because it reaches no peer"
+    : 'start it, or check the network';
   return {
     ...problem,
     text,
-    fix: 'start it, or check the network. If it is permanently gone, run',
+    fix: `${first}. If that node is permanently gone, run`,
     command: removalCommand(status.names, node),
   };
 }
@@ -278,7 +283,8 @@ function setupProblems(status: ClusterStatus): readonly Problem[] {
     }),
     ...stillServing.map((subject): Problem => {
       const text = `the removed node at ${subject} is still serving, with separate data`;
-      const fix = 'stop it, and see "If two nodes have removed each other" in docs/topics/nodes.md';
+      const fix =
+        'stop it but keep its database, and see "If two nodes have removed each other" in docs/topics/nodes.md';
       return { code: 'removed-node-serving', subject, text, fix };
     }),
     ...members.filter(isSkewed).map(({ node, clockSkewSecs }): Problem => {
