@@ -17,8 +17,8 @@ export class Calm {
       this.#note(seen);
     },
     phase: (seen: Observation): void => {
+      if (this.#active > 0) this.#note(seen);
       this.#active = 0;
-      this.#note(seen);
     },
     start: (seen: Observation): void => this.#note(seen),
     dropped: (seen: Observation): void => this.#note(seen),

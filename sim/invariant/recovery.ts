@@ -22,6 +22,13 @@ export function recovery(): Checker {
   const calm = new Calm();
   /** By node and peer, since when a sync has been due. */
   const downUs: Map<number, number>[] = [];
+  /** Some faults, such as the clocks' initial skew, end only with their phase. */
+  let healedUs = 0;
+
+  function phase(seen: Observed<'phase'>): void {
+    calm.hooks.phase(seen);
+    healedUs = seen.atUs;
+  }
 
   function step(seen: Observed<'step'>, world: WorldView) {
     const { node, atUs } = seen;
@@ -37,7 +44,7 @@ export function recovery(): Checker {
       if (!down.has(index)) down.set(index, atUs);
       if (world.phase !== 'liveness') continue;
       world.judged();
-      const waitedUs = atUs - Math.max(down.get(index)!, calm.sinceUs(world));
+      const waitedUs = atUs - Math.max(down.get(index)!, healedUs, calm.sinceUs(world));
       if (waitedUs <= deadlineUs(world.options)) continue;
       const secs = Math.round(waitedUs / SECOND);
       const what = `has not synced with n${index} after ${secs} s without faults`;
@@ -54,7 +61,7 @@ export function recovery(): Checker {
     return late && `n${late.index} has not synced with every peer`;
   }
 
-  const hooks = on({ ...calm.hooks, step });
+  const hooks = on({ ...calm.hooks, phase, step });
   return { name: 'recovery', assumesHonestPeers: true, unsettled, ...hooks };
 }
 
