@@ -47,7 +47,7 @@ test('an operation with an unknown, missing or invalid member is rejected', () =
       'client',
       'certificate',
       'identifier = []',
-      /^x\.toml:8: decisions\[0\]\.with\.identifier is unknown; certificate takes identifiers, node, forgets, hastes, mistake, days, hours, profile, follows, attests, mails, doubles, begins, wish, slow; did you mean identifiers\?$/,
+      /^x\.toml:8: decisions\[0\]\.with\.identifier is unknown; certificate takes identifiers, node, forgets, hastes, mistake, days, hours, profile, follows, attests, mails, doubles, begins, wish, slow, countsPolls, stallsSecs; did you mean identifiers\?$/,
     ],
     ['client', 'list', 'pick = 0', /with\.pick is unknown; list takes no members$/],
     [
