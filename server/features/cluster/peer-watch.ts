@@ -1,4 +1,4 @@
-// Periodic checks of a node's contact with its peers: its clock, URL, secret and one-way links.
+// Periodic checks of a node's contact with its peers: its clock, secret and one-way links.
 // Invariant: each change is logged once, even across restarts of the core.
 
 import type { ClockVerdict } from '../../../core/gossip/clocks/peer-health.ts';
@@ -12,12 +12,9 @@ export class PeerWatch {
   isSecretOutdated = false;
   readonly #log: Log;
   readonly #oneWayLinks: OneWayLinks;
-  readonly #foundCopy: (url: string) => void;
   #clockAction: ClockVerdict['action'] | undefined;
 
-  /** `foundCopy` tells the core that a copy of this node has answered at its URL. */
-  constructor(log: Log, foundCopy: (url: string) => void) {
-    this.#foundCopy = foundCopy;
+  constructor(log: Log) {
     this.#log = log;
     this.#oneWayLinks = new OneWayLinks(log);
   }
@@ -25,7 +22,6 @@ export class PeerWatch {
   check(calls: Calls | undefined, gossip: Parameters<typeof listLinks>[0] | undefined): void {
     this.#logClock(calls?.clocks.verdict);
     if (gossip?.membership.isStopped) return;
-    void calls?.checkOwnUrl(this.#foundCopy);
     const { monoMs } = hostNow();
     if (gossip === undefined || calls === undefined) return;
     const links = listLinks(gossip, monoMs);
