@@ -1,6 +1,7 @@
 // The codes with which a command can fail, and the HTTP status of each. server/api/errors.ts explains them.
 // Invariant: programs rely on these, so a released code keeps its spelling and its status.
 
+import { withContext } from '../lib/explanation.ts';
 import { type CommandErrors, type Refusal, refusal } from '../runtime/result.ts';
 
 export const ERROR_STATUS = {
@@ -68,11 +69,9 @@ export const CUT_OFF = {
   command: 'akamu cluster status',
 } as const;
 
-export const NO_PEER: Refusal = refusal(
-  'unavailable',
-  `this node cannot issue: ${CUT_OFF.problem}`,
-  CUT_OFF,
-);
+export const CANNOT_ISSUE = withContext('this node cannot issue', CUT_OFF);
+
+export const NO_PEER: Refusal = refusal('unavailable', CANNOT_ISSUE.problem, CUT_OFF);
 
 /** `subject` is what a held journal entry withdraws, such as "this account". */
 export function heldRefusal(subject: string): Refusal {

@@ -2,9 +2,8 @@
 // console. Invariant: every request gets exactly one response, even if its handler fails.
 
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
-import { CUT_OFF } from '../../core/admin/errors.ts';
+import { CANNOT_ISSUE } from '../../core/admin/errors.ts';
 import { toResponse } from '../../core/admin/response.ts';
-import { withContext } from '../../core/lib/explanation.ts';
 import type { WebResponse } from '../../core/lib/web.ts';
 import { refusal } from '../../core/runtime/result.ts';
 import type { Log } from '../../io/log.ts';
@@ -62,7 +61,6 @@ export interface AdminHandler {
   readonly endpoints: Endpoints;
 }
 
-const CANNOT_ISSUE = withContext('this node cannot issue', CUT_OFF);
 const NAMES = Object.keys(GOSSIP_PATHS) as GossipPathName[];
 
 export function adminHandler(views: AdminViews, log: Log, metrics: Metrics): AdminHandler {
