@@ -15,7 +15,8 @@ directory is then deleted, so give any output file an absolute path.
 
 Environment:
   PASSPHRASE_FILE    default: /etc/akamu-backup-passphrase
-  KEY_PASSWORD_FILE  default: /etc/akamu-key-password, if it exists
+  KEY_PASSWORD_FILE  default: the installed node's key_password_file, or
+                     else /etc/akamu-key-password, if it exists
   CA_IDS             the id of each [[ca]] section, the default CA's first
 END
 }
@@ -51,10 +52,20 @@ END
   done
 }
 
+default_password() {
+  file=$(sed -n "s/^[[:space:]]*key_password_file *= *[\"']\([^\"']*\).*/\1/p" /etc/akamu/akamu.toml 2>/dev/null | head -n 1)
+  if [ -e "$file" ]; then printf %s "$file"; else printf /etc/akamu-key-password; fi
+}
+
 fail() {
   [ ! -e log ] || cat log >&2
-  echo 'The rehearsal has failed. Each node has its own passphrase. To name other' >&2
-  echo "files or CA IDs than the defaults, see: $(basename "$0") --help" >&2
+  [ -e password ] || password="none, because $password is missing"
+  cat >&2 <<END
+The rehearsal has failed, with the error above. It used:
+  passphrase:   $passphrase
+  key password: $password
+To name other files or CA IDs, see: $(basename "$0") --help
+END
   exit 1
 }
 
@@ -82,7 +93,7 @@ shift
 [ $# -gt 0 ] || set -- akamu cert list
 command -v -- "$1" >/dev/null || { echo "$1: no such command" >&2 && exit 2; }
 passphrase=$(absolute "${PASSPHRASE_FILE:-/etc/akamu-backup-passphrase}")
-password=$(absolute "${KEY_PASSWORD_FILE:-/etc/akamu-key-password}")
+password=$(absolute "${KEY_PASSWORD_FILE:-$(default_password)}")
 unset AKAMU_SERVER AKAMU_TOKEN
 
 copy=$(mktemp -d) server=

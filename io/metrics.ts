@@ -10,6 +10,8 @@ interface Metric {
   readonly type: 'counter' | 'gauge' | 'histogram';
   readonly help: string;
   readonly labels: Readonly<Record<string, LabelValues>>;
+  /** It has no sample until it is set, because 0 would be a wrong value. */
+  readonly startsUnknown?: true;
 }
 export type MetricTable = Readonly<Record<string, Metric>>;
 
@@ -320,7 +322,8 @@ class Registry {
     for (const [name, metric] of Object.entries(table)) {
       this.#series.set(name, new Map());
       // A metric without labels is there from the start, at 0.
-      if (Object.keys(metric.labels).length === 0) this.series(name as MetricName, undefined);
+      if (Object.keys(metric.labels).length === 0 && !metric.startsUnknown)
+        this.series(name as MetricName, undefined);
     }
   }
 

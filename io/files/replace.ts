@@ -37,6 +37,8 @@ export interface Replacement {
   readonly expected?: Uint8Array;
   /** If the caller cannot keep the owner or the ACL, it takes the file over instead of failing. */
   readonly mayTakeOver?: boolean;
+  /** For a new file: the one whose owner, mode and ACL it gets. That must not be a link. */
+  readonly copyOf?: string;
 }
 
 /** The new content, in a temporary file next to the target. */
@@ -114,16 +116,16 @@ export function inheritPermissions(temporary: string, path: string): void {
 }
 
 function stage(file: Replacement): Staged {
-  const { path, content, becomesPrivate } = file;
+  const { path, content, becomesPrivate, copyOf } = file;
   const target = followLinks(path);
   // NAME.new could be the operator's draft. Servers that load a whole directory skip hidden files.
   const temporary = join(dirname(target), `.akamu-${randomUUID()}`);
-  const old = openExisting(path, target);
+  const old = openExisting(path, copyOf ?? target);
   let handle: number | undefined;
   try {
     handle = openSync(temporary, 'wx', old === undefined && !becomesPrivate ? 0o644 : 0o600);
-    if (old !== undefined) setMode(handle, copyAttributes(old, handle, target, file));
-    const before = old === undefined ? undefined : readOpenFile(path, old);
+    if (old !== undefined) setMode(handle, copyAttributes(old, handle, copyOf ?? target, file));
+    const before = old === undefined || copyOf !== undefined ? undefined : readOpenFile(path, old);
     const isEncoded = typeof content === 'string' && before !== undefined;
     writeFileSync(handle, isEncoded ? encodeLike(before, content) : content);
     fsyncSync(handle);

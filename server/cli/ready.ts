@@ -3,7 +3,7 @@
 // Invariant: exit code 0 only when the server itself reports that it is ready.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Explanation, withDetails } from '../../core/lib/explanation.ts';
+import { type Explained, type Explanation, withDetails } from '../../core/lib/explanation.ts';
 import { printable } from '../../io/printable.ts';
 import { wrapProse } from '../../io/problem-text.ts';
 import { decodeExplanation, EXPLANATION_HEADER } from '../http/explanation.ts';
@@ -28,10 +28,11 @@ interface Readiness {
 
 export async function showReadiness(values: OptionValues, context: Context): Promise<void> {
   const server = await findServer(values, context);
-  const { state, text, explanation } = await (values.has('wait')
+  const readiness = await (values.has('wait')
     ? withStatusLine(context, (draw) => pollReadiness(server, draw))
     : fetchReadiness(server, '/readyz'));
-  const [verdict = '', ...details] = text.split('\n').map((line) => line.trim());
+  const { state, explanation } = readiness;
+  const [verdict = '', ...details] = linesOf(readiness);
   const isReady = state === 'ready';
   show(values, context, { ready: isReady, state, message: verdict, details }, () =>
     isReady ? `${verdict}\n` : '',
@@ -40,7 +41,16 @@ export async function showReadiness(values: OptionValues, context: Context): Pro
     const lines = details.flatMap((line) => wrapProse(line, context.widths?.stderr, '  '));
     throw new AdminFailure(withDetails(explanation ?? verdict, ...lines));
   }
-  for (const warning of explanation ? [explanation] : details) warn(context, warning);
+  for (const warning of readinessWarnings(readiness)) warn(context, warning);
+}
+
+/** For a node that is ready. */
+export function readinessWarnings(readiness: Readiness): readonly Explained[] {
+  return readiness.explanation ? [readiness.explanation] : linesOf(readiness).slice(1);
+}
+
+function linesOf({ text }: Readiness): readonly string[] {
+  return text.split('\n').map((line) => line.trim());
 }
 
 /** A download postpones the timeout for up to `downloadMs`. */

@@ -9,7 +9,7 @@ import type { LeafValue } from './setting/setting.ts';
 export type Table = { [key: string]: unknown };
 export type Change = readonly [path: Path, value: string | number | boolean | readonly string[]];
 
-/** `text` must be valid TOML. Comments are lost only if a key must be added to an inline table. */
+/** `text` must be valid TOML. Comments are lost if a key must be added to a table without a header. */
 export function withSettings(text: string, changes: readonly Change[]): string {
   return editLines(text, changes) ?? stringify(changedTable(text, changes));
 }

@@ -2,6 +2,7 @@
 // Invariant: one read of a bounded, regular file. Every failure is returned as an error that names
 // the file and the fix. Never here: what a key means, writing a file (server/features/installation/init.ts).
 
+import { statSync } from 'node:fs';
 import { FileError, readTextFile } from '../../io/files/operator-file.ts';
 import type { Config, Schema } from './config.ts';
 import type { ConfigError, Diagnostic } from './error.ts';
@@ -58,6 +59,13 @@ export function loadConfig(
   }
   const result = readConfig(schema, text, file, secrets);
   return result.ok ? { ...result, file, text } : result;
+}
+
+/** A node's config file as it is now, without its secrets; undefined if it is invalid or a pipe. */
+export function currentFile({ schema, sourceFile }: Config): LoadedConfig | undefined {
+  if (!statSync(sourceFile, { throwIfNoEntry: false })?.isFile()) return undefined;
+  const loaded = loadConfig(schema, sourceFile, 'none');
+  return loaded.ok ? loaded : undefined;
 }
 
 function fileError({ file, reason, fix }: FileError): ConfigError {

@@ -31,7 +31,7 @@ export interface Answers {
   /** For a CA that was taken over from another program. */
   readonly takenOver?: {
     /** Settings of `[[ca]]`, which take the place of `caName` and `organization`. */
-    readonly settings: { readonly [setting: string]: string };
+    readonly settings: { readonly [setting: string]: string | boolean };
     /** Whether its chain allows client certificates. */
     readonly allowsClients: boolean;
   };

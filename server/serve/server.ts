@@ -5,6 +5,7 @@
 // in one process.
 
 import { SCHEMA } from '../../core/modules.ts';
+import { refuseNewRoot } from '../features/ca/existing.ts';
 import { awaitStore, logSqliteDriver, warnIfStartHangs } from '../node/store.ts';
 import { NodeListeners } from './listeners.ts';
 import { type NodeOptions, ServerNode } from './node.ts';
@@ -17,6 +18,8 @@ export class Server {
   /** Opens the database and the CAs. Call `close` afterwards, even if `start` fails. */
   static async open(options: Omit<NodeOptions, 'store'>): Promise<Server> {
     const { loaded, log } = options;
+    // A refused start must leave no database where the volume will be mounted.
+    for (const ca of loaded.config.ca) refuseNewRoot(ca);
     // The database opens first: it says which CAs exist, and so whether keys may be generated.
     const store = await awaitStore(SCHEMA, loaded.config.database, log);
     const cancelWarning = warnIfStartHangs(store, log);

@@ -3,11 +3,11 @@
 // have moved to backups that Akamu cannot see. Everything else is advice.
 
 import { SERVER } from '../../../core/features/acme/records/server-account.ts';
-import { DAY_MS } from '../../../core/lib/time.ts';
+import { DAY_MS, formatDuration } from '../../../core/lib/time.ts';
 import type { Reader } from '../../../io/store/reader.ts';
 import { type Check, check } from '../../health/check.ts';
 import { findCertificates } from '../certificates/queries/certificates.ts';
-import { areKeysBackedUp, recentBackups } from './last-backup.ts';
+import { areKeysBackedUp, LastBackup, recentBackups } from './last-backup.ts';
 
 /** Backups that are at most this far apart are taken for a schedule: a weekly one still is. */
 const MAX_INTERVAL_MS = 8 * DAY_MS;
@@ -37,7 +37,7 @@ const keys = check({
   },
 });
 
-/** Also sets the metric. */
+/** Also publishes the time of the last backup. */
 const schedule = check({
   finds: {
     'backups-stopped': {
@@ -48,14 +48,14 @@ const schedule = check({
   },
   needs: 'ready',
   run: async (context) => {
-    const { node, reader, metrics, nowMs } = context;
-    if (reader === undefined) return [];
-    const recent = await recentBackups(node, context);
+    const { node, reader, metrics, slots, nowMs } = context;
+    const recent = reader === undefined ? [] : await recentBackups(node, context);
     const [lastMs = 0] = recent;
+    slots.get(LastBackup).atMs = recent[0] ?? null;
     metrics.set('akamu_last_backup_timestamp_seconds', Math.floor(lastMs / 1000));
     const ageMs = nowMs - lastMs;
     if (ageMs <= allowedAgeMs(recent) || ageMs >= OLD_MS) return [];
-    const message = `Regular backups have stopped: the last one is ${days(ageMs)} old`;
+    const message = `Regular backups have stopped: the last one is ${formatDuration(ageMs)} old`;
     const fix = 'repair the job that makes them, and make one now';
     return [{ code: 'backups-stopped', message, fix, command: COMMAND }];
   },
@@ -76,7 +76,7 @@ const age = check({
     const [lastMs] = await recentBackups(node, context);
     if (lastMs === undefined || nowMs - lastMs < OLD_MS) return [];
     if (!(await hasChangedSince(reader, lastMs, nowMs))) return [];
-    const message = `The last backup is ${days(nowMs - lastMs)} old`;
+    const message = `The last backup is ${formatDuration(nowMs - lastMs)} old`;
     const fix = 'if you back up with another tool, see docs/guide/backup.md; otherwise run';
     return [{ code: 'backup-old', message, fix, command: COMMAND }];
   },
@@ -99,8 +99,4 @@ async function hasChangedSince(reader: Reader, sinceMs: number, nowMs: number): 
   return items.some(({ account, issuedMs, revokedMs }) => {
     return (account !== SERVER && issuedMs > sinceMs) || (revokedMs ?? 0) > sinceMs;
   });
-}
-
-function days(ms: number): string {
-  return `${Math.floor(ms / DAY_MS)} days`;
 }

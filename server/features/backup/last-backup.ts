@@ -20,6 +20,11 @@ import type { SavedFiles } from './node-files.ts';
 /** The records of the last backups on three different days. A new day replaces the oldest. */
 const RECENT_IDS = ['backup/recent/0', 'backup/recent/1', 'backup/recent/2'];
 
+/** The result of the last check: null if no node has made a backup, and undefined until it is known. */
+export class LastBackup {
+  atMs: number | null | undefined;
+}
+
 /**
  * A backup cannot contain the record of itself, so a restore supplies its time. The keys that it has
  * written are no newer than the backup. A key that was already in place keeps its own time.
@@ -57,19 +62,27 @@ export async function recentBackups(
   node: OperatorSide,
   { config, nowMs }: CheckContext,
 ): Promise<readonly number[]> {
-  // A recorded time never decreases, so one from a wrong clock would hide every later gap.
-  const isPlausible = (atMs: number) => atMs > 0 && atMs <= nowMs + DAY_MS;
   const records = await node.records.load(RECENT_IDS.map((id) => ({ kind: NOTICE.name, id })));
   const times = records.map((record) => (record && NOTICE.read(record, 'told')) ?? 0);
-  const local = [await readBackupTime(config, 'keys'), await readBackupTime(config, 'data')];
-  for (const atMs of local.filter(isPlausible)) {
+  for (const atMs of await ownBackups(config, nowMs)) {
     const sameDay = times.findIndex((each) => dayOf(each) === dayOf(atMs));
     const index = sameDay >= 0 ? sameDay : times.indexOf(Math.min(...times));
     if (atMs <= times[index]!) continue;
     times[index] = atMs;
     await node.command({ kind: 'note-notices', ids: [RECENT_IDS[index]!], what: 'told', atMs });
   }
-  return times.filter(isPlausible).sort((a, b) => b - a);
+  return times.filter((atMs) => isPlausible(atMs, nowMs)).sort((a, b) => b - a);
+}
+
+/** When this host last made a backup with the keys, and one without them. */
+export async function ownBackups(config: Config, nowMs: number): Promise<readonly number[]> {
+  const times = [await readBackupTime(config, 'keys'), await readBackupTime(config, 'data')];
+  return times.filter((atMs) => isPlausible(atMs, nowMs));
+}
+
+/** A recorded time never decreases, so one from a wrong clock would hide every later gap. */
+function isPlausible(atMs: number, nowMs: number): boolean {
+  return atMs > 0 && atMs <= nowMs + DAY_MS;
 }
 
 function dayOf(atMs: number): number {

@@ -7,6 +7,7 @@ export const BACKUP_METRICS = {
     type: 'gauge',
     help: 'When any node was last backed up, in Unix time. 0 if none was.',
     labels: {},
+    startsUnknown: true,
   },
 } as const satisfies MetricTable;
 

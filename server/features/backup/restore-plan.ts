@@ -17,6 +17,7 @@ import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
 import { InvalidConfig } from '../../cli/command.ts';
 import { requireConfig } from '../../cli/server-command.ts';
 import type { Config, Schema } from '../../config/config.ts';
+import { type Change, withSettings } from '../../config/edit.ts';
 import { DEFAULT_CONFIG_FILE } from '../../config/load.ts';
 import { clientAddresses } from '../../config/node/client-listeners.ts';
 import { readConfig } from '../../config/read.ts';
@@ -70,17 +71,19 @@ const COUNT_UNEXPIRED = `${COUNT_RECORDS} WHERE kind = 'certificate' AND owner <
 /** Rejects with an OperatorError if the backup does not fit this host. */
 export async function planRestore(backup: Backup, options: PlanOptions): Promise<RestorePlan> {
   const { system, schema, saved = { contents: new Map() }, configFile } = options;
-  const target = chooseTarget(system, schema, saved, configFile);
-  const directory = target.needsService ? servicePaths(system).state : process.cwd();
+  const chosen = chooseTarget(system, schema, saved, configFile);
+  const directory = chosen.needsService ? servicePaths(system).state : process.cwd();
   return inDirectory(directory, async () => {
+    const target = options.saved ? withPasswords(chosen, options, directory) : chosen;
     const config = readTarget(schema, target, 'none');
-    if (options.saved !== undefined) requirePasswords(config, directory);
     const files = missingFiles(config, saved);
     const warnings = [
       ...configWarnings(config, target, saved),
       ...(await keyWarnings(backup, config, files)),
       ...logRestoreWarnings(config),
     ];
+    if (target.text !== chosen.text)
+      warnings.push(`the restored node uses the key password in ${servicePaths(system).password}`);
     if (!backup.hasChecksum)
       warnings.push('this backup has no checksum, so damage may go unnoticed');
     if (target.file === undefined && backup.sealed !== undefined && options.saved === undefined) {
@@ -152,14 +155,21 @@ async function inDirectory<T>(directory: string, action: () => Promise<T>): Prom
   }
 }
 
-function requirePasswords({ ca }: Config, directory: string): void {
-  for (const { keyPasswordFile: file } of ca) {
-    if (file === undefined || isCredential(file) || existsSync(file)) continue;
+/** A new service takes a missing password from the usual file, unless that is another CA's. */
+function withPasswords(target: Target, { system, schema }: PlanOptions, directory: string): Target {
+  const files = readTarget(schema, target, 'none').ca.map((ca) => ca.keyPasswordFile);
+  const { password: usual } = servicePaths(system);
+  const mayUseUsual = target.isNew && target.needsService && !files.includes(usual);
+  const changes = files.flatMap((file, index): Change[] => {
+    if (file === undefined || isCredential(file) || existsSync(file)) return [];
+    if (mayUseUsual && existsSync(usual)) return [[['ca', index, 'key_password_file'], usual]];
+    const paths = [...(mayUseUsual ? [usual] : []), resolve(directory, file)];
     throw new OperatorError({
       problem: 'a backup does not contain the password of the CA keys',
-      fix: `put it in ${resolve(directory, file)}, then run this command again`,
+      fix: `put it in ${paths.join(' or ')}, then run this command again`,
     });
-  }
+  });
+  return { ...target, text: withSettings(target.text, changes) };
 }
 
 /** A missing file is no error, because operators may keep the keys apart from the backup. */

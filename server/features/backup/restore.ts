@@ -53,6 +53,7 @@ import { ownUrl } from '../../config/peer-address.ts';
 import { thisMachine } from '../../host/machine.ts';
 import { expectJournal } from '../../node/journal/stamped-store.ts';
 import { databaseLocation } from '../../node/store.ts';
+import { markCas } from '../installation/mark-cas.ts';
 import { installOn } from '../installation/service.ts';
 import { planServiceAccess } from '../installation/service-access.ts';
 import { InstalledService } from '../installation/systemd/installed-service.ts';
@@ -251,13 +252,14 @@ async function applyPlan(
     return `${lines.join('\n')}\n`;
   });
   for (const warning of distinctExplanations(warnings)) warn(context, warning);
+  if (plan.target.isNew) await markCas(plan.target.file!, context);
   if (!plan.target.needsService) return requireServiceAccess(system, plan, context);
   await installOn(system, new Map([['config', servicePaths(system).config]]), context).catch(
     (error) => {
       throw new OperatorError(
         withDetails(
           error instanceof OperatorError ? error : describeError(error),
-          'the data is restored, so the command to repeat is: akamu service install',
+          'the data is restored, so correct that, and then run: akamu service install --now',
         ),
       );
     },

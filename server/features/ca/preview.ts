@@ -26,6 +26,7 @@ import { matchFiles, requireNeither } from './authority/files/open.ts';
 import { publicHalf } from './authority/files/public-half.ts';
 import { readCertFile, withFileName } from './authority/files/read.ts';
 import { readableCertificates } from './authority/history/chain-record.ts';
+import { refuseNewRoot } from './existing.ts';
 import { refuseSecondCa } from './existing-cluster.ts';
 import { type CaInputs, type FilesByCa, loadForStart } from './loader.ts';
 import type { CaConfig } from './settings/cas.ts';
@@ -45,6 +46,7 @@ export function previewFiles(
   const signer = key === 'locked' ? lowestKey(cert?.certificates ?? []) : key;
   if (signer && cert) return withFileName(paths.cert, () => matchFiles(paths, signer, cert, nowMs));
   requireNeither(paths, signer, cert);
+  refuseNewRoot(ca);
   return undefined;
 }
 

@@ -53,7 +53,7 @@ function settingAccess(config: Config, { path, file, use }: FileSetting): readon
   const key = path.at(-1);
   const read: Access = { path, file, mode: 'read' };
   const create: Access = { path, file: dirname(file), mode: 'create' };
-  if ((section === 'tls' || section === 'mtc') && !config[section].enabled) return [];
+  if (section === 'mtc' && !config.mtc.enabled) return [];
   if (isNextKeySetting(path) || section === 'tokens') return ifPresent(path, file, 'read');
   if (use === 'input') return [read];
   if (isJournalSetting(path)) return [];

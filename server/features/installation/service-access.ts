@@ -1,5 +1,5 @@
 // Keeps an installed service able to start after a command that makes it need a password or a PIN.
-// Invariant: planning changes nothing, and only a file that is private to its owner is shared.
+// Invariant: planning changes nothing, and no other program loses access to a file.
 
 import { chmodSync, existsSync, lstatSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
@@ -49,7 +49,7 @@ export function tryAsService({ file }: LoadedConfig, args: readonly string[]): s
   return service.run(command, ...args, '--config', resolve(file));
 }
 
-/** For the key passwords and PINs that only their owner can read, as `init` writes them. */
+/** For the key passwords and PINs that the service cannot read, as `init` or a plain copy leaves them. */
 export function passwordGrants(
   system: System,
   { ca }: Config,
@@ -66,7 +66,10 @@ export function passwordGrants(
 function readGrant(system: System, file: string): AccessGrant | undefined {
   if (isCredential(file) || isHidden(system, file)) return undefined;
   const stats = lstatSync(file, { throwIfNoEntry: false });
-  if (!stats?.isFile() || (stats.mode & 0o077) !== 0 || hasAcl(file)) return undefined;
+  if (!stats?.isFile() || hasAcl(file)) return undefined;
+  const { password, config } = servicePaths(system);
+  const isOurs = file === password || dirname(file) === dirname(config);
+  if (!isOurs && stats.gid !== 0 && (stats.mode & 0o070) !== 0) return undefined;
   const passes = (...test: string[]) => runAsService(system, 'test', ...test) === undefined;
   if (passes('-r', file) || !passes('-x', dirname(file))) return undefined;
   const { group } = InstalledService.planned(system);
@@ -75,7 +78,7 @@ function readGrant(system: System, file: string): AccessGrant | undefined {
     step: `let the group ${group} read ${file}`,
     apply: () => {
       mustRun(system, 'chgrp', group, file);
-      chmodSync(file, stats.mode | 0o040);
+      chmodSync(file, (stats.mode & 0o700) | 0o040);
       makeDurable(file);
     },
   };

@@ -10,6 +10,7 @@ import { type Context, type OptionValues, textOption } from '../../cli/command.t
 import { requireConfig } from '../../cli/server-command.ts';
 import { DEFAULT_CONFIG_FILE, type LoadedConfig, loadConfig } from '../../config/load.ts';
 import { thisMachine } from '../../host/machine.ts';
+import { markCas } from './mark-cas.ts';
 import { installService } from './systemd/service.ts';
 import { startWithBackups } from './systemd/start.ts';
 import { hasSystemd, type System, servicePaths, thisSystem } from './systemd/system.ts';
@@ -50,8 +51,11 @@ export async function installOn(
     isForced: values.has('force'),
     report,
   });
-  for (const { source } of loaded.config.externalSecrets) {
-    if ('env' in source) report(`set ${source.env} for the service with: systemctl edit akamu`);
+  await markCas(paths.config, context);
+  for (const { path, source } of loaded.config.externalSecrets) {
+    if (!('env' in source)) continue;
+    report(`set ${source.env} for the service with: systemctl edit akamu`);
+    if (path[0] === 'database') report('and for its backups with: systemctl edit akamu-backup');
   }
   if (values.has('now')) return startWithBackups(system, context);
   report(`next: systemctl ${isEnabled ? 'restart' : 'enable --now'} akamu`);

@@ -4,20 +4,22 @@
 import { renderFix } from '../../console/controls.ts';
 import { badge, capitalized } from '../../console/format.ts';
 import { type Html, html } from '../../console/html.ts';
-import { coverageText, detailLines, summarize } from './findings-text.ts';
+import { backupText, coverageText, detailLines, summarize } from './findings-text.ts';
 import type { FindingList, ShownFinding } from './schemas.ts';
 
 const TONES = { error: 'bad', warning: 'warn', advice: 'plain' } as const;
 
 /** The errors and warnings. */
-export function findingsCard(list: FindingList | undefined): Html {
+export function findingsCard(list: FindingList | undefined, nowMs: number): Html {
   const findings = list?.findings.filter(({ severity }) => severity !== 'advice') ?? [];
   const tone = findings[0] ? TONES[findings[0].severity] : 'good';
   const verdict = list ? badge(summarize(findings), tone) : badge('status unavailable', 'bad');
   const coverage = list && coverageText(list);
+  const backup = backupText(list?.lastBackupMs, nowMs);
   return html`<section class="card findings"><h2>Health ${verdict}</h2>
 ${coverage && html`<p class="note">${capitalized(coverage)}.</p>`}
 ${findings.length === 0 ? undefined : html`<ul>${findings.map(renderFinding)}</ul>`}
+${backup && html`<p class="note">Last backup: ${backup}.</p>`}
 </section>`;
 }
 

@@ -1,7 +1,7 @@
 // The findings as `akamu status` prints them. Invariant: a command is never wrapped, so that it can
 // be copied.
 
-import { pluralize } from '../../../core/lib/time.ts';
+import { formatDuration, pluralize } from '../../../core/lib/time.ts';
 import { formatSecond, truncateList, wrap } from '../../../io/printable.ts';
 import { WIDTH } from '../../cli/layout.ts';
 import type { FindingList, ShownFinding } from './schemas.ts';
@@ -42,4 +42,15 @@ export function findingText(finding: ShownFinding): string {
     command === null ? hanging(`fix: ${fix}`) : `${hanging(`fix: ${fix}:`)}\n    ${command}`,
   ];
   return `\n${lines.join('\n  ')}\n`;
+}
+
+/** The age of the last backup; undefined if the server does not say. */
+export function backupText(
+  lastBackupMs: FindingList['lastBackupMs'],
+  nowMs: number,
+): string | undefined {
+  if (lastBackupMs === undefined) return undefined;
+  if (lastBackupMs === null) return 'none recorded';
+  const age = formatDuration(Math.max(1_000, nowMs - lastBackupMs));
+  return `${age} ago, at ${formatSecond(lastBackupMs)}`;
 }

@@ -43,7 +43,7 @@ function overview(
   const slow = nowMs - countedMs > 60_000 ? ' Large databases are counted less often.' : '';
   return html`${heading('Overview')}
 <div id="live" data-live="${REFRESH_SECS}">
-${findingsCard(findings)}
+${findingsCard(findings, nowMs)}
 ${clusterSummary(status)}
 ${tiles(statistics)}
 <p class="note">Counted at ${formatSecond(countedMs)}, without the certificates that Akamu issues to itself.${slow}</p>

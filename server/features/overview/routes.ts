@@ -6,6 +6,7 @@ import { type Caller, route } from '../../api/route.ts';
 import { found } from '../../api/search.ts';
 import { UI } from '../../console/paths.ts';
 import type { OpenFinding } from '../../health/monitor.ts';
+import { LastBackup } from '../backup/last-backup.ts';
 import { issuerStandings } from '../ca/issuers.ts';
 import { STATISTICS } from '../certificates/api/schemas/statistics.ts';
 import { FINDINGS, type ShownFinding } from './schemas.ts';
@@ -28,15 +29,17 @@ export const OVERVIEW_ROUTES = [
     isByCa: true,
     description: 'List what is wrong, with the next step for each finding.',
     returns: FINDINGS,
-    run: async ({ server: { health }, caller }) => {
+    run: async ({ server: { health, slots }, caller }) => {
       const startedMs = Date.now();
       await health.refresh();
       const { asOfMs, unfinished } = health.coverage;
       const visible = health.findings.filter((each) => maySee(caller, each));
+      const lastBackupMs = caller.cas === undefined ? slots.get(LastBackup).atMs : undefined;
       return done({
         findings: visible.map((each) => shown(each, caller, startedMs)),
         asOfMs: unlessCurrent(asOfMs, startedMs),
         unfinishedChecks: unfinished,
+        ...(lastBackupMs !== undefined && { lastBackupMs }),
       });
     },
   }),

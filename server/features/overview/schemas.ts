@@ -30,4 +30,7 @@ export const FINDINGS = s.object('Findings', 'What is wrong, as seen from this n
     s.nullable(s.time('When the slowest check last ran, if it could not for this request')),
   ),
   unfinishedChecks: s.addedLater(s.integer('Checks that are running, and have no result yet.')),
+  lastBackupMs: s.optional(
+    s.nullable(s.time('When any node was last backed up, if that is known')),
+  ),
 });

@@ -13,7 +13,7 @@ import type { CaDetails } from '../ca/queries.ts';
 import { clusterProblemText } from '../cluster/cli/status.ts';
 import { type Health, healthOf } from '../cluster/console/health.ts';
 import type { ClusterStatus } from '../cluster/schemas.ts';
-import { coverageText, findingText, summarize } from './findings-text.ts';
+import { backupText, coverageText, findingText, summarize } from './findings-text.ts';
 import type { FindingList, ShownFinding } from './schemas.ts';
 import { countedAt } from './stats.ts';
 
@@ -31,9 +31,10 @@ export interface ServerStatus {
   readonly cluster: ClusterHealth | null;
   /** Null from a server of an earlier release, or one that cannot check the caller's token. */
   readonly findings: readonly ShownFinding[] | null;
-  /** As in `GET /admin/findings`. Both are absent if the server does not say. */
+  /** As in `GET /admin/findings`. Each is absent if the server does not say. */
   readonly findingsAsOfMs?: FindingList['asOfMs'];
   readonly unfinishedChecks?: FindingList['unfinishedChecks'];
+  readonly lastBackupMs?: FindingList['lastBackupMs'];
 }
 
 type CaStatus = Pick<
@@ -123,6 +124,7 @@ async function fetchStatus(server: AdminServer): Promise<ServerStatus> {
     findings,
     findingsAsOfMs: found?.asOfMs,
     unfinishedChecks: found?.unfinishedChecks,
+    lastBackupMs: found?.lastBackupMs,
   };
 }
 
@@ -182,6 +184,7 @@ export function statusText(status: ServerStatus, nowMs: number): string {
     ['today (UTC)', counts && `${counts.issuedToday} issued, ${counts.failedToday} failed`],
     ['counted', (counts && countedAt(counts.countedMs, nowMs)) ?? null],
     ['cluster', cluster && clusterText(cluster)],
+    ['last backup', backupText(status.lastBackupMs, nowMs) ?? null],
     // An operator who is restricted to some CAs gets no counts, and only some findings.
     ['health', findings && `${summarize(findings)}${counts || !ready ? '' : ' that you can see'}`],
     ['checks', coverageText({ asOfMs, unfinishedChecks }) ?? null],

@@ -40,6 +40,7 @@ import {
   readCertFile,
 } from '../authority/files/read.ts';
 import { readChainRecords } from '../authority/history/chain-record.ts';
+import { refuseNewRoot } from '../existing.ts';
 import { refuseSecondCa } from '../existing-cluster.ts';
 import { identify } from '../former-ids.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
@@ -237,6 +238,7 @@ async function createWithTokenKey(command: CaCommand): Promise<void> {
       fix: 'use --adopt to keep it',
     });
   }
+  refuseNewRoot(config.ca.find(({ id }) => id === ca.id)!);
   // Adding a CA beside another must not need the database's password, which may be the service's.
   if (config.gossip?.existingCluster && !config.ca.some(({ certFile }) => existsSync(certFile))) {
     const loaded = requireConfig(config.schema, textOption(values, 'config'), 'database');

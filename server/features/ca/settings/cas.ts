@@ -71,6 +71,16 @@ const CA = {
       'also offers the default certificate. Default: true if a profile names this CA.',
     breaks: 'Set it to true for a retired CA, which should only serve its CRL and OCSP.',
   },
+  existing: {
+    type: 'flag',
+    scope: 'node',
+    optional: true,
+    example: true,
+    reloadable: true,
+    doc:
+      'This CA has been created. If its key and certificate are missing, refuse to start instead ' +
+      'of creating a new root. `akamu service install` sets this.',
+  },
   key_file: {
     type: 'text',
     scope: 'node',
@@ -389,13 +399,13 @@ function complete(config: Config): Config {
 
 function reloadedCa(current: Config, own: CaConfig, loaded: Config): CaConfig {
   const next = loaded.ca.find(({ id }) => id === own.id);
-  const { caaIdentities, nextKeyFiles } = next ?? own;
-  if (next?.isDefault === own.isDefault) {
-    return { ...own, caaIdentities, nextKeyFiles, requireProfile: next.requireProfile };
-  }
+  const { caaIdentities, nextKeyFiles, existing } = next ?? own;
+  const reloaded = { ...own, caaIdentities, nextKeyFiles, existing };
+  if (next?.isDefault === own.isDefault)
+    return { ...reloaded, requireProfile: next.requireProfile };
   // It keeps its role until a restart, and must not open up because its profiles are gone.
   const requireProfile = issuesWithoutProfile(current, own) ? own.requireProfile : true;
-  return { ...own, caaIdentities, nextKeyFiles, requireProfile };
+  return { ...reloaded, requireProfile };
 }
 
 /** Unlike other inputs, a file in `next_key_files` belongs to the node, and may not exist yet. */

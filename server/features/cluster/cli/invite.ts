@@ -7,7 +7,6 @@ import { basename } from 'node:path';
 import { isLoopback, parseListenAddress } from '../../../../io/address.ts';
 import { MAX_FILE_BYTES } from '../../../../io/files/operator-file.ts';
 import { readPassphrase, requireLength } from '../../../../io/files/passphrase.ts';
-import { replaceFiles } from '../../../../io/files/replace.ts';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
 import { newPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
@@ -23,7 +22,7 @@ import {
   warnIfGiven,
 } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
-import { settingLine } from '../../../config/edit.ts';
+import { addSettings } from '../../../config/rewrite.ts';
 import { machineName, thisMachine } from '../../../host/machine.ts';
 import { auditKeyExport } from '../../ca/cli/key-export.ts';
 import { advertisedUrl } from '../options.ts';
@@ -68,9 +67,8 @@ export async function invite(values: OptionValues, context: Context): Promise<vo
     throw new OperatorError('the files that the config refers to are too large for an invitation');
   }
   if (loaded !== before) {
-    replaceFiles({ path: before.file, content: loaded.text });
-    const lines = changes.map((change) => `  [${change[0][0]}] ${settingLine(change)}\n`);
-    context.stderr(`added to ${before.file}:\n${lines.join('')}`);
+    const report = (line: string): void => note(context, line);
+    addSettings({ file: before.file, text: before.text, changes, report });
     note(
       context,
       `other nodes will connect to ${urls[0]}\n` +

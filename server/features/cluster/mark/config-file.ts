@@ -2,11 +2,10 @@
 // tells a node that has lost its data volume not to start a cluster of its own.
 // Invariant: the marked file is valid, keeps its comments, and needs no restart.
 
-import { statSync } from 'node:fs';
 import { OperatorError } from '../../../../io/operator-error.ts';
 import type { Config } from '../../../config/config.ts';
 import { type Change, editInPlace, withComment } from '../../../config/edit.ts';
-import { type LoadedConfig, loadConfig } from '../../../config/load.ts';
+import { currentFile, type LoadedConfig } from '../../../config/load.ts';
 import type { GossipConfig } from '../../../config/node/gossip.ts';
 import { readConfig } from '../../../config/read.ts';
 import { reloadChanges } from '../../../config/reload.ts';
@@ -19,12 +18,10 @@ export interface ClusterFile extends LoadedConfig {
 export const EXISTING_CLUSTER: Change = [['gossip', 'existing_cluster'], true];
 export const PEERS: Change[0] = ['gossip', 'peers'];
 
-/** The node's config file as it is now; undefined if it is invalid, a pipe, or without [gossip]. */
-export function readClusterFile({ schema, sourceFile }: Config): ClusterFile | undefined {
-  if (!statSync(sourceFile, { throwIfNoEntry: false })?.isFile()) return undefined;
-  const loaded = loadConfig(schema, sourceFile, 'none');
-  if (!loaded.ok || loaded.config.gossip === undefined) return undefined;
-  return { ...loaded, gossip: loaded.config.gossip };
+/** Like `currentFile`, but also undefined without [gossip]. */
+export function readClusterFile(config: Config): ClusterFile | undefined {
+  const loaded = currentFile(config);
+  return loaded?.config.gossip && { ...loaded, gossip: loaded.config.gossip };
 }
 
 /** The settings that are still to be added. A list of peers that the operator wrote stays. */

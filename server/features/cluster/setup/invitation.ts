@@ -35,6 +35,7 @@ const OF_THIS_NODE = [
   ['admin', 'bootstrap_operator_key_file'],
   LOG_KEY_SECTION,
 ] as const;
+const CA_OF_THIS_NODE = ['existing', 'root_key_file', 'root_cert_file'];
 
 export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'settings' | 'files'> {
   const { config } = loaded;
@@ -70,8 +71,7 @@ export function invitationContent(loaded: LoadedConfig): Pick<Invitation, 'setti
     // The new node needs its own access to the token.
     if (!isTokenUri(ca.keyFile)) setAt(table, ['ca', index, 'key_file'], carry(ca.keyFile, key));
     setAt(table, ['ca', index, 'cert_file'], carry(ca.certFile, cert, { isCertificate: true }));
-    setAt(table, ['ca', index, 'root_key_file'], undefined);
-    setAt(table, ['ca', index, 'root_cert_file'], undefined);
+    for (const key of CA_OF_THIS_NODE) setAt(table, ['ca', index, key], undefined);
     if (existsSync(ca.rootCertFile)) carry(ca.rootCertFile, root, { isCertificate: true });
   }
   const secret = clusterSecretFile(config);

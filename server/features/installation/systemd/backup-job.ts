@@ -1,13 +1,16 @@
 // Installs the nightly backup: the two units in deploy/, their directory and their passphrase.
 // Invariant: it creates only what is missing, and only what the job in effect uses.
 
-import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isPublic } from '../../../../io/files/ownership.ts';
+import { permissionAdvice } from '../../../../io/files/permission-advice.ts';
 import { makeDurable } from '../../../../io/files/sync.ts';
 import { writeNewPassphrase } from '../../../../io/pki/crypto/random-passphrase.ts';
 import { formatDate } from '../../../../io/printable.ts';
 import type { Context } from '../../../cli/command.ts';
 import { note, warn } from '../../../cli/server-command.ts';
+import { BACKUP_TIMER } from './backup-timer.ts';
 import { optionValue, readUnit } from './installed-service.ts';
 import { installFile, makeDirectory, type System } from './system.ts';
 
@@ -28,7 +31,7 @@ const UNIT_DIRECTORIES = ['etc', 'run', 'usr/local/lib', 'usr/lib'];
 
 export function installBackupJob(system: System, context: Context): BackupJob {
   const text = installUnit(system, 'akamu-backup.service', context);
-  installUnit(system, 'akamu-backup.timer', context);
+  installUnit(system, BACKUP_TIMER, context);
   const settings = readUnit(join(system.root, 'etc/systemd/system/akamu-backup.service'), text);
   const directory = settings.get('WorkingDirectory')?.at(-1);
   const passphraseFile = optionValue(settings.get('ExecStart') ?? [], '--ca-files');
@@ -43,6 +46,7 @@ export function installBackupJob(system: System, context: Context): BackupJob {
     if (days.length > 0)
       warn(context, 'the earlier backups still need their own passphrase, so keep your copy of it');
   }
+  if (passphraseFile !== undefined) warnIfPublic(join(system.root, passphraseFile), context);
   const today = formatDate(Date.now());
   return {
     directory,
@@ -50,6 +54,14 @@ export function installBackupJob(system: System, context: Context): BackupJob {
     hasCondition: [...settings.keys()].some((name) => name.includes('Condition')),
     hasHistory: !needsPassphrase && days.includes(today) && days.some((day) => day < today),
   };
+}
+
+function warnIfPublic(passphrase: string, context: Context): void {
+  if (!existsSync(passphrase) || !isPublic(statSync(passphrase))) return;
+  warn(context, {
+    problem: `other users can read ${passphrase}, which protects the CA keys in the backups`,
+    ...permissionAdvice(passphrase, 'unused secret', undefined),
+  });
 }
 
 function backupDays(directory: string): readonly string[] {

@@ -1,6 +1,6 @@
 // Plans where a node's files live once it is a service. Files with relative paths, and files that
 // the service cannot see, go to its state directory; the others stay where the operator put them.
-// A key's password goes next to the config file instead, to keep it out of copies of the data.
+// A key's password goes to /etc instead, to keep it out of copies of the data.
 // Invariant: planning changes nothing, and fails if a file would be overwritten.
 
 import { createHash } from 'node:crypto';
@@ -53,6 +53,7 @@ export interface Move {
 export interface Relocation {
   /** The config file with absolute paths, so that commands work in any directory. */
   readonly text: string;
+  readonly changes: readonly Change[];
   readonly moves: readonly Move[];
   /** The settings whose files stay outside the state directory, with absolute paths. */
   readonly outside: readonly FileSetting[];
@@ -78,10 +79,9 @@ export function planRelocation(
     const stays = isWithin(state, from) || (isAbsolute(file) && !isHidden(system, from));
     const below = isWithin(directory, from) ? relative(directory, from) : join('imported', from);
     const isPassword = path.at(-1) === 'key_password_file';
-    const moved = isPassword
-      ? join(dirname(config), below.replaceAll('/', '-'))
-      : join(state, below);
-    const to = stays ? from : moved;
+    const moved = () =>
+      isPassword ? passwordPath(system, from, below, moves.values()) : join(state, below);
+    const to = stays ? from : moved();
     if (isPassword && isWithin(realPathOf(state), realPathOf(from)))
       exposedPasswords.add(realPathOf(from));
     if (to === from && !isWithin(state, to)) outside.push({ ...setting, file: to });
@@ -112,10 +112,20 @@ export function planRelocation(
   requireDistinctDestinations(moves.values());
   return {
     text: withSettings(loaded.text, changes),
+    changes,
     moves: [...moves.values()],
     outside,
     exposedPasswords,
   };
+}
+
+/** The path that the manual gives, unless another password has it. Then one next to the config file. */
+function passwordPath(system: System, from: string, below: string, moves: Iterable<Move>): string {
+  const { password, config } = servicePaths(system);
+  const holder = [...moves].find(({ to }) => to === password)?.from ?? password;
+  const isFree = lstatSync(holder, { throwIfNoEntry: false }) === undefined;
+  if (isFree || readIfPresent(holder) === readIfPresent(from)) return password;
+  return join(dirname(config), below.replaceAll('/', '-'));
 }
 
 /** For a config file that was put in place by hand, whose relative paths now lead elsewhere. */
@@ -209,9 +219,10 @@ function requireFreeDestination({ from, to, certificates }: Move, config: string
 
 function requireDistinctDestinations(moves: Iterable<Move>): void {
   const sources = new Map<string, string>();
-  for (const { from, to } of moves) {
+  for (const { from, to, isPassword } of moves) {
     const other = sources.get(to);
-    if (other !== undefined)
+    // An invitation has a copy of the password for each CA.
+    if (other !== undefined && !(isPassword && digestOf(other) === digestOf(from)))
       throw new OperatorError({
         problem: `${other} and ${from} would both become ${to}`,
         fix: 'rename one of them',

@@ -26,6 +26,7 @@ import type { Config } from '../../../config/config.ts';
 import type { FileSetting } from '../../../config/file-settings.ts';
 import { isDirectorySetting } from '../../../config/file-settings.ts';
 import type { LoadedConfig } from '../../../config/load.ts';
+import { keepOriginal } from '../../../config/rewrite.ts';
 import { requireFree } from '../../../http/listeners.ts';
 import { isJournalSetting, isNextKeySetting } from '../../ca/settings/cas.ts';
 import { isLogKey } from '../../issuance-log/files.ts';
@@ -35,7 +36,13 @@ import { volumeFailure } from '../volume-check.ts';
 import { InstalledService, runAsService } from './installed-service.ts';
 import { mountUnitsFor, writablePathFor } from './journal-volume.ts';
 import { earlierCopyNote, installProgram, MAIN, type Program } from './program.ts';
-import { copyFiles, type Move, planRelocation, requireNothingLeftBehind } from './relocation.ts';
+import {
+  copyFiles,
+  type Move,
+  planRelocation,
+  type Relocation,
+  requireNothingLeftBehind,
+} from './relocation.ts';
 import {
   bytesOf,
   hasSystemd,
@@ -96,7 +103,7 @@ export async function installService(system: System, installation: Installation)
     mustRun(system, 'chown', '-R', '-h', ownerOf(system), paths.state);
     mustRun(system, 'sync', '-f', paths.state);
     for (const { to, isPassword } of plan.moves) if (isPassword) shareReadOnly(system, to);
-    installConfig(system, program, plan.text, loaded.config);
+    installConfig(system, program, plan, installation);
   } catch (error) {
     // The node may keep running in its old location, and stale copies would block the next attempt.
     for (const { to } of newCopies) if (existsSync(to)) rmSync(to);
@@ -116,7 +123,7 @@ export async function installService(system: System, installation: Installation)
   for (const file of plan.exposedPasswords) {
     report(
       `warning: a copy of ${paths.state} would include the key's password; ` +
-        `copy ${file} to ${dirname(paths.config)} with cp -p, update key_password_file, restart, and delete the original`,
+        `copy ${file} to ${paths.password} with cp -p, update key_password_file, restart, and delete the original`,
     );
   }
   if (hasSystemd(system)) mustRun(system, 'systemctl', 'daemon-reload');
@@ -214,9 +221,9 @@ function grantAccess(
     `  ${test === '-r' ? 'read' : 'write to'} ${path}`,
     `    ${accessAdvice(system, path, test === '-r' ? 'read' : 'write')}`,
   ]);
+  const { user } = InstalledService.planned(system);
   throw new OperatorError(
-    `the user ${InstalledService.planned(system).user} cannot:\n${lines.join('\n')}\n` +
-      'grant it access, then run this command again',
+    `the service would not start, because the user ${user} cannot:\n${lines.join('\n')}`,
   );
 }
 
@@ -244,7 +251,12 @@ async function grantJournalAccess(
 }
 
 /** The service can read its config file but not change it. */
-function installConfig(system: System, program: Program, text: string, config: Config): void {
+function installConfig(
+  system: System,
+  program: Program,
+  { text, changes }: Relocation,
+  { loaded, report }: Installation,
+): void {
   const { config: file } = servicePaths(system);
   // NAME.new could be the operator's draft.
   const trial = `${file}.${process.pid}.trial`;
@@ -252,7 +264,7 @@ function installConfig(system: System, program: Program, text: string, config: C
     replaceFiles({ path: trial, content: text, becomesPrivate: true });
     shareReadOnly(system, trial);
     // Variables and systemd's credentials exist only while the service runs.
-    const needsService = config.externalSecrets.some(({ source }) => {
+    const needsService = loaded.config.externalSecrets.some(({ source }) => {
       return 'env' in source || isCredential(source.file);
     });
     // A revoked or expired CA has to start before it can be repaired.
@@ -266,6 +278,7 @@ function installConfig(system: System, program: Program, text: string, config: C
     ];
     const failure = needsService ? undefined : runAsService(system, program.node, ...check);
     if (failure !== undefined) throw new OperatorError(`the service would not start:\n${failure}`);
+    keepOriginal({ ...loaded, changes, report }, file);
     if (isReachable(system, file)) replaceFiles({ path: file, content: text });
     else renameSync(trial, file);
     shareReadOnly(system, file);

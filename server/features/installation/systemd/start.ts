@@ -8,11 +8,13 @@ import { OperatorError } from '../../../../io/operator-error.ts';
 import { printable } from '../../../../io/printable.ts';
 import type { Context } from '../../../cli/command.ts';
 import { withProgress, withStatusLine } from '../../../cli/progress.ts';
-import { pollReadiness } from '../../../cli/ready.ts';
+import { pollReadiness, readinessWarnings } from '../../../cli/ready.ts';
 import { localServer, note, requireConfig, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
 import { hasNotedBackup } from '../backup-time.ts';
+import { markCas } from '../mark-cas.ts';
 import { type BackupJob, installBackupJob } from './backup-job.ts';
+import { BACKUP_TIMER } from './backup-timer.ts';
 import { InstalledService } from './installed-service.ts';
 import { isCredential, lookUp, mustRun, type System, servicePaths } from './system.ts';
 
@@ -32,6 +34,12 @@ export async function startWithBackups(system: System, context: Context): Promis
   };
 
   enable('akamu');
+  // Before the start: a node that fails it may come up by itself, and must then have backups.
+  const job = installBackupJob(system, context);
+  mustRun(system, 'systemctl', 'daemon-reload');
+  enable('--now', BACKUP_TIMER);
+  note(context, `enabled ${BACKUP_TIMER}`);
+
   await withProgress(context, 'starting', async () => {
     runUnit(system, 'restart', 'akamu', 'the service has not started');
   });
@@ -39,13 +47,8 @@ export async function startWithBackups(system: System, context: Context): Promis
   const readiness = await withStatusLine(context, (draw) =>
     pollReadiness(server, draw, undefined, DOWNLOAD_MS),
   );
-  if (readiness.state === 'ready') note(context, 'the service is running and ready');
-
-  // Even if the node is not ready: it may get ready by itself, and must then have backups.
-  const job = installBackupJob(system, context);
-  mustRun(system, 'systemctl', 'daemon-reload');
-  enable('--now', 'akamu-backup.timer');
-  note(context, 'enabled akamu-backup.timer');
+  // Before the backup, which then has the marks too.
+  await markCas(file, context);
   if (readiness.state !== 'ready') {
     throw new OperatorError({
       problem: 'the node is not ready, so no backup was made',
@@ -54,6 +57,9 @@ export async function startWithBackups(system: System, context: Context): Promis
       command: REPEAT,
     });
   }
+  const warnings = readinessWarnings(readiness);
+  note(context, `the service is running${warnings.length === 0 ? ' and ready' : ''}`);
+  for (const warning of warnings) warn(context, warning);
   await backUp(system, job, loaded.config, context);
   reportBackup(job, loaded.config, context);
 }

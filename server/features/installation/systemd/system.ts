@@ -54,10 +54,11 @@ export function thisSystem(): System {
 
 /** Where the service keeps its parts. */
 export function servicePaths({ root }: System): {
-  readonly [name in 'config' | 'state' | 'unit' | 'program' | 'command']: string;
+  readonly [name in 'config' | 'state' | 'unit' | 'program' | 'command' | 'password']: string;
 } {
   return {
     config: join(root, 'etc/akamu/akamu.toml'),
+    password: join(root, 'etc/akamu-key-password'),
     state: join(root, 'var/lib/akamu'),
     unit: join(root, 'etc/systemd/system/akamu.service'),
     program: join(root, 'usr/local/lib/akamu'),

@@ -110,7 +110,7 @@ function settingsOf(
   const { keyFile, certFile } = defaults.ca[0]!;
   const paths = { key_file: pathFor(file, keyFile), cert_file: pathFor(file, certFile) };
   return {
-    settings: { ...Object.fromEntries(names), key_type: key.type, ...paths },
+    settings: { ...Object.fromEntries(names), key_type: key.type, ...paths, existing: true },
     allowsClients: limitsOf(ca).allowsPurpose('clientAuth'),
   };
 }
