@@ -60,7 +60,7 @@ renew_intermediate() {
 }
 
 rehearse_restore() {
-  paste_on node1 backup/rehearse-a-restore.1 | tee "$scratch/rehearsal"
+  paste_on "${1-node1}" backup/rehearse-a-restore.1 | tee "$scratch/rehearsal"
   check 'the rehearsal lists the certificates' grep -q www.example.com "$scratch/rehearsal"
   check 'it does not advise changing a file of the real node' test "$(grep -c secret-readable "$scratch/rehearsal")" = 0
 }

@@ -354,6 +354,7 @@ test("an invitation copies the cluster's settings, and none that describe the fi
   const own = {
     'database.url': 'postgres://db.test/first',
     'debug.unlimited_starts': true,
+    'ca.0.existing': false,
     'ca.0.root_key_file': 'first/root-key.pem',
     'ca.0.root_cert_file': 'first/root.pem',
     'server.cluster_secret_file': 'first/secret.pem',
@@ -368,6 +369,8 @@ test("an invitation copies the cluster's settings, and none that describe the fi
   const ofNewNode = {
     listen_addr: '127.0.0.2:8443',
     'admin.listen_addr': '127.0.0.2:8081',
+    'ca.0.existing': true,
+    'ca.1.existing': true,
     'ca.0.key_file': 'data/ca/lab/key.pem',
     'ca.0.cert_file': 'data/ca/lab/cert.pem',
     'ca.1.key_file': 'data/ca/key.pem',

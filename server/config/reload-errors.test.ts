@@ -137,7 +137,7 @@ const PERMITTING: Cases = [
 
 /** Deleting one of these permits nothing more. `require_profile` has a check of its own. */
 const UNRESTRICTING = {
-  'ca.*': 'require_profile next_key_files',
+  'ca.*': 'existing require_profile next_key_files',
   server: `keep_alive_secs shutdown_delay_secs validation_retry_secs allow_subdomain_auth
     http_validation_allow_private_ips validation_networks eab_keys shared_eab_keys
     terms_of_service_url website_url ari_retry_after_secs ari_explanation_url

@@ -378,7 +378,7 @@ test("a finding's code is apart from its title, and only its own command can be 
     const about = { code: 'some-code', severity: 'error', subject: null, page: null } as const;
     const details = ['A client says: akamu node remove a'];
     const findings = [{ ...about, message: 'Title', details, fix, command }];
-    return findingsCard({ findings }).markup;
+    return findingsCard({ findings }, 0).markup;
   };
   const copied = (markup: string) => [...markup.matchAll(/data-copy="(.*?)"/g)].map(([, it]) => it);
   assert.match(card('wait', null), /<h3>Title<\/h3>.*Code: <code>some-code</s);

@@ -65,6 +65,7 @@ export async function shell(node: FileNode, line: string): Promise<string> {
   const sh = (script: string) => execFileSync('sh', ['-c', script], { encoding: 'utf8' });
   // The test is this node's service manager.
   if (line === 'systemctl restart akamu') return node.restart().then(() => '');
+  if (line === 'systemctl start akamu-backup') return shell(node, 'akamu backup nightly');
   if (!line.startsWith('akamu ')) return sh(line);
   const words = sh(`printf '%s\\0' ${line}`).split('\0').slice(1, -1);
   const { code, out, err } = await runCommand(words, { prompt: async () => 'yes' });

@@ -107,6 +107,10 @@ async function findingsAfter(
   return found;
 }
 
+test('the metric is absent until the time of the last backup is known', () => {
+  assert.not.match(createMetrics(ALL_METRICS).render(), /^akamu_last_backup/m);
+});
+
 test('nightly backups that stop are a warning, and later only advice', async () => {
   const found = await findingsAfter([-4, -3, -2, -1], [2, 4, 28, 30]);
   assert.equal(found, ['', 'backups-stopped', 'backups-stopped', 'backup-old']);

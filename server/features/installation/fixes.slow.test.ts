@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { DAY_MS } from '../../../core/lib/time.ts';
 import { put } from '../../cli/testing/node-directory.ts';
 import { fixSuite, followFix, shell, singleNode, skipTime } from '../../testing/fixes.ts';
+import { nightlyCheck } from '../backup/nightly-check.ts';
+import { hostWithTimer } from '../backup/testing/timer.ts';
 import type { FileNode } from '../cluster/testing/file-node.ts';
 
 const JOURNALS = "Jo's journals";
@@ -44,6 +46,14 @@ test('daily backups that have stopped', async () => {
   }
   skipTime(5 * DAY_MS);
   await followFix(node, 'backups-stopped', 'akamu backup');
+});
+
+test('a nightly backup that fails', async () => {
+  const node = await backedUp();
+  node.checks = [nightlyCheck(hostWithTimer(node.file).system)];
+  await node.restart();
+  skipTime(3 * DAY_MS);
+  await followFix(node, 'backup-failing', 'systemctl start');
 });
 
 test('an old backup', async () => {

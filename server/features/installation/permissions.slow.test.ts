@@ -163,6 +163,23 @@ test('the advice for a link of the service user lets root write through it', () 
   sh(`${commandsFrom(line, 1)[0]}; ${line}`);
 });
 
+test('the installer shares the usual password file, however it was copied', () => {
+  const usual = '/etc/akamu-key-password';
+  sh(
+    `cp ${PASSWORD} ${usual}; cp ${CONFIG} /etc/akamu/saved; sed -i 's,/etc/akamu/password,${usual},' ${CONFIG}`,
+  );
+  for (const permissions of [
+    'root:root 640',
+    'daemon:daemon 660',
+    '4242:999 440',
+    'root:root 400',
+  ]) {
+    setPermissions(usual, permissions);
+    sh(`akamu service install --config ${CONFIG}; ${AS_SERVICE} test -r ${usual} -a ! -w ${usual}`);
+  }
+  sh(`cat /etc/akamu/saved > ${CONFIG}`);
+});
+
 test('the installer says how to share a file that the service cannot read', async () => {
   await server!.stop();
   setPermissions(PASSWORD, 'root:daemon 640');

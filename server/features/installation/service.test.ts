@@ -2,6 +2,7 @@
 // .ci/pages runs the real programs, in mount namespaces.
 
 import {
+  chmodSync,
   existsSync,
   mkdirSync,
   readFileSync,
@@ -161,18 +162,18 @@ test('a key in a certificate file stays behind, also if the installation is repe
   assert.is(readFileSync('data/ca/root.pem', 'utf8'), cert! + key);
 });
 
-test("a key's password goes next to the config file, and one among the data is reported", async () => {
+test("a key's password gets the usual name, and one among the data is reported", async () => {
   const setting = `${listeners}[ca]\nkey_password_file = "key-password"\n`;
   put({ 'akamu.toml': setting, 'key-password': 'secret' });
   assert.not.match(await install(), 'warning');
-  const [state, password] = [`${root}/var/lib/akamu`, `${root}/etc/akamu/key-password`];
+  const [state, password] = [`${root}/var/lib/akamu`, `${root}/etc/akamu-key-password`];
   assert.equal(filesIn(state), DATA);
   assert.is(configAt(`${root}/etc/akamu/akamu.toml`).ca[0]!.keyPasswordFile, password);
   assert.equal(
     [readFileSync(password, 'utf8'), statSync(password).mode & 0o777],
     ['secret', 0o640],
   );
-  assert.ok(calls.includes('chown root:akamu /etc/akamu/key-password'));
+  assert.ok(calls.includes('chown root:akamu /etc/akamu-key-password'));
 
   put({ [`${root}/etc/akamu/akamu.toml`]: setting, [`${state}/key-password`]: 'secret' });
   assert.match(await install(), /warning: .*copy\s\/var\/lib\/akamu\/key-password/s);
@@ -280,10 +281,9 @@ test('files with absolute paths stay, if the service can use them', async () => 
   const key = `${root}/srv/ca/key.pem`;
   const settings = `[[ca]]\nkey_file = "${key}"\n[server]\naudit_log_file = "${root}/var/log/akamu/audit"\n`;
   put({ 'akamu.toml': listeners + settings, [key]: 'key' });
-  assert.match(
-    await install({ failing: /test -r \/srv/ }),
-    'akamu cannot:\n  read /srv/ca/key.pem\n',
-  );
+  const refusal = await install({ failing: /test -r \/srv/ });
+  assert.match(refusal, 'akamu cannot:\n  read /srv/ca/key.pem\n');
+  assert.not.match(refusal, 'again', 'a restore must be able to name the command to repeat');
   await install();
   assert.is(configAt(`${root}/etc/akamu/akamu.toml`).ca[0]!.keyFile, key);
   assert.equal(unit().match(/^ReadWritePaths=.*/gm), ['ReadWritePaths=/var/log/akamu']);
@@ -350,7 +350,7 @@ test('if the service would not start, the node stays where it is', async () => {
 });
 
 test('a failed installation keeps a password that was in place before', async () => {
-  const password = `${root}/etc/akamu/key-password`;
+  const password = `${root}/etc/akamu-key-password`;
   put({
     'akamu.toml': `${listeners}[ca]\nkey_password_file = "key-password"\n`,
     [password]: 'secret',
@@ -387,9 +387,87 @@ test('the installed config file is not retired under another name', async () => 
   assert.equal(Object.keys(filesIn('.')), ['akamu.toml']);
 });
 
+function ca(id: string, passwordFile: string): string {
+  return `[[ca]]\nid = "${id}"\nis_default = ${id === 'a'}\nkey_file = "${id}.key"\ncert_file = "${id}.crt"\nkey_password_file = "${passwordFile}"\n`;
+}
+
+function installedPasswords(): readonly string[] {
+  const { ca } = configAt(`${root}/etc/akamu/akamu.toml`);
+  return ca.map(
+    ({ keyPasswordFile: file = '' }) => `${file.replace(root, '')} ${readFileSync(file, 'utf8')}`,
+  );
+}
+
+test('CAs share the usual password file only if they have the same password', async () => {
+  const sections = ca('a', 'a.pw') + ca('b', 'b.pw') + ca('c', 'c.pw');
+  put({ 'akamu.toml': listeners + sections, 'a.pw': '1', 'b.pw': '2', 'c.pw': '1' });
+  await install();
+  const usual = '/etc/akamu-key-password 1';
+  assert.equal(installedPasswords(), [usual, '/etc/akamu/b.pw 2', usual]);
+});
+
+test('a different password under the usual name is never overwritten', async () => {
+  const usual = `${root}/etc/akamu-key-password`;
+  put({ 'akamu.toml': listeners + ca('a', 'a.pw'), 'a.pw': 'ours', [usual]: 'theirs' });
+  await install();
+  assert.equal(
+    [installedPasswords(), readFileSync(usual, 'utf8')],
+    [['/etc/akamu/a.pw ours'], 'theirs'],
+  );
+});
+
+test('the service is given a copied password, and one that 0.9 installed keeps its name', async () => {
+  for (const file of ['/etc/akamu-key-password', '/etc/akamu/data-files-3-akamu-key-password']) {
+    for (const mode of [0o600, 0o640, 0o660]) {
+      const config = `${root}/etc/akamu/akamu.toml`;
+      put({ [config]: listeners + ca('a', root + file), [root + file]: 'secret' });
+      chmodSync(root + file, mode);
+      enter(root);
+      calls = [];
+      const failing = {
+        test: (line) => line.endsWith(`-r ${file}`) && !calls.includes(`chgrp akamu ${file}`),
+      } as RegExp;
+      assert.match(await install({ failing }), /let the group akamu read.*next: systemctl/s);
+      assert.equal(
+        [installedPasswords(), statSync(root + file).mode & 0o777],
+        [[`${file} secret`], 0o640],
+      );
+    }
+  }
+});
+
+test('a CA is marked as existing once it has its certificate', async () => {
+  const marks = () => configAt(`${root}/etc/akamu/akamu.toml`).ca.map(({ existing }) => existing);
+  const sections = `${ca('a', 'pw') + ca('b', 'pw') + ca('c', 'pw')}existing = false\n`;
+  put({ 'akamu.toml': listeners + sections, pw: 'secret', 'a.crt': '', 'c.crt': '' });
+  assert.match(await install(), '[ca] existing = true');
+  assert.equal(marks(), [true, undefined, false]);
+  // As on an upgrade.
+  put({ [`${root}/var/lib/akamu/b.crt`]: '' });
+  await install();
+  assert.equal(marks(), [true, true, false]);
+});
+
+test('a config file that cannot be edited in place is kept beside the installed one', async () => {
+  const file = `${root}/etc/akamu/akamu.toml`;
+  const text = `database = { max_connections = 1 } # Ask Jane.\n${listeners}`;
+  for (const path of ['akamu.toml', file]) {
+    put({ [path]: text });
+    assert.match(await install(), 'kept as /etc/akamu/akamu.toml.old\n');
+    assert.is(readFileSync(`${file}.old`, 'utf8'), text);
+    rmSync(`${file}.old`);
+  }
+});
+
+test("the backup job needs the database's variable too, but no other", async () => {
+  put({ 'akamu.toml': `${listeners}[server]\neab_keys = { a = { env = "KEY" } }\n` });
+  assert.not.match(await install(), 'akamu-backup');
+  put({ [`${root}/etc/akamu/akamu.toml`]: `${listeners}[database]\nurl = { env = "URL" }\n` });
+  assert.match(await install(), /set URL .*\n.*systemctl edit akamu-backup/);
+});
+
 test('two files cannot get the same destination', async () => {
-  const ca = (id: string, file: string) =>
-    `[[ca]]\nid = "${id}"\nis_default = ${id === 'a'}\nkey_file = "${id}.key"\ncert_file = "${id}.crt"\nkey_password_file = "${file}"\n`;
+  put({ [`${root}/etc/akamu-key-password`]: '0' });
   put({ 'akamu.toml': listeners + ca('a', 'a/pw') + ca('b', 'a-pw'), 'a/pw': '1', 'a-pw': '2' });
   assert.match(await install(), 'would both become /etc/akamu/a-pw');
 });

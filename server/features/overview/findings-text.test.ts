@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { listDetails } from '../../health/details.ts';
 import { adviceCard, findingsCard } from './findings-card.ts';
-import { coverageText, detailLines } from './findings-text.ts';
+import { backupText, coverageText, detailLines } from './findings-text.ts';
 import type { ShownFinding } from './schemas.ts';
 import { countedAt } from './stats.ts';
 
@@ -32,19 +32,30 @@ test('a finding from an earlier run is dated, and so is the absence of findings'
   assert.equal(detailLines(findingWith({ asOfMs: NOON })), ['As of 2027-01-31 12:00:00 UTC.']);
   assert.is(coverageText({}), undefined);
   assert.is(coverageText({ unfinishedChecks: 1 }), 'still waiting for 1 slow check');
-  const card = findingsCard({ findings: [], asOfMs: NOON, unfinishedChecks: 0 });
+  const card = findingsCard({ findings: [], asOfMs: NOON, unfinishedChecks: 0 }, NOON);
   assert.match(JSON.stringify(card), 'Slow checks as of 2027-01-31 12:00:00 UTC.');
 });
 
 test('the console folds advice away, but never a warning', () => {
   const advice = findingWith({ severity: 'advice', message: 'Back up' });
   const findings = [findingWith({ message: 'Renew' }), advice];
-  assert.match(findingsCard({ findings }).markup, /1 warning.*Renew/s);
-  assert.not.match(findingsCard({ findings }).markup, /Back up|<details/);
-  assert.match(findingsCard({ findings: [advice] }).markup, 'good">no errors or warnings');
+  assert.match(findingsCard({ findings }, NOON).markup, /1 warning.*Renew/s);
+  assert.not.match(findingsCard({ findings }, NOON).markup, /Back up|<details/);
+  assert.match(findingsCard({ findings: [advice] }, NOON).markup, 'good">no errors or warnings');
   assert.match(adviceCard({ findings })!.markup, /^<details class="[^"]*">.*Back up/s);
   assert.not.match(adviceCard({ findings })!.markup, 'Renew');
   assert.is(adviceCard({ findings: [findings[0]!] }), undefined);
+});
+
+test("the last backup's age is shown, unless the server does not know it", () => {
+  const threeDays = '3 days ago, at 2027-01-28 12:00:00 UTC';
+  const lastBackupMs = NOON - 3 * 86_400_000;
+  assert.equal(
+    [undefined, null, lastBackupMs, NOON + 5].map((atMs) => backupText(atMs, NOON)),
+    [undefined, 'none recorded', threeDays, '1 second ago, at 2027-01-31 12:00:00 UTC'],
+  );
+  assert.match(findingsCard({ findings: [], lastBackupMs }, NOON).markup, threeDays);
+  assert.not.match(findingsCard({ findings: [] }, NOON).markup, 'backup');
 });
 
 test('counts are dated unless the server made them for this command', () => {

@@ -136,12 +136,24 @@ test('--address has an effect only on a node that has no address yet', async () 
   assert.equal(ignoredOptions((await invite('10.0.0.2')).err), ['address']);
 });
 
-test('an invitation does not carry the name of the node', () => {
-  newHost({ 'akamu.toml': `base_url = "https://ca.corp.test"\n[gossip]\nnode_name = "first"\n` });
+test('a file that cannot be edited in place is kept beside the new one', async () => {
+  const text = `# Ask Jane.\ngossip.fan_out = 1\nadmin.listen_addr = "127.0.0.1:${unusedPort}"\n`;
+  newHost({ 'akamu.toml': text });
+  createCas();
+  const { code, err } = await runCommand(['cluster', 'invite', '--address', '10.0.0.1']);
+  assert.equal(
+    [code, configAt().gossip?.discovery, filesIn('.')['akamu.toml.old']],
+    [0, true, text],
+  );
+  assert.match(err, 'akamu.toml.old');
+});
+
+test('an invitation carries neither the name of the node, nor a mark that 0.9 would reject', () => {
+  newHost({ 'akamu.toml': `[[ca]]\nexisting = true\n[gossip]\nnode_name = "first"\n` });
   createCas();
   const loaded = loadConfig(configAt().schema, 'akamu.toml');
   assert.ok(loaded.ok);
-  assert.not.match(invitationContent(loaded).settings, 'node_name');
+  assert.not.match(invitationContent(loaded).settings, /node_name|existing/);
 });
 
 test('the new node has the settings and files of the first, but no root key', async () => {

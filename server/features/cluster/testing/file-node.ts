@@ -10,6 +10,7 @@ import { until } from '../../../../tools/rig/until.ts';
 import { type CommandRun, runCommand } from '../../../cli/testing/command.ts';
 import { configAt } from '../../../cli/testing/node-directory.ts';
 import { renderErrors } from '../../../config/error.ts';
+import type { Check } from '../../../health/check.ts';
 import type { ServerNode } from '../../../serve/node.ts';
 import { Server } from '../../../serve/server.ts';
 import { loadConfig } from '../../../testing/config.ts';
@@ -22,6 +23,8 @@ export class FileNode {
   readonly file: string = join(this.directory, 'akamu.toml');
   readonly data: string = join(this.directory, 'data');
   readonly lines: string[] = [];
+  /** In place of the features' own. */
+  checks: readonly Check[] | undefined;
 
   /** `gossip` continues that section, which is the last. */
   static async create(gossip = '', databaseUrl?: string): Promise<FileNode> {
@@ -91,6 +94,7 @@ ${gossip}\n`;
       readConfig: () => loadConfig(this.file),
       log: textLog(write),
       sampleProcess,
+      ...(this.checks && { checks: this.checks }),
     });
     running.set(this, server);
     await server.start();

@@ -3,6 +3,7 @@
 
 import { once } from 'node:events';
 import {
+  chmodSync,
   existsSync,
   readFileSync,
   realpathSync,
@@ -16,11 +17,13 @@ import type { AddressInfo } from 'node:net';
 import { mock } from 'node:test';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { CANNOT_ISSUE } from '../../../../core/admin/errors.ts';
 import { describeError } from '../../../../io/operator-error.ts';
 import { tempDir } from '../../../../io/testing/temp-dir.ts';
 import { unsyncedAfter } from '../../../../io/testing/unsynced.ts';
 import type { Context } from '../../../cli/command.ts';
 import { enter, filesIn, put } from '../../../cli/testing/node-directory.ts';
+import { degradedPage, type Page } from '../../../http/health.ts';
 import { SCHEMA } from '../../../testing/config.ts';
 import { installOn } from '../service.ts';
 import type { System } from './system.ts';
@@ -38,14 +41,17 @@ const before = process.cwd();
 let root = '';
 let server: Server;
 let status = 200;
+let page: Page | undefined;
 let steps: string[] = [];
 
 test.before.each(async () => {
   root = realpathSync(tempDir());
-  status = 200;
+  [status, page] = [200, undefined];
   server = createServer((_, reply) => {
     steps.push('readyz');
-    reply.writeHead(status).end();
+    reply
+      .writeHead(page?.status ?? status, Object.fromEntries(page?.headers ?? []))
+      .end(page?.body);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
@@ -93,9 +99,9 @@ test('it starts the node, backs it up once it is ready, and ends with what to co
   assert.is(error, '');
   assert.equal(steps, [
     'enable akamu',
+    'enable --now akamu-backup.timer',
     'restart akamu',
     'readyz',
-    'enable --now akamu-backup.timer',
     'start akamu-backup',
   ]);
   assert.equal([read(JOB), read(TIMER)], [SHIPPED.get(UNITS[1]!), SHIPPED.get(UNITS[2]!)]);
@@ -106,6 +112,8 @@ test('it starts the node, backs it up once it is ready, and ends with what to co
     ),
     [0o644, 0o600, 0o755, 0o700],
   );
+  assert.match(output, 'the service is running and ready');
+  assert.not.match(output, 'other users');
   assert.match(output, 'the backups contain the root key');
   assert.match(
     output,
@@ -201,7 +209,31 @@ test('the wait has a limit, after which the node gets its timer but no backup', 
   mock.method(performance, 'now', () => (nowMs += 100_000));
   status = 503;
   assert.match((await install()).error, 'the node is not ready, so no backup was made');
-  assert.equal([steps.at(-1), existsSync(PASSPHRASE)], ['enable --now akamu-backup.timer', true]);
+  assert.equal([steps[1], steps.at(-1)], ['enable --now akamu-backup.timer', 'readyz']);
+});
+
+test('a node that is cut off is backed up, but is not called ready', async () => {
+  page = degradedPage(CANNOT_ISSUE);
+  const { error, output } = await install();
+  assert.equal([error, steps.at(-1)], ['', 'start akamu-backup']);
+  assert.match(output, 'the service is running\nwarning: this node cannot issue');
+});
+
+test('the CA that the first start creates is marked as existing', async () => {
+  server.on('request', () => put({ [`${root}/var/lib/akamu/data/ca/cert.pem`]: '' }));
+  await install({ options: [] });
+  assert.not.match(read('etc/akamu/akamu.toml'), 'existing');
+  await install();
+  assert.match(read('etc/akamu/akamu.toml'), '[[ca]]\nexisting = true\n');
+});
+
+test('it warns of a passphrase that other users can read', async () => {
+  put({ [PASSPHRASE]: 'a long passphrase' });
+  chmodSync(PASSPHRASE, 0o644);
+  assert.match(
+    (await install()).output,
+    /other users can read.*chmod go= \/etc\/akamu-backup-pass/s,
+  );
 });
 
 test('a start that takes longer than systemctl may wait is left to the readiness check', async () => {
@@ -224,13 +256,13 @@ test('a failed backup is an error, and leaves the node and the timer running', a
     error,
     /the node is running, but its backup has failed.*journalctl -u akamu-backup/s,
   );
-  assert.equal(steps.slice(-2), ['enable --now akamu-backup.timer', 'start akamu-backup']);
+  assert.equal([steps[1], steps.at(-1)], ['enable --now akamu-backup.timer', 'start akamu-backup']);
   assert.not.match(output, 'made a backup');
 });
 
 test('a node that does not start, or does not report its readiness, is not backed up', async () => {
   assert.match((await install({ failing: /restart/ })).error, 'the service has not started');
-  assert.is(steps.at(-1), 'restart akamu');
+  assert.equal(steps.slice(-2), ['enable --now akamu-backup.timer', 'restart akamu']);
   status = 404;
   assert.match((await install()).error, 'HTTP status 404');
   assert.is(steps.at(-1), 'readyz');
