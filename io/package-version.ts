@@ -1,13 +1,11 @@
-// Reads the version of an Akamu package or checkout from its files.
+// Reads the version of the build in an Akamu package or checkout.
+// Never here: package.json, which may be newer than the build beside it.
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The version and, if the build recorded it, the commit: `0.10.0+1a2b3c4`. */
+/** The version and, if the build knew it, the commit: `0.10.0+1a2b3c4`. */
 export function packageVersion(root: string): string {
-  const manifest = readFileSync(join(root, 'package.json'), 'utf8');
-  const { version } = JSON.parse(manifest) as { version: string };
-  const file = join(root, 'dist/server/commit.txt');
-  const commit = existsSync(file) ? readFileSync(file, 'utf8') : '';
-  return commit === '' ? version : `${version}+${commit}`;
+  const file = join(root, 'dist/server/version.txt');
+  return existsSync(file) ? readFileSync(file, 'utf8') : 'unknown';
 }

@@ -4,7 +4,7 @@
 // Never here: a static import of an installed package, since it may be missing.
 
 import { existsSync, rmSync } from 'node:fs';
-import { recordCommit } from './build/record-commit.js';
+import { writePackageFiles } from './build/package-files.js';
 import { updateDist } from './build/update.js';
 
 process.chdir(`${import.meta.dirname}/..`);
@@ -14,7 +14,7 @@ async function build() {
   try {
     if (process.argv.includes('--clean')) rmSync('dist', { recursive: true, force: true });
     await updateDist({ withTests: !process.argv.includes('--no-tests') });
-    recordCommit();
+    writePackageFiles();
     return 0;
   } catch (error) {
     const { message, code } = /** @type {NodeJS.ErrnoException} */ (error);
@@ -27,10 +27,12 @@ async function build() {
 }
 
 function explain() {
-  // npm sets this to the command that it runs: `ci`, `start`, `pack` and so on.
-  const { npm_command: command = '' } = process.env;
+  // npm sets these to its command, such as `ci` or `pack`, and to the name of the script.
+  const { npm_command: command = '', npm_lifecycle_event: script } = process.env;
   const isInstalling = ['ci', 'install'].includes(command);
-  const isKept = existsSync('dist/server/bundle.js') && !['pack', 'publish'].includes(command);
+  // With ignore-scripts, only a failure of `npm run build` keeps an earlier build from being packed.
+  const needsNewBuild = script === 'build' || ['pack', 'publish'].includes(command);
+  const isKept = existsSync('dist/server/bundle.js') && !needsNewBuild;
   process.stderr.write(`
 Akamu was ${isKept ? 'built before, and is left as it is' : 'not built'}: esbuild is not installed.
 NODE_ENV=production and --omit=dev leave it out.

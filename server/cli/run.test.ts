@@ -301,7 +301,7 @@ test('help shows every command and every option, within 80 columns', async () =>
   assert.match((await akamu(['config', '--help'])).out, 'Usage: akamu config COMMAND [OPTIONS]\n');
 });
 
-test('the version is that of package.json', async () => {
+test('the version is that of the build', async () => {
   assert.match(programVersion(), /^\d+\.\d+\.\d+/);
   assert.equal(await akamu(['--version']), { code: 0, out: 'akamu 1.2.3\n', err: '' });
 });

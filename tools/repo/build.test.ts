@@ -5,14 +5,14 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { packageVersion } from '../../io/package-version.ts';
 import { tempDir } from '../../io/testing/temp-dir.ts';
 import { ROOT } from './testing/sources.ts';
 
-const SCRIPTS: Record<string, string> = JSON.parse(
-  fs.readFileSync(join(ROOT, 'package.json'), 'utf8'),
-).scripts;
+const MANIFEST = JSON.parse(fs.readFileSync(join(ROOT, 'package.json'), 'utf8'));
+const SCRIPTS: Record<string, string> = MANIFEST.scripts;
 const PROGRAM = {
-  'package.json': '{ "type": "module" }',
+  'package.json': '{ "type": "module", "version": "1.0.0" }',
   'core/word.ts': `export const word: string = 'one';`,
   'server/program.ts': `import { word } from '../core/word.ts'; console.log(word);`,
   'sim/cli/main.ts': '',
@@ -142,9 +142,44 @@ test('without esbuild, an earlier build is kept for running but is not packed', 
   const checkout = new Checkout({ 'dist/server/bundle.js': '' });
   fs.unlinkSync(checkout.path('node_modules'));
   assert.equal(checkout.build().list('dist/server'), ['bundle.js']);
-  const { status, stderr } = checkout.run(SCRIPTS['prepare']!, { npm_command: 'pack' });
-  assert.is(status, 1);
-  assert.match(stderr, 'npm ci --include=dev');
+  for (const { status, stderr } of [
+    checkout.run(SCRIPTS['prepare']!, { npm_command: 'pack' }),
+    checkout.run(SCRIPTS['build']!, { npm_lifecycle_event: 'build' }),
+  ]) {
+    assert.is(status, 1);
+    assert.match(stderr, 'npm ci --include=dev');
+  }
+});
+
+test('a build reports the version that it was built from, until the next build succeeds', () => {
+  const checkout = new Checkout().build();
+  const version = () => packageVersion(checkout.path('.'));
+  checkout.write({ 'package.json': '{ "version": "2.0.0" }', 'core/word.ts': 'export =' });
+  assert.is(checkout.run(SCRIPTS['build']!).status, 1);
+  assert.match(version(), /^1\.0\.0\b/);
+  checkout.write({ 'core/word.ts': PROGRAM['core/word.ts'] });
+  checkout.run(SCRIPTS['build']!, { AKAMU_COMMIT: '1a2b3c4d' });
+  assert.is(version(), '2.0.0+1a2b3c4');
+});
+
+test('npm start and npm test build by themselves, since ignore-scripts skips pre scripts', () => {
+  const program = 'console.log(process.argv.slice(2).join());';
+  const files = { 'server/main.ts': program, 'tools/tests/main.ts': program };
+  assert.is(new Checkout(files).output(`${SCRIPTS['start']} --option`), 'serve,--option');
+  assert.is(new Checkout(files).output(`${SCRIPTS['test']} pattern`), 'pattern');
+});
+
+test("npm start's server replaces the shell, and so gets the signals that npm passes on", () => {
+  const checkout = new Checkout({ 'server/main.ts': 'console.log(process.pid);' });
+  const { pid, stdout } = checkout.run(SCRIPTS['start']!);
+  assert.is(Number(stdout), pid);
+});
+
+test('package.json has no patterns for dist/, which would make packing slow with npm 12', () => {
+  assert.equal(
+    MANIFEST.files.filter((entry: string) => /dist.*\*/.test(entry)),
+    [],
+  );
 });
 
 test('installing a package keeps its compiled files, and npm run clean deletes them', () => {
@@ -157,7 +192,9 @@ test('installing a package keeps its compiled files, and npm run clean deletes t
 });
 
 test('npm scripts use only programs and syntax that cmd.exe also knows', () => {
-  const commands = Object.values(SCRIPTS).flatMap((script) =>
+  // On Windows, the server needs WSL anyway.
+  const portable = { ...SCRIPTS, start: SCRIPTS['start']!.replace('exec ', '') };
+  const commands = Object.values(portable).flatMap((script) =>
     script.replace(/"[^"$%`]*"/g, 'quoted').split(' && '),
   );
   assert.equal(

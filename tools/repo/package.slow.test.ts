@@ -26,7 +26,7 @@ test('a package has the compiled program, the docs, the deployment files and the
     'LICENSE',
     'README.md',
     'akamu.example.toml',
-    'dist/server/commit.txt',
+    'dist/server/version.txt',
     'package.json',
   ]);
   assert.ok(paths.includes('docs/guide/install.md'), 'the page that the unit refers to');
@@ -52,9 +52,9 @@ test('a package has every file that its docs link to, except source code', () =>
   );
 });
 
-test('a package has no tests and none of their tools', () => {
+test('a package has no tests, none of their tools, and no hidden code', () => {
   assert.equal(
-    paths.filter((path) => ONLY_FOR_TESTS.test(path)),
+    paths.filter((path) => ONLY_FOR_TESTS.test(path) || path.includes('/.')),
     [],
   );
 });
@@ -110,7 +110,13 @@ function packedPaths(): readonly string[] {
   ]) {
     cpSync(join(ROOT, name), join(folder, name), { recursive: true });
   }
-  for (const name of ['prod.toml', 'key.pem', 'dist/akamu.db', 'dist/core/notes.txt']) {
+  for (const name of [
+    'prod.toml',
+    'key.pem',
+    'dist/akamu.db',
+    'dist/core/notes.txt',
+    'dist/core/.#old.js',
+  ]) {
     writeFileSync(join(folder, name), 'secret');
   }
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...readManifest(), scripts: {} }));

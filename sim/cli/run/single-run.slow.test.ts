@@ -225,10 +225,10 @@ gitTest('the revision is the commit with a dirty flag, or else the package versi
   assert.is(revisionText(root), commit);
   writeFileSync(join(installed, 'package.json'), '{"version":"1.2.4"}');
   assert.is(revisionText(root), `${commit}-dirty`);
-  assert.is(revisionText(installed), 'version 1.2.4');
+  assert.is(revisionText(installed), 'version unknown');
   mkdirSync(join(installed, 'dist/server'), { recursive: true });
-  writeFileSync(join(installed, 'dist/server/commit.txt'), '1a2b3c4');
-  assert.is(revisionText(installed), 'version 1.2.4+1a2b3c4');
+  writeFileSync(join(installed, 'dist/server/version.txt'), '1.2.3+1a2b3c4');
+  assert.is(revisionText(installed), 'version 1.2.3+1a2b3c4');
 });
 
 test.run();
