@@ -9,6 +9,7 @@ import { LOG_CA } from '../../../core/features/issuance-log/contract.ts';
 import type { JsonObject } from '../../../core/lib/json.ts';
 import type { Invariant } from '../../check/invariants.ts';
 import { readField } from '../../check/read-field.ts';
+import { configuredId } from '../acme/configured-id.ts';
 import { accountStatusOf } from '../acme/model/model.ts';
 import { grantCovers, nameKeys } from '../acme/model/names.ts';
 import { isAllowed } from '../acme/model/rules.ts';
@@ -120,10 +121,10 @@ export function issuerOf(
     : (imposedOn(applicant, policy) ?? (isProfile ? label : undefined));
   if (!mayHaveProfile(applicant, profile, policy)) return undefined;
   const offered = profiles?.get(profile ?? '');
-  const ca = configuredCa(offered?.terms ?? old ?? { ca: label ?? 'default' });
+  const ca = configuredId(offered?.terms.ca ?? old?.ca ?? label ?? 'default');
   const isAsLabelled = label === undefined || label === (isProfile ? profile : ca);
-  const isUsable = ca !== LOG_CA && cas.some((each) => configuredCa({ ca: each.id }) === ca);
-  const isKept = old === undefined || ca === configuredCa(old);
+  const isUsable = ca !== LOG_CA && cas.some((each) => configuredId(each.id) === ca);
+  const isKept = old === undefined || ca === configuredId(old.ca);
   const isOpen = (offered?.allowedBindings.length ?? 0) === 0;
   return isAsLabelled && isUsable && isKept && isOpen ? { ca, profile } : undefined;
 }
@@ -140,11 +141,6 @@ export function mayHaveProfile(
 
 function imposedOn({ key }: Applicant, { rules }: Scene['policy']): string | undefined {
   return key && (rules?.bindings.get(key.kid)?.profile ?? key.profile);
-}
-
-/** A CA's later keys, and its profiles, have its ID as their prefix. */
-export function configuredCa({ ca }: Pick<CertificateSpec, 'ca'>): string {
-  return ca.split(/[.:]/)[0]!;
 }
 
 function* tokenDenials(

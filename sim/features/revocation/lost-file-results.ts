@@ -7,6 +7,7 @@ import { toBase64Url } from '../../../core/lib/bytes.ts';
 import { SERIAL_DIGITS } from '../../../core/lib/serial.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { ANYTHING, SOME_TEXT } from '../../check/difference.ts';
+import { configuredId } from '../acme/configured-id.ts';
 import { issued } from '../acme/model/revocation.ts';
 import { BY, type CommandModels, mayBeGated, refused } from '../results.ts';
 import { serialEntries } from './invariant/imports.ts';
@@ -20,10 +21,10 @@ export const LOST_FILE_MODELS: CommandModels = {
     if (mayBeGated(scene, 'certificate-import')) return undefined;
     if (serial.length === SERIAL_DIGITS) return refused('conflict', 'start of|shortened');
     const stored = issued(before, serial);
-    if (stored && certificateSpec(stored).ca.split(/[.:]/)[0] === ca)
+    if (stored && configuredId(certificateSpec(stored).ca) === ca)
       return REVOCATION_MODELS.revoke!({ kind: 'revoke', serial, reason }, scene);
     const keys = [...policy.cas, ...(policy.issuers ?? []).filter((key) => !key.isWithdrawn)];
-    const issuers = [...new Set(keys.map(({ id }) => id))].filter((id) => id.split('.')[0] === ca);
+    const issuers = [...new Set(keys.map(({ id }) => id))].filter((id) => configuredId(id) === ca);
     const record = before('revoked-serial', serial);
     const added = issuers.filter((id) => {
       const reasons = serialEntries(record, id).map((entry) => entry.reason);

@@ -13,6 +13,7 @@ import { formatTime } from '../../../core/lib/time.ts';
 import { REVOCATION_REASONS } from '../../../core/lib/x509.ts';
 import { ANYTHING, SOME_TEXT } from '../../check/difference.ts';
 import { readField } from '../../check/read-field.ts';
+import { configuredId } from '../acme/configured-id.ts';
 import { isCrlMissing, issued, revocation } from '../acme/model/revocation.ts';
 import { recallOf } from '../acme/model/status.ts';
 import type { Answered, Scene } from '../outcome.ts';
@@ -32,7 +33,7 @@ export const REVOCATION_MODELS: CommandModels = {
   revoke: ({ serial, reason = 0, recall, cas }, scene) => {
     const certificate = issued(scene.before, serial);
     const spec = certificate && certificateSpec(certificate);
-    if (!certificate || !spec || cas?.includes(spec.ca.split('.')[0]!) === false)
+    if (!certificate || !spec || cas?.includes(configuredId(spec.ca)) === false)
       return refused('not_found');
     const active = activeRecall(certificate, scene);
     const isWanted = recall === undefined || sameJson(active ?? null, recall);

@@ -8,6 +8,7 @@ import { fromBase64 } from '../../../../core/lib/bytes.ts';
 import { formatTime } from '../../../../core/lib/time.ts';
 import { REVOCATION_REASONS } from '../../../../core/lib/x509.ts';
 import { ANYTHING } from '../../../check/difference.ts';
+import { configuredId } from '../configured-id.ts';
 import { BASE_URL } from '../policy.ts';
 import { issued } from './revocation.ts';
 import type { Document, Exchange } from './types.ts';
@@ -59,11 +60,11 @@ export function publicDocument(exchange: Exchange): Document | 'missing' | undef
 }
 
 function directory({ policy, scope = {} }: Exchange): Document | 'missing' {
-  const family = (id: string): string => id.split('.')[0]!;
+  const isInScope = (id: string) => scope.ca === undefined || scope.ca === configuredId(id);
   const offered = [...(policy.profiles ?? [])].filter(([name, { terms }]) => {
-    return (scope.profile ?? name) === name && (scope.ca ?? family(terms.ca)) === family(terms.ca);
+    return (scope.profile ?? name) === name && isInScope(terms.ca);
   });
-  const ca = policy.cas.find(({ id }) => (scope.ca ?? family(id)) === family(id));
+  const ca = policy.cas.find(({ id }) => isInScope(id));
   if (ca === undefined || (scope.profile !== undefined && offered.length === 0)) return 'missing';
   const isIssuing = ca === policy.cas[0] || ca.issuesWithoutProfile || offered.length > 0;
   const { autoRenewal, challengeTypes } = policy;

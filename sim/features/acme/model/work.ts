@@ -20,6 +20,7 @@ import { CLOCK_GRACE_MS } from '../../../../core/lib/time.ts';
 import type { EffectOf, Input } from '../../../../core/modules.ts';
 import { ANYTHING, difference } from '../../../check/difference.ts';
 import { type Changes, type Scene, wrongChanges } from '../../outcome.ts';
+import { configuredId } from '../configured-id.ts';
 import { failuresOf, url } from './documents.ts';
 import { accountStatusOf } from './model.ts';
 import { renewalPeriod } from './periods.ts';
@@ -238,7 +239,7 @@ export function wrongRenewalOrder(renewal: StoredRecord, { before, policy, nowMs
   if ('canceled' in order.fields) return 'its STAR order was canceled';
   const spec = orderSpec(order);
   const { account, identifiers, authorizations, profile, terms, grantedBy } = spec;
-  const ca = policy.cas.find((each) => each.id.startsWith(caOf(spec).split('.')[0]!))!;
+  const ca = policy.cas.find((each) => each.id.startsWith(configuredId(caOf(spec))))!;
   const period = renewalPeriod(order, Number(index));
   const notAfterMs = Math.min(period.notAfterMs, ca.validUntilMs);
   const next = renewalPeriod(order, Number(index) + 1);

@@ -18,6 +18,7 @@ import { bodyOf } from '../../../check/response-body.ts';
 import { type Syncs, syncsOf } from '../../../check/syncs.ts';
 import { type Held, perWrite, type Reply, type WriteJudge } from '../../../check/writes.ts';
 import type { NodeView, WorldView } from '../../../world/world.ts';
+import { configuredId } from '../../acme/configured-id.ts';
 import { unansweredLink } from '../../acme/invariant/history.ts';
 import { isCounted, keysFor, keysOf, Usage } from '../../acme/invariant/usage.ts';
 import { renewalWindow } from '../../acme/model/documents.ts';
@@ -29,7 +30,6 @@ import {
   ADMITTED,
   type Applicant,
   applicantOf,
-  configuredCa,
   DEACTIVATED,
   type Denial,
   denial,
@@ -237,7 +237,7 @@ function wrongCertificate(
   if (!isOwn) return [ONE_ACCOUNT, `issues ${serial} to ${spec.account}, and not to ${identity}`];
   accounts.set(identity, spec.account);
   certificates.set(spec.der, { serial: record.id, spec, applicant });
-  const issuer = { ca: configuredCa(spec), profile: spec.profile };
+  const issuer = { ca: configuredId(spec.ca), profile: spec.profile };
   const issuers = issuersOf(open, applicant).map((each) => difference('issuer', issuer, each));
   const terms =
     (issuers.includes(undefined) ? undefined : issuers[0]) ??

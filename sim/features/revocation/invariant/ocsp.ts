@@ -11,6 +11,7 @@ import { recordFinding } from '../../../check/explanation.ts';
 import { bodyOf } from '../../../check/response-body.ts';
 import { perWrite } from '../../../check/writes.ts';
 import { hasFeature } from '../../../world/release.ts';
+import { configuredId } from '../../acme/configured-id.ts';
 
 const INVARIANT = 'OCSP reports the status that a certificate has';
 const TARGET = /^\/ca\/([^/]+)\/status\/(\w+)$/;
@@ -77,12 +78,8 @@ export function ocsp(): Checker {
 
 /** A revocation by serial number does not concern the certificates of another CA. */
 function revokingCas({ fields }: StoredRecord): readonly string[] {
-  return ((fields['entries'] ?? []) as readonly string[]).map(configuredId);
-}
-
-/** Of a CA's key, or of an entry, which begins with that key's ID. */
-function configuredId(text: string): string {
-  return text.split(/[. ]/)[0]!;
+  const entries = (fields['entries'] ?? []) as readonly string[];
+  return entries.map((entry) => configuredId(entry.split(' ')[0]!));
 }
 
 /** The index of a certificate's status in STATUSES. */
