@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { DUPLICATE_REASON } from '../../../core/gossip/members/duplicates.ts';
+import { Slots } from '../../node/slots.ts';
 import { readConfig } from '../../testing/config.ts';
 import { clusterFindings, replicaFindings } from './checks.ts';
 import { healthOf } from './console/health.ts';
@@ -53,6 +54,8 @@ test('a node with an outdated secret is told that, and does not blame its peers'
   }
 });
 
+const NO_STORE = { reader: undefined, slots: new Slots() };
+
 function clusterWith(calls: object): never {
   return { calls, describeDrift: async () => [], findSharedNames: async () => [] } as never;
 }
@@ -74,7 +77,7 @@ test('a member with an outdated secret is reported only while it does not sync',
   };
   const codesOf = async (peer: Partial<MemberStatus>) => {
     const status = { ...NODE_A, ...withPeer(peer) };
-    const full = await fullStatus(status as never, clusterWith(calls), read.config, undefined);
+    const full = await fullStatus(status as never, clusterWith(calls), read.config, NO_STORE);
     return clusterFindings(full).map(({ code }) => code);
   };
   assert.equal(await codesOf({}), []);
@@ -95,7 +98,7 @@ test("an error at this node's URL counts as its own only if another node respond
       hasOutdatedSecret: () => false,
     };
     const status = { ...NODE_A, members: [PEER_B], ...change };
-    const full = await fullStatus(status as never, clusterWith(calls), read.config, undefined);
+    const full = await fullStatus(status as never, clusterWith(calls), read.config, NO_STORE);
     return clusterFindings(full).map(({ code }) => code);
   };
   const formerSelf = withPeer({ url: NODE_A.url, reachable: false });

@@ -4,20 +4,24 @@ import { CUT_OFF } from '../../../core/admin/errors.ts';
 import { DUPLICATE_REASON } from '../../../core/gossip/members/duplicates.ts';
 import type { ValueOf } from '../../../core/modules.ts';
 import type { Config } from '../../config/config.ts';
+import type { CheckContext } from '../../health/check.ts';
 import type { OperatorSide } from '../../node/engine.ts';
 import { reportsDuplicate } from './duplicate-reason.ts';
+import { RemovedNodes } from './removed-nodes.ts';
 import type { ClusterStatus } from './schemas.ts';
 import { isSyncOverdue } from './sync-overdue.ts';
 
 /**
  * Adds the details that the core does not have: each peer's clock skew, whether a sync is overdue,
- * the connection error for each failing URL, the settings that differ, and the shared names.
+ * the connection error for each failing URL, the settings that differ, the shared names, and the
+ * removed nodes that still serve.
  */
 export async function fullStatus(
   status: ValueOf<'status'>,
   cluster: NonNullable<OperatorSide['cluster']>,
   config: Config,
-  unreadyReason: string | undefined,
+  { reader, slots }: Pick<CheckContext, 'reader' | 'slots'>,
+  unreadyReason?: string,
 ): Promise<ClusterStatus> {
   const { calls } = cluster;
   const { gossip } = config;
@@ -56,5 +60,6 @@ export async function fullStatus(
     reasons: Object.fromEntries([...known, ...copied]),
     settingsDrift: await cluster.describeDrift(config),
     sharedNames: await cluster.findSharedNames(config),
+    stillServing: await slots.get(RemovedNodes).findServing(reader, config),
   };
 }
