@@ -1,10 +1,15 @@
 // Which mail servers get a password or a mail, what their rejections mean, and aborting a delivery.
 
+import dns from 'node:dns';
 import { once } from 'node:events';
+import { syncBuiltinESMExports } from 'node:module';
 import { type AddressInfo, createServer } from 'node:net';
+import os from 'node:os';
 import { createSecureContext } from 'node:tls';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { skipIf } from '../../../../core/testing/skip.ts';
+import { NO_LOOPBACK_RANGE } from '../../../../tools/rig/requirements.ts';
 import { FILE_CA, serversOf } from '../../own-tls/testing/identities.ts';
 import { Listener, NOTHING, overTls, smtp, smtps } from '../../own-tls/testing/listener.ts';
 import { type MailError, sendMail } from './mailer.ts';
@@ -72,6 +77,61 @@ test('aborting a delivery closes its connection', async () => {
   await new Promise((resolve) => socket.once('close', resolve));
   server.close();
   assert.match(String(await outcome), /abort/i, 'the abort must end the delivery');
+});
+
+/** Replaces members of a built-in module for the duration of `run`. */
+async function withStandIns(module: object, members: object, run: () => Promise<void>) {
+  const original = Object.keys(members).map((name) => [name, Reflect.get(module, name)]);
+  Object.assign(module, members);
+  syncBuiltinESMExports();
+  await run().finally(() => {
+    Object.assign(module, Object.fromEntries(original));
+    syncBuiltinESMExports();
+  });
+}
+
+test("only the system's resolver, which reads /etc/hosts, looks up the server", () => {
+  const queries: string[] = [];
+  class Resolver {
+    resolve4 = (name: string, done: (error: null, addresses: string[]) => void) => {
+      queries.push(name);
+      setImmediate(done, null, []);
+    };
+    resolve6 = this.resolve4;
+  }
+  const system = dns.lookup;
+  const lookup = (_: string, options: never, done: never) => system('127.0.0.1', options, done);
+  return withStandIns(dns, { Resolver, lookup }, async () => {
+    const named = (url: string) => url.replace('127.0.0.1', 'mail.test');
+    assert.is(await send(new MailServer(), named), 'sent 1');
+    assert.equal(queries, []);
+  });
+});
+
+skipIf(test, NO_LOOPBACK_RANGE)(
+  'EHLO has the full hostname, or else the address of the connection',
+  async () => {
+    for (const [hostname, query, expected] of [
+      ['ca', '?localAddress=127.0.0.2', '[127.0.0.2]'],
+      ['ca.a.test', '', 'ca.a.test'],
+      ['ca', '?name=pki.a.test', 'pki.a.test'],
+    ] as const) {
+      await withStandIns(os, { hostname: () => hostname }, async () => {
+        const server = new MailServer();
+        await send(server, (url) => url + query);
+        assert.equal(server.clientNames, [expected]);
+      });
+    }
+  },
+);
+
+test('a server that is down is a temporary failure', async () => {
+  const server = new MailServer();
+  const outcome = await send(server, (url) => {
+    server.close();
+    return url;
+  });
+  assert.is(outcome, 'connection: connection refused');
 });
 
 test('a server on this host may offer STARTTLS with a self-signed certificate', async () => {

@@ -1,6 +1,9 @@
 // Sends email through the operator's SMTP server. Invariant: a password is sent only to loopback or
 // over verified TLS, and a mail's content can never cause a file or URL to be read.
 
+import { once } from 'node:events';
+import { connect, isIPv6, type Socket } from 'node:net';
+import { hostname } from 'node:os';
 import type { SendMailOptions } from 'nodemailer';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { connectionError } from '../../../../io/connection-error.ts';
@@ -51,12 +54,20 @@ export async function sendMail(
   // A local server usually offers STARTTLS with a self-signed certificate, as Debian's Postfix
   // does. Cleartext is acceptable there, so unverified TLS is too.
   const isLocal = isStartTls && isLoopbackHost(url.hostname);
-  // The SMTP client would ask DNS for "localhost", and the answer could be any host.
+  // The system's resolver may ask DNS for "localhost", and the answer could be any host.
   if (isLocal && url.hostname.endsWith('localhost')) url.hostname = '127.0.0.1';
   // Loaded on first use, because most servers never send mail.
   const { createTransport } = await import('nodemailer');
   const transport = createTransport({
     url: isLocal ? url.href : server.url,
+    // The SMTP client's own connection would ask DNS before it reads /etc/hosts.
+    getSocket: ({ host, port, secure, localAddress, name }, done) => {
+      const socket = connect({ host, port: Number(port) || (secure ? 465 : 587), localAddress });
+      connected(socket).then(
+        () => done(null, { connection: socket, name: name ?? ehloName(socket) }),
+        done,
+      );
+    },
     connectionTimeout: TIMEOUT_MS,
     greetingTimeout: TIMEOUT_MS,
     socketTimeout: TIMEOUT_MS,
@@ -76,6 +87,17 @@ export async function sendMail(
   } finally {
     transport.close();
   }
+}
+
+async function connected(socket: Socket): Promise<void> {
+  const timer = setTimeout(() => socket.destroy(new Error('connection timed out')), TIMEOUT_MS);
+  await once(socket, 'connect').finally(() => clearTimeout(timer));
+}
+
+/** RFC 5321 §4.1.4: a host without a fully qualified name gives its address. */
+function ehloName({ localAddress = '' }: Socket): string {
+  if (hostname().includes('.')) return hostname();
+  return isIPv6(localAddress) ? `[IPv6:${localAddress}]` : `[${localAddress}]`;
 }
 
 function mailError(error: unknown): MailError {

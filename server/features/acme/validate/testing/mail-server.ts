@@ -13,6 +13,8 @@ export interface TakenMail {
 
 export class MailServer {
   readonly mails: TakenMail[] = [];
+  /** The name in each EHLO command. */
+  readonly clientNames: string[] = [];
   /** The server's reply to each recipient. */
   recipientAnswer = '250 fine';
   readonly #server: Server = createServer((socket) => this.#serve(socket));
@@ -55,8 +57,10 @@ export class MailServer {
         answer('220 go on');
         const secureContext = createSecureContext(this.#identity);
         this.#serve(new TLSSocket(socket, { isServer: true, secureContext }));
-      } else if (command.startsWith('EHLO')) answer(`250-test\r\n${startTls}250 AUTH PLAIN`);
-      else if (command.startsWith('AUTH')) answer('535 5.7.8 authentication failed');
+      } else if (command.startsWith('EHLO')) {
+        this.clientNames.push(command.slice('EHLO '.length));
+        answer(`250-test\r\n${startTls}250 AUTH PLAIN`);
+      } else if (command.startsWith('AUTH')) answer('535 5.7.8 authentication failed');
       else answer(isData ? '354 go on' : '250 fine');
     };
     if (isPlain) answer('220 test');
