@@ -3,6 +3,7 @@
 import { hash, X509Certificate } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { Profile } from '../../../../core/features/ca/profile.ts';
 import type { WebResponse } from '../../../../core/lib/web.ts';
 import { drain, listen } from '../../../../io/http/listen.ts';
 import { toPem } from '../../../../io/pki/pem.ts';
@@ -34,6 +35,13 @@ function subject(text = ''): Subject {
   assert.ok(read.ok);
   const root = new X509Certificate(ROOT);
   return { config: read.config, issuer: root, root };
+}
+
+function withProfile(limits: Partial<Profile> = {}): Subject {
+  const open = { allowedIdentifiers: [], allowedBindings: [], allowedAccounts: [] };
+  const terms = { purposes: [] } as never;
+  const profile = { description: '< 7 days', terms, ...open, ...limits };
+  return { ...subject(), profiles: new Map([['short', profile]]) };
 }
 
 function header({ headers }: WebResponse, wanted: string): string | undefined {
@@ -78,12 +86,26 @@ test('config values are escaped', () => {
 });
 
 test('each profile is described at the anchor that the directory links to', () => {
-  const offering = { ...subject(), profiles: new Map([['short', { description: '< 7 days' }]]) };
+  const offering = withProfile();
   const body = htmlStartPage(offering).body as string;
   assert.match(body, /id="profile-short">\s*<h3>short<\/h3>\s*<p dir="auto">&lt; 7 days</);
   assert.match(body, 'https://ca.test/acme/profile/short/directory');
   assert.match(textStartPage(offering).body as string, 'short: < 7 days');
   assert.not.match(htmlStartPage(subject()).body as string, 'Certificate profiles');
+});
+
+test("a profile's directory is offered only if some ACME client may use it", () => {
+  for (const [limits, isOffered] of [
+    [{ allowedAccounts: ['manual'] }, false],
+    [{ allowedIdentifiers: ['uri:spiffe://a.test/*'], allowedBindings: ['team'] }, false],
+    [{ allowedAccounts: ['manual', 'an-account'] }, true],
+    [{ allowedAccounts: ['manual'], allowedBindings: ['team'] }, true],
+  ] as const) {
+    const body = htmlStartPage(withProfile(limits)).body as string;
+    assert.match(body, 'id="profile-short"');
+    assert.is(body.includes('/profile/short/directory'), isOffered, JSON.stringify(limits));
+    assert.is(body.includes('ACME clients cannot use this profile'), !isOffered);
+  }
 });
 
 test('external account binding is mentioned only if it is required', () => {

@@ -5,6 +5,8 @@
 
 import { hash, X509Certificate } from 'node:crypto';
 import type { RequestListener } from 'node:http';
+import { hasAcmeNames, isRestricted } from '../../../../core/features/acme/orders/profile.ts';
+import { MANUAL } from '../../../../core/features/acme/records/records.ts';
 import type { CaPolicy } from '../../../../core/features/ca/policy.ts';
 import {
   directoryPrefix,
@@ -34,7 +36,7 @@ const CONTENT_SECURITY_POLICY: string = [
   "frame-ancestors 'none'",
 ].join('; ');
 
-type Profiles = ReadonlyMap<string, Pick<Profile, 'description'>>;
+type Profiles = ReadonlyMap<string, Profile>;
 
 /** The CA that the page describes. */
 export interface Subject {
@@ -195,16 +197,26 @@ function aboutDevices(config: Config): Html | undefined {
 
 function aboutProfiles({ baseUrl }: Config, profiles: Profiles): Html {
   const sections = [...profiles].map(
-    ([name, { description }]) => html`<section class="profile" id="${profileAnchor(name)}">
+    ([name, profile]) => html`<section class="profile" id="${profileAnchor(name)}">
 <h3>${name}</h3>
-<p dir="auto">${description}</p>
-<div class="snippet"><div class="value">${baseUrl}${directoryPrefix({ profile: name })}/directory</div></div>
+<p dir="auto">${profile.description}</p>
+${
+  admitsAcmeClients(profile)
+    ? html`<div class="snippet"><div class="value">${baseUrl}${directoryPrefix({ profile: name })}/directory</div></div>`
+    : html`<p class="note">ACME clients cannot use this profile. Ask your CA administrator for a certificate.</p>`
+}
 </section>
 `,
   );
   return html`<h2>Certificate profiles</h2>
 <p>To get another kind of certificate, give your client the name of a profile, or use that profile’s directory URL. Some profiles may be limited to certain accounts or names.</p>
 ${sections}`;
+}
+
+function admitsAcmeClients(profile: Profile): boolean {
+  const allowedAccounts = profile.allowedAccounts.filter((id) => id !== MANUAL);
+  const isForOperators = isRestricted(profile) && !isRestricted({ ...profile, allowedAccounts });
+  return !isForOperators && hasAcmeNames(profile);
 }
 
 /** The texts and URLs come from the configuration, which allows only http and https URLs. */
