@@ -235,6 +235,13 @@ test('an EAB key is created, shown once, and listed without its secret', async (
   assert.match((await akamu('eab', 'create', '--kid', 'fleet')).err, /exists; choose another/);
 });
 
+test('a new EAB key comes with a certbot command, for the console to show', async () => {
+  const { out } = await akamu('eab', 'create', '--kid', 'web$1', '--json');
+  const { secret, certbotCommand } = JSON.parse(out);
+  assert.match(certbotCommand, "--eab-kid 'web$1'");
+  assert.match(certbotCommand, new RegExp(`--eab-hmac-key[ =]${secret} `));
+});
+
 test('a long identifier truncates neither its own line nor the others', async () => {
   const kid = `fleet-${'x'.repeat(100)}`;
   for (const each of ['short', kid]) await akamu('eab', 'create', '--kid', each);

@@ -83,7 +83,12 @@ test('a link from another site leads to the login, and shows no data', async () 
 });
 
 test('the console never asks for a token over an unencrypted network connection', async () => {
-  const pages = openConsole(() => ({ caName: 'CA', routes: ROUTES, pages: PAGES }));
+  const pages = openConsole(() => ({
+    caName: 'CA',
+    baseUrl: 'https://ca.test',
+    routes: ROUTES,
+    pages: PAGES,
+  }));
   const socket = { remoteAddress: '192.0.2.7', localAddress: '192.0.2.1', localPort: 8081 };
   const send = async (more: object): Promise<string> => {
     const url = `${UI}/login`;
@@ -220,7 +225,15 @@ test('untrusted text never becomes markup on any page', () => {
       const status = all.at(-1);
       const query = new URLSearchParams({ name: t, state: t, serial: t, contact: t, kid: t });
       const caller = { name: t, role: 'administrator' } as const;
-      const viewer: Viewer = { caller, caName: t, routes: ROUTES, path: '/', query, nowMs: 1 };
+      const viewer: Viewer = {
+        caller,
+        caName: t,
+        baseUrl: 'https://ca.test',
+        routes: ROUTES,
+        path: '/',
+        query,
+        nowMs: 1,
+      };
       for (const { title, render } of PAGES) {
         let shown = 0;
         for (const answer of all) {
@@ -252,6 +265,7 @@ test("the server's own certificate has no account or order link", () => {
   const viewer: Viewer = {
     caller,
     caName: 'CA',
+    baseUrl: 'https://ca.test',
     routes: ROUTES,
     path: '/',
     query: new URLSearchParams(),
@@ -274,6 +288,7 @@ test('a partial result says so', () => {
   const viewer: Viewer = {
     caller,
     caName: 'CA',
+    baseUrl: 'https://ca.test',
     routes: ROUTES,
     path: '/',
     query: new URLSearchParams(),
@@ -301,7 +316,15 @@ test('a partial result says so', () => {
 test('the list of failed orders shows the cause, and a title shows only the first name', () => {
   const caller = { name: 'me', role: 'administrator' } as const;
   const query = new URLSearchParams('state=invalid');
-  const viewer: Viewer = { caller, caName: 'CA', routes: ROUTES, path: '/orders', query, nowMs: 1 };
+  const viewer: Viewer = {
+    caller,
+    caName: 'CA',
+    baseUrl: 'https://ca.test',
+    routes: ROUTES,
+    path: '/orders',
+    query,
+    nowMs: 1,
+  };
   const detail = 'http://a:80/.well-known/acme-challenge/t-1: connection refused';
   const order = {
     ...{ id: 'o', account: 'x', names: [...'abc'], state: 'invalid', createdMs: 1, expiresMs: 2 },
@@ -393,6 +416,7 @@ test("an operator who is limited to some CAs is not shown the default CA's name"
     const viewer = {
       caller,
       caName: 'Secret CA',
+      baseUrl: 'https://ca.test',
       routes: ROUTES,
       path: '/',
       query: new URLSearchParams(),

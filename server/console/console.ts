@@ -42,7 +42,9 @@ const SCRIPT = new URL('./script/main.js', import.meta.url);
 const LOGIN = '/login';
 
 /** The part of a page's context that is the same for every viewer. */
-export type Site = Pick<Viewer, 'caName' | 'routes'> & { readonly pages: readonly ConsolePage[] };
+export type Site = Pick<Viewer, 'caName' | 'baseUrl' | 'routes'> & {
+  readonly pages: readonly ConsolePage[];
+};
 
 export function openConsole(site: () => Site): Console {
   const files = new Map<string, WebResponse>([

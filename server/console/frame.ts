@@ -12,6 +12,7 @@ export interface Viewer {
   readonly routes: readonly Route[];
   /** The name of the default CA. */
   readonly caName: string;
+  readonly baseUrl: string;
   readonly path: string;
   readonly query: URLSearchParams;
   readonly nowMs: number;

@@ -23,7 +23,7 @@ export function frame(
     `${title} · ${caName}`,
     html`<div class="shell">
 <a class="brand" href="${UI}/">${LOGO}<span>${caName}</span></a>
-<nav aria-label="Main">${navigation(pages, viewer)}</nav>
+<nav aria-label="Main">${navigation(pages, viewer)}<span>For clients</span><a href="${viewer.baseUrl}/">Start page</a></nav>
 ${pages.map(searchBox)}
 <div class="who"><span>${caller.name}${caller.tokenless ? undefined : html`<span class="role"> · ${roleName(caller.role)}</span>`}</span>
 <button class="plain" type="button" data-call="DELETE /admin/session" data-go="${UI}/login">Log out</button></div>

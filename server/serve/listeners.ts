@@ -167,6 +167,7 @@ export class NodeListeners {
       server: serverSide(this.#node),
       pages: openConsole(() => ({
         caName: caName(),
+        baseUrl: live.current.baseUrl,
         routes: ROUTES,
         pages: unlinkDisabled(PAGES, live.current),
       })),

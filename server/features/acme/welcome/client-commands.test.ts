@@ -43,6 +43,15 @@ test('a trial on a high port needs no root, and has certbot write into one folde
   ]);
 });
 
+test('a given EAB key reaches certbot as text, and is never taken for an option', () => {
+  const eabKey = { kid: `it's$(id)";x`, secret: '-secret' };
+  for (const settings of ['', '[server]\nexternal_account_required = true\n']) {
+    const words = wordsOf(certbotLines(configOf(settings), { ...HERE, eabKey }).join('\n'));
+    const options = words.slice(words.indexOf('--eab-kid'), words.indexOf('-n'));
+    assert.equal(options, ['--eab-kid', eabKey.kid, '--eab-hmac-key=-secret']);
+  }
+});
+
 test("certificates to be renewed go where the system's renewal timer looks", () => {
   const config = configOf('[server]\nhttp_validation_port = 5002\n');
   const text = certbotLines(config, { name: 'localhost', isRoot: false }).join();

@@ -5,7 +5,7 @@
 
 import { parseListenAddress } from '../../../../io/address.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
-import { shellWord } from '../../../../io/printable.ts';
+import { shellOption, shellWord } from '../../../../io/printable.ts';
 import type { Config } from '../../../config/config.ts';
 
 /** The environment of the user who pastes the commands. */
@@ -18,6 +18,8 @@ export interface Reader {
   readonly isRoot: boolean;
   /** For a trial run: the client's state folder, instead of the system folders. */
   readonly folder?: string;
+  /** An EAB key to use, whether or not the server requires one. */
+  readonly eabKey?: { readonly kid: string; readonly secret: string };
 }
 
 /** Placeholders that the user must fill in, besides the name. */
@@ -45,6 +47,7 @@ export function estUrl({ baseUrl, estListenAddr = '' }: Config): string | undefi
 
 /** Runs certbot in standalone mode, on the port where this server validates http-01. */
 export function certbotLines(config: Config, reader: Reader): readonly string[] {
+  const { eabKey } = reader;
   const port = config.server.httpValidationPort;
   const folder = port < FIRST_FREE_PORT ? undefined : reader.folder;
   const options = folder === undefined ? [] : ['--config-dir', '--work-dir', '--logs-dir'];
@@ -55,7 +58,9 @@ export function certbotLines(config: Config, reader: Reader): readonly string[] 
     `-d ${shellWord(reader.name)}`,
     `--server ${shellWord(directoryUrl(config))}`,
     ...options.map((option) => `${option} ${shellWord(folder!)}`),
-    ...binding(config, '--eab-kid', '--eab-hmac-key'),
+    ...(eabKey
+      ? [shellOption('eab-kid', eabKey.kid), shellOption('eab-hmac-key', eabKey.secret)]
+      : binding(config, '--eab-kid', '--eab-hmac-key')),
     '-n --agree-tos --register-unsafely-without-email',
   ]);
 }

@@ -8,6 +8,8 @@ import { PAGE_ITEMS } from '../../../api/find.ts';
 import { route } from '../../../api/route.ts';
 import { found, optionalDetail, PAGING, parsePaging } from '../../../api/search.ts';
 import { optionalText } from '../../../api/shape.ts';
+import { certbotLines } from '../../acme/welcome/client-commands.ts';
+import { NAME } from '../../acme/welcome/clients.ts';
 import { findAccounts, showAccount } from '../queries/accounts.ts';
 import { addressFilter } from '../queries/clients.ts';
 import { findEnrolled, hasDevices } from '../queries/devices.ts';
@@ -101,7 +103,9 @@ export const ACCOUNT_ROUTES = [
       const secret = toId(randomBytes(SECRET_BYTES));
       const key = { kid, secret, isShared, grants, profile };
       const answer = await node.command({ kind: 'create-eab', ...key });
-      return answer?.ok ? done({ ...answer.value, secret }) : answer;
+      if (!answer?.ok) return answer;
+      const lines = certbotLines(server.config(), { name: NAME, isRoot: false, eabKey: key });
+      return done({ ...answer.value, secret, certbotCommand: lines.join('\n') });
     },
   }),
   route({

@@ -35,7 +35,7 @@ const STATES: readonly Choice[] = [
 export function accountsPage(found: Page<AccountItem>, viewer: Viewer): Html {
   const { query } = viewer;
   const results = renderResults(found, viewer, 'accounts', COLUMNS, (item) => [
-    html`<a href="${UI}/accounts/${encodeURIComponent(item.id)}">${item.workload?.subject || contactText(item.contact) || (item.enrollment ? 'EST device' : 'No contact')}</a>`,
+    html`<a href="${UI}/accounts/${encodeURIComponent(item.id)}">${holderOf(item)}</a>`,
     badge(item.state),
     item.binding ?? '',
     mono(item.id),
@@ -49,6 +49,11 @@ ${filterForm(
   html`<label>Status ${renderSelect('state', STATES, query.get('state'))}</label>`,
 )}
 ${results}`;
+}
+
+function holderOf({ workload, contact, enrollment, address, userAgent }: AccountItem): string {
+  const client = [enrollment && 'EST device', address, userAgent].filter(Boolean).join(' · ');
+  return workload?.subject || contactText(contact) || client || 'No contact';
 }
 
 export function accountPage(account: AccountDetails, viewer: Viewer): Html {

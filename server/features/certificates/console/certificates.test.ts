@@ -18,7 +18,7 @@ const CERTIFICATE: CertificateDetails = {
 function viewerOf(query = ''): Viewer {
   const caller = { name: 'me', role: 'auditor' } as const;
   const place = { path: '/certificates', query: new URLSearchParams(query) };
-  return { caller, caName: 'CA', routes: ROUTES, nowMs: 1, ...place };
+  return { caller, caName: 'CA', baseUrl: 'https://ca.test', routes: ROUTES, nowMs: 1, ...place };
 }
 
 function list(item: CertificateDetails, query?: string): string {
