@@ -153,8 +153,19 @@ test('a syntax error has its position, its line and a fix', () => {
   assert.equal([error?.line, error?.column], [2, 5]);
   assert.equal(error?.excerpt, ['b = ***', '    ^']);
   assert.match(error?.fix ?? '', /quote strings/);
-  assert.match(problems('[ca]\n[ca]\n')[0] ?? '', /remove one of the two/);
   assert.match(problems(`a = ${'['.repeat(100)}`)[0] ?? '', /reduce the nesting/);
+});
+
+test('a repeated section is to be merged, and a repeated key removed', () => {
+  const merge = 'merge the two sections into one';
+  for (const [text, fix] of [
+    ['[server]\n[server]\n', merge],
+    ['[policy.bindings.ca]\n [ policy.bindings.ca ] # again\n', merge],
+    ['[ca]\n[ca]\n', `${merge}; for several CAs, use [[ca]]`],
+    ['[ca]\n[[ca]]\n', `${merge}; for several CAs, use [[ca]]`],
+    ['[gossip]\npeers = []\npeers = []\n', 'remove one of the two definitions'],
+  ] as const)
+    assert.is(errorsOf(text)[0]?.fix, fix, text);
 });
 
 test('characters inserted by a web page or word processor are identified', () => {

@@ -2,7 +2,7 @@
 // Invariant: every message gets a suggestion.
 
 const FIXES: readonly (readonly [RegExp, string])[] = [
-  [/redefine/, 'remove one of the two definitions; for several CAs, use [[ca]]'],
+  [/redefine/, 'remove one of the two definitions'],
   [/end-of-line/, 'put each key = value on its own line, and quote strings'],
   [/unfinished string/, 'add the closing quote'],
   [/escape/, 'escape a backslash as \\\\, or use single quotes'],
@@ -39,6 +39,11 @@ export function syntaxFix(message: string, rest: string): string {
     const [pattern, what, instead] = lookalike;
     const code = pattern.exec(suspect)![0].charCodeAt(0).toString(16).toUpperCase();
     return `${what} (U+${code.padStart(4, '0')}) on this line${instead}`;
+  }
+  // The error in a header points after its opening brackets.
+  const section = /^([^=#]*?)\]/.exec(rest)?.[1]?.trim();
+  if (/redefine/.test(message) && section !== undefined) {
+    return `merge the two sections into one${section === 'ca' ? '; for several CAs, use [[ca]]' : ''}`;
   }
   const [word, isTrue] = /^(?:(yes|on|true)|no|off|false)(?![^\s,#\]}])/i.exec(rest) ?? [];
   if (/invalid value/.test(message) && word !== undefined) {
