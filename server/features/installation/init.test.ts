@@ -38,6 +38,11 @@ function written(): Config {
   return loaded.config;
 }
 
+test('the service comes first in the next steps', async () => {
+  const { err } = await initWith([], '--host', 'ca.test', '--yes');
+  assert.match(err, /^then, as root: .* service install --now\nor, without systemd.* serve$/m);
+});
+
 test('an invalid answer repeats the question with the reason', async () => {
   const hosts = ['https://a.test', 'a.test:443', '*.a.test', 'a b', 'CA.corp.test'];
   const names = ['x'.repeat(65), 'House CA'];

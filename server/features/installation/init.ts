@@ -56,8 +56,8 @@ export async function initialize(values: OptionValues, context: Context): Promis
   const { program } = thisMachine();
   const next = [
     'review it; the CA name cannot be changed after the first start',
-    `then${needsRoot(answers) ? ', as root' : ''}: ${program} serve${file.option}`,
-    `or, as root: ${program} service install --now${file.option}`,
+    `then, as root: ${program} service install --now${file.option}`,
+    `or, without systemd${needsRoot(answers) ? ', as root' : ''}: ${program} serve${file.option}`,
     ...(answers.nodeAddress ? [`to add nodes once it runs: ${program} cluster invite`] : []),
   ];
   write(starterConfig(answers), next.join('\n'));

@@ -140,10 +140,10 @@ function stopOldCa({ folder, found: { ca } }: Outcome): Lines {
 function start({ answers, file }: Outcome): Lines {
   const { program } = thisMachine();
   return [
-    `Review ${file.path}, and start the node${needsRoot(answers) ? ' as root' : ''}:`,
-    `  ${program} serve${file.option}`,
-    'Or install it as a service, as root:',
+    `Review ${file.path}, and install the node as a service, as root:`,
     `  ${program} service install --now${file.option}`,
+    `Or start it without systemd${needsRoot(answers) ? ', as root' : ''}:`,
+    `  ${program} serve${file.option}`,
   ];
 }
 
