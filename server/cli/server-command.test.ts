@@ -16,13 +16,13 @@ const UNPRINTABLE = /[\p{Cc}\p{Cf}]/u;
 const directory = tempDir();
 
 /** Runs a command against this server, which has no other clients. */
-async function akamuAt(server: Server, args: string[]): Promise<CommandRun> {
+async function akamuAt(server: Server, args: string[], isService = false): Promise<CommandRun> {
   const socket = join(directory, 'admin.sock');
   await new Promise<void>((resolve) => server.listen(socket, resolve));
   try {
     const file = join(directory, 'akamu.toml');
     writeFileSync(file, `[admin]\nlisten_addr = "unix:${socket}"\n`);
-    return await runCommand([...args, '--config', file]);
+    return await runCommand([...args, '--config', file], { isService });
   } finally {
     await new Promise((resolve) => server.close(resolve));
   }
@@ -106,6 +106,29 @@ test('a server that does not know the command, or is not Akamu, is reported as s
   const silent = createPlainServer((socket) => socket.resume().end('220 mail.example ESMTP\r\n'));
   const other = await akamuAt(silent, ['cluster', 'status']);
   assert.match(other.err, /listen_addr = "unix:.*": the response is not plain HTTP\n$/);
+});
+
+test('sudo is the advice only for the installed service, and not for root', async () => {
+  const { getuid } = process;
+  const advice = async (uid: number, isService: boolean): Promise<string> => {
+    Object.assign(process, { getuid: () => uid });
+    return (await akamuAt(answering(401, { code: 'unauthenticated' }), ['status'], isService)).err;
+  };
+  try {
+    assert.match(await advice(1000, true), 'run it with sudo, or pass an operator token');
+    assert.match(await advice(1000, false), "run it in the server's directory");
+    assert.match(await advice(0, true), "run it in the server's directory");
+  } finally {
+    Object.assign(process, { getuid });
+  }
+});
+
+test('reload names a CA by its ID, and keeps its index in JSON', async () => {
+  const changed = { 'ca.0.caa_identities': [] };
+  const body = { ok: true, file: null, changed, needRestart: ['ca.0.key_file', 'ca.1'] };
+  const { out } = await akamuAt(answering(200, body), ['reload']);
+  assert.match(out, /ca\.default\.caa_identities = \[]\n.*ca\.default\.key_file\n.*ca\.1\n/);
+  assert.equal(JSON.parse((await akamuAt(answering(200, body), ['reload', '--json'])).out), body);
 });
 
 test.run();

@@ -45,6 +45,11 @@ export function reloadChanges(
   return { next, changed: differences(current, next), needRestart: differences(next, loaded) };
 }
 
+/** For people: `ca.0.key_file` becomes `ca.default.key_file`, as in the console. */
+export function withCaId(key: string, cas: Config['ca'] | readonly []): string {
+  return key.replace(/(?<=^ca\.)\d+/, (index) => cas[Number(index)]?.id ?? index);
+}
+
 /** Adding or removing an optional section needs a restart. */
 function withReloadable<T>(keys: SettingTable, current: T, loaded: T): T {
   if (current === undefined || loaded === undefined) return current;

@@ -18,6 +18,7 @@ import { reportFailure } from '../../cli/run.ts';
 import { findServer, show } from '../../cli/server-command.ts';
 import { type ConfigError, renderErrors } from '../../config/error.ts';
 import { loadConfig } from '../../config/load.ts';
+import { withCaId } from '../../config/reload.ts';
 import { collectWarnings, withoutSettings } from '../../config/warnings.ts';
 import type { Reloaded } from '../../node/live-config.ts';
 import { DRIFT_FIX } from '../cluster/console/health.ts';
@@ -40,7 +41,8 @@ export async function reloadServer(values: OptionValues, context: Context): Prom
     const warnings = values.has('json') ? [] : collectWarnings(own);
     const breakage = await breakageOnThisHost(values, context);
     context.stderr(renderErrors([...warnings, ...breakage], 'warning', context.widths?.stderr));
-    show(values, context, response, pageOf);
+    const cas = config.remote?.url === undefined ? config.ca : [];
+    show(values, context, response, (reloaded) => pageOf(reloaded, (key) => withCaId(key, cas)));
     return EXIT.ok;
   } catch (error) {
     const errors = error instanceof AdminFailure ? parseConfigErrors(error.answer) : undefined;
@@ -71,9 +73,13 @@ function refuse(errors: readonly ConfigError[], values: OptionValues, context: C
   return EXIT.failure;
 }
 
-function pageOf({ file, changed, needRestart, settingsDrift = [] }: Success): string {
-  const now = Object.entries(changed).map(([key, value]) => ['applied', setting(key, value)]);
-  const later = needRestart.map((key) => ['needs a restart', key]);
+function pageOf(reloaded: Success, nameOf: (key: string) => string): string {
+  const { file, changed, needRestart, settingsDrift = [] } = reloaded;
+  const now = Object.entries(changed).map(([key, value]) => [
+    'applied',
+    setting(nameOf(key), value),
+  ]);
+  const later = needRestart.map((key) => ['needs a restart', nameOf(key)]);
   const nothing = now.length + later.length === 0 ? [['applied', 'no changes']] : [];
   const drift = settingsDrift.map(({ setting: key, nodes }, index) => {
     const problem = `${key} differs between this node and ${nodes.map(({ url }) => url).join(', ')}`;

@@ -16,7 +16,7 @@ function runningNode() {
     edit: (settings: string): void => write(BASE + settings),
     /** The details of each finding, by its code. */
     found: async (): Promise<Record<string, string>> => {
-      const findings = await runChecks([UNAPPLIED_CONFIG_CHECK], { live });
+      const findings = await runChecks([UNAPPLIED_CONFIG_CHECK], { live, config: live.current });
       return Object.fromEntries(findings.map(({ code, details }) => [code, String(details)]));
     },
   };
@@ -44,6 +44,13 @@ test('a setting that needs a restart is a finding until the edit is undone', asy
   assert.equal(Object.keys(await found()), ['reload-needed', 'restart-needed']);
   edit(RELOADABLE);
   assert.equal(await found(), {});
+});
+
+test('a setting of a CA is named by the ID of that CA', async () => {
+  const { edit, reload, found } = runningNode();
+  edit('[[ca]]\nvalidity_days = 7\n');
+  reload();
+  assert.equal(await found(), { 'restart-needed': 'ca.default.validity_days' });
 });
 
 test.run();

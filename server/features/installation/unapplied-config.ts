@@ -1,5 +1,6 @@
 // The check that a node runs with the config file that it was told to reload.
 
+import { withCaId } from '../../config/reload.ts';
 import { type Check, check, type Finding } from '../../health/check.ts';
 import { listDetails } from '../../health/details.ts';
 import type { LiveConfig, Unapplied } from '../../node/live-config.ts';
@@ -26,15 +27,20 @@ export const UNAPPLIED_CONFIG_CHECK: Check = check({
       doc: 'A reload found a setting that needs a restart. Restart the node, or undo the change.',
     },
   },
-  run: ({ live, self }) => {
+  run: ({ live, self, config }) => {
     const unapplied = live.unapplied();
     if (unapplied === undefined) return [];
-    return [...reloadFindings(unapplied, self.name), ...restartFindings(unapplied, self.name)];
+    const named = (keys: readonly string[]) => keys.map((key) => withCaId(key, config.ca));
+    return [
+      ...reloadFindings(unapplied.errors, named(unapplied.needReload), self.name),
+      ...restartFindings(named(unapplied.needRestart), self.name),
+    ];
   },
 });
 
 function reloadFindings(
-  { errors, needReload }: Unapplied,
+  errors: Unapplied['errors'],
+  needReload: readonly string[],
   name: string,
 ): readonly Finding<'reload-needed'>[] {
   const found = { code: 'reload-needed', command: 'akamu reload' } as const;
@@ -52,7 +58,7 @@ function reloadFindings(
 }
 
 function restartFindings(
-  { needRestart }: Unapplied,
+  needRestart: readonly string[],
   name: string,
 ): readonly Finding<'restart-needed'>[] {
   if (needRestart.length === 0) return [];
