@@ -12,6 +12,7 @@ import { DnsApi } from './fixture/dns-api.ts';
 import { readOptions } from './options.ts';
 import { perform } from './scenario.ts';
 import { ADDRESS_SCENARIOS } from './scenarios/address.ts';
+import { CADDYFILE_SCENARIO } from './scenarios/caddyfile.ts';
 import { CERTBOT_SCENARIOS } from './scenarios/certbot.ts';
 import { ABSENT_CLIENTS, CLIENT_SCENARIOS } from './scenarios/client.ts';
 import { CLUSTER_SCENARIOS } from './scenarios/cluster.ts';
@@ -44,6 +45,7 @@ const scenarios = [
   ...RELYING_PARTY_SCENARIOS,
   ...OCSP_SCENARIOS,
   ...PROFILE_SCENARIOS,
+  CADDYFILE_SCENARIO,
   ...GRANT_SCENARIOS,
   ...DEVICE_SCENARIOS,
   ...LOG_SCENARIOS,

@@ -43,12 +43,18 @@ export async function caddy(visit: Visit, more: object = {}): Promise<string> {
       },
     }),
   );
-  const { host, pathname } = new URL(directoryUrl);
-  const ca = `${host.replace(':', '-')}${pathname.replaceAll('/', '-')}`;
-  const chain = join(home, 'certificates', ca, name, `${name}.crt`);
+  const chain = caddyChainFile(visit);
   const args = ['run', '--config', configFile];
   await runUntil(() => isWritten(chain), 'caddy', args, { HOME: home });
   return chain;
+}
+
+/** Where Caddy saves a certificate, if its storage is in `home`. */
+export function caddyChainFile(visit: Pick<Visit, 'home' | 'name' | 'directoryUrl'>): string {
+  const { home, name, directoryUrl } = visit;
+  const { host, pathname } = new URL(directoryUrl);
+  const ca = `${host.replace(':', '-')}${pathname.replaceAll('/', '-')}`;
+  return join(home, 'certificates', ca, name, `${name}.crt`);
 }
 
 async function apache(visit: Visit): Promise<string> {
@@ -139,6 +145,6 @@ async function traefik(visit: Visit): Promise<string> {
 }
 
 /** Apache creates the file before writing it, and leaves it empty if stopped in between. */
-function isWritten(chain: string): boolean {
+export function isWritten(chain: string): boolean {
   return existsSync(chain) && /END CERTIFICATE-+\s*$/.test(readFileSync(chain, 'utf8'));
 }
