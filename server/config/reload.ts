@@ -46,8 +46,8 @@ export function reloadChanges(
 }
 
 /** For people: `ca.0.key_file` becomes `ca.default.key_file`, as in the console. */
-export function withCaId(key: string, cas: Config['ca'] | readonly []): string {
-  return key.replace(/(?<=^ca\.)\d+/, (index) => cas[Number(index)]?.id ?? index);
+export function withCaId(cas: readonly { readonly id: string }[]): (key: string) => string {
+  return (key) => key.replace(/(?<=^ca\.)\d+/, (index) => cas[Number(index)]?.id ?? index);
 }
 
 /** Adding or removing an optional section needs a restart. */

@@ -9,7 +9,7 @@ import type { Config } from '../config/config.ts';
 import { effectiveConfig } from '../config/effective.ts';
 import { type ConfigError, renderErrors } from '../config/error.ts';
 import type { LoadedConfig, LoadResult, RereadConfig } from '../config/load.ts';
-import { type ReloadChanges, reloadChanges, reloadErrors } from '../config/reload.ts';
+import { type ReloadChanges, reloadChanges, reloadErrors, withCaId } from '../config/reload.ts';
 import { type ConfigWarning, collectWarnings } from '../config/warnings.ts';
 import { nodeEvent } from './events.ts';
 
@@ -31,7 +31,7 @@ export type Reloaded =
 /** Reasons to reject a reload that depend on the running node, and not only on the file. */
 export type ReloadCheck = typeof reloadErrors;
 
-/** How the config file differs from the active configuration. */
+/** How the config file differs from the active configuration. Settings are named for people. */
 export interface Unapplied {
   /** Why a reload would fail. */
   readonly errors: readonly ConfigError[];
@@ -93,7 +93,7 @@ export class LiveConfig {
       return plan;
     }
     const { loaded, next, changed, needRestart } = plan;
-    this.#needRestart = needRestart;
+    this.#needRestart = needRestart.map(withCaId(loaded.config.ca));
     apply(next);
     this.#current = next;
     this.#warnings = collectWarnings(loaded);
@@ -120,7 +120,8 @@ export class LiveConfig {
     if (!this.#isBehind) return undefined;
     const plan = this.#plan(this.#ports.read({ isQuiet: true }));
     if (!plan.ok) return { errors: plan.errors, needReload: [], needRestart: this.#needRestart };
-    const { changed: needReload, needRestart } = plan;
+    const needReload = plan.changed.map(withCaId(plan.loaded.config.ca));
+    const needRestart = plan.needRestart.map(withCaId(plan.loaded.config.ca));
     this.#needRestart = needRestart;
     this.#isBehind = needReload.length + needRestart.length > 0;
     return this.#isBehind ? { errors: [], needReload, needRestart } : undefined;

@@ -41,8 +41,8 @@ export async function reloadServer(values: OptionValues, context: Context): Prom
     const warnings = values.has('json') ? [] : collectWarnings(own);
     const breakage = await breakageOnThisHost(values, context);
     context.stderr(renderErrors([...warnings, ...breakage], 'warning', context.widths?.stderr));
-    const cas = config.remote?.url === undefined ? config.ca : [];
-    show(values, context, response, (reloaded) => pageOf(reloaded, (key) => withCaId(key, cas)));
+    const nameOf = withCaId(config.remote?.url === undefined ? config.ca : []);
+    show(values, context, response, (reloaded) => pageOf(reloaded, nameOf));
     return EXIT.ok;
   } catch (error) {
     const errors = error instanceof AdminFailure ? parseConfigErrors(error.answer) : undefined;
@@ -75,10 +75,7 @@ function refuse(errors: readonly ConfigError[], values: OptionValues, context: C
 
 function pageOf(reloaded: Success, nameOf: (key: string) => string): string {
   const { file, changed, needRestart, settingsDrift = [] } = reloaded;
-  const now = Object.entries(changed).map(([key, value]) => [
-    'applied',
-    setting(nameOf(key), value),
-  ]);
+  const now = Object.keys(changed).map((key) => ['applied', setting(nameOf(key), changed[key])]);
   const later = needRestart.map((key) => ['needs a restart', nameOf(key)]);
   const nothing = now.length + later.length === 0 ? [['applied', 'no changes']] : [];
   const drift = settingsDrift.map(({ setting: key, nodes }, index) => {

@@ -16,7 +16,7 @@ function runningNode() {
     edit: (settings: string): void => write(BASE + settings),
     /** The details of each finding, by its code. */
     found: async (): Promise<Record<string, string>> => {
-      const findings = await runChecks([UNAPPLIED_CONFIG_CHECK], { live, config: live.current });
+      const findings = await runChecks([UNAPPLIED_CONFIG_CHECK], { live });
       return Object.fromEntries(findings.map(({ code, details }) => [code, String(details)]));
     },
   };

@@ -1,6 +1,5 @@
 // The check that a node runs with the config file that it was told to reload.
 
-import { withCaId } from '../../config/reload.ts';
 import { type Check, check, type Finding } from '../../health/check.ts';
 import { listDetails } from '../../health/details.ts';
 import type { LiveConfig, Unapplied } from '../../node/live-config.ts';
@@ -27,20 +26,15 @@ export const UNAPPLIED_CONFIG_CHECK: Check = check({
       doc: 'A reload found a setting that needs a restart. Restart the node, or undo the change.',
     },
   },
-  run: ({ live, self, config }) => {
+  run: ({ live, self }) => {
     const unapplied = live.unapplied();
     if (unapplied === undefined) return [];
-    const named = (keys: readonly string[]) => keys.map((key) => withCaId(key, config.ca));
-    return [
-      ...reloadFindings(unapplied.errors, named(unapplied.needReload), self.name),
-      ...restartFindings(named(unapplied.needRestart), self.name),
-    ];
+    return [...reloadFindings(unapplied, self.name), ...restartFindings(unapplied, self.name)];
   },
 });
 
 function reloadFindings(
-  errors: Unapplied['errors'],
-  needReload: readonly string[],
+  { errors, needReload }: Unapplied,
   name: string,
 ): readonly Finding<'reload-needed'>[] {
   const found = { code: 'reload-needed', command: 'akamu reload' } as const;
@@ -58,7 +52,7 @@ function reloadFindings(
 }
 
 function restartFindings(
-  needRestart: readonly string[],
+  { needRestart }: Unapplied,
   name: string,
 ): readonly Finding<'restart-needed'>[] {
   if (needRestart.length === 0) return [];

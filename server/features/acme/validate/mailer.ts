@@ -4,7 +4,7 @@
 import { once } from 'node:events';
 import { connect, isIPv6, type Socket } from 'node:net';
 import { hostname } from 'node:os';
-import type { SendMailOptions } from 'nodemailer';
+import type { SendMailOptions, SMTPTransportOptions } from 'nodemailer';
 import { errorCode } from '../../../../core/lib/errors.ts';
 import { connectionError } from '../../../../io/connection-error.ts';
 import { isLoopbackHost } from '../../../../io/own-addresses.ts';
@@ -60,14 +60,7 @@ export async function sendMail(
   const { createTransport } = await import('nodemailer');
   const transport = createTransport({
     url: isLocal ? url.href : server.url,
-    // The SMTP client's own connection would ask DNS before it reads /etc/hosts.
-    getSocket: ({ host, port, secure, localAddress, name }, done) => {
-      const socket = connect({ host, port: Number(port) || (secure ? 465 : 587), localAddress });
-      connected(socket).then(
-        () => done(null, { connection: socket, name: name ?? ehloName(socket) }),
-        done,
-      );
-    },
+    getSocket: (options, done) => openConnection(options).then((open) => done(null, open), done),
     connectionTimeout: TIMEOUT_MS,
     greetingTimeout: TIMEOUT_MS,
     socketTimeout: TIMEOUT_MS,
@@ -89,9 +82,12 @@ export async function sendMail(
   }
 }
 
-async function connected(socket: Socket): Promise<void> {
+/** The SMTP client's own connection would ask DNS before it reads /etc/hosts. */
+async function openConnection({ host, port, secure, localAddress, name }: SMTPTransportOptions) {
+  const socket = connect({ host, port: Number(port) || (secure ? 465 : 587), localAddress });
   const timer = setTimeout(() => socket.destroy(new Error('connection timed out')), TIMEOUT_MS);
   await once(socket, 'connect').finally(() => clearTimeout(timer));
+  return { connection: socket, name: name ?? ehloName(socket) };
 }
 
 /** RFC 5321 §4.1.4: a host without a fully qualified name gives its address. */

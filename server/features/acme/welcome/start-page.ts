@@ -5,7 +5,7 @@
 
 import { hash, X509Certificate } from 'node:crypto';
 import type { RequestListener } from 'node:http';
-import { hasAcmeNames, isRestricted } from '../../../../core/features/acme/orders/profile.ts';
+import { hasAcmeNames } from '../../../../core/features/acme/orders/profile.ts';
 import { MANUAL } from '../../../../core/features/acme/records/records.ts';
 import type { CaPolicy } from '../../../../core/features/ca/policy.ts';
 import {
@@ -214,9 +214,8 @@ ${sections}`;
 }
 
 function admitsAcmeClients(profile: Profile): boolean {
-  const allowedAccounts = profile.allowedAccounts.filter((id) => id !== MANUAL);
-  const isForOperators = isRestricted(profile) && !isRestricted({ ...profile, allowedAccounts });
-  return !isForOperators && hasAcmeNames(profile);
+  const listsOnlyOperators = profile.allowedAccounts.join() === MANUAL;
+  return hasAcmeNames(profile) && (!listsOnlyOperators || profile.allowedBindings.length > 0);
 }
 
 /** The texts and URLs come from the configuration, which allows only http and https URLs. */
