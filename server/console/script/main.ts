@@ -20,7 +20,7 @@ const SHOWN: { readonly [name: string]: string } = {
   token: 'Token (shown only once)',
   secret: 'HMAC key (shown only once)',
   password: 'Password (shown only once)',
-  certbotCommand: 'On a host that trusts the root, replace NAME and run',
+  certbotCommand: 'Command for a host that trusts the root (replace NAME)',
 };
 /** Response members that are offered as files: the link's text, and the end of the file name. */
 const FILES = [

@@ -25,7 +25,7 @@ function page(details: Partial<AccountItem> = {}): string {
 }
 
 test('an account without a contact is listed by what is known of its client', () => {
-  const client = { address: '10.0.0.7', userAgent: '<lego>' };
+  const client = { address: '10.0.0.7', userAgent: '<lego> (linux)' };
   assert.match(page(client), '/ann">10.0.0.7 · &lt;lego&gt;</a>');
   assert.match(page({ ...client, contact: ['mailto:a@b.test'] }), '/ann">a@b.test</a>');
   assert.match(page(), '/ann">No contact</a>');

@@ -52,7 +52,8 @@ ${results}`;
 }
 
 function holderOf({ workload, contact, enrollment, address, userAgent }: AccountItem): string {
-  const client = [enrollment && 'EST device', address, userAgent].filter(Boolean).join(' · ');
+  const program = userAgent?.split(' ', 1)[0];
+  const client = [enrollment && 'EST device', address, program].filter(Boolean).join(' · ');
   return workload?.subject || contactText(contact) || client || 'No contact';
 }
 
