@@ -46,4 +46,11 @@ test('a setting that needs a restart is a finding until the edit is undone', asy
   assert.equal(await found(), {});
 });
 
+test('a setting of a CA is named by the ID of that CA', async () => {
+  const { edit, reload, found } = runningNode();
+  edit('[[ca]]\nvalidity_days = 7\n');
+  reload();
+  assert.equal(await found(), { 'restart-needed': 'ca.default.validity_days' });
+});
+
 test.run();
