@@ -69,11 +69,12 @@ export function parseDatabaseUrl(text: string): DatabaseTarget | undefined {
 export function databaseTarget(config: {
   readonly url: string;
   readonly password?: string | undefined;
+  readonly rereadPassword?: DatabaseServer['rereadPassword'];
 }): DatabaseTarget | undefined {
-  const { url, password } = config;
+  const { url, password, rereadPassword } = config;
   const target = parseDatabaseUrl(url);
   const isServer = target?.kind === 'postgres' || target?.kind === 'mariadb';
-  return isServer && password !== undefined ? { ...target, password } : target;
+  return isServer && password !== undefined ? { ...target, password, rereadPassword } : target;
 }
 
 /** Whether two listeners would bind the same address. */

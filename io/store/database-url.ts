@@ -12,6 +12,8 @@ export interface DatabaseServer {
   readonly port: number;
   readonly user?: string;
   readonly password?: string;
+  /** Called for each new connection. If it returns a password, that overrides `password`. */
+  readonly rereadPassword?: (() => string | undefined) | undefined;
   readonly database: string;
   readonly tlsMode: TlsMode;
   /** PEM files: the trusted CAs (or `SYSTEM_ROOTS`), and the client's certificate and key. */

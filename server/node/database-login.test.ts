@@ -2,12 +2,15 @@
 // stand-in for PostgreSQL asks for the password in the clear, and hangs up.
 
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { userInfo } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../core/modules.ts';
 import { subsets } from '../../core/testing/combinations.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
 import type { DatabaseConfig } from '../config/node/settings.ts';
 import { configWith } from '../config/testing/settings.ts';
 import { openReader, openSnapshot, openStore } from './store.ts';
@@ -53,14 +56,25 @@ function setUserVariable(value: string | undefined): void {
   else process.env['PGUSER'] = value;
 }
 
-async function assertLogin(inUrl: string, password: string | undefined, expected: string) {
+function urlWith(login: string): string {
   const { port } = server.address() as AddressInfo;
-  const url = `postgres://${inUrl}@127.0.0.1:${port}/akamu?sslmode=disable`;
-  const { database } = configWith({ database: { url, password } });
+  return `postgres://${login}@127.0.0.1:${port}/akamu?sslmode=disable`;
+}
+
+function assertLogin(inUrl: string, password: string | undefined, expected: string) {
+  const { database } = configWith({ database: { url: urlWith(inUrl), password } });
+  return assertEachLogsIn(database, expected);
+}
+
+async function assertEachLogsIn(database: DatabaseConfig, expected: string) {
   for (const [name, connect] of Object.entries(CONNECTIONS)) {
     logins.clear();
     await connect(database).catch(() => {});
-    assert.equal([...logins], [expected], `${name} must log in as ${expected} with ${url}`);
+    assert.equal(
+      [...logins],
+      [expected],
+      `${name} must log in as ${expected} with ${database.url}`,
+    );
   }
 }
 
@@ -77,6 +91,17 @@ test("the user is the one in the URL, or else in PGUSER, or else the process's",
     const expected = `${sources[0] ?? userInfo().username}:secret`;
     await assertLogin(sources.includes('url') ? 'url' : '', 'secret', expected);
   }
+});
+
+test('a password file is read again for each connection, unless it is unusable', async () => {
+  const file = join(tempDir(), 'password');
+  writeFileSync(file, 'first\n');
+  const { database } = configWith({ database: { url: urlWith('a'), password: { file } } });
+  await assertEachLogsIn(database, 'a:first');
+  writeFileSync(file, 'second\n');
+  await assertEachLogsIn(database, 'a:second');
+  writeFileSync(file, '');
+  await assertEachLogsIn(database, 'a:first');
 });
 
 test.run();

@@ -1,10 +1,15 @@
 // Every combination of the TLS parameters in a database URL, against servers that must be accepted
 // and servers that must not even get a login.
 
+import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { promisify } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SCHEMA } from '../../core/modules.ts';
 import { parseDatabaseUrl } from '../../io/address.ts';
+import { tempDir } from '../../io/testing/temp-dir.ts';
+import { makeTlsIdentity } from '../../tools/rig/tls-identity.ts';
 import {
   CLIENT_CERT_FILE,
   CLIENT_KEY_FILE,
@@ -18,19 +23,25 @@ import {
   mariadb,
   NOTHING,
   overTls,
+  type Protocol,
   postgres,
+  postgresRefusing,
 } from '../features/own-tls/testing/listener.ts';
+import type { TlsIdentity } from '../http/tls.ts';
 import { openSnapshot, openStore } from './store.ts';
+
+/** The connector's own rules for verification change with version 11.4.1. */
+const NEW_MARIADB = mariadb('11.8.2');
 
 const DATABASES = {
   postgres: {
-    protocol: postgres,
+    protocols: [postgres],
     prefix: 'ssl',
     caParameter: 'sslrootcert',
     modes: [undefined, 'disable', 'prefer', 'require', 'verify-ca', 'verify-full'],
   },
   mariadb: {
-    protocol: mariadb('10.11.0'),
+    protocols: [mariadb('10.11.0'), NEW_MARIADB],
     prefix: 'ssl-',
     caParameter: 'ssl-ca',
     modes: [undefined, 'DISABLED', 'PREFERRED', 'REQUIRED', 'VERIFY_CA', 'VERIFY_IDENTITY'],
@@ -105,7 +116,7 @@ test.before(() => {
 });
 test.after(() => uninstall());
 
-for (const [kind, { protocol, prefix, caParameter, modes }] of Object.entries(DATABASES)) {
+for (const [kind, { protocols, prefix, caParameter, modes }] of Object.entries(DATABASES)) {
   const clientFiles = [`${prefix}cert=${CLIENT_CERT_FILE}`, `${prefix}key=${CLIENT_KEY_FILE}`];
   for (const [ca, servers] of SERVERS) {
     for (const mode of modes) {
@@ -119,7 +130,7 @@ for (const [kind, { protocol, prefix, caParameter, modes }] of Object.entries(DA
         });
         continue;
       }
-      test(`${name}: only the servers that the URL allows get a login`, async () => {
+      const check = async (protocol: Protocol): Promise<void> => {
         const listener = await Listener.start(protocol);
         for (const { host, client, open } of CALLERS.slice(0, letters.endsWith('-') ? 2 : 1)) {
           const query = [...parameters, ...(client ? clientFiles : [])].join('&');
@@ -134,20 +145,77 @@ for (const [kind, { protocol, prefix, caParameter, modes }] of Object.entries(DA
           }
         }
         listener.close();
+      };
+      test(`${name}: only the servers that the URL allows get a login`, async () => {
+        for (const protocol of protocols) await check(protocol);
       });
     }
   }
 }
 
-test('MariaDB 11.4 may prove itself by knowing the password, unless the URL names a CA', async () => {
-  const listener = await Listener.start(mariadb('11.4.2'));
-  const url = `mariadb://akamu@127.0.0.1:${listener.port}/d?ssl-mode=VERIFY_IDENTITY`;
-  const report = (more: string) =>
-    listener.report(OF_FILE['unknown CA'], () => openSnapshot(configOf(url + more)));
-  assert.is(await report(''), 'a login', 'a server without that proof must get no statement');
-  assert.is(await report(`&ssl-ca=${FILE_CA.file}`), NOTHING);
-  assert.is(await report('&ssl-ca=system'), NOTHING);
+/** The message with which a backup's connection fails. */
+async function errorFrom(
+  protocol: Protocol,
+  identity: TlsIdentity | undefined,
+  urlAt: (address: string) => string,
+): Promise<string> {
+  const listener = await Listener.start(protocol);
+  let message = '';
+  await listener.report(identity, async () => {
+    await openSnapshot(configOf(urlAt(`akamu@127.0.0.1:${listener.port}`))).catch((error) => {
+      message = error.message;
+    });
+  });
   listener.close();
+  return message;
+}
+
+const VERIFYING = [
+  [postgres, (address: string) => `postgres://${address}/d?sslmode=verify-full`, '&sslrootcert='],
+  [NEW_MARIADB, (address: string) => `mariadb://${address}/d?ssl-mode=VERIFY_IDENTITY`, '&ssl-ca='],
+] as const;
+
+test('without a CA in the URL, both databases trust NODE_EXTRA_CA_CERTS', async () => {
+  const script = `const { openSnapshot } = await import('${import.meta.resolve('./store.js')}');
+    await openSnapshot({ url: process.argv[1], password: 'hunter2' });`;
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: FILE_CA.file };
+  for (const [protocol, urlAt] of VERIFYING) {
+    const listener = await Listener.start(protocol);
+    const args = ['--input-type=module', '-e', script, urlAt(`akamu@localhost:${listener.port}`)];
+    const connect = () => promisify(execFile)(process.execPath, args, { env });
+    assert.is(await listener.report(OF_FILE.valid, connect), overTls('localhost'));
+    assert.is(await listener.report(OF_FILE['wrong name'], connect), NOTHING);
+    listener.close();
+  }
+});
+
+test('the fix for an expired certificate works without a running node', async () => {
+  for (const [protocol, urlAt, caParameter] of VERIFYING) {
+    const withCa = (address: string) => urlAt(address) + caParameter + FILE_CA.file;
+    const message = await errorFrom(protocol, OF_FILE.expired, withCa);
+    assert.match(
+      message,
+      /has expired; .*sslmode=require or ssl-mode=REQUIRED .*without a CA file/,
+    );
+  }
+});
+
+test("the fix for MariaDB's generated certificate is to replace it", async () => {
+  const files = makeTlsIdentity(tempDir(), Date.now());
+  const cert = readFileSync(files.certificateFile, 'utf8');
+  const identity = { cert, key: readFileSync(files.keyFile, 'utf8') };
+  const message = await errorFrom(NEW_MARIADB, identity, VERIFYING[1][1]);
+  assert.match(message, /set ssl_cert and ssl_key on the server.*ssl-mode=REQUIRED/);
+});
+
+test('if pg_hba.conf admits only one kind of connection, its error is reported', async () => {
+  const [NO_ENTRY, WRONG_PASSWORD] = ['28000', '28P01'];
+  const urlAt = (address: string) => `postgres://${address}/d`;
+  const tlsOnly = postgresRefusing(WRONG_PASSWORD, NO_ENTRY);
+  const cleartextOnly = postgresRefusing(NO_ENTRY, WRONG_PASSWORD);
+  assert.match(await errorFrom(tlsOnly, OF_FILE.valid, urlAt), 'check the user and password');
+  assert.match(await errorFrom(cleartextOnly, OF_FILE.valid, urlAt), 'check the user and password');
+  assert.match(await errorFrom(tlsOnly, undefined, urlAt), 'pg_hba.conf');
 });
 
 test.run();

@@ -6,6 +6,7 @@
 import { createHash } from 'node:crypto';
 import { connect, type Socket } from 'node:net';
 import { userInfo } from 'node:os';
+import { createSecureContext } from 'node:tls';
 import type { Connection, SqlError } from 'mariadb';
 import { type DatabaseServer, isSocket, labelOf } from '../database-url.ts';
 import { StoreError } from '../store.ts';
@@ -57,6 +58,10 @@ const REMEDIES: { readonly [code: string]: string } = {
   ER_RECORD_FILE_FULL: 'free up disk space on the database server',
   ER_SOCKET_TIMEOUT: 'check for a firewall between this host and the server',
   ER_CONNECTION_TIMEOUT: 'check for a firewall between this host and the server',
+  // From 11.4 on, a server without a certificate generates a new one at each start.
+  DEPTH_ZERO_SELF_SIGNED_CERT:
+    'set ssl_cert and ssl_key on the server, and add that certificate or its CA to the URL ' +
+    '(ssl-ca); to encrypt without verifying, use ssl-mode=REQUIRED without ssl-ca',
 };
 
 /** A connection and its underlying socket. */
@@ -171,7 +176,11 @@ async function linked(server: DatabaseServer): Promise<Link> {
 }
 
 async function linkWith(server: DatabaseServer, tls: TlsSettings | undefined): Promise<Link> {
-  const { host, port, user, password, database } = server;
+  const { host, port, user, database } = server;
+  const password = server.rereadPassword?.() ?? server.password;
+  // Unless `ca` is set, the connector skips verification if the server announces 11.4.1 or later.
+  // Node.js ignores `ca` when it is given a context, which has the URL's CAs or the default roots.
+  const ssl = tls && { ...tls, secureContext: createSecureContext(tls), ca: [] };
   let socket: Socket | undefined;
   const cut = (): void => void socket?.destroy();
   const { createConnection } = await import('mariadb');
@@ -189,7 +198,9 @@ async function linkWith(server: DatabaseServer, tls: TlsSettings | undefined): P
       user: user ?? userInfo().username,
       ...(password !== undefined && { password }),
       database,
-      ...(tls !== undefined && { ssl: tls }),
+      ...(ssl !== undefined && { ssl }),
+      // A redirect would replace the connection that holds the lock.
+      permitRedirect: false,
       charset: 'utf8mb4',
       collation: 'UTF8MB4_BIN',
       connectTimeout: CONNECT_MS,
@@ -252,6 +263,9 @@ async function setUp(
     max_statement_time = ${STATEMENT_MS / 1000},
     lock_wait_timeout = ${lockWaitSecs},
     innodb_lock_wait_timeout = ${lockWaitSecs},
+    idle_transaction_timeout = 0,
+    idle_readonly_transaction_timeout = 0,
+    idle_write_transaction_timeout = 0,
     wait_timeout = ${SILENCE_SECS}`);
 }
 

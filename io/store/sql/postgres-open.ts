@@ -33,6 +33,7 @@ import {
 const KEEP_ALIVE_MS = 10_000;
 const OLDEST_VERSION = 120_000;
 const HAS_IDLE_TIMEOUT = 140_000;
+const HAS_TRANSACTION_TIMEOUT = 170_000;
 const NO_TLS = 'The server does not support SSL connections';
 /** Generous, because libpq has no limit at all and the operator chose the server. */
 const MAX_SCRAM_ITERATIONS = 10_000_000;
@@ -163,16 +164,18 @@ async function connected(server: DatabaseServer): Promise<pg.Client> {
     return await connectWith(server, tls ?? false);
   } catch (error) {
     const explained = explainPostgres(server, error);
+    const offersTls = (error as Error).message !== NO_TLS;
     if (
       server.tlsMode === 'prefer' &&
       tls !== undefined &&
       !(explained instanceof ServerUnavailable)
     ) {
       return connectWith(server, false).catch((e) => {
-        throw explainPostgres(server, e);
+        // If pg_hba.conf admits only TLS, the first attempt has the real cause.
+        throw offersTls && e.code === '28000' ? explained : explainPostgres(server, e);
       });
     }
-    if ((error as Error).message === NO_TLS) {
+    if (!offersTls) {
       throw unsuitableServer(
         server,
         'the server does not support TLS',
@@ -187,7 +190,8 @@ async function connectWith(
   server: DatabaseServer,
   ssl: false | NonNullable<ReturnType<typeof tlsOptions>>,
 ): Promise<pg.Client> {
-  const { host, port, user, password, database, options } = server;
+  const { host, port, user, database, options } = server;
+  const password = server.rereadPassword?.() ?? server.password;
   const settings: pg.ClientConfig & { readonly scramMaxIterations: number } = {
     host,
     port,
@@ -252,12 +256,16 @@ async function setUp(
   await stayInSchema(client);
   // A synchronous replication setting that is stricter than `on` is left unchanged.
   const isDurable = synced === 'on' || synced === 'remote_apply';
+  // The planner would scan a table for each batch of keys. Ruling that out would set off the JIT.
   await client.query(`
+    SET enable_seqscan = off;
+    SET jit = off;
     SET synchronous_commit = ${isDurable ? synced : 'on'};
     SET statement_timeout = ${STATEMENT_MS};
     SET lock_timeout = ${lockWaitSecs * 1000};
     SET idle_in_transaction_session_timeout = ${SILENCE_SECS * 1000};
     ${version >= HAS_IDLE_TIMEOUT ? `SET idle_session_timeout = ${SILENCE_SECS * 1000};` : ''}
+    ${version >= HAS_TRANSACTION_TIMEOUT ? 'SET transaction_timeout = 0;' : ''}
     SET tcp_keepalives_idle = ${SILENCE_SECS / 4};
     SET tcp_keepalives_interval = ${SILENCE_SECS / 12};
     SET tcp_keepalives_count = 3`);

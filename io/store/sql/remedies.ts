@@ -32,7 +32,9 @@ const REMEDIES: { readonly [code: string]: string } = {
   DEPTH_ZERO_SELF_SIGNED_CERT: "add the server's certificate to the URL (sslrootcert, ssl-ca)",
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_CA,
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_CA,
-  CERT_HAS_EXPIRED: "renew the server's certificate",
+  CERT_HAS_EXPIRED:
+    "renew the server's certificate; if this node must issue it, first start the node with " +
+    'sslmode=require or ssl-mode=REQUIRED in [database] url, and without a CA file',
   ERR_TLS_CERT_ALTNAME_INVALID: "use a hostname that is in the server's certificate",
 };
 

@@ -12,7 +12,7 @@ import { MARIADB, POSTGRES, suiteOn, type TestDatabase } from '../testing/test-d
 import { openMariadb } from './mariadb.ts';
 import { explainMariadb } from './mariadb-open.ts';
 import { openPostgres } from './postgres.ts';
-import { explainPostgres } from './postgres-open.ts';
+import { connectPostgres, explainPostgres } from './postgres-open.ts';
 import type { ServerOptions } from './session.ts';
 
 const PASSWORD = 'p@ss/w rd%';
@@ -213,7 +213,7 @@ for (const host of [POSTGRES, MARIADB]) {
         await (await openAt({ ...server, tlsMode: 'require' })).close();
         const { caFile, ...unknown } = server;
         const error = await failureOf(openAt({ ...unknown, tlsMode: 'verify-full' }));
-        assert.match(error.message, 'to the URL (sslrootcert, ssl-ca)');
+        assert.match(error.message, /to the URL \((sslrootcert, )?ssl-ca\)/);
         if (caFile === undefined) return;
         await (await openAt({ ...server, tlsMode: 'verify-full' })).close();
         const named = { ...server, host: 'localhost' };
@@ -229,6 +229,11 @@ for (const host of [POSTGRES, MARIADB]) {
       }
       await (await openAt({ ...server, tlsMode: 'prefer' })).close();
       await (await openAt({ ...server, tlsMode: 'disable' })).close();
+    });
+
+    test('a password that was read again replaces the one from the start', async ({ server }) => {
+      const rereadPassword = () => server.password ?? '';
+      await (await openAt({ ...server, password: PASSWORD, rereadPassword })).close();
     });
 
     test('a wrong password is reported as a problem with the URL', async ({ server }) => {
@@ -247,6 +252,23 @@ for (const host of [POSTGRES, MARIADB]) {
     });
   }).run();
 }
+
+suiteOn(POSTGRES, 'timeouts', (test) => {
+  test("the server's limits on statements and transactions are overridden", async () => {
+    const { server, sql, dispose } = await POSTGRES.create();
+    const limits = `SELECT name FROM pg_settings
+      WHERE name ~ '^(statement|lock|transaction|idle_.*session)_timeout$'`;
+    try {
+      const options = (await sql(limits)).map(([name]) => `-c${name}=77777`).join(' ');
+      const client = await connectPostgres({ ...server, options }, {}, () => {});
+      const { rows } = await client.query(`${limits} AND setting = '77777'`);
+      await client.end();
+      assert.equal(rows, []);
+    } finally {
+      await dispose();
+    }
+  });
+}).run();
 
 /** A proxy that can cut the client's connection while keeping the server's open. */
 async function forgetfulNetwork({ host, port }: DatabaseServer): Promise<{

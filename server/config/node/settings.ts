@@ -16,6 +16,7 @@ import {
   serverTlsErrors,
   startLimitWarnings,
 } from './checks.ts';
+import { passwordReader, reloadPassword } from './database-password.ts';
 import { GOSSIP, gossipErrors, reloadGossip } from './gossip.ts';
 
 const TLS_PROTOCOLS = ['TLSv1.2', 'TLSv1.3'] as const;
@@ -364,6 +365,8 @@ declare module '../config.ts' {
 
 export interface DatabaseConfig extends Omit<Values<typeof DATABASE>, 'password'> {
   readonly password?: string | undefined;
+  /** Not a setting: reads the password again, if it comes from a file. */
+  readonly rereadPassword?: () => string | undefined;
   /** Not a setting: connects to a SQLite file for searches. Default: through a child process. */
   readonly readSqlite?: (file: string) => Connection;
 }
@@ -394,7 +397,7 @@ export const nodeSettings: Settings = {
   complete,
   errors: [listenerErrors, proxyErrors, serverTlsErrors, databaseErrors, gossipErrors],
   warnings: [baseUrlWarnings, startLimitWarnings],
-  reload: reloadGossip,
+  reload: (next, reload) => reloadPassword(reloadGossip(next, reload), reload),
   rustSettings: RUST_SETTINGS,
 };
 
@@ -405,6 +408,7 @@ function complete(config: Config): Config {
     database: {
       ...database,
       maxConnections: database.maxConnections ?? defaultConnections(database.url),
+      ...passwordReader(config),
     },
     server: {
       ...server,

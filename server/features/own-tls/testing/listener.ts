@@ -185,17 +185,26 @@ async function smtpCommands(connection: Connection): Promise<void> {
   return smtpCommands(connection);
 }
 
-/** The first request is the StartupMessage. The reply says that the server is still starting. */
-export const postgres: Protocol = async (connection) => {
+/** The first request is the StartupMessage. The reply is an error with one of these SQLSTATEs. */
+export function postgresRefusing(withTls: string, inCleartext: string): Protocol {
   const SSL_REQUEST = 80_877_103;
-  if ((await connection.read()).readUInt32BE(4) === SSL_REQUEST) {
-    connection.write(connection.offersTls ? 'S' : 'N');
-    if (connection.offersTls) connection.startTls();
-    await connection.read();
-  }
-  const fields = 'SFATAL\0C57P03\0Mstarting\0\0';
-  connection.accept(`E\0\0\0${String.fromCharCode(4 + fields.length)}${fields}`);
-};
+  return async (connection) => {
+    let code = inCleartext;
+    if ((await connection.read()).readUInt32BE(4) === SSL_REQUEST) {
+      connection.write(connection.offersTls ? 'S' : 'N');
+      if (connection.offersTls) {
+        connection.startTls();
+        code = withTls;
+      }
+      await connection.read();
+    }
+    const fields = `SFATAL\0C${code}\0Mrefused\0\0`;
+    connection.accept(`E\0\0\0${String.fromCharCode(4 + fields.length)}${fields}`);
+  };
+}
+
+/** It replies that it is still starting. */
+export const postgres: Protocol = postgresRefusing('57P03', '57P03');
 
 /** It accepts any login, and reports it as "a login" unless a statement follows. */
 export function mariadb(version: string): Protocol {
