@@ -6,6 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Selection } from '../../core/crdt/columns.ts';
 import { RevokedScan } from '../../core/features/revocation/crl-entries.ts';
+import { DAY_MS } from '../../core/lib/time.ts';
 import { skip } from '../../core/testing/skip.ts';
 import { databaseTarget } from '../../io/address.ts';
 import type { Rows } from '../../io/store/reader.ts';
@@ -14,11 +15,17 @@ import { findDistinctTerms } from '../../io/store/sql/distinct-terms.ts';
 import type { Session } from '../../io/store/sql/session.ts';
 import { connectSqlite } from '../../io/store/sql/sqlite-driver.ts';
 import { selectionQuery } from '../../io/store/sql/sqlite-select.ts';
+import { MARIADB, POSTGRES, suiteOn } from '../../io/store/testing/test-database.ts';
+import { LONG_LIST, loadRecords } from '../../server/api/find.ts';
+import { latestWithTerms, queryHits } from '../../server/features/certificates/queries/hits.ts';
 import {
   type Cases,
   type Database,
+  NOW,
   onEachDatabase,
+  open,
 } from '../../server/features/certificates/queries/testing/databases.ts';
+import { scanUnrenewed } from '../../server/features/certificates/queries/unrenewed.ts';
 import { openSession } from '../../server/node/store.ts';
 import { NO_PROC } from '../rig/requirements.ts';
 import { addCertificates, DAILY_TASKS, type Task } from './history.ts';
@@ -133,6 +140,51 @@ const METERED: Cases = {
     assert.equal(growing, []);
   },
 };
+
+const LARGE_SITE = { hosts: 20_000, revokedEvery: 101 };
+/** From then on, a tenth of its certificates expire soon enough to be candidates for a renewal. */
+const EARLY_MS = NOW - 13.9 * DAY_MS;
+const NAMES = Array.from({ length: LONG_LIST }, (_, at) => `name:host${at}.example.com`);
+
+const BATCHES: { readonly [what: string]: Task } = {
+  'the latest certificates of some names': async (reader) => {
+    const hits = await queryHits(reader, latestWithTerms(NAMES, 'TRUE', reader), [...NAMES, NOW]);
+    const serials = hits.map(({ id }) => id);
+    return (await loadRecords(reader, 'certificate', serials)).size;
+  },
+  'the certificates that expire first': async (reader) =>
+    (await scanUnrenewed(reader, EARLY_MS)).candidates.length,
+};
+
+for (const host of [POSTGRES, MARIADB]) {
+  suiteOn(host, 'query plans', (test) => {
+    const statistics = { 'up-to-date': true, missing: false };
+    for (const [state, isAnalyzed] of Object.entries(statistics)) {
+      test(`with ${state} planner statistics, a batch reads little more than it returns`, async () => {
+        const database = await open(await host.create());
+        try {
+          await fillLargeSite(database, isAnalyzed);
+          for (const [what, task] of Object.entries(BATCHES)) {
+            const { found, reads } = await measure(database, task);
+            assert.ok(found > 0 && reads < 10 * found, `${what} read ${reads} rows for ${found}`);
+          }
+        } finally {
+          await database.close();
+        }
+      });
+    }
+  }).run();
+}
+
+async function fillLargeSite(database: Database, isAnalyzed: boolean): Promise<void> {
+  const isPostgres = database.reader.dialect === 'postgres';
+  const option = isPostgres ? 'SET (autovacuum_enabled = off)' : 'STATS_AUTO_RECALC = 0';
+  for (const table of ['records', 'search_terms'])
+    await database.exec(`ALTER TABLE ${table} ${option}`);
+  const exec = async (sql: string) =>
+    (isAnalyzed || !sql.includes('ANALYZE')) && database.exec(sql);
+  await addCertificates({ ...database, exec }, LARGE_SITE, 0, LARGE_SITE.hosts);
+}
 
 if (NO_PROC !== undefined) skip(test, 'counting the reads of daily work', NO_PROC);
 onEachDatabase('history', { ...SCANS, ...(NO_PROC === undefined && METERED) }).run();

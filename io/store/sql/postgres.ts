@@ -52,6 +52,20 @@ const AFTER = `SELECT ${RECORD_COLUMNS} FROM records
 
 const KIND_AFTER = 'SELECT kind FROM records WHERE kind > $1 ORDER BY kind LIMIT 1';
 
+/**
+ * Without planner statistics, a search reads a whole index for each batch. They can be missing after
+ * pg_upgrade, or date from before an import. The first 100 pages of a table need none.
+ */
+const ANALYZE_IF_UNKNOWN = `DO $$ BEGIN
+  IF EXISTS (SELECT FROM pg_class c
+    WHERE oid IN (to_regclass('records'), to_regclass('search_terms'))
+      AND pg_relation_size(oid) / current_setting('block_size')::int > 100 + CASE WHEN EXISTS
+        (SELECT FROM pg_stats WHERE schemaname = current_schema() AND tablename = c.relname)
+        THEN 2 * relpages::bigint ELSE 0 END)
+  THEN ANALYZE (SKIP_LOCKED) records, search_terms;
+  END IF;
+END $$`;
+
 /** Opens the database. Rejects with a `StoreError` that names the remedy. */
 export function openPostgres(
   schema: Schema,
@@ -68,8 +82,12 @@ export function postgresConnector(server: DatabaseServer, options: ServerOptions
       await preparePostgres(client, server, options);
       return new PostgresSession(client, server);
     },
-    openReader: async (onLost) =>
-      new PostgresSession(await connectPostgres(server, options, onLost), server),
+    openReader: async (onLost) => {
+      const client = await connectPostgres(server, options, onLost);
+      // If this fails, searches are only slower.
+      await client.query(ANALYZE_IF_UNKNOWN).catch(() => {});
+      return new PostgresSession(client, server);
+    },
   };
 }
 

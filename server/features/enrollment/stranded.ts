@@ -30,6 +30,7 @@ import type { Reader, Rows } from '../../../io/store/reader.ts';
 import { LONG_LIST, paddedChunks, placeholders } from '../../api/find.ts';
 import type { Config } from '../../config/config.ts';
 import { recordSource } from '../certificates/queries/record-reader.ts';
+import { DIALECTS } from '../certificates/queries/renewals.ts';
 
 /** A holder, by its newest certificate. */
 export interface Stranded extends Issued, Pick<NextRenewal, 'holder' | 'kid' | 'ca' | 'imposed'> {
@@ -87,9 +88,9 @@ async function hasKeylessAccount(reader: Reader): Promise<boolean> {
 
 /** In WHERE, a `condition` that few rows meet would make one query read the whole table. */
 async function* unexpired(reader: Reader, condition: string, nowMs: number) {
-  const sql = `SELECT id, CASE WHEN ${condition} THEN fields END, expires_ms FROM records
-    WHERE kind = 'certificate' AND expires_ms >= ? AND (expires_ms > ? OR id > ?)
-    ORDER BY expires_ms, id LIMIT ${LONG_LIST}`;
+  const sql = `SELECT id, CASE WHEN ${condition} THEN fields END, expires_ms
+    FROM ${DIALECTS[reader.dialect].byExpiry} WHERE kind = 'certificate' AND expires_ms >= ?
+      AND (expires_ms > ? OR id > ?) ORDER BY expires_ms, id LIMIT ${LONG_LIST}`;
   for (let cursor = [nowMs + 1, nowMs + 1, '']; ; ) {
     const rows = await reader.rows(sql, cursor);
     yield readable(CERTIFICATE.name, rows).filter((record) => CERTIFICATE.read(record, 'made'));

@@ -7,10 +7,10 @@ import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { groupBy, paddedChunks } from '../../../api/find.ts';
 import { type ChangeSource, QueryCache } from '../../../node/query-cache.ts';
-import { type allWithTerms, type Hit, queryHits } from './hits.ts';
+import { type Hit, type latestWithTerms, queryHits } from './hits.ts';
 
 interface Lookup {
-  readonly select: typeof allWithTerms;
+  readonly select: typeof latestWithTerms;
   readonly condition: string;
 }
 
@@ -46,7 +46,7 @@ export class HitCache {
     this.#byLookup.set(lookup, entries);
     const isMissing = (term: string): boolean => (entries.get(term)?.sinceMs ?? Infinity) > sinceMs;
     for (const chunk of paddedChunks(terms.filter(isMissing))) {
-      const sql = lookup.select(chunk, lookup.condition);
+      const sql = lookup.select(chunk, lookup.condition, reader);
       const hits = await queryHits(reader, sql, [...chunk, sinceMs]);
       const byTerm = groupBy(hits, ({ term }) => term);
       // Another request may have read further back in the meantime.

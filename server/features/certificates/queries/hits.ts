@@ -17,11 +17,17 @@ export function allWithTerms(terms: readonly string[], condition = 'TRUE'): stri
 }
 
 /** Like `allWithTerms`, but selects only each term's certificates that expire last. */
-export function latestWithTerms(terms: readonly string[], condition = 'TRUE'): string {
+export function latestWithTerms(
+  terms: readonly string[],
+  condition: string,
+  { dialect }: Reader,
+): string {
+  const rows = `search_terms t WHERE t.term = latest.term AND t.at_ms = latest.at_ms AND ${condition}`;
+  // OFFSET forces a lookup for each term. For a plain join, PostgreSQL may read the whole table.
+  const lookup = dialect === 'postgres' ? `LATERAL (SELECT * FROM ${rows} OFFSET 0) t` : rows;
   return `SELECT t.term, t.at_ms, t.id
     FROM (SELECT term, max(at_ms) AS at_ms FROM search_terms
-      WHERE term IN (${placeholders(terms)}) AND at_ms > ? GROUP BY term) latest
-    JOIN search_terms t ON t.term = latest.term AND t.at_ms = latest.at_ms WHERE ${condition}`;
+      WHERE term IN (${placeholders(terms)}) AND at_ms > ? GROUP BY term) latest, ${lookup}`;
 }
 
 /** Runs a statement that selects term, time and id. */

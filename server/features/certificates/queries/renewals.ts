@@ -119,14 +119,15 @@ export class Renewals {
   /** The hits that no certificate of their account has renewed, among those that `select` finds. */
   async #withoutSuccessor(
     hits: readonly Hit[],
-    select: typeof allWithTerms,
+    select: typeof latestWithTerms,
   ): Promise<readonly Hit[]> {
     const byName = groupBy(hits, ({ term }) => term);
     const renewed = new Set<Hit>();
     for (const terms of paddedChunks([...byName.keys()])) {
       const matching = terms.flatMap((term) => byName.get(term) ?? []);
       const sinceMs = matching.reduce((min, { atMs }) => Math.min(min, atMs), this.#nowMs);
-      const candidates = await queryHits(this.#reader, select(terms), [...terms, sinceMs]);
+      const sql = select(terms, 'TRUE', this.#reader);
+      const candidates = await queryHits(this.#reader, sql, [...terms, sinceMs]);
       const found = await this.#eligible(candidates);
       for (const [term, successors] of groupBy(found, (hit) => hit.term)) {
         for (const hit of this.#renewedBy(successors, byName.get(term)!)) renewed.add(hit);
@@ -204,10 +205,11 @@ export function nameHits(record: StoredRecord): readonly Hit[] {
 
 /**
  * `ca`, `notBeforeMs` and `identifiers` are NULL for a damaged row. `head` is the first name in the JSON
- * array `rest`, and `tail` is the array without it.
+ * array `rest`, and `tail` is the array without it. `byExpiry` is the table, for paging by expiry.
  */
 export const DIALECTS = {
   sqlite: {
+    byExpiry: 'records',
     integer: 'INTEGER',
     ca: `CASE WHEN json_valid(fields) THEN json_extract(fields, '$.made.value.ca') END`,
     notBeforeMs: `CASE WHEN json_valid(fields) THEN json_extract(fields, '$.made.value.notBeforeMs') END`,
@@ -216,6 +218,7 @@ export const DIALECTS = {
     tail: `json_remove(rest, '$[0]')`,
   },
   postgres: {
+    byExpiry: 'records',
     integer: 'BIGINT',
     ca: `(akamu_json(fields) #>> '{made,value,ca}')`,
     // Finding text is faster than parsing JSON.
@@ -225,6 +228,8 @@ export const DIALECTS = {
     tail: 'rest - 0',
   },
   mariadb: {
+    // With stale statistics, it would read the index from one end for each page.
+    byExpiry: 'records FORCE INDEX (records_by_expiry)',
     integer: 'SIGNED',
     ca: `JSON_VALUE(fields, '$.made.value.ca')`,
     notBeforeMs: `JSON_VALUE(fields, '$.made.value.notBeforeMs')`,

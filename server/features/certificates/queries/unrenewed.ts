@@ -143,8 +143,9 @@ async function findCandidates(
   nowMs: number,
   cas?: readonly string[],
 ): Promise<readonly Candidate[]> {
-  const sql = `SELECT id, expires_ms, ${DIALECTS[reader.dialect].notBeforeMs}, owner, name
-    FROM records WHERE kind = 'certificate' AND state <> 'revoked' AND expires_ms > ?
+  const dialect = DIALECTS[reader.dialect];
+  const sql = `SELECT id, expires_ms, ${dialect.notBeforeMs}, owner, name
+    FROM ${dialect.byExpiry} WHERE kind = 'certificate' AND state <> 'revoked' AND expires_ms > ?
       AND expires_ms <= ? AND (expires_ms < ? OR id < ?)
     ORDER BY expires_ms DESC, id DESC LIMIT ${SCAN_BATCH}`;
   const candidates: Candidate[] = [];
