@@ -28,6 +28,8 @@ export interface ServerStatus {
   readonly directoryUrl: string | null;
   readonly cas: readonly CaStatus[];
   readonly certificates: CertificateCounts | null;
+  /** Present if `certificates` is null because the count was slow or failed. */
+  readonly unfinishedCounts?: true;
   readonly cluster: ClusterHealth | null;
   /** Null from a server of an earlier release, or one that cannot check the caller's token. */
   readonly findings: readonly ShownFinding[] | null;
@@ -70,6 +72,9 @@ interface ClusterHealth {
   readonly name?: string;
 }
 
+/** The first count after a start can take many seconds. Scripts may depend on its result. */
+const COUNT_WAIT_MS = { text: 2_000, json: 10_000 };
+
 const SINGLE_NODE: ClusterHealth = {
   mode: 'single-node',
   healthy: true,
@@ -84,12 +89,12 @@ const SINGLE_NODE: ClusterHealth = {
 export async function showServerStatus(values: OptionValues, context: Context): Promise<ExitCode> {
   const server = await findServer(values, context);
   const startedMs = Date.now();
-  const status = await fetchStatus(server);
+  const status = await fetchStatus(server, COUNT_WAIT_MS[values.has('json') ? 'json' : 'text']);
   show(values, context, status, (shown) => statusText(shown, startedMs));
   return status.healthy ? EXIT.ok : EXIT.failure;
 }
 
-async function fetchStatus(server: AdminServer): Promise<ServerStatus> {
+async function fetchStatus(server: AdminServer, countWaitMs: number): Promise<ServerStatus> {
   const readiness = await callAdmin(server, 'GET', '/readyz');
   const ready = readiness.status === 200;
   const reason = readiness.text.replace(/^not ready: /, '').trim();
@@ -102,10 +107,11 @@ async function fetchStatus(server: AdminServer): Promise<ServerStatus> {
     error instanceof AdminFailure && error.status === 404 ? null : withheld(error);
   const list = await callRoute(server, 'GET /admin/ca', {}, 'items').catch(withheld);
   const items = list?.items ?? [];
-  const certificates = await fetchCounts(server).catch(withheld);
   const cluster = await fetchCluster(server).catch(withheld);
   const found = await callRoute(server, 'GET /admin/findings', {}, 'findings').catch(unsupported);
   const findings = found?.findings ?? null;
+  const counting = fetchCounts({ ...server, timeoutMs: countWaitMs }).catch(withheld);
+  const certificates = await counting.catch(() => undefined);
   const cas = items.map(({ id, name, isDefault, expiresMs, isRevoked, isRetired }) => {
     return { id, name, isDefault, expiresMs, isRevoked, isRetired };
   });
@@ -118,7 +124,8 @@ async function fetchStatus(server: AdminServer): Promise<ServerStatus> {
     version: items[0]?.version ?? null,
     directoryUrl: items[0]?.directoryUrl ?? null,
     cas,
-    certificates,
+    certificates: certificates ?? null,
+    ...(certificates === undefined && { unfinishedCounts: true }),
     cluster,
     findings,
     findingsAsOfMs: found?.asOfMs,
@@ -171,19 +178,21 @@ export function clusterHealthOf(status: ClusterStatus): ClusterHealth {
 export function statusText(status: ServerStatus, nowMs: number): string {
   const { ready, reason, version, directoryUrl, cas, certificates: counts, cluster } = status;
   const { findings, findingsAsOfMs: asOfMs = null, unfinishedChecks = 0 } = status;
+  const uncounted = status.unfinishedCounts ? 'not counted yet; run akamu stats' : null;
+  // An operator who is restricted to some CAs gets no counts, and only some findings.
+  const isRestricted = ready && counts === null && uncounted === null;
   const summary = formatDetails([
     ['node', ready ? 'ready' : `not ready: ${reason}`],
     ['name', cluster?.name ?? null],
     ['version', version && `akamu ${version}`],
     ['directory', directoryUrl],
     ...cas.map((ca) => ['CA', caText(ca, nowMs)] as const),
-    ['certificates', counts && `${counts.valid} valid`],
+    ['certificates', counts ? `${counts.valid} valid` : uncounted],
     ['expiring', counts && expiringText(counts)],
     ['today (UTC)', counts && `${counts.issuedToday} issued, ${counts.failedToday} failed`],
     ['counted', (counts && countedAt(counts.countedMs, nowMs)) ?? null],
     ['cluster', cluster && clusterText(cluster)],
-    // An operator who is restricted to some CAs gets no counts, and only some findings.
-    ['health', findings && `${summarize(findings)}${counts || !ready ? '' : ' that you can see'}`],
+    ['health', findings && `${summarize(findings)}${isRestricted ? ' that you can see' : ''}`],
     ['checks', coverageText({ asOfMs, unfinishedChecks }) ?? null],
   ]);
   const problems = cluster?.problems.map((problem) => `\n${clusterProblemText(problem)}`) ?? [];
