@@ -44,6 +44,16 @@ export const RULES: readonly Rule[] = [
   {
     paths: [
       'package',
+      'io/store/',
+      'server/api/find',
+      'server/features/certificates/queries/',
+      '.ci/databases',
+    ],
+    stages: ['newer-dbs'],
+  },
+  {
+    paths: [
+      'package',
       'core/',
       'io/peer/',
       'io/pki/',
