@@ -170,9 +170,11 @@ async function errorFrom(
   return message;
 }
 
+const postgresUrl = (address: string) => `postgres://${address}/d?sslmode=verify-full`;
+const mariadbUrl = (address: string) => `mariadb://${address}/d?ssl-mode=VERIFY_IDENTITY`;
 const VERIFYING = [
-  [postgres, (address: string) => `postgres://${address}/d?sslmode=verify-full`, '&sslrootcert='],
-  [NEW_MARIADB, (address: string) => `mariadb://${address}/d?ssl-mode=VERIFY_IDENTITY`, '&ssl-ca='],
+  [postgres, postgresUrl, '&sslrootcert='],
+  [NEW_MARIADB, mariadbUrl, '&ssl-ca='],
 ] as const;
 
 test('without a CA in the URL, both databases trust NODE_EXTRA_CA_CERTS', async () => {
@@ -204,8 +206,19 @@ test("the fix for MariaDB's generated certificate is to replace it", async () =>
   const files = makeTlsIdentity(tempDir(), Date.now());
   const cert = readFileSync(files.certificateFile, 'utf8');
   const identity = { cert, key: readFileSync(files.keyFile, 'utf8') };
-  const message = await errorFrom(NEW_MARIADB, identity, VERIFYING[1][1]);
+  const message = await errorFrom(NEW_MARIADB, identity, mariadbUrl);
   assert.match(message, /set ssl_cert and ssl_key on the server.*ssl-mode=REQUIRED/);
+});
+
+test("MariaDB's redirect_url opens no second connection", async () => {
+  let connections = 0;
+  const protocol: Protocol = (connection) => {
+    connections++;
+    return mariadb('11.8.2', 'mariadb://127.0.0.1:1')(connection);
+  };
+  const urlAt = (address: string) => `${mariadbUrl(address)}&ssl-ca=${FILE_CA.file}`;
+  await errorFrom(protocol, OF_FILE.valid, urlAt);
+  assert.is(connections, 1);
 });
 
 test('if pg_hba.conf admits only one kind of connection, its error is reported', async () => {

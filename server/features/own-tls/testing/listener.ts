@@ -207,7 +207,7 @@ export function postgresRefusing(withTls: string, inCleartext: string): Protocol
 export const postgres: Protocol = postgresRefusing('57P03', '57P03');
 
 /** It accepts any login, and reports it as "a login" unless a statement follows. */
-export function mariadb(version: string): Protocol {
+export function mariadb(version: string, redirectUrl?: string): Protocol {
   const [SSL, PROTOCOL_41, SECURE_CONNECTION] = [0x800, 0x200, 0x8000];
   const SSL_REQUEST_BYTES = 36;
   const packet = (sequence: number, payload: Buffer): Buffer =>
@@ -227,10 +227,20 @@ export function mariadb(version: string): Protocol {
       login = await connection.read();
     }
     connection.received = 'a login';
-    connection.write(packet(login[3]! + 1, Buffer.of(0, 0, 0, 2, 0, 0, 0)));
+    connection.write(packet(login[3]! + 1, okPayload(redirectUrl)));
     await connection.read();
     connection.accept('');
   };
+}
+
+/** A redirect is a change of the session's variable `redirect_url`. */
+function okPayload(redirectUrl: string | undefined): Buffer {
+  if (redirectUrl === undefined) return Buffer.of(0, 0, 0, 2, 0, 0, 0);
+  const STATE_CHANGED = 0x40;
+  const withLength = (text: string): string => String.fromCharCode(text.length) + text;
+  const change = `\0${withLength(withLength('redirect_url') + withLength(redirectUrl))}`;
+  const head = Buffer.of(0, 0, 0, 2, STATE_CHANGED, 0, 0, 0);
+  return Buffer.concat([head, Buffer.from(withLength(change))]);
 }
 
 function describe(
