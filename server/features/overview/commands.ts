@@ -9,7 +9,7 @@ export const OVERVIEW_COMMANDS: readonly Command[] = [
     summary: 'Show the health of the server, its CAs and the cluster.',
     details: [
       'Lists errors, warnings and advice, each with its next step. Exits with 1 if there is an error.',
-      'Leaves out what you are not allowed to see.',
+      'Leaves out what you are not allowed to see, and counts that take too long.',
     ],
     options: [...SERVER_OPTIONS, JSON_OPTION],
     run: lazy(async () => (await import('./status.ts')).showServerStatus),
