@@ -256,7 +256,7 @@ async function setUp(
   await stayInSchema(client);
   // A synchronous replication setting that is stricter than `on` is left unchanged.
   const isDurable = synced === 'on' || synced === 'remote_apply';
-  // The planner would scan a table for each batch of keys. Ruling that out would set off the JIT.
+  // The planner would scan a table for each batch of keys. A penalized scan would trigger the JIT.
   await client.query(`
     SET enable_seqscan = off;
     SET jit = off;
