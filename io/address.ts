@@ -73,8 +73,16 @@ export function databaseTarget(config: {
 }): DatabaseTarget | undefined {
   const { url, password, rereadPassword } = config;
   const target = parseDatabaseUrl(url);
-  const isServer = target?.kind === 'postgres' || target?.kind === 'mariadb';
-  return isServer && password !== undefined ? { ...target, password, rereadPassword } : target;
+  if (!isServer(target)) return target;
+  return {
+    ...target,
+    ...(password !== undefined && { password }),
+    ...(rereadPassword && { rereadPassword }),
+  };
+}
+
+export function isServer(target: DatabaseTarget | undefined): target is DatabaseServer {
+  return target?.kind === 'postgres' || target?.kind === 'mariadb';
 }
 
 /** Whether two listeners would bind the same address. */

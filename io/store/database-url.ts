@@ -13,7 +13,7 @@ export interface DatabaseServer {
   readonly user?: string;
   readonly password?: string;
   /** Called for each new connection. If it returns a password, that overrides `password`. */
-  readonly rereadPassword?: (() => string | undefined) | undefined;
+  readonly rereadPassword?: () => string | undefined;
   readonly database: string;
   readonly tlsMode: TlsMode;
   /** PEM files: the trusted CAs (or `SYSTEM_ROOTS`), and the client's certificate and key. */

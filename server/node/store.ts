@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Schema } from '../../core/crdt/schema.ts';
 import { LIMITS } from '../../core/lib/limits.ts';
-import { databaseTarget, parseDatabaseUrl } from '../../io/address.ts';
+import { databaseTarget, isServer, parseDatabaseUrl } from '../../io/address.ts';
 import type { Log } from '../../io/log.ts';
 import { OperatorError } from '../../io/operator-error.ts';
 import { UNFINISHED } from '../../io/store/copy.ts';
@@ -129,7 +129,7 @@ function isTransient({ url }: DatabaseConfig, error: unknown, waitedMs: number):
 /** Opens a consistent snapshot of a database server, unaffected by concurrent writes. */
 export async function openSnapshot(config: DatabaseConfig): Promise<Session> {
   const target = databaseTarget(config);
-  if (target?.kind !== 'postgres' && target?.kind !== 'mariadb') {
+  if (!isServer(target)) {
     throw new StoreError('failed', 'the URL does not point to a database server');
   }
   const session = await openSession(target);

@@ -6,7 +6,7 @@ import { randomBytes, scryptSync } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type Explained, explainError, withContext } from '../../../core/lib/explanation.ts';
-import { parseDatabaseUrl } from '../../../io/address.ts';
+import { isServer, parseDatabaseUrl } from '../../../io/address.ts';
 import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { certificatesOnly } from '../../../io/pki/credentials.ts';
@@ -232,7 +232,6 @@ function databaseFiles(config: Config): readonly string[] {
     ({ path, use }) => path[0] === 'database' && use === 'input',
   );
   const target = parseDatabaseUrl(config.database.url);
-  const isServer = target?.kind === 'postgres' || target?.kind === 'mariadb';
-  const inUrl = isServer ? [target.caFile, target.certFile, target.keyFile] : [];
+  const inUrl = isServer(target) ? [target.caFile, target.certFile, target.keyFile] : [];
   return [...secrets.map(({ file }) => file), ...inUrl.filter((file) => file !== undefined)];
 }

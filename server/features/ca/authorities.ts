@@ -20,7 +20,7 @@ import type { CaFiles } from './authority/files/create.ts';
 import type { KnownCa } from './authority/files/database-match.ts';
 import { openCaFiles } from './authority/files/open.ts';
 import { copyOf } from './authority/history/replaced-key.ts';
-import { refuseSecondCa } from './existing-cluster.ts';
+import { refuseSecondCa } from './existing.ts';
 import type { Authorities } from './issuers.ts';
 import { sharedCopy } from './key-copies.ts';
 import { type CaInputs, loadCa, loadForStart } from './loader.ts';

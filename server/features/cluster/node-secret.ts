@@ -22,7 +22,7 @@ import {
   type SavedSecret,
   writeSecretFile,
 } from '../ca/authority/files/cluster-secret-file.ts';
-import { awaitsClusterData } from '../ca/existing-cluster.ts';
+import { awaitsClusterData } from '../ca/existing.ts';
 import type { Authorities } from '../ca/issuers.ts';
 import { clusterSecretFile, defaultFirst } from '../ca/settings/cas.ts';
 

@@ -22,7 +22,7 @@ import {
 } from '../ca/authority/files/cluster-secret-file.ts';
 import type { CaFiles } from '../ca/authority/files/create.ts';
 import { openKey } from '../ca/authority/files/read.ts';
-import { awaitsClusterData } from '../ca/existing-cluster.ts';
+import { awaitsClusterData } from '../ca/existing.ts';
 import { type Authorities, missingKeyError } from '../ca/issuers.ts';
 import { withJournal } from '../ca/journal.ts';
 import type { FilesByCa } from '../ca/loader.ts';

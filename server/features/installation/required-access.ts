@@ -5,7 +5,7 @@
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { errorCode } from '../../../core/lib/errors.ts';
-import { parseDatabaseUrl, parseListenAddress } from '../../../io/address.ts';
+import { isServer, parseDatabaseUrl, parseListenAddress } from '../../../io/address.ts';
 import { isTokenUri, parseTokenUri } from '../../../io/pki/signer/token-uri.ts';
 import { SYSTEM_ROOTS } from '../../../io/store/database-url.ts';
 import type { Config } from '../../config/config.ts';
@@ -93,7 +93,7 @@ function tokenAccess({ ca }: Config): readonly Access[] {
 
 function databaseTlsAccess({ database }: Config): readonly Access[] {
   const target = parseDatabaseUrl(database.url);
-  if (target?.kind !== 'postgres' && target?.kind !== 'mariadb') return [];
+  if (!isServer(target)) return [];
   const files = [target.caFile, target.certFile, target.keyFile];
   return readAll(
     ['database', 'url'],

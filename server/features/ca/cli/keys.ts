@@ -40,8 +40,7 @@ import {
   readCertFile,
 } from '../authority/files/read.ts';
 import { readChainRecords } from '../authority/history/chain-record.ts';
-import { refuseNewRoot } from '../existing.ts';
-import { refuseSecondCa } from '../existing-cluster.ts';
+import { refuseNewRoot, refuseSecondCa } from '../existing.ts';
 import { identify } from '../former-ids.ts';
 import { clusterSecretFile } from '../settings/cas.ts';
 import { filesUnder, peekCaDatabase } from '../stored.ts';

@@ -75,8 +75,8 @@ export async function join(values: OptionValues, context: Context): Promise<void
     });
   }
   context.stderr(
-    `next: delete the invitation, and run: ${program} serve${file.option}\n` +
-      `or, as root: ${program} service install --now${file.option}\n`,
+    `next: delete the invitation, and run as root: ${program} service install --now${file.option}\n` +
+      `or, without systemd: ${program} serve${file.option}\n`,
   );
   context.stderr(downloadHint(program, file));
 }
