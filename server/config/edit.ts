@@ -31,6 +31,15 @@ export function settingLine([path, value]: Change): string {
   return `${path.at(-1)} = ${tomlText(value)}`;
 }
 
+/** The header of the change's section. */
+export function sectionHeader([path]: Change): string {
+  const name = path
+    .slice(0, -1)
+    .filter((part) => typeof part === 'string')
+    .join('.');
+  return typeof path.at(-2) === 'number' ? `[[${name}]]` : `[${name}]`;
+}
+
 /** Whether the file sets the key itself, even if to its default. */
 export function setsKey(text: string, section: string, key: string): boolean {
   return (parseTable(text)[section] as Table | undefined)?.[key] !== undefined;
@@ -95,11 +104,7 @@ function withSetting(text: string, [path, value]: Change): string {
   const line = settingLine([path, value]) + end;
   const terminated = text.endsWith('\n') || text === '' ? text : text + end;
   const header = index.find(section)?.key;
-  if (header === undefined) {
-    const name = section.filter((part) => typeof part === 'string').join('.');
-    const title = typeof section.at(-1) === 'number' ? `[[${name}]]` : `[${name}]`;
-    return [terminated, title, line].join(end);
-  }
+  if (header === undefined) return [terminated, sectionHeader([path, value]), line].join(end);
   const below = terminated.indexOf('\n', header.end) + 1;
   return terminated.slice(0, below) + line + terminated.slice(below);
 }

@@ -7,7 +7,7 @@ import { followLinks, hasHardLinks } from '../../io/files/links.ts';
 import { readFileBytes, readTextFile } from '../../io/files/operator-file.ts';
 import { replaceFiles } from '../../io/files/replace.ts';
 import { OperatorError } from '../../io/operator-error.ts';
-import { type Change, editInPlace, settingLine, withSettings } from './edit.ts';
+import { type Change, editInPlace, sectionHeader, settingLine, withSettings } from './edit.ts';
 
 export interface Edit {
   readonly file: string;
@@ -22,7 +22,7 @@ export function addSettings(edit: Edit): void {
   if (changes.length === 0) return;
   keepOriginal(edit, followLinks(file));
   replaceFiles({ path: file, content: withSettings(text, changes) });
-  const lines = changes.map((change) => `\n  [${change[0][0]}] ${settingLine(change)}`);
+  const lines = changes.map((change) => `\n  ${sectionHeader(change)} ${settingLine(change)}`);
   report(`added to ${file}:${lines.join('')}`);
 }
 

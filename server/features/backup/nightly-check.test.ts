@@ -62,7 +62,7 @@ test('there is no warning if the timer is disabled or masked, or the service is 
 });
 
 test("an operator's own schedule counts only if it runs every day", async () => {
-  const daily = ['hourly', '03:30', '*-*-* 00/6:00:00', 'daily UTC'];
+  const daily = ['hourly', '03:30', '*-*-* 00/6:00:00', 'daily\nOnCalendar=Sun 12:00'];
   for (const calendar of [...daily, 'weekly', 'monthly', 'Mon..Fri 02:00', '*-*-01,15', '']) {
     const { units, codesOn } = installed();
     put({ [`${units}/akamu-backup.timer.d/own.conf`]: `OnCalendar=\nOnCalendar=${calendar}` });

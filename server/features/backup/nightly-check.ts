@@ -29,8 +29,8 @@ export function nightlyCheck(system: System = thisSystem()): Check {
       return [
         {
           code: 'backup-failing',
-          message: `The nightly backup of ${self.name} has not succeeded for ${formatDuration(ageMs)}`,
-          fix: 'correct the error that journalctl -u akamu-backup shows, then run',
+          message: `Node ${self.name} has not been backed up for ${formatDuration(ageMs)}, although its nightly backup is enabled`,
+          fix: 'correct any error that journalctl -u akamu-backup shows, then run',
           command: 'systemctl start akamu-backup',
         },
       ];

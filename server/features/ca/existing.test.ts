@@ -29,7 +29,8 @@ test('a node that follows the advice refuses to start without its volume, and st
   assert.match(await node.launch().then(() => '', describeError), /existing = true.*mount/s);
   const check = await node.run('config', 'check');
   assert.equal([check.code, /mount\sthe\snode's\sdata/.test(check.err)], [1, true], check.err);
-  assert.not.ok(existsSync('data'), 'a refused start must write nothing');
+  assert.match((await node.run('ca', 'csr')).err, 'existing = true');
+  assert.not.ok(existsSync('data'), 'a refusal must write nothing');
 
   renameSync('volume', 'data');
   assert.is((await node.run('config', 'check')).code, 0);

@@ -7,12 +7,11 @@ import { existsSync } from 'node:fs';
 import { isEstablishedIn } from '../../../core/crdt/metadata.ts';
 import type { Config } from '../../config/config.ts';
 import type { Change } from '../../config/edit.ts';
-import { CaError } from './authority/config.ts';
+import { type AuthorityConfig, CaError } from './authority/config.ts';
 import { readCertFile } from './authority/files/read.ts';
-import type { CaConfig } from './settings/cas.ts';
 
 type Metadata = ReadonlyMap<string, string>;
-type Ca = Pick<CaConfig, 'id' | 'certFile'>;
+type Ca = Pick<AuthorityConfig, 'id' | 'existing' | 'keyFile' | 'certFile'>;
 
 export function awaitsClusterData({ gossip }: Config, metadata: Metadata): boolean {
   return gossip?.existingCluster === true && !isEstablishedIn(metadata);
@@ -24,7 +23,7 @@ export function refuseSecondCa(config: Config, ca: Ca, metadata: Metadata): void
 }
 
 /** Throws CaError if a start would create a CA that has been created before. */
-export function refuseNewRoot(ca: CaConfig): void {
+export function refuseNewRoot(ca: Ca): void {
   if (ca.existing && !existsSync(ca.keyFile)) requireCertificate(ca, '[[ca]] existing');
 }
 

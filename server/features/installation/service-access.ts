@@ -1,5 +1,5 @@
 // Keeps an installed service able to start after a command that makes it need a password or a PIN.
-// Invariant: planning changes nothing, and no other program loses access to a file.
+// Invariant: planning changes nothing, and a file that another service's group may need is left alone.
 
 import { chmodSync, existsSync, lstatSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
@@ -68,8 +68,8 @@ function readGrant(system: System, file: string): AccessGrant | undefined {
   const stats = lstatSync(file, { throwIfNoEntry: false });
   if (!stats?.isFile() || hasAcl(file)) return undefined;
   const { password, config } = servicePaths(system);
-  const isOurs = file === password || dirname(file) === dirname(config);
-  if (!isOurs && stats.gid !== 0 && (stats.mode & 0o070) !== 0) return undefined;
+  const isAkamuFile = file === password || dirname(file) === dirname(config);
+  if (!isAkamuFile && stats.gid !== 0 && (stats.mode & 0o070) !== 0) return undefined;
   const passes = (...test: string[]) => runAsService(system, 'test', ...test) === undefined;
   if (passes('-r', file) || !passes('-x', dirname(file))) return undefined;
   const { group } = InstalledService.planned(system);

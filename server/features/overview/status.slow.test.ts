@@ -36,6 +36,8 @@ test('a single node shows its status and its CA, and a limited operator sees onl
     const client = new AcmeClient();
     await client.register(member);
     await client.certificate([member], 'a.example.com');
+    // `status` does not wait long for the first count.
+    await akamu('stats');
     const status = await akamu('status');
     assert.is(status.code, 0, status.err);
     assert.is(/^node +ready\nversion +akamu (.+)\n/.exec(status.out)?.[1], programVersion());

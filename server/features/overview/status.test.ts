@@ -48,13 +48,17 @@ test('a count that never ends does not hold back the findings', async () => {
   assert.not.match(out, 'that you can see');
 });
 
-test('a count that fails leaves the findings, and differs from one that is withheld', async () => {
+test('a count that is unavailable leaves the findings, and differs from one that is withheld', async () => {
   for (const status of [503, 403]) {
     const { out } = await runStatus((reply) => reply.writeHead(status).end('{}'), '--json');
     const { certificates, unfinishedCounts, findings } = JSON.parse(out);
     assert.equal([certificates, findings], [null, [FINDING]]);
     assert.is(unfinishedCounts, status === 503 ? true : undefined);
   }
+});
+
+test('any other failure of the count is an error', async () => {
+  assert.is((await runStatus((reply) => reply.writeHead(500).end('{}'))).code, 1);
 });
 
 test.run();

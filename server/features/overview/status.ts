@@ -28,7 +28,7 @@ export interface ServerStatus {
   readonly directoryUrl: string | null;
   readonly cas: readonly CaStatus[];
   readonly certificates: CertificateCounts | null;
-  /** Present if `certificates` is null because the count was slow or failed. */
+  /** Present if `certificates` is null because the count is not ready yet. */
   readonly unfinishedCounts?: true;
   readonly cluster: ClusterHealth | null;
   /** Null from a server of an earlier release, or one that cannot check the caller's token. */
@@ -73,8 +73,8 @@ interface ClusterHealth {
   readonly name?: string;
 }
 
-/** The first count after a start can take many seconds. Scripts may depend on its result. */
-const COUNT_WAIT_MS = { text: 2_000, json: 10_000 };
+/** The first count after a start can take many seconds. With --json, the usual timeout applies. */
+const COUNT_WAIT_MS = 2_000;
 
 const SINGLE_NODE: ClusterHealth = {
   mode: 'single-node',
@@ -90,12 +90,12 @@ const SINGLE_NODE: ClusterHealth = {
 export async function showServerStatus(values: OptionValues, context: Context): Promise<ExitCode> {
   const server = await findServer(values, context);
   const startedMs = Date.now();
-  const status = await fetchStatus(server, COUNT_WAIT_MS[values.has('json') ? 'json' : 'text']);
+  const status = await fetchStatus(server, values.has('json') ? undefined : COUNT_WAIT_MS);
   show(values, context, status, (shown) => statusText(shown, startedMs));
   return status.healthy ? EXIT.ok : EXIT.failure;
 }
 
-async function fetchStatus(server: AdminServer, countWaitMs: number): Promise<ServerStatus> {
+async function fetchStatus(server: AdminServer, countWaitMs?: number): Promise<ServerStatus> {
   const readiness = await callAdmin(server, 'GET', '/readyz');
   const ready = readiness.status === 200;
   const reason = readiness.text.replace(/^not ready: /, '').trim();
@@ -112,7 +112,11 @@ async function fetchStatus(server: AdminServer, countWaitMs: number): Promise<Se
   const found = await callRoute(server, 'GET /admin/findings', {}, 'findings').catch(unsupported);
   const findings = found?.findings ?? null;
   const counting = fetchCounts({ ...server, timeoutMs: countWaitMs }).catch(withheld);
-  const certificates = await counting.catch(() => undefined);
+  const certificates = await counting.catch((error) => {
+    if (error instanceof AdminFailure && (error.isTransient || error.status === 503))
+      return undefined;
+    throw error;
+  });
   const cas = items.map(({ id, name, isDefault, expiresMs, isRevoked, isRetired }) => {
     return { id, name, isDefault, expiresMs, isRevoked, isRetired };
   });

@@ -13,6 +13,7 @@ export interface AuthorityConfig extends KeyAccess, NameParts {
   readonly id: string;
   /** Set by the loader, if `id` was edited. */
   readonly formerIds?: readonly string[];
+  readonly existing?: boolean | undefined;
   /** The issuing key: a file or a PKCS#11 URI. */
   readonly keyFile: string;
   /** Later keys that operators put on each node. */

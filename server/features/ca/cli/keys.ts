@@ -237,7 +237,7 @@ async function createWithTokenKey(command: CaCommand): Promise<void> {
       fix: 'use --adopt to keep it',
     });
   }
-  refuseNewRoot(config.ca.find(({ id }) => id === ca.id)!);
+  refuseNewRoot(ca);
   // Adding a CA beside another must not need the database's password, which may be the service's.
   if (config.gossip?.existingCluster && !config.ca.some(({ certFile }) => existsSync(certFile))) {
     const loaded = requireConfig(config.schema, textOption(values, 'config'), 'database');

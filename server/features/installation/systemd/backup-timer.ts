@@ -18,6 +18,6 @@ export function nightlySinceMs(system: System, configFile: string): number | und
   if (!existsSync(link) || !InstalledService.find(configFile, system)) return undefined;
   const settings = readUnit(join(units, BACKUP_TIMER), readFileSync(link, 'utf8'));
   const calendar = settings.get('OnCalendar') ?? [];
-  const isDaily = calendar.length > 0 && !calendar.some((word) => SKIPS_DAYS.test(word));
-  return isDaily ? lstatSync(link).mtimeMs : undefined;
+  const skipsDays = calendar.length === 0 || calendar.some((word) => SKIPS_DAYS.test(word));
+  return calendar.includes('daily') || !skipsDays ? lstatSync(link).mtimeMs : undefined;
 }

@@ -99,9 +99,9 @@ test('it starts the node, backs it up once it is ready, and ends with what to co
   assert.is(error, '');
   assert.equal(steps, [
     'enable akamu',
-    'enable --now akamu-backup.timer',
     'restart akamu',
     'readyz',
+    'enable --now akamu-backup.timer',
     'start akamu-backup',
   ]);
   assert.equal([read(JOB), read(TIMER)], [SHIPPED.get(UNITS[1]!), SHIPPED.get(UNITS[2]!)]);
@@ -209,7 +209,7 @@ test('the wait has a limit, after which the node gets its timer but no backup', 
   mock.method(performance, 'now', () => (nowMs += 100_000));
   status = 503;
   assert.match((await install()).error, 'the node is not ready, so no backup was made');
-  assert.equal([steps[1], steps.at(-1)], ['enable --now akamu-backup.timer', 'readyz']);
+  assert.equal([steps.at(-1), existsSync(PASSPHRASE)], ['enable --now akamu-backup.timer', true]);
 });
 
 test('a node that is cut off is backed up, but is not called ready', async () => {
@@ -256,16 +256,22 @@ test('a failed backup is an error, and leaves the node and the timer running', a
     error,
     /the node is running, but its backup has failed.*journalctl -u akamu-backup/s,
   );
-  assert.equal([steps[1], steps.at(-1)], ['enable --now akamu-backup.timer', 'start akamu-backup']);
+  assert.equal(steps.slice(-2), ['enable --now akamu-backup.timer', 'start akamu-backup']);
   assert.not.match(output, 'made a backup');
 });
 
-test('a node that does not start, or does not report its readiness, is not backed up', async () => {
+test('a node that does not start, or does not report its readiness, gets its timer but no backup', async () => {
   assert.match((await install({ failing: /restart/ })).error, 'the service has not started');
-  assert.equal(steps.slice(-2), ['enable --now akamu-backup.timer', 'restart akamu']);
+  assert.equal(steps.slice(-2), ['restart akamu', 'enable --now akamu-backup.timer']);
   status = 404;
   assert.match((await install()).error, 'HTTP status 404');
-  assert.is(steps.at(-1), 'readyz');
+  assert.equal(steps.slice(-2), ['readyz', 'enable --now akamu-backup.timer']);
+});
+
+test('a timer that cannot be enabled does not keep the node from starting', async () => {
+  const { error, output } = await install({ failing: /enable --now/ });
+  assert.match(error, 'systemctl failed');
+  assert.match(output, 'the service is running and ready');
 });
 
 test.run();

@@ -11,6 +11,7 @@ import { withProgress, withStatusLine } from '../../../cli/progress.ts';
 import { pollReadiness, readinessWarnings } from '../../../cli/ready.ts';
 import { localServer, note, requireConfig, warn } from '../../../cli/server-command.ts';
 import type { Config } from '../../../config/config.ts';
+import type { LoadedConfig } from '../../../config/load.ts';
 import { hasNotedBackup } from '../backup-time.ts';
 import { markCas } from '../mark-cas.ts';
 import { type BackupJob, installBackupJob } from './backup-job.ts';
@@ -34,12 +35,19 @@ export async function startWithBackups(system: System, context: Context): Promis
   };
 
   enable('akamu');
-  // Before the start: a node that fails it may come up by itself, and must then have backups.
+  const starting = startNode(system, loaded, context);
+  // Even after a failure, the node may come up by itself, and must then have backups.
+  await Promise.allSettled([starting]);
   const job = installBackupJob(system, context);
   mustRun(system, 'systemctl', 'daemon-reload');
   enable('--now', BACKUP_TIMER);
   note(context, `enabled ${BACKUP_TIMER}`);
+  await starting;
+  await backUp(system, job, loaded.config, context);
+  reportBackup(job, loaded.config, context);
+}
 
+async function startNode(system: System, loaded: LoadedConfig, context: Context): Promise<void> {
   await withProgress(context, 'starting', async () => {
     runUnit(system, 'restart', 'akamu', 'the service has not started');
   });
@@ -47,8 +55,7 @@ export async function startWithBackups(system: System, context: Context): Promis
   const readiness = await withStatusLine(context, (draw) =>
     pollReadiness(server, draw, undefined, DOWNLOAD_MS),
   );
-  // Before the backup, which then has the marks too.
-  await markCas(file, context);
+  await markCas(loaded.file!, context);
   if (readiness.state !== 'ready') {
     throw new OperatorError({
       problem: 'the node is not ready, so no backup was made',
@@ -60,8 +67,6 @@ export async function startWithBackups(system: System, context: Context): Promis
   const warnings = readinessWarnings(readiness);
   note(context, `the service is running${warnings.length === 0 ? ' and ready' : ''}`);
   for (const warning of warnings) warn(context, warning);
-  await backUp(system, job, loaded.config, context);
-  reportBackup(job, loaded.config, context);
 }
 
 async function backUp(
