@@ -105,6 +105,10 @@ write_config >akamu.toml
 echo 'Restoring an isolated copy. Ignore the advice about its journal, its config' >&2
 echo 'file and other nodes.' >&2
 akamu restore "$backup" --ca-files "$passphrase" --yes || fail
+if [ ! -e password ] && grep -qs 'ENCRYPTED' data/ca/key.pem; then
+  echo 'The CA keys are encrypted, but there is no key password.' >&2
+  fail
+fi
 akamu serve >log 2>&1 &
 server=$!
 await_socket && akamu ready --wait || fail

@@ -48,7 +48,7 @@ export function withHealth(engine: Engine, next: RequestListener): RequestListen
 export function healthPages(
   engine: Engine,
   reason: () => string | undefined,
-  whenCutOff: () => Page = cutOffPage,
+  whenCutOff: () => Page | undefined = () => (engine.isCutOff ? cutOffPage() : undefined),
 ): ReadonlyMap<string, () => Page> {
   return new Map<string, () => Page>([
     ['/healthz', () => ({ status: 200, type: TEXT, body: 'alive\n' })],
@@ -56,7 +56,8 @@ export function healthPages(
       '/readyz',
       () => {
         const { unreadyReason, outdatedSecret: warning } = engine;
-        if (unreadyReason === undefined && engine.isCutOff) return whenCutOff();
+        const cutOff = unreadyReason === undefined && whenCutOff();
+        if (cutOff) return cutOff;
         if (unreadyReason === undefined && warning !== undefined)
           return { ...READY_PAGE, headers: [[EXPLANATION_HEADER, encodeExplanation(warning)]] };
         if (unreadyReason === undefined) return READY_PAGE;

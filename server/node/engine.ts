@@ -33,6 +33,8 @@ export interface Engine {
   readonly unreadyExplanation?: Explanation | undefined;
   /** Its durability is strict, and only its peers may be able to issue. That fails only `/readyz`. */
   readonly isCutOff?: boolean;
+  /** Its durability is strict, and it reaches no peer, however many it has. */
+  readonly rejectsWrites?: boolean;
   /** Set while peers refuse this node's cluster secret. It does not affect readiness. */
   readonly outdatedSecret?: Explanation | undefined;
   /** Whether `unreadyReason` reports a download or a catch-up. */

@@ -156,7 +156,9 @@ export function adminServer(
   const peers = peersOnly(admin, peerMetrics);
   const reason = () => engine.reason;
   const pages = new Map([...healthPages(engine, reason), ['/metrics', metricsPage(metrics)]]);
-  const maintenancePages = healthPages(engine, reason, () => degradedPage(CANNOT_ISSUE));
+  const maintenancePages = healthPages(engine, reason, () =>
+    engine.rejectsWrites ? degradedPage(CANNOT_ISSUE) : undefined,
+  );
   const routes = addCrlHealth(config, engine, (message, reply) => {
     const path = pathOf(message.url);
     if (admin.serve(path, message, reply)) return;

@@ -100,11 +100,13 @@ test('a node that reaches neither of two peers sends only its ACME clients away'
   await awaitGet(node, 'acme', '/readyz', 200);
 });
 
-test('with one peer there is no better address, so the node stays ready', async () => {
+test('with one peer there is no better address, so the node stays ready, with a warning', async () => {
   const [node, peer] = (await strictCluster(2)) as [FileNode, FileNode];
+  assert.is(await succeeds(node, 'ready', '--wait'), 'ready\n');
   await peer.stop();
   await awaitPeers(node, 0);
   assert.is(await get(node, 'acme', '/readyz'), 200);
+  assert.match(await succeeds(node, 'ready', '--wait'), 'this node cannot issue');
 });
 
 test('without a CRL port, the ACME port of a cut-off node stays open', async () => {

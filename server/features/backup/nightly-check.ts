@@ -29,7 +29,7 @@ export function nightlyCheck(system: System = thisSystem()): Check {
       return [
         {
           code: 'backup-failing',
-          message: `Node ${self.name} has not been backed up for ${formatDuration(ageMs)}, although its nightly backup is enabled`,
+          message: `Node ${self.name} has made no backup of its own for ${formatDuration(ageMs)}, although its nightly job is enabled`,
           fix: 'correct any error that journalctl -u akamu-backup shows, then run',
           command: 'systemctl start akamu-backup',
         },

@@ -31,10 +31,14 @@ test.before(async () => {
 test.after(() => process.chdir(home));
 
 /** Returns the password files of the restored CAs, or the error. */
-async function plan(configured: readonly string[], present: readonly string[]): Promise<string> {
+async function plan(
+  configured: readonly string[],
+  present: readonly string[],
+  password = 'secret',
+): Promise<string> {
   const root = realpathSync(tempDir());
   enter(root);
-  put(Object.fromEntries(present.map((file) => [root + file, 'secret'])));
+  put(Object.fromEntries(present.map((file) => [root + file, password])));
   const sections = configured.map((file, at) => {
     const files = `key_file = "${at}.key"\ncert_file = "${at}.crt"\nkey_password_file = "${root}${file}"`;
     return `[[ca]]\nid = "ca${at}"\nis_default = ${at === 0}\n${files} # Ask Jane.\n`;
@@ -65,6 +69,7 @@ test('a password under its own name is preferred', async () => {
 
 test('the error names each place where a missing password may go', async () => {
   assert.match(await plan([USUAL], []), `put it in ${USUAL}, then`);
+  assert.match(await plan([USUAL], [USUAL], ''), `put it in ${USUAL}, then`);
   assert.match(await plan([JOINED], []), `put it in ${USUAL} or ${JOINED}, then`);
   assert.match(await plan([USUAL, '/etc/lab'], [USUAL]), 'put it in /etc/lab, then');
 });

@@ -1,7 +1,7 @@
 // Works out what a restore would write and lose, and checks that the node could start afterwards.
 // Invariant: planning changes nothing, and an existing config file wins over the backup's.
 
-import { existsSync, mkdtempSync, rmdirSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmdirSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -11,6 +11,7 @@ import { isWildcard, parseListenAddress } from '../../../io/address.ts';
 import { type NewFile, readIfPresent } from '../../../io/files/durable-files.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
 import { isLocalAddress } from '../../../io/own-addresses.ts';
+import { PasswordError } from '../../../io/pki/signer/key-file.ts';
 import { SET_PASSWORD } from '../../../io/pki/signer/password.ts';
 import { COUNT_RECORDS, UNFINISHED } from '../../../io/store/copy.ts';
 import type { Backup } from '../../../io/store/sql/sqlite-backup.ts';
@@ -86,7 +87,9 @@ export async function planRestore(backup: Backup, options: PlanOptions): Promise
       warnings.push(`the restored node uses the key password in ${servicePaths(system).password}`);
     if (!backup.hasChecksum)
       warnings.push('this backup has no checksum, so damage may go unnoticed');
-    if (target.file === undefined && backup.sealed !== undefined && options.saved === undefined) {
+    const lacksFiles =
+      target.file === undefined || config.ca.some((ca) => !existsSync(ca.certFile));
+    if (lacksFiles && backup.sealed !== undefined && options.saved === undefined) {
       warnings.push({
         problem: "the backup also has the node's files",
         fix: 'to restore them, repeat this with --ca-files and --force',
@@ -161,8 +164,8 @@ function withPasswords(target: Target, { system, schema }: PlanOptions, director
   const { password: usual } = servicePaths(system);
   const mayUseUsual = target.isNew && target.needsService && !files.includes(usual);
   const changes = files.flatMap((file, index): Change[] => {
-    if (file === undefined || isCredential(file) || existsSync(file)) return [];
-    if (mayUseUsual && existsSync(usual)) return [[['ca', index, 'key_password_file'], usual]];
+    if (file === undefined || isCredential(file) || hasContent(file)) return [];
+    if (mayUseUsual && hasContent(usual)) return [[['ca', index, 'key_password_file'], usual]];
     const paths = [...(mayUseUsual ? [usual] : []), resolve(directory, file)];
     throw new OperatorError({
       problem: 'a backup does not contain the password of the CA keys',
@@ -170,6 +173,11 @@ function withPasswords(target: Target, { system, schema }: PlanOptions, director
     });
   });
   return { ...target, text: withSettings(target.text, changes) };
+}
+
+/** A copy that has failed may leave an empty file. */
+function hasContent(file: string): boolean {
+  return existsSync(file) && (!statSync(file).isFile() || statSync(file).size > 0);
 }
 
 /** A missing file is no error, because operators may keep the keys apart from the backup. */
@@ -180,7 +188,11 @@ async function keyWarnings(
 ): Promise<readonly Explanation[]> {
   const planned = new Map(files.map(({ path, content }) => [path, content]));
   const read = (path: string) => planned.get(path) ?? readIfPresent(path);
-  const { missing, locked } = await checkKeys(backup, config, read);
+  const { missing, locked } = await checkKeys(backup, config, read).catch((error) => {
+    if (!(error instanceof PasswordError && planned.has(error.file))) throw error;
+    const fix = "put the key password of the backup's node there, then run this command again";
+    throw new OperatorError({ problem: `the backup's ${error.file} ${error.reason}`, fix });
+  });
   return [
     ...missing.map((file) => ({
       problem: `the node needs ${file}`,

@@ -25,6 +25,7 @@ import { runCommand } from '../../cli/testing/command.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
 import { openStore } from '../../node/store.ts';
 import { auditPendingExports } from '../ca/key-export.ts';
+import { FileNode } from '../cluster/testing/file-node.ts';
 import { thisSystem } from '../installation/systemd/system.ts';
 import { backUp } from './backup-file.ts';
 import { resolvePermissions, savePermissions } from './saved-permissions.ts';
@@ -106,8 +107,27 @@ test('a backup of an earlier release restores, with a warning about trial mode',
   assert.match(err, 'would start in trial mode');
 });
 
+test('a wrong key password is refused, and the right one can take its place', async () => {
+  const password = { password: 'a long key password' };
+  enter(join(root, 'encrypted'), password);
+  const node = await FileNode.create();
+  node.edit((text) => text.replace(/\[gossip\].*/s, `key_password_file = "password"\n`));
+  await (await node.start()).stop();
+  assert.is((await node.run('backup', '../encrypted.backup', ...OPTIONS)).code, 0);
+  await node.loseVolume();
+  const restore = () => node.run('restore', '../encrypted.backup', ...OPTIONS);
+  enter(join(root, 'mistyped'), { password: 'another password' });
+  const { err } = await restore();
+  assert.match(err.replace(/\s+/g, ' '), /cannot be decrypted.*there, then run this command again/);
+  assert.not.match(err, 'ca encrypt');
+  put(password);
+  assert.is((await restore()).code, 0);
+});
+
 test('a restore on an empty host points out a forgotten --ca-files', async () => {
   enter(join(root, 'forgotten'));
+  assert.match((await runCommand(['restore', '../backup'])).err, 'with --ca-files');
+  enter(join(root, 'without its volume'), { 'akamu.toml': '' });
   assert.match((await runCommand(['restore', '../backup'])).err, 'with --ca-files');
 });
 

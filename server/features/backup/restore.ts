@@ -83,6 +83,7 @@ const IMPORT_CRL = {
 };
 const PEERS_HAVE_DATA =
   'if any node of the cluster is running, you need no backup: see "Replace a node" in docs/topics/nodes.md';
+const START = 'akamu service install --now';
 const MAX_LISTED = 20;
 const QUESTION = 'Restore this backup anyway? Type yes to confirm: ';
 
@@ -254,17 +255,13 @@ async function applyPlan(
   for (const warning of distinctExplanations(warnings)) warn(context, warning);
   if (plan.target.isNew) await markCas(plan.target.file!, context);
   if (!plan.target.needsService) return requireServiceAccess(system, plan, context);
-  await installOn(system, new Map([['config', servicePaths(system).config]]), context).catch(
-    (error) => {
-      throw new OperatorError(
-        withDetails(
-          error instanceof OperatorError ? error : describeError(error),
-          'the data is restored, so correct that, and then run: akamu service install --now',
-        ),
-      );
-    },
-  );
-  context.stderr('or, to start its nightly backup too: akamu service install --now\n');
+  const options = new Map([['config', servicePaths(system).config]]);
+  await installOn(system, options, context, START).catch((error) => {
+    const cause = error instanceof OperatorError ? error : describeError(error);
+    throw new OperatorError(
+      withDetails(cause, `the data is restored, so correct that, and then run: ${START}`),
+    );
+  });
 }
 
 /** An installed service must be able to read what the operator has put back, such as the password. */

@@ -33,8 +33,8 @@ function requireCertificate({ id, certFile }: Ca, setting: string): void {
     problem: `${certFile} is missing, and a node with ${setting} = true does not create CA "${id}"`,
     fix:
       "mount the node's data volume, or start it in its own directory. If the volume is " +
-      'lost, copy the CA files and the cluster secret from another node, or restore a ' +
-      'backup. Remove that setting only to start again with a new root',
+      'lost, restore a backup with --ca-files, or copy the CA files and the cluster secret ' +
+      'from a peer. Remove that setting only to start again with a new root',
   });
 }
 

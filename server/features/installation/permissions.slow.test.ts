@@ -173,9 +173,11 @@ test('the installer shares the usual password file, however it was copied', () =
     'daemon:daemon 660',
     '4242:999 440',
     'root:root 400',
+    'daemon:daemon 777',
   ]) {
     setPermissions(usual, permissions);
     sh(`akamu service install --config ${CONFIG}; ${AS_SERVICE} test -r ${usual} -a ! -w ${usual}`);
+    sh(`runuser -u daemon -- test ! -r ${usual}`);
   }
   sh(`cat /etc/akamu/saved > ${CONFIG}`);
 });

@@ -3,6 +3,7 @@
 
 import { chmodSync, existsSync, lstatSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { isPublic } from '../../../io/files/ownership.ts';
 import { hasAcl } from '../../../io/files/replace.ts';
 import { makeDurable } from '../../../io/files/sync.ts';
 import { OperatorError } from '../../../io/operator-error.ts';
@@ -71,14 +72,15 @@ function readGrant(system: System, file: string): AccessGrant | undefined {
   const isAkamuFile = file === password || dirname(file) === dirname(config);
   if (!isAkamuFile && stats.gid !== 0 && (stats.mode & 0o070) !== 0) return undefined;
   const passes = (...test: string[]) => runAsService(system, 'test', ...test) === undefined;
-  if (passes('-r', file) || !passes('-x', dirname(file))) return undefined;
+  const isExposed = file === password && isPublic(stats);
+  if ((passes('-r', file) && !isExposed) || !passes('-x', dirname(file))) return undefined;
   const { group } = InstalledService.planned(system);
   return {
     file,
-    step: `let the group ${group} read ${file}`,
+    step: `let ${isExposed ? 'only ' : ''}the group ${group} read ${file}`,
     apply: () => {
-      mustRun(system, 'chgrp', group, file);
-      chmodSync(file, (stats.mode & 0o700) | 0o040);
+      mustRun(system, 'chown', `${isAkamuFile ? 'root' : ''}:${group}`, file);
+      chmodSync(file, (stats.mode & 0o600) | 0o040);
       makeDurable(file);
     },
   };

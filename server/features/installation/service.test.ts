@@ -425,7 +425,7 @@ test('the service is given a copied password, and one that 0.9 installed keeps i
       enter(root);
       calls = [];
       const failing = {
-        test: (line) => line.endsWith(`-r ${file}`) && !calls.includes(`chgrp akamu ${file}`),
+        test: (line) => line.endsWith(`-r ${file}`) && !calls.includes(`chown root:akamu ${file}`),
       } as RegExp;
       assert.match(await install({ failing }), /let the group akamu read.*next: systemctl/s);
       assert.equal(

@@ -26,6 +26,7 @@ export async function installOn(
   system: System,
   values: OptionValues,
   context: Context,
+  next?: string,
 ): Promise<void> {
   if (values.has('now') && !hasSystemd(system)) {
     throw new OperatorError({
@@ -58,7 +59,7 @@ export async function installOn(
     if (path[0] === 'database') report('and for its backups with: systemctl edit akamu-backup');
   }
   if (values.has('now')) return startWithBackups(system, context);
-  report(`next: systemctl ${isEnabled ? 'restart' : 'enable --now'} akamu`);
+  report(`next: ${next ?? `systemctl ${isEnabled ? 'restart' : 'enable --now'} akamu`}`);
 }
 
 /** An SQLite path in a secret cannot be rewritten, so the service would start a new database. */

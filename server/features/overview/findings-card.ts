@@ -17,9 +17,9 @@ export function findingsCard(list: FindingList | undefined, nowMs: number): Html
   const coverage = list && coverageText(list);
   const backup = backupText(list?.lastBackupMs, nowMs);
   return html`<section class="card findings"><h2>Health ${verdict}</h2>
+${backup && html`<p class="note">Last backup: ${backup}.</p>`}
 ${coverage && html`<p class="note">${capitalized(coverage)}.</p>`}
 ${findings.length === 0 ? undefined : html`<ul>${findings.map(renderFinding)}</ul>`}
-${backup && html`<p class="note">Last backup: ${backup}.</p>`}
 </section>`;
 }
 

@@ -285,7 +285,8 @@ function installConfig(
       trial,
     ];
     const failure = needsService ? undefined : runAsService(system, program.node, ...check);
-    if (failure !== undefined) throw new OperatorError(`the service would not start:\n${failure}`);
+    if (failure !== undefined)
+      throw new OperatorError(`the service would not start:\n${failure.replaceAll(trial, file)}`);
     keepOriginal({ ...loaded, changes, report }, file);
     if (isReachable(system, file)) replaceFiles({ path: file, content: text });
     else renameSync(trial, file);
@@ -348,7 +349,7 @@ function retire(
     makeDurable(dirname(config));
     report(`renamed ${config} to ${config}.installed, which you can delete`);
   }
-  for (const { from, to, keepsOriginal, certificates } of moves) {
+  for (const { from, to, keepsOriginal, certificates, isPassword } of moves) {
     try {
       if (!keepsOriginal) rmSync(from);
     } catch (error) {
@@ -360,5 +361,6 @@ function retire(
     if (!keepsOriginal) makeDurable(dirname(from));
     const what = certificates === undefined ? from : `only the certificates in ${from}`;
     report(`${keepsOriginal ? 'copied' : 'moved'} ${what} to ${to}`);
+    if (isPassword) report('note: delete the original password file, unless you still need it');
   }
 }
