@@ -48,11 +48,11 @@ test('the console folds advice away, but never a warning', () => {
 });
 
 test("the last backup's age is shown, unless the server does not know it", () => {
-  const threeDays = '3 days ago, at 2027-01-28 12:00:00 UTC';
+  const threeDays = '3 days ago';
   const lastBackupMs = NOON - 3 * 86_400_000;
   assert.equal(
     [undefined, null, lastBackupMs, NOON + 5].map((atMs) => backupText(atMs, NOON)),
-    [undefined, 'none recorded', threeDays, '1 second ago, at 2027-01-31 12:00:00 UTC'],
+    [undefined, 'none recorded', threeDays, '1 second ago'],
   );
   assert.match(findingsCard({ findings: [], lastBackupMs }, NOON).markup, threeDays);
   assert.not.match(findingsCard({ findings: [] }, NOON).markup, 'backup');

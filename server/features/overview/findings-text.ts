@@ -51,6 +51,5 @@ export function backupText(
 ): string | undefined {
   if (lastBackupMs === undefined) return undefined;
   if (lastBackupMs === null) return 'none recorded';
-  const age = formatDuration(Math.max(1_000, nowMs - lastBackupMs));
-  return `${age} ago, at ${formatSecond(lastBackupMs)}`;
+  return `${formatDuration(Math.max(1_000, nowMs - lastBackupMs))} ago`;
 }
