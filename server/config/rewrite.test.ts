@@ -1,4 +1,12 @@
-import { chmodSync, chownSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -12,7 +20,7 @@ const CHANGE: Change = [['gossip', 'discovery'], true];
 const DOTTED = '# Ask Jane.\ngossip.fan_out = 1\n';
 
 function fileWith(content: string | Buffer): string {
-  const path = join(tempDir(), 'akamu.toml');
+  const path = join(realpathSync(tempDir()), 'akamu.toml');
   writeFileSync(path, content);
   return path;
 }
