@@ -89,7 +89,7 @@ async function hasKeylessAccount(reader: Reader): Promise<boolean> {
 /** In WHERE, a `condition` that few rows meet would make one query read the whole table. */
 async function* unexpired(reader: Reader, condition: string, nowMs: number) {
   const sql = `SELECT id, CASE WHEN ${condition} THEN fields END, expires_ms
-    FROM ${DIALECTS[reader.dialect].byExpiry} WHERE kind = 'certificate' AND expires_ms >= ?
+    FROM ${DIALECTS[reader.dialect].recordsByExpiry} WHERE kind = 'certificate' AND expires_ms >= ?
       AND (expires_ms > ? OR id > ?) ORDER BY expires_ms, id LIMIT ${LONG_LIST}`;
   for (let cursor = [nowMs + 1, nowMs + 1, '']; ; ) {
     const rows = await reader.rows(sql, cursor);

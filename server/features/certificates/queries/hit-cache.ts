@@ -7,10 +7,10 @@ import { CERTIFICATE } from '../../../../core/features/acme/records/kinds.ts';
 import type { Reader } from '../../../../io/store/reader.ts';
 import { groupBy, paddedChunks } from '../../../api/find.ts';
 import { type ChangeSource, QueryCache } from '../../../node/query-cache.ts';
-import { type Hit, type latestWithTerms, queryHits } from './hits.ts';
+import { type Hit, type HitQuery, queryHits } from './hits.ts';
 
 interface Lookup {
-  readonly select: typeof latestWithTerms;
+  readonly select: HitQuery;
   readonly condition: string;
 }
 

@@ -11,6 +11,8 @@ export interface Hit {
 }
 
 /** The statement's parameters are the terms and the earliest expiry. `condition` applies to the row `t`. */
+export type HitQuery = (terms: readonly string[], condition: string, reader: Reader) => string;
+
 export function allWithTerms(terms: readonly string[], condition = 'TRUE'): string {
   return `SELECT term, at_ms, id FROM search_terms t
     WHERE term IN (${placeholders(terms)}) AND at_ms > ? AND ${condition}`;

@@ -27,7 +27,7 @@ import {
   type Sql,
 } from '../../../api/find.ts';
 import { HitCache } from './hit-cache.ts';
-import { allWithTerms, type Hit, latestWithTerms, queryHits } from './hits.ts';
+import { allWithTerms, type Hit, type HitQuery, latestWithTerms, queryHits } from './hits.ts';
 import { HolderRenewals } from './holder-renewals.ts';
 import type { Named } from './names.ts';
 
@@ -117,10 +117,7 @@ export class Renewals {
   }
 
   /** The hits that no certificate of their account has renewed, among those that `select` finds. */
-  async #withoutSuccessor(
-    hits: readonly Hit[],
-    select: typeof latestWithTerms,
-  ): Promise<readonly Hit[]> {
+  async #withoutSuccessor(hits: readonly Hit[], select: HitQuery): Promise<readonly Hit[]> {
     const byName = groupBy(hits, ({ term }) => term);
     const renewed = new Set<Hit>();
     for (const terms of paddedChunks([...byName.keys()])) {
@@ -205,11 +202,11 @@ export function nameHits(record: StoredRecord): readonly Hit[] {
 
 /**
  * `ca`, `notBeforeMs` and `identifiers` are NULL for a damaged row. `head` is the first name in the JSON
- * array `rest`, and `tail` is the array without it. `byExpiry` is the table, for paging by expiry.
+ * array `rest`, and `tail` is the array without it. `recordsByExpiry` is the table to page through.
  */
 export const DIALECTS = {
   sqlite: {
-    byExpiry: 'records',
+    recordsByExpiry: 'records',
     integer: 'INTEGER',
     ca: `CASE WHEN json_valid(fields) THEN json_extract(fields, '$.made.value.ca') END`,
     notBeforeMs: `CASE WHEN json_valid(fields) THEN json_extract(fields, '$.made.value.notBeforeMs') END`,
@@ -218,7 +215,7 @@ export const DIALECTS = {
     tail: `json_remove(rest, '$[0]')`,
   },
   postgres: {
-    byExpiry: 'records',
+    recordsByExpiry: 'records',
     integer: 'BIGINT',
     ca: `(akamu_json(fields) #>> '{made,value,ca}')`,
     // Finding text is faster than parsing JSON.
@@ -229,7 +226,7 @@ export const DIALECTS = {
   },
   mariadb: {
     // With stale statistics, it would read the index from one end for each page.
-    byExpiry: 'records FORCE INDEX (records_by_expiry)',
+    recordsByExpiry: 'records FORCE INDEX (records_by_expiry)',
     integer: 'SIGNED',
     ca: `JSON_VALUE(fields, '$.made.value.ca')`,
     notBeforeMs: `JSON_VALUE(fields, '$.made.value.notBeforeMs')`,

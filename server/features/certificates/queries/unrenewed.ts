@@ -145,7 +145,7 @@ async function findCandidates(
 ): Promise<readonly Candidate[]> {
   const dialect = DIALECTS[reader.dialect];
   const sql = `SELECT id, expires_ms, ${dialect.notBeforeMs}, owner, name
-    FROM ${dialect.byExpiry} WHERE kind = 'certificate' AND state <> 'revoked' AND expires_ms > ?
+    FROM ${dialect.recordsByExpiry} WHERE kind = 'certificate' AND state <> 'revoked' AND expires_ms > ?
       AND expires_ms <= ? AND (expires_ms < ? OR id < ?)
     ORDER BY expires_ms DESC, id DESC LIMIT ${SCAN_BATCH}`;
   const candidates: Candidate[] = [];
