@@ -1,6 +1,6 @@
 // Errors and warnings about the listeners, TLS and the database.
 
-import { collide, parseDatabaseUrl, parseListenAddress } from '../../../io/address.ts';
+import { collide, isServer, parseDatabaseUrl, parseListenAddress } from '../../../io/address.ts';
 import { isLoopbackHost } from '../../../io/own-addresses.ts';
 import { quote } from '../../../io/printable.ts';
 import { enforcesTls } from '../../../io/store/database-url.ts';
@@ -98,8 +98,7 @@ export function databaseErrors({
   const target = parseDatabaseUrl(url);
   if (target === undefined) return [];
   const { kind } = target;
-  const isServer = kind === 'postgres' || kind === 'mariadb';
-  if (!isServer && maxConnections !== 1) {
+  if (!isServer(target) && maxConnections !== 1) {
     return violation(
       [
         ['database', 'max_connections'],
@@ -109,7 +108,7 @@ export function databaseErrors({
       'set max_connections = 1, or remove it',
     );
   }
-  if (!isServer || !requireTls || enforcesTls(target)) return [];
+  if (!isServer(target) || !requireTls || enforcesTls(target)) return [];
   const parameter = kind === 'postgres' ? 'sslmode=verify-full' : 'ssl-mode=VERIFY_IDENTITY';
   return violation(
     [

@@ -1,7 +1,7 @@
 // The settings that a node has whatever its features: listeners, database, TLS, gossip and logging.
 // Invariant: every default is valid and safe to start with.
 
-import { parseDatabaseUrl } from '../../../io/address.ts';
+import { isServer, parseDatabaseUrl } from '../../../io/address.ts';
 import { LOG_FORMATS, LOG_LEVELS } from '../../../io/log.ts';
 import type { Connection } from '../../../io/store/reader.ts';
 import type { Config, RustSettings, Settings } from '../config.ts';
@@ -423,6 +423,5 @@ function complete(config: Config): Config {
 
 /** SQLite has a single writer, and nodes never share a database. */
 function defaultConnections(url: string): number {
-  const kind = parseDatabaseUrl(url)?.kind;
-  return kind === 'postgres' || kind === 'mariadb' ? SERVER_DATABASE_CONNECTIONS : 1;
+  return isServer(parseDatabaseUrl(url)) ? SERVER_DATABASE_CONNECTIONS : 1;
 }
