@@ -12,6 +12,7 @@ export interface Certificate {
   /** The subject and authority key identifiers, in hex. They are equal in a root. */
   readonly keyId: string;
   readonly parentKeyId: string;
+  readonly publicKey: string;
   readonly notAfterMs: number;
   readonly crlUrl: string | undefined;
 }
@@ -34,6 +35,19 @@ export function isRoot({ keyId, parentKeyId }: Certificate): boolean {
   return keyId === parentKeyId;
 }
 
+/** The certificate, and the first intermediates in `pool` that lead from it to the root. */
+export function chainTo(
+  root: Certificate,
+  child: Certificate,
+  pool: readonly Certificate[],
+): readonly Certificate[] | undefined {
+  if (child.parentKeyId === root.keyId) return [child];
+  const others = pool.filter((each) => each !== child && !isRoot(each));
+  const parents = others.filter(({ keyId }) => keyId === child.parentKeyId);
+  const rest = parents.map((parent) => chainTo(root, parent, others)).find(Boolean);
+  return rest && [child, ...rest];
+}
+
 /** RFC 9773 §4.1. */
 export function ariId({ parentKeyId, serial }: Certificate): string {
   const parts = [parentKeyId, serial.replace(/^[89a-f]/, '00$&')];
@@ -54,6 +68,7 @@ function describe(x509: X509Certificate): Certificate {
     name: /DNS:([^,]+)/.exec(x509.subjectAltName ?? '')?.[1],
     keyId,
     parentKeyId: hex(/Authority Key Identifier:\s+(?:keyid:)?(\S+)/) ?? keyId,
+    publicKey: x509.publicKey.export({ type: 'spki', format: 'pem' }).toString(),
     notAfterMs: Date.parse(x509.validTo),
     crlUrl: /URI:(\S+)/.exec(text)?.[1],
   };

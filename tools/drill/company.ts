@@ -48,6 +48,15 @@ export function createCompanyRoot(site: Site, canSignRoots: boolean): Root {
   };
 }
 
+/** Creates NAME.key and NAME.pem, and returns the certificate. */
+export function createSelfSigned(site: Site, name: string): string {
+  site.safe.certify(name);
+  const request = `-selfsign -keyfile ${name}.key -in ${name}.csr -extfile extensions`;
+  const pem = sign(site, request, inDays(ROOT_DAYS));
+  writeFileSync(site.safe.path(`${name}.pem`), pem);
+  return pem;
+}
+
 /** Another certificate of the root, with a new serial number. */
 export function reissueRoot(site: Site, notAfterMs: number = inDays(ROOT_DAYS)): string {
   return sign(site, ROOT_REQUEST, notAfterMs);

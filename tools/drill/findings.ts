@@ -5,6 +5,11 @@ import type { Model } from './model.ts';
 import { ACCEPTED, REVOKED, type RelyingParty, type View } from './relying-party.ts';
 import { expect } from './violation.ts';
 
+export interface Finding extends Readonly<Record<'code' | 'severity' | 'message' | 'fix', string>> {
+  readonly details?: readonly string[];
+  readonly command?: string;
+}
+
 /** What a relying party finds wrong with a certificate. */
 export interface Harm {
   readonly serial: string;
@@ -36,8 +41,8 @@ const HARMS = {
 
 /** These must never appear without a harm. `certificates-untrusted` errs on the safe side. */
 const VERIFIER_CODES: readonly string[] = ['certificates-rejected', ...HARMS.unlisted.codes];
-/** It depends on the machine. */
-const IGNORED = 'disk-low';
+/** The first depends on the machine. The second appears whenever workloads get their certificates. */
+const IGNORED: readonly string[] = ['disk-low', 'client-auth-open'];
 
 /** Asks OpenSSL about the certificates that are in use, and about the revoked ones. */
 export async function survey(model: Model, party: RelyingParty, view: View): Promise<Survey> {
@@ -59,15 +64,17 @@ export async function survey(model: Model, party: RelyingParty, view: View): Pro
   return { sound, harms, isComplete: !model.hasDroppedPaths };
 }
 
-/** The codes of the errors and warnings that `akamu status` shows, with their messages. */
-export async function fetchFindings(
-  view: Pick<View, 'name' | 'admin'>,
-): Promise<Map<string, string>> {
-  const { findings } = (await (await view.admin('/admin/findings')).json()) as {
-    findings: readonly Record<'code' | 'severity' | 'message', string>[];
-  };
-  const shown = findings.filter(({ code, severity }) => severity !== 'advice' && code !== IGNORED);
-  return new Map(shown.map(({ code, message }) => [code, `${view.name}: ${message}`]));
+export async function listFindings(node: Pick<View, 'admin'>): Promise<readonly Finding[]> {
+  const response = await node.admin('/admin/findings');
+  return ((await response.json()) as { findings: readonly Finding[] }).findings;
+}
+
+/** The codes of the errors and warnings among a node's findings, with their messages. */
+export function problemsIn(findings: readonly Finding[], { name }: View): Map<string, string> {
+  const shown = findings.filter(
+    ({ code, severity }) => severity !== 'advice' && !IGNORED.includes(code),
+  );
+  return new Map(shown.map(({ code, message }) => [code, `${name}: ${message}`]));
 }
 
 /** If `earlier` is given, the step was harmless, and only a harm may add a finding to those. */

@@ -1,23 +1,25 @@
 // Compares the CA with the model after each step, from outside, as its clients and hosts see it.
 // Invariant: no restore excuses a violation. The model says what must hold after one.
 
-import { setTimeout as sleep } from 'node:timers/promises';
-import { TransientError } from '../rig/verdict.ts';
 import { ariId } from './certificate.ts';
 import { isAccepted } from './credentials.ts';
-import { expectAgreement, expectWarnings, fetchFindings, type Survey, survey } from './findings.ts';
-import type { Host } from './host.ts';
+import {
+  expectAgreement,
+  expectWarnings,
+  listFindings,
+  problemsIn,
+  type Survey,
+  survey,
+} from './findings.ts';
 import type { Model, Path } from './model.ts';
 import type { Node } from './node.ts';
+import { isForbidden } from './policy.ts';
 import { ACCEPTED, issuerId, REVOKED, RelyingParty, type View, viewOf } from './relying-party.ts';
+import { Renewals } from './renewals.ts';
 import { clusterStatus, type Site } from './site.ts';
-import type { Step } from './steps/step.ts';
+import { expectKnown } from './steps/advice.ts';
+import type { Performed } from './steps/step.ts';
 import { eventually, expect } from './violation.ts';
-
-/** A step that has just run, and what its commands printed. */
-export interface Performed extends Pick<Step, 'isHarmless' | 'isUnplanned'> {
-  readonly output: string;
-}
 
 /** The findings that report clients whose requests were refused. */
 const DENIAL_CODES: readonly string[] = ['requests-denied', 'unknown-accounts'];
@@ -26,10 +28,9 @@ export class Judge {
   readonly #model: Model;
   readonly #site: Site;
   readonly #party: RelyingParty;
-  /** As of the last check: OpenSSL's verdicts, and the codes of the findings on any node. */
+  readonly #renewals: Renewals;
+  /** OpenSSL's verdicts at the last check. */
   #survey: Survey | undefined;
-  #findings: ReadonlySet<string> = new Set();
-  #renewedMs = 0;
   /** A node has rightly refused one of the judge's own requests. */
   #wasDenied = false;
 
@@ -37,25 +38,22 @@ export class Judge {
     this.#model = model;
     this.#site = site;
     this.#party = new RelyingParty(site.safe);
+    this.#renewals = new Renewals(model, site);
   }
 
   async check(step: Performed): Promise<void> {
-    const { nodes, hosts } = this.#site;
     const before = this.#survey;
-    const earlier = step.isHarmless ? this.#findings : undefined;
+    const earlier = step.isHarmless ? this.#model.findings : undefined;
+    this.#model.revokeCompromised();
     await this.#checkNodes();
     await this.#checkCredentials();
     await this.#checkFindings(earlier);
     if (before && this.#survey && !step.isUnplanned)
       expectWarnings(before, this.#survey, step.output);
-    // A certificate counts as a renewal only if it starts in a later second than the last one.
-    await sleep(Math.max(0, this.#renewedMs + 1000 - Date.now()));
-    // Every host renews, and every node issues.
-    for (let turn = 0; turn < Math.max(nodes.length, hosts.length); turn++) {
-      await this.#checkRenewal(hosts[turn % hosts.length]!, nodes[turn % nodes.length]!);
+    if (this.#model.isHalted) {
+      for (const node of this.#site.nodes) await eventually(() => expectError(node, 'ca-revoked'));
     }
-    this.#renewedMs = Date.now();
-    await this.#checkCompromisedKeys();
+    await this.#renewals.check(step);
     await this.#checkNodes();
     await this.#checkFindings(earlier);
   }
@@ -64,25 +62,6 @@ export class Judge {
   async checkStart(): Promise<void> {
     if (this.#model.isHalted) return;
     for (const node of this.#site.nodes) await node.run('config check');
-  }
-
-  async #checkRenewal(host: Host, node: Node): Promise<void> {
-    const model = this.#model;
-    if (model.isHalted) await eventually(() => expectError(node, 'ca-revoked'));
-    const result = await host.renew(model, node).catch((error: Error) => error);
-    if (result instanceof TransientError) throw result;
-    if (result instanceof Error) {
-      return expect(model.isHalted, 'every host can renew', `${node.name}: ${result.message}`);
-    }
-    expect(!model.isHalted, 'a revoked issuer signs nothing', node.name);
-    const { certificate, outages } = result;
-    expect(
-      certificate.parentKeyId === model.hierarchy.issuer.keyId,
-      'the current key signs',
-      node.name,
-    );
-    if (outages.length > 0)
-      throw new TransientError(`a renewal was retried\n${outages.join('\n')}`);
   }
 
   async #checkNodes(): Promise<void> {
@@ -121,42 +100,27 @@ export class Judge {
     }
   }
 
-  async #checkCompromisedKeys(): Promise<void> {
-    const model = this.#model;
-    if (model.isHalted) return;
-    for (const host of this.#site.hosts) {
-      for (const serial of host.serials.filter((each) => model.revoked.has(`key of ${each}`))) {
-        for (const node of this.#site.nodes) {
-          const error = (await host.reuseKey(model, node, serial)) ?? 'it was certified';
-          const evidence = `${node.name}, the key of ${serial}: ${error}`;
-          expect(error.includes('compromised'), 'a compromised key is refused', evidence);
-          this.#wasDenied = true;
-        }
-      }
-    }
-  }
-
   async #checkFindings(earlier: ReadonlySet<string> | undefined): Promise<void> {
     const codes = new Set<string>();
     for (const node of this.#site.nodes) {
       await eventually(async () => {
         const view = viewOf(node);
-        const findings = await fetchFindings(view);
-        if (this.#wasDenied) for (const code of DENIAL_CODES) findings.delete(code);
-        const held = findings.get('journal-held');
-        expect(held === undefined, 'no journal is left held', held);
-        const { hasDataLoss } = this.#model;
-        expect(
-          findings.has('data-loss') === hasDataLoss,
-          `akamu status reports ${hasDataLoss ? '' : 'no '}data-loss`,
-          findings.get('data-loss') ?? node.name,
-        );
+        const all = await listFindings(view);
+        const findings = problemsIn(all, view);
+        if (this.#wasDenied || this.#renewals.wasDenied)
+          for (const code of DENIAL_CODES) findings.delete(code);
+        for (const [code, isExpected] of expectedFindings(this.#model, node)) {
+          const rule = `akamu status reports ${isExpected ? '' : 'no '}${code}`;
+          expect(findings.has(code) === isExpected, rule, findings.get(code) ?? node.name);
+          findings.delete(code);
+        }
         this.#survey = await survey(this.#model, this.#party, view);
         expectAgreement(this.#survey, findings, earlier);
-        for (const code of findings.keys()) codes.add(code);
+        all.forEach(expectKnown);
+        for (const { code } of all) codes.add(code);
       });
     }
-    this.#findings = codes;
+    this.#model.findings = codes;
   }
 
   async #checkPaths(view: View): Promise<void> {
@@ -198,6 +162,20 @@ export class Judge {
     const ocsp = this.#party.queryOcsp(view, path);
     expect(ocsp.includes(': revoked'), 'OCSP shows a revocation', describe(view, path, ocsp));
   }
+}
+
+/** The findings of which the model knows exactly whether a node must report them. */
+function expectedFindings(model: Model, { settings }: Node): ReadonlyMap<string, boolean> {
+  const expected = new Map([
+    ['journal-held', false],
+    ['data-loss', model.hasDataLoss],
+  ]);
+  if (model.isHalted) return expected;
+  const devices = model.holders.filter(
+    (each) => each.kind === 'EST device' && each.hasValidCertificate,
+  );
+  const isStranded = devices.some((each) => !each.isWithdrawn && isForbidden(settings, each));
+  return expected.set('devices-cannot-renew', isStranded);
 }
 
 async function expectDue(view: View, path: Path, description: string): Promise<void> {

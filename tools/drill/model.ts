@@ -4,6 +4,8 @@
 
 import type { SigningKey } from '../rig/signing-key.ts';
 import { type Certificate, isRoot } from './certificate.ts';
+import type { Holder } from './holders/holder.ts';
+import { SECOND_CA_PATH } from './policy.ts';
 
 export interface Root {
   /** The certificate that clients installed. They keep it when the root is renewed. */
@@ -38,7 +40,9 @@ export interface Path {
   readonly leaf: Certificate;
   readonly intermediates: readonly Certificate[];
   /** The host was offered this chain, but not by default. */
-  readonly isAlternate: boolean;
+  readonly isAlternate?: boolean;
+  /** Set for ACME, where a name can move to another account. */
+  readonly account?: string;
   readonly root: Root;
 }
 
@@ -84,11 +88,17 @@ export class Model {
   readonly first: Hierarchy;
   readonly roots: Root[];
   readonly intermediates = new Set<Certificate>();
-  /** Serial numbers, the IDs of keys, credentials and nodes, `key of SERIAL` and `recall of SERIAL`. */
+  /**
+   * Serial numbers, the IDs of keys, credentials and nodes, `key of SERIAL`, `recall of SERIAL` and
+   * `access of HOLDER`.
+   */
   revoked = new Set<string>();
   hierarchy: Hierarchy;
   protection: Protection;
   nodeNames: readonly string[] = [];
+  readonly holders: Holder[] = [];
+  /** The codes that any node reported at the last check. */
+  findings: ReadonlySet<string> = new Set();
   paths: Path[] = [];
   credentials: Credential[] = [];
   stored = new Set<Fact>();
@@ -96,12 +106,12 @@ export class Model {
   hasStandby = false;
   /** The only node has lost certificates, and the operator has not accepted that. */
   hasDataLoss = false;
-  /** The beginnings of the CRL URLs that an edit of the config file has left unserved. */
+  /** The ports and paths of the CRL URLs that an edit of the config file has left unserved. */
   readonly deadUrls = new Set<string>();
   /** These stay set, even if the edit is undone or the other nodes are removed. */
   isEdited = false;
   isClustered = false;
-  hasSecondCa = false;
+  secondRoot: Root | undefined;
   hasUsedCrlPort = false;
   /** A restore without the journal has left certificates in the database of which nothing is expected. */
   hasDroppedPaths = false;
@@ -121,6 +131,10 @@ export class Model {
   /** The issuer is revoked and has no successor, so orders fail. */
   get isHalted(): boolean {
     return this.revocationsOf([this.hierarchy.issuer]).length > 0;
+  }
+
+  get servesSecondCa(): boolean {
+    return this.secondRoot !== undefined && !this.deadUrls.has(SECOND_CA_PATH);
   }
 
   /** Both roots have signed the intermediate, because the old one cannot sign the new one. */
@@ -143,10 +157,10 @@ export class Model {
     });
   }
 
-  /** For each name, the newest certificate that the nodes know and that is not itself revoked. */
+  /** For each account and name, the newest certificate that the nodes know and that is not itself revoked. */
   get pathsInUse(): readonly Path[] {
     const valid = this.#storedPaths.filter(({ leaf }) => !this.revoked.has(leaf.serial));
-    return [...new Map(valid.map((path) => [path.leaf.name, path])).values()];
+    return [...new Map(valid.map((path) => [`${path.account} ${path.leaf.name}`, path])).values()];
   }
 
   /** The revoked certificates that the nodes know, unless their key is revoked too. */
@@ -167,15 +181,28 @@ export class Model {
     this.#addIssuer(issuer);
   }
 
-  addPath([leaf, ...intermediates]: readonly Certificate[], root: Root, isAlternate = false): void {
-    this.paths.push({ leaf: leaf!, intermediates, root, isAlternate });
+  /** The root of a new certificate's default chain, and that of its alternate. */
+  rootsFor(isSecondCa = false): readonly [Root, ...Root[]] {
+    const { root, oldRoot, isMoving } = this.hierarchy;
+    if (isSecondCa) return [this.secondRoot!];
+    if (oldRoot === undefined) return [root];
+    return isMoving ? [oldRoot, root] : [root, oldRoot];
+  }
+
+  addPath(
+    [leaf, ...intermediates]: readonly Certificate[],
+    root: Root,
+    about: Pick<Path, 'isAlternate' | 'account'> = {},
+  ): void {
+    this.paths.push({ leaf: leaf!, intermediates, root, ...about });
     for (const { serial } of [leaf!, ...intermediates]) this.stored.add(`certificate ${serial}`);
+    this.stored.add(`key ${leaf!.parentKeyId}`);
     if (intermediates[0] !== undefined) this.#addIssuer(intermediates[0]);
   }
 
-  /** A certificate that was not issued to a host, under an issuer that is known or never changes. */
+  /** A certificate under an issuer that is known or never changes. */
   addLeaf(leaf: Certificate, intermediates: readonly Certificate[], root: Root): void {
-    this.paths.push({ leaf, intermediates, root, isAlternate: false });
+    this.paths.push({ leaf, intermediates, root });
     this.stored.add(`certificate ${leaf.serial}`).add(`key ${leaf.parentKeyId}`);
   }
 
@@ -200,19 +227,27 @@ export class Model {
     this.backup = undefined;
   }
 
-  setServed(urlPrefix: string, isServed: boolean): void {
-    if (isServed) this.deadUrls.delete(urlPrefix);
-    else this.deadUrls.add(urlPrefix);
+  setServed(urlPart: string, isServed: boolean): void {
+    if (isServed) this.deadUrls.delete(urlPart);
+    else this.deadUrls.add(urlPart);
   }
 
   hasDeadUrl({ leaf, intermediates }: Path): boolean {
     return [leaf, ...intermediates].some(({ crlUrl }) => {
-      return [...this.deadUrls].some((prefix) => crlUrl?.startsWith(prefix));
+      return [...this.deadUrls].some((part) => crlUrl?.includes(part));
     });
   }
 
   revoke(id: string): void {
     this.revoked.add(id);
+  }
+
+  /** The nodes revoke every certificate that they know for a compromised key. */
+  revokeCompromised(): void {
+    const compromised = this.paths.filter(({ leaf }) => this.revoked.has(`key of ${leaf.serial}`));
+    const keys = compromised.map(({ leaf }) => leaf.publicKey);
+    for (const { leaf } of this.#storedPaths)
+      if (keys.includes(leaf.publicKey)) this.revoke(leaf.serial);
   }
 
   revocationsOf(chain: readonly Certificate[]): readonly string[] {

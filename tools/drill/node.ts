@@ -11,6 +11,7 @@ import { ServerProcess } from '../rig/server-process.ts';
 import { TransientError } from '../rig/verdict.ts';
 import { type Certificate, readCertificate } from './certificate.ts';
 import type { Administrator } from './model.ts';
+import type { Setup } from './sequence.ts';
 import { eventually, expect } from './violation.ts';
 
 /** What all nodes of a CA share. Each has its own loopback address, so their ports are the same. */
@@ -18,7 +19,8 @@ export interface Installation {
   readonly directory: string;
   readonly program: string;
   readonly env: Readonly<Record<string, string>>;
-  readonly ports: Readonly<Record<'acme' | 'admin' | 'gossip' | 'crl', number>>;
+  readonly ports: Readonly<Record<'acme' | 'admin' | 'gossip' | 'crl' | 'est', number>>;
+  readonly durability: Setup['durability'];
   readonly administrator: Administrator;
   log(text: string): void;
   uniqueName(prefix: string): string;
@@ -38,8 +40,17 @@ interface CaSettings {
   [name: string]: unknown;
 }
 
-interface Settings {
+export interface Rule {
+  denied_names?: string[];
+  profile?: string | false;
+}
+
+export interface Settings {
+  former_base_urls?: string[];
   ca: [CaSettings, ...CaSettings[]];
+  policy: Rule & Partial<Record<'accounts' | 'bindings', Record<string, Rule>>>;
+  profiles: { providers: { local: { type: string; profiles: Record<string, object> } } };
+  tokens: Record<string, Record<string, unknown>>;
   gossip?: { peers?: string[]; [name: string]: unknown };
   [name: string]: unknown;
 }
@@ -47,6 +58,9 @@ interface Settings {
 export const KEY_FILE = 'data/ca/key.pem';
 export const CERT_FILE = 'data/ca/cert.pem';
 export const ROOT_KEY_FILE = 'data/ca/root-key.pem';
+/** These stand for the guide's files in /etc. */
+export const KEY_PASSWORD_FILE = 'key-password';
+export const PASSPHRASE_FILE = 'backup-passphrase';
 
 const DATABASE_FILE = 'data/akamu.db';
 /** Only catches a hang. */
@@ -113,7 +127,8 @@ export class Node extends ServerProcess {
 
   configureGossip(changes: Settings['gossip']): void {
     const { settings } = this;
-    const gossip = { ...settings.gossip, node_name: this.name, interval_secs: 1, ...changes };
+    const own = { node_name: this.name, interval_secs: 1, durability: this.#site.durability };
+    const gossip = { ...settings.gossip, ...own, ...changes };
     this.settings = { ...settings, gossip, debug: { unlimited_starts: true } };
   }
 

@@ -4,23 +4,26 @@
 import fc from 'fast-check';
 import { areTransient, unexpectedExits } from '../rig/failures.ts';
 import { freeStablePort } from '../rig/ports.ts';
-import { Judge, type Performed } from './judge.ts';
+import { Judge } from './judge.ts';
 import type { Model } from './model.ts';
 import type { Setup } from './sequence.ts';
 import { setUp } from './setup.ts';
 import { type Environment, Site } from './site.ts';
 import { ACCESS_STEPS } from './steps/access.ts';
+import { ADVICE_STEPS } from './steps/advice.ts';
 import { BACKUP_STEPS } from './steps/backups.ts';
 import { EDIT_STEPS } from './steps/edits.ts';
+import { HOLDER_STEPS } from './steps/holders.ts';
 import { IMPORT_STEPS } from './steps/imports.ts';
 import { INCIDENT_STEPS } from './steps/incidents.ts';
 import { NODE_STEPS } from './steps/nodes.ts';
+import { POLICY_STEPS } from './steps/policy.ts';
 import { PROTECTION_STEPS } from './steps/protection.ts';
 import { RENEWAL_STEPS } from './steps/renewal.ts';
 import { REVOCATION_STEPS } from './steps/revocation.ts';
 import { ROLLOVER_STEPS } from './steps/rollover.ts';
 import { STANDBY_STEPS } from './steps/standby.ts';
-import type { Step } from './steps/step.ts';
+import type { Performed, Step } from './steps/step.ts';
 import { Violation } from './violation.ts';
 
 export const STEPS: readonly Step[] = [
@@ -35,6 +38,9 @@ export const STEPS: readonly Step[] = [
   ...STANDBY_STEPS,
   ...EDIT_STEPS,
   ...IMPORT_STEPS,
+  ...HOLDER_STEPS,
+  ...POLICY_STEPS,
+  ...ADVICE_STEPS,
 ];
 
 export interface System {
@@ -105,12 +111,14 @@ export async function runSequence(
   setup: Setup,
   commands: Iterable<Command>,
 ): Promise<Result> {
-  const site = new Site(environment, {
+  const ports = {
     acme: await freeStablePort(),
     admin: await freeStablePort(),
     gossip: await freeStablePort(),
     crl: await freeStablePort(),
-  });
+    est: await freeStablePort(),
+  };
+  const site = new Site(environment, ports, setup);
   const steps: string[] = [];
   try {
     const model = await setUp(site, setup, environment.testbed.validation);

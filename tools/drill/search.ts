@@ -16,6 +16,8 @@ const setups: fc.Arbitrary<Setup> = fc.record({
   nodes: favoringFirst(SETUP_CHOICES.nodes),
   keys: favoringFirst(SETUP_CHOICES.keys),
   root: favoringFirst(SETUP_CHOICES.root),
+  name_constraints: favoringFirst(SETUP_CHOICES.name_constraints),
+  durability: favoringFirst(SETUP_CHOICES.durability),
 });
 
 const commands = STEPS.flatMap((step) => {

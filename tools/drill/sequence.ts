@@ -9,6 +9,10 @@ export const SETUP_CHOICES = {
   nodes: [1, 2, 3],
   keys: ['plain', 'encrypted', 'token', 'adopted token', 'sign-only token'],
   root: ['own', 'company', 'pathlen:1', 'self-signed'],
+  /** Those of Akamu's own roots. A company always sets some. */
+  name_constraints: [false, true],
+  /** With `strict`, there are always at least two nodes. */
+  durability: ['replicated', 'strict', 'local'],
 } as const;
 
 export type Setup = {

@@ -5,6 +5,7 @@ import type { Validation } from '../rig/akamu-process.ts';
 import { createCompanyRoot, signRequest } from './company.ts';
 import { Model, type Protection, type Root } from './model.ts';
 import { CERT_FILE, KEY_FILE, type Node, ROOT_KEY_FILE } from './node.ts';
+import { DOMAIN, JWKS_FILE, PROFILES, tokenSections } from './policy.ts';
 import type { Setup } from './sequence.ts';
 import type { Site } from './site.ts';
 import { joinNode } from './steps/nodes.ts';
@@ -12,8 +13,11 @@ import { requirePassword } from './steps/protection.ts';
 
 export async function setUp(site: Site, setup: Setup, validation: Validation): Promise<Model> {
   const node = site.addNode();
+  const nodeCount = Math.max(setup.nodes, setup.durability === 'strict' ? 2 : 1);
+  await site.tokenIssuer.start();
   configure(site, node, validation);
-  if (setup.nodes > 1) {
+  if (setup.name_constraints) node.configureCa({ name_constraints: [DOMAIN, 'localhost'] });
+  if (nodeCount > 1) {
     node.configureGossip({ listen_addr: new URL(node.gossipUrl).host, discovery: true });
   }
   const protection = protect(site, node, setup);
@@ -22,10 +26,6 @@ export async function setUp(site: Site, setup: Setup, validation: Validation): P
       ? await importSelfSigned(site, node, protection)
       : await createIntermediate(site, node, setup);
   await node.start();
-  await site.addAdministrator(node);
-  if (imported && setup.root !== 'self-signed') {
-    await node.run(`ca root-list --root-key ${imported.keyFile}`);
-  }
   const root = imported ?? {
     certificate: await node.root(),
     isImported: false,
@@ -34,15 +34,24 @@ export async function setUp(site: Site, setup: Setup, validation: Validation): P
     passwordFile: protection.passwordFile,
   };
   const model = new Model({ issuer: await node.issuer(), root }, protection);
-  while (site.nodes.length < setup.nodes) await joinNode({ model, site, node });
-  site.addHost();
+  while (site.nodes.length < nodeCount) await joinNode({ model, site, node });
+  await site.addAdministrator(node);
+  if (imported && setup.root !== 'self-signed') {
+    await node.run(`ca root-list --root-key ${imported.keyFile}`);
+  }
   return model;
 }
 
-function configure({ ports, baseUrl }: Site, node: Node, validation: Validation): void {
+function configure(
+  { ports, baseUrl, tokenIssuer }: Site,
+  node: Node,
+  validation: Validation,
+): void {
   mkdirSync(node.path('data/ca'), { recursive: true });
+  writeFileSync(node.path(JWKS_FILE), JSON.stringify(tokenIssuer.jwks));
   node.settings = {
     listen_addr: `${node.address}:${ports.acme}`,
+    est_listen_addr: `${node.address}:${ports.est}`,
     base_url: baseUrl,
     tls: { enabled: false },
     admin: { listen_addr: `${node.address}:${ports.admin}` },
@@ -53,6 +62,9 @@ function configure({ ports, baseUrl }: Site, node: Node, validation: Validation)
       shutdown_delay_secs: 0,
     },
     ca: [{ key_file: KEY_FILE, cert_file: CERT_FILE, crl_url: `${baseUrl}/ca/crl` }],
+    policy: {},
+    profiles: { providers: { local: { type: 'builtin', profiles: PROFILES } } },
+    tokens: tokenSections(tokenIssuer.url),
   };
 }
 
@@ -62,7 +74,7 @@ function protect(site: Site, node: Node, { keys, root }: Setup): Protection {
   // A self-signed CA brings its key, which such a token cannot import.
   site.hasSignOnlyToken = keys === 'sign-only token' && root !== 'self-signed';
   if (isInToken) node.configureCa({ key_file: site.tokenUri('issuing') });
-  if (passwordFile) requirePassword(site, node, passwordFile);
+  if (passwordFile) requirePassword(node, passwordFile);
   return { passwordFile, isInToken, usesNextKeyFiles: false };
 }
 

@@ -1,18 +1,19 @@
-// The real side of a drill: the CA's nodes, the hosts that they certify, and the operator's safe.
+// The real side of a drill: the CA's nodes, a token issuer, and the operator's safe.
 // Invariant: everything is in one directory and on loopback addresses, so sites can run side by side.
 
 import { randomUUID } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SoftToken } from '../../io/pki/signer/testing/softhsm.ts';
+import { Issuer } from '../../server/features/enrollment/testing/issuer.ts';
 import { AcmeClient, http01Solver } from '../rig/acme-client.ts';
 import { OpensslPki } from '../rig/openssl-pki.ts';
 import { connectTo } from '../rig/session.ts';
 import type { SigningKey } from '../rig/signing-key.ts';
 import type { Testbed } from '../rig/testbed.ts';
-import { Host } from './host.ts';
 import type { Administrator } from './model.ts';
 import { type Installation, Node } from './node.ts';
+import type { Setup } from './sequence.ts';
 import { eventually, expect } from './violation.ts';
 
 export interface Environment {
@@ -20,6 +21,11 @@ export interface Environment {
   /** The entry point of the build under test. */
   readonly program: string;
   readonly isVerbose: boolean;
+}
+
+interface ClientOptions {
+  readonly acmeUrl?: string;
+  readonly failFast?: boolean;
 }
 
 interface ClusterStatus {
@@ -34,14 +40,13 @@ export class Site implements Installation {
   readonly program: string;
   readonly env: Record<string, string> = {};
   readonly ports: Installation['ports'];
-  readonly baseUrl: string;
+  readonly durability: Setup['durability'];
+  baseUrl: string;
   /** Holds root keys, passwords and backups, and runs OpenSSL. */
   readonly safe: OpensslPki;
-  /** Opens backups and invitations. */
+  /** Opens invitations. */
   readonly passphraseFile: string;
-  /** The `key_password_file` of every node. */
-  readonly keyPasswordFile: string;
-  readonly hosts: Host[] = [];
+  readonly tokenIssuer: Issuer = new Issuer();
   readonly transcript: string[] = [];
   nodes: readonly Node[] = [];
   /** A host that has rehearsed a recovery, and is not one of the nodes. */
@@ -52,16 +57,16 @@ export class Site implements Installation {
   readonly #counts = new Map<string, number>();
   #token: SoftToken | undefined;
 
-  constructor(environment: Environment, ports: Installation['ports']) {
+  constructor(environment: Environment, ports: Installation['ports'], { durability }: Setup) {
     const { testbed, program } = environment;
     this.#environment = environment;
     this.directory = join(testbed.directory, `site-${ports.acme}`);
     this.program = program;
     this.ports = ports;
+    this.durability = durability;
     this.baseUrl = `http://localhost:${ports.acme}`;
     this.safe = new OpensslPki(join(this.directory, 'safe'));
     this.passphraseFile = this.newPassword();
-    this.keyPasswordFile = join(this.directory, 'key-password');
   }
 
   /** All nodes share it, like a network HSM. */
@@ -125,18 +130,14 @@ export class Site implements Installation {
     return this.nodes.filter((each) => each !== node);
   }
 
-  addHost(): void {
-    this.hosts.push(new Host(`${this.uniqueName('host')}.drill.test`, this));
-  }
-
   /** Lends out an ACME client that talks only to this node. By default it does not retry a 503. */
   async asClient<T>(
     node: Pick<Node, 'origin'>,
     key: SigningKey,
     action: (client: AcmeClient) => Promise<T>,
-    failFast = true,
+    { acmeUrl = `${this.baseUrl}/acme`, failFast = true }: ClientOptions = {},
   ): Promise<T> {
-    const client = new AcmeClient(`${this.baseUrl}/acme/directory`, {
+    const client = new AcmeClient(`${acmeUrl}/directory`, {
       key,
       solver: http01Solver(this.#environment.testbed.responder.keyAuthorizations),
       transport: connectTo([node.origin]),

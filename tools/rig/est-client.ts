@@ -1,6 +1,6 @@
 // The EST client of the tests and benchmarks (RFC 7030 §4.2).
 // Invariant: like a device, it opens a new TLS connection for each request, and resumes no session.
-// Never here: TLS verification, which the interop tests cover.
+// Only `requestEst` verifies the server's certificate.
 
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
@@ -84,28 +84,40 @@ async function post(
 ): Promise<Enrolled> {
   if (estPort === undefined) throw new Error('the node must have the option hasEst');
   const key = new SigningKey();
-  const sent = request(`https://127.0.0.1:${estPort}/.well-known/est/${operation}`, {
-    ...credential,
-    method: 'POST',
-    headers: { ...credential.headers, 'Content-Type': 'application/pkcs10' },
+  const subject = commonName === undefined ? {} : { commonName };
+  const options = { ...credential, host: '127.0.0.1', port: estPort, rejectUnauthorized: false };
+  const csr = key.csr([{ type: 'dns', value: name }], subject);
+  const [certificate] = await requestEst(operation, options, csr);
+  return { name, ...subject, key, certificate: certificate! };
+}
+
+/** Posts the CSR, which is in base64url, or else sends a GET. Rejects as `enroll` does. */
+export async function requestEst(
+  operation: string,
+  options: RequestOptions,
+  csr?: string,
+): Promise<readonly X509Certificate[]> {
+  const sent = request({
+    ...options,
+    path: `/.well-known/est/${operation}`,
+    method: csr === undefined ? 'GET' : 'POST',
+    headers: { ...options.headers, ...(csr && { 'Content-Type': 'application/pkcs10' }) },
     agent: false,
-    rejectUnauthorized: false,
     signal: AbortSignal.timeout(TIMEOUT_MS),
   });
-  const subject = commonName === undefined ? {} : { commonName };
-  sent.end(
-    Buffer.from(key.csr([{ type: 'dns', value: name }], subject), 'base64url').toString('base64'),
-  );
+  sent.end(csr && Buffer.from(csr, 'base64url').toString('base64'));
   const [response] = (await once(sent, 'response')) as [IncomingMessage];
   const reply = { status: response.statusCode!, body: await text(response) };
   if (reply.status !== 200) throw unexpected(operation, reply);
-  return { name, ...subject, key, certificate: certificateIn(Buffer.from(reply.body, 'base64')) };
+  return certificatesIn(Buffer.from(reply.body, 'base64'));
 }
 
-/** The first certificate of a CMS message (RFC 5652 §5.1). */
-function certificateIn(der: Uint8Array): X509Certificate {
+/** The certificates of a CMS message (RFC 5652 §5.1). */
+function certificatesIn(der: Uint8Array): readonly X509Certificate[] {
   const [, content] = readChildren(readDer(der, TAG.sequence, 'ContentInfo'), 'ContentInfo');
   const fields = readChildren(readDer(content!.content, TAG.sequence, 'SignedData'), 'SignedData');
   const certificates = fields.find(({ tag }) => tag === contextTag(0, 'constructed'));
-  return new X509Certificate(certificates!.content);
+  return readChildren(certificates!, 'CertificateSet').map(
+    ({ bytes }) => new X509Certificate(bytes),
+  );
 }

@@ -3,9 +3,9 @@
 
 import { SigningKey } from '../../rig/signing-key.ts';
 import { accountKey, eabKey, operatorToken } from '../credentials.ts';
-import { fetchFindings } from '../findings.ts';
+import type { Finding } from '../findings.ts';
 import type { Credential, Model } from '../model.ts';
-import { eventually, expect } from '../violation.ts';
+import { expect } from '../violation.ts';
 import type { Context, Step } from './step.ts';
 
 type Withdraw = (context: Context, credential: Credential) => Promise<unknown>;
@@ -33,12 +33,6 @@ export const ACCESS_STEPS: readonly Step[] = [
   withdrawal('revoke an EAB key', 'EAB key'),
   withdrawal('deactivate an account', 'account key'),
   withdrawal('replace an account key', 'account key', replaceAccountKey),
-  {
-    name: 'unlock an operator',
-    weight: 4,
-    isPossible: (model) => model.lostTokens.length > 0,
-    run: unlockOperator,
-  },
 ];
 
 function withdrawal(
@@ -108,14 +102,10 @@ async function replaceAccountKey({ model, site, node }: Context, old: Credential
   model.addCredential(accountKey(site, account, key));
 }
 
-async function unlockOperator(context: Context): Promise<void> {
-  const { model, site } = context;
-  await eventually(async () => {
-    const all = await Promise.all(site.nodes.map(fetchFindings));
-    const isReported = all.some((findings) => findings.has('operator-locked'));
-    expect(isReported, 'akamu status reports operator-locked');
-  });
-  const lost = model.lostTokens[0]!;
-  await replaceToken(context, lost);
-  model.revoke(lost.id);
+export async function replaceLostToken(context: Context, { command }: Finding): Promise<void> {
+  const { model } = context;
+  const lost = model.lostTokens.filter(({ holder }) => command!.endsWith(` ${holder}`));
+  expect(lost.length > 0, 'only an operator whose token was lost is locked', command);
+  await replaceToken(context, lost[0]!);
+  for (const { id } of lost) model.revoke(id);
 }

@@ -2,13 +2,16 @@
 
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { Model } from '../model.ts';
-import { CERT_FILE, KEY_FILE, type Node } from '../node.ts';
+import { CERT_FILE, KEY_FILE, KEY_PASSWORD_FILE, type Node, PASSPHRASE_FILE } from '../node.ts';
 import { expect } from '../violation.ts';
 import { settleJournals } from './journals.ts';
-import { hasPeers, removeLostMembers } from './nodes.ts';
+import { hasPeers, joinPeerIfStrict, removeLostMembers } from './nodes.ts';
 import { awaitSameKey } from './rollover.ts';
 import { isOnline, saveRootKey } from './root-key.ts';
 import type { Context, Step } from './step.ts';
+
+const BACKUP_FILE = 'akamu.backup';
+export const FULL_RESTORE: string = `restore ${BACKUP_FILE} --ca-files ${PASSPHRASE_FILE}`;
 
 export const BACKUP_STEPS: readonly Step[] = [
   { name: 'back up', weight: 5, run: backUp },
@@ -63,12 +66,6 @@ export const BACKUP_STEPS: readonly Step[] = [
     isPossible: (model) => !hasPeers(model) && !model.isEdited,
     run: loseDatabase,
   },
-  {
-    name: 'accept the loss',
-    weight: 3,
-    isPossible: (model) => model.hasDataLoss,
-    run: acceptLoss,
-  },
 ];
 
 export function hasFullBackup({ backup }: Model): boolean {
@@ -91,22 +88,29 @@ function onBackedUpNode(run: Step['run']): Step['run'] {
 
 /** Each backup replaces the one before, like the nightly command in the manual. */
 function backupFile({ site }: Context): string {
-  return site.safe.path('akamu.backup');
+  return site.safe.path(BACKUP_FILE);
 }
 
-function caFilesOption({ site }: Context): string {
-  return `--ca-files ${site.passphraseFile}`;
+/** Copies what the guide says to keep to a host. Only the contents survive the trip. */
+export function bringKeptFiles({ model, site, node }: Context, hasKeyPassword = true): void {
+  const bring = (kept: string, file: string) => writeFileSync(node.path(file), readFileSync(kept));
+  const { passwordFile } = model.backup!.protection;
+  bring(site.safe.path(BACKUP_FILE), BACKUP_FILE);
+  bring(site.safe.path(PASSPHRASE_FILE), PASSPHRASE_FILE);
+  if (passwordFile && hasKeyPassword) bring(passwordFile, KEY_PASSWORD_FILE);
 }
 
-export function fullRestoreLine(context: Context): string {
-  return `restore ${backupFile(context)} ${caFilesOption(context)}`;
+function fullBackupLine(context: Context): string {
+  const file = context.node.path(PASSPHRASE_FILE);
+  // Each node has its own.
+  if (!existsSync(file)) cpSync(context.site.newPassword(), file);
+  return `backup ${backupFile(context)} --force --ca-files ${PASSPHRASE_FILE}`;
 }
 
 export async function backUp(context: Context, hasCaFiles = true): Promise<void> {
-  const { model, node } = context;
-  await node.run(
-    `backup ${backupFile(context)} --force ${hasCaFiles ? caFilesOption(context) : ''}`,
-  );
+  const { model, site, node } = context;
+  await node.run(hasCaFiles ? fullBackupLine(context) : `backup ${backupFile(context)} --force`);
+  if (hasCaFiles) cpSync(node.path(PASSPHRASE_FILE), site.safe.path(PASSPHRASE_FILE));
   model.backup = {
     administrator: context.site.administrator,
     nodeName: node.name,
@@ -129,7 +133,7 @@ async function backUpWhileStopped(context: Context): Promise<void> {
 async function backUpWithoutKey(context: Context): Promise<void> {
   const { node } = context;
   renameSync(node.path(KEY_FILE), node.path('misplaced.pem'));
-  await node.refuse(`backup ${backupFile(context)} --force ${caFilesOption(context)}`, /key\.pem/);
+  await node.refuse(fullBackupLine(context), /key\.pem/);
   renameSync(node.path('misplaced.pem'), node.path(KEY_FILE));
   await backUp(context);
 }
@@ -214,13 +218,12 @@ async function restoreOnEmptyHost(context: Context): Promise<void> {
     await site.destroyNode(node);
   }
   const node = site.addNode(site.createNode(backup.address, backup.nodeName));
-  const line = fullRestoreLine(context);
   if (passwordFile) {
-    rmSync(site.keyPasswordFile);
-    await node.refuse(line, /key-password/);
-    cpSync(passwordFile, site.keyPasswordFile);
+    bringKeptFiles({ model, site, node }, false);
+    await node.refuse(FULL_RESTORE, /key-password/);
   }
-  await node.run(line);
+  bringKeptFiles({ model, site, node });
+  await node.run(FULL_RESTORE);
   if (isOnline(model.first.root)) model.first.root.passwordFile = passwordFile;
   await startFromBackup({ model, site, node });
 }
@@ -234,6 +237,7 @@ export async function startFromBackup(context: Context): Promise<void> {
   await node.start();
   model.startOver(backup);
   site.administrator = backup.administrator;
+  await joinPeerIfStrict(context);
   await settleJournals(context);
   await removeLostMembers(context);
   await awaitSameKey(context);
@@ -254,9 +258,4 @@ async function loseDatabase(context: Context): Promise<void> {
   await removeLostMembers(context);
   await settleLoss(context, false);
   await awaitSameKey(context);
-}
-
-async function acceptLoss({ model, site }: Context): Promise<void> {
-  for (const node of site.nodes) await node.run('node accept-loss --yes');
-  model.hasDataLoss = false;
 }

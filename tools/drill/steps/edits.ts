@@ -6,26 +6,21 @@ import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PROPAGATION_MS } from '../../../core/features/ca/rollover.ts';
 import { readCertificate, readChain } from '../certificate.ts';
-import { certifyRequest, inDays, reissueRoot } from '../company.ts';
+import { certifyRequest, createSelfSigned, inDays, reissueRoot } from '../company.ts';
 import type { Model } from '../model.ts';
 import { CERT_FILE, KEY_FILE, type Node } from '../node.ts';
+import { SECOND_CA, SECOND_CA_PATH } from '../policy.ts';
 import { awaitRenewal, isRenewableAtCompany, laterExpiryMs } from './renewal.ts';
 import { awaitNewKey, isUnderCompany } from './rollover.ts';
 import type { Context, Step } from './step.ts';
 
-export const SECOND_CA = {
-  id: 'lab',
-  common_name: 'Lab CA',
-  key_file: 'data/lab/key.pem',
-  cert_file: 'data/lab/cert.pem',
-  require_profile: false,
-};
+export const MISTYPED_PATH = '/ca/typo/';
 
 export const EDIT_STEPS: readonly Step[] = [
   { name: 'rename the CA', weight: 2, isHarmless: true, isPossible: canIssue, run: renameCa },
   crlUrlStep('name the CA in crl_url', ({ site, node }) => `${site.baseUrl}/ca/${node.caId}/crl`),
   crlUrlStep('move crl_url to a proxy', () => 'http://crl.drill.test/ca/crl'),
-  crlUrlStep('reset crl_url', ({ site }) => `${site.baseUrl}/ca/crl`),
+  { name: 'reset crl_url', isHarmless: true, isPossible: canIssue, run: resetCrlUrl },
   { name: 'mistype crl_url', isPossible: canIssue, run: mistypeCrlUrl },
   {
     name: 'toggle the CRL port',
@@ -66,7 +61,7 @@ export const EDIT_STEPS: readonly Step[] = [
 ];
 
 /** `config check` fails for a revoked issuer. */
-function canIssue({ isHalted }: Model): boolean {
+export function canIssue({ isHalted }: Model): boolean {
   return !isHalted;
 }
 
@@ -79,7 +74,10 @@ function hasCompanyFiles(model: Model): boolean {
 }
 
 /** Edits, checks and restarts one node after the other. */
-async function editNodes({ model, site }: Context, edit: (node: Node) => void): Promise<void> {
+export async function editNodes(
+  { model, site }: Context,
+  edit: (node: Node) => void,
+): Promise<void> {
   for (const node of site.nodes) {
     edit(node);
     await node.run('config check');
@@ -98,14 +96,24 @@ function crlUrlStep(name: string, urlOf: (context: Context) => string): Step {
   return { name, isHarmless: true, isPossible: canIssue, run };
 }
 
-function setCrlUrl(context: Context, url: string): Promise<void> {
+export function setCrlUrl(context: Context, url: string): Promise<void> {
   return editNodes(context, (node) => node.configureCa({ crl_url: url }));
 }
 
+export function resetCrlUrl(context: Context): Promise<void> {
+  return setCrlUrl(context, `${context.site.baseUrl}/ca/crl`);
+}
+
 function mistypeCrlUrl(context: Context): Promise<void> {
-  const url = `${context.site.baseUrl}/ca/typo/crl`;
-  context.model.deadUrls.add(url);
-  return setCrlUrl(context, url);
+  context.model.deadUrls.add(MISTYPED_PATH);
+  return setCrlUrl(context, `${context.site.baseUrl}${MISTYPED_PATH}crl`);
+}
+
+/** Undoes the toggles that have left CRL URLs unserved. */
+export async function serveAgain(context: Context): Promise<void> {
+  const { deadUrls } = context.model;
+  if (deadUrls.has(SECOND_CA_PATH)) await toggleSecondCa(context);
+  if (deadUrls.has(`:${context.site.ports.crl}/`)) await toggleCrlPort(context);
 }
 
 /** Moves the CRLs to their own listener, or closes it although certificates name it. */
@@ -115,7 +123,7 @@ function toggleCrlPort(context: Context): Promise<void> {
   const origin = `http://localhost:${site.ports.crl}`;
   const isOpening = listener === undefined;
   model.hasUsedCrlPort = true;
-  model.setServed(`${origin}/`, isOpening);
+  model.setServed(`:${site.ports.crl}/`, isOpening);
   return editNodes(context, () => {
     const address = `${node.address}:${site.ports.crl}`;
     node.settings = { ...settings, ...(isOpening && { ca_listen_addr: address }) };
@@ -123,17 +131,17 @@ function toggleCrlPort(context: Context): Promise<void> {
   });
 }
 
-/** Adds it, removes it while it has a valid and a revoked certificate, or puts it back. */
-async function toggleSecondCa(context: Context): Promise<void> {
-  const { model, site, node } = context;
-  const prefix = `${site.baseUrl}/ca/${SECOND_CA.id}/`;
-  const isAdding = node.settings.ca.length === 1;
-  const isNew = !model.hasSecondCa;
-  const second = { ...SECOND_CA, crl_url: `${prefix}crl` };
-  model.hasSecondCa = true;
-  model.setServed(prefix, isAdding);
-  if (isNew) site.safe.certify('lab');
-  await editNodes(context, (each) => {
+/** Adds it, removes it although it has holders, or puts it back. */
+function toggleSecondCa(context: Context): Promise<void> {
+  const { model, site } = context;
+  const isAdding = !model.servesSecondCa;
+  const second = { ...SECOND_CA, crl_url: `${site.baseUrl}${SECOND_CA_PATH}crl` };
+  model.secondRoot ??= {
+    ...model.first.root,
+    certificate: readCertificate(createSelfSigned(site, 'lab')),
+  };
+  model.setServed(SECOND_CA_PATH, isAdding);
+  return editNodes(context, (each) => {
     const first = { ...each.settings.ca[0], is_default: true };
     each.settings = { ...each.settings, ca: isAdding ? [first, second] : [first] };
     if (!isAdding) return;
@@ -141,20 +149,6 @@ async function toggleSecondCa(context: Context): Promise<void> {
     cpSync(site.safe.path('lab.key'), each.path(SECOND_CA.key_file));
     cpSync(site.safe.path('lab.pem'), each.path(SECOND_CA.cert_file));
   });
-  if (!isNew) return;
-  await issueFromSecondCa(context);
-  const serial = await issueFromSecondCa(context);
-  await node.run(`revoke ${serial}`);
-  model.revoke(serial);
-}
-
-async function issueFromSecondCa({ model, site, node }: Context): Promise<string> {
-  const name = `${site.uniqueName('lab')}.drill.test`;
-  await node.run(`cert create ${name} --ca ${SECOND_CA.id} --key-type ec:P-256`);
-  const [leaf] = readChain(readFileSync(node.path(`${name}.crt`), 'utf8'));
-  const certificate = readCertificate(readFileSync(site.safe.path('lab.pem')));
-  model.addLeaf(leaf!, [], { ...model.first.root, certificate });
-  return leaf!.serial;
 }
 
 async function reissueIntermediate(context: Context): Promise<void> {

@@ -48,7 +48,8 @@ async function importSigned(context: Context, extensions: readonly string[]): Pr
   const { model, site, node } = context;
   const { safe } = site;
   const { issuer, root } = model.hierarchy;
-  const password = model.protection.passwordFile ? ['-passin', `file:${site.keyPasswordFile}`] : [];
+  const { passwordFile } = model.protection;
+  const password = passwordFile ? ['-passin', `file:${passwordFile}`] : [];
   safe.run('pkey', '-in', node.path(KEY_FILE), ...password, '-out', 'old-ca.key');
   writeFileSync(safe.path('old-ca.pem'), issuer.pem);
   const sign = (): Certificate => {

@@ -44,6 +44,9 @@ async function undoOwnChanges(context: Context): Promise<void> {
   for (const each of model.credentials) {
     if (each.type !== 'account key' && model.knowsHolderOf(each)) model.revoke(each.id);
   }
+  // Their EAB keys are revoked too.
+  for (const { kind, id } of model.holders)
+    if (kind === 'EST device') model.revoke(`access of ${id}`);
 }
 
 async function undoCredentials(context: Context): Promise<void> {

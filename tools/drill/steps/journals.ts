@@ -1,7 +1,7 @@
 // How the operator responds to the finding `journal-held` (docs/topics/journal.md).
 // Invariant: the operator acts only on that finding, so a journal that is held silently stays unapplied.
 
-import { fetchFindings } from '../findings.ts';
+import { listFindings } from '../findings.ts';
 import type { Node } from '../node.ts';
 import { clusterStatus } from '../site.ts';
 import { eventually, expect } from '../violation.ts';
@@ -15,7 +15,7 @@ interface HeldJournal {
 
 /** Discards the journals of rehearsals, and applies the others. */
 export async function settleJournals({ model, site, node }: Context): Promise<void> {
-  if (!(await fetchFindings(node)).has('journal-held')) return;
+  if (!(await listFindings(node)).some(({ code }) => code === 'journal-held')) return;
   const { stdout } = await node.run('journal held --json');
   const journals: readonly HeldJournal[] = JSON.parse(stdout).journals;
   const own = journals.filter(({ lastMs }) => lastMs > node.rehearsalEndMs);

@@ -1,8 +1,10 @@
 // The steps that restart, rename, add, replace and remove nodes (docs/topics/nodes.md).
 // Never here: copies of a node, or changes that a node misses while it is down.
 
+import { renameSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { Model } from '../model.ts';
-import type { Node } from '../node.ts';
+import { KEY_PASSWORD_FILE, type Node } from '../node.ts';
 import { clusterStatus } from '../site.ts';
 import { eventually, expect } from '../violation.ts';
 import { settleJournals } from './journals.ts';
@@ -57,6 +59,13 @@ export async function joinNode(context: Context, address?: string): Promise<void
   await node.start();
 }
 
+/** With strict durability, a node cannot confirm a change alone. */
+export async function joinPeerIfStrict(context: Context): Promise<void> {
+  const { durability, nodes } = context.site;
+  if (durability === 'strict' && nodes.length === 1)
+    await joinNode({ ...context, node: nodes[0]! });
+}
+
 /** Returns the arguments that open the invitation. */
 export async function invite({ model, site, node }: Context): Promise<string> {
   const invitation = `${site.safe.path(site.uniqueName('invitation'))} --passphrase-file ${site.passphraseFile}`;
@@ -70,12 +79,18 @@ export async function invite({ model, site, node }: Context): Promise<string> {
 }
 
 export async function acceptInvitation(
-  { model, site, node }: Context,
+  { model, node }: Context,
   invitation: string,
 ): Promise<void> {
   await node.run(`cluster join ${invitation} --address ${node.address}`);
   node.configureGossip({});
-  if (model.protection.passwordFile) node.configureCa({ key_password_file: site.keyPasswordFile });
+  if (!model.protection.passwordFile) return;
+  // The command says to move it out of data/.
+  renameSync(
+    resolve(node.path('.'), `${node.settings.ca[0]['key_password_file']}`),
+    node.path(KEY_PASSWORD_FILE),
+  );
+  node.configureCa({ key_password_file: KEY_PASSWORD_FILE });
 }
 
 /** An empty node crashes while it waits for the cluster's data, and restarts once it has that. */
@@ -129,5 +144,6 @@ async function removeNode(context: Context): Promise<void> {
   await node.stop();
   saveRootKey(context);
   await site.destroyNode(node);
+  await joinPeerIfStrict(context);
   await removeLostMembers(context);
 }

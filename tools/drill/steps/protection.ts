@@ -2,8 +2,7 @@
 
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import type { Model } from '../model.ts';
-import { KEY_FILE, type Node } from '../node.ts';
-import type { Site } from '../site.ts';
+import { KEY_FILE, KEY_PASSWORD_FILE, type Node } from '../node.ts';
 import { expect } from '../violation.ts';
 import { isOnline, saveRootKey } from './root-key.ts';
 import type { Context, Step } from './step.ts';
@@ -25,14 +24,14 @@ export const PROTECTION_STEPS: readonly Step[] = [
   },
 ];
 
-export function requirePassword(site: Site, node: Node, passwordFile: string): void {
-  cpSync(passwordFile, site.keyPasswordFile);
-  node.configureCa({ key_password_file: site.keyPasswordFile, require_encrypted_key: true });
+export function requirePassword(node: Node, passwordFile: string): void {
+  cpSync(passwordFile, node.path(KEY_PASSWORD_FILE));
+  node.configureCa({ key_password_file: KEY_PASSWORD_FILE, require_encrypted_key: true });
 }
 
-function hasKeyFile({ protection, hasSecondCa }: Model): boolean {
+function hasKeyFile({ protection, secondRoot }: Model): boolean {
   // The second CA's key would reveal what the first one protects.
-  return !protection.isInToken && !hasSecondCa;
+  return !protection.isInToken && secondRoot === undefined;
 }
 
 /** Sets a password, or changes it. */
@@ -40,7 +39,7 @@ async function encrypt({ model, site }: Context): Promise<void> {
   const old = model.protection.passwordFile;
   const passwordFile = site.newPassword();
   for (const node of site.nodes) {
-    requirePassword(site, node, passwordFile);
+    requirePassword(node, passwordFile);
     if (old) await node.refuse('ca encrypt', /--old-password-file/);
     await node.run(old ? `ca encrypt --old-password-file ${old}` : 'ca encrypt');
     expect(readFileSync(node.path(KEY_FILE)).includes('ENCRYPTED'), 'the key file is encrypted');

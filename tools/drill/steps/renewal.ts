@@ -78,7 +78,7 @@ function daysLeft({ hierarchy }: Model): number {
   return Math.ceil((hierarchy.issuer.notAfterMs - Date.now()) / DAY_MS);
 }
 
-async function renew(context: Context): Promise<void> {
+export async function renew(context: Context): Promise<void> {
   const { model, node } = context;
   await abandonRevokedMove(context);
   const line = `ca renew ${rootKeyOptions(context)}`;

@@ -3,26 +3,24 @@
 
 import { type Certificate, isRoot } from '../certificate.ts';
 import type { Model } from '../model.ts';
+import { SECOND_CA_PATH } from '../policy.ts';
 import { expect } from '../violation.ts';
-import { SECOND_CA } from './edits.ts';
 import { addKey, awaitNewKey, finishMove } from './rollover.ts';
 import { rootKeyOptions } from './root-key.ts';
 import type { Context, Step } from './step.ts';
 
 export const REVOCATION_STEPS: readonly Step[] = [
-  // The new host gets its certificate when the others renew theirs.
-  {
-    name: 'issue',
-    weight: 2,
-    isPossible: (model) => !model.isHalted,
-    run: async ({ site }) => site.addHost(),
-  },
   revocation('revoke the newest certificate', (model) => validLeaves(model).at(-1), revokeLeaf),
   revocation('revoke the oldest certificate', (model) => validLeaves(model)[0], revokeLeaf),
   revocation(
     'revoke a superseded certificate',
     (model) => validLeaves(model)[0],
     (context, leaf) => revokeLeaf(context, leaf, 'superseded'),
+  ),
+  revocation(
+    'revoke a certificate of the second CA',
+    (model) => validLeaves(model).find(isFromSecondCa),
+    revokeLeaf,
   ),
   revocation('recall a certificate', recallableLeaf, recallLeaf),
   { ...revocation('revoke the previous key', previousIssuer, revokeKey), weight: 6 },
@@ -69,6 +67,10 @@ export function validLeaves({ paths, stored, revoked }: Model): readonly Certifi
     .filter(({ serial }) => stored.has(`certificate ${serial}`) && !revoked.has(serial));
 }
 
+function isFromSecondCa({ crlUrl = '' }: Certificate): boolean {
+  return crlUrl.includes(SECOND_CA_PATH);
+}
+
 /** The oldest, which a backup is most likely to have. */
 function recallableLeaf(model: Model): Certificate | undefined {
   return validLeaves(model).find(({ serial }) => !model.revoked.has(`recall of ${serial}`));
@@ -93,14 +95,14 @@ function supersededIssuer({
   });
 }
 
-async function revokeLeaf(
+export async function revokeLeaf(
   { model, node }: Context,
   leaf: Certificate,
   reason = 'keyCompromise',
 ): Promise<void> {
-  const { serial, crlUrl } = leaf;
+  const { serial } = leaf;
   const line = `revoke ${serial} --reason ${reason}`;
-  if (crlUrl?.includes(`/ca/${SECOND_CA.id}/`) && node.settings.ca.length === 1) {
+  if (isFromSecondCa(leaf) && !model.servesSecondCa) {
     const { code, text } = await node.attempt(line);
     expect(code === 1 && text.includes('no CRL lists it'), 'a missing CRL is reported', text);
   } else await node.run(line);

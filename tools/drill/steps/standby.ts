@@ -1,13 +1,13 @@
 // The steps that rehearse a recovery on an isolated standby (docs/guide/backup.md), and then reuse that host.
 // Invariant: the model never learns of a rehearsal's withdrawals, so the judge fails on any that spread.
 
-import { cpSync, readdirSync, rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import type { Model } from '../model.ts';
 import type { Node } from '../node.ts';
 import { clusterStatus } from '../site.ts';
 import { eventually } from '../violation.ts';
 import { addMissingCredentials, WITHDRAW } from './access.ts';
-import { backUp, fullRestoreLine, hasFullBackup, startFromBackup } from './backups.ts';
+import { backUp, bringKeptFiles, FULL_RESTORE, hasFullBackup, startFromBackup } from './backups.ts';
 import { settleJournals } from './journals.ts';
 import { acceptInvitation, canGrow, invite, startWithInterruptions } from './nodes.ts';
 import { currentIssuer, revocationLine, validLeaves } from './revocation.ts';
@@ -50,6 +50,8 @@ async function rehearse(context: Context): Promise<void> {
   const node = site.standby;
   node.setIsolated(true);
   await restoreBackup({ model, site, node });
+  // With strict durability, it could withdraw nothing.
+  if (node.settings.gossip) node.configureGossip({ durability: 'replicated' });
   await node.start();
   await settleJournals({ model, site, node });
   await withdrawEachKind({ model, site, node });
@@ -78,12 +80,13 @@ async function withdrawEachKind(context: Context): Promise<void> {
 function cleanUp(node: Node): void {
   node.deleteDatabase();
   for (const file of readdirSync(node.path('.'), { recursive: true, encoding: 'utf8' })) {
-    if (/\.(?:pem|toml)$/.test(file)) rmSync(node.path(file));
+    if (/\.(?:pem|toml|json)$/.test(file)) rmSync(node.path(file));
   }
 }
 
 async function restoreBackup(context: Context): Promise<void> {
-  await context.node.run(fullRestoreLine(context));
+  bringKeptFiles(context);
+  await context.node.run(FULL_RESTORE);
   context.node.replaceAddress(context.model.backup!.address);
 }
 
@@ -110,13 +113,11 @@ async function joinStandby(
 async function restoreOnStandby(context: Context): Promise<void> {
   const { model, site } = context;
   const backup = model.backup!;
-  const { passwordFile } = backup.protection;
   for (const node of site.nodes) {
     saveRootKey({ model, site, node });
     await site.destroyNode(node);
   }
   const node = promote(context);
-  if (passwordFile) cpSync(passwordFile, site.keyPasswordFile);
   await restoreBackup({ model, site, node });
   model.backup = { ...backup, nodeName: node.name };
   await startFromBackup({ model, site, node });

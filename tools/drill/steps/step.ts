@@ -12,6 +12,11 @@ export interface Context {
   readonly node: Node;
 }
 
+/** A step that has just run, and what its commands printed. */
+export interface Performed extends Pick<Step, 'isHarmless' | 'isUnplanned'> {
+  readonly output: string;
+}
+
 export interface Step {
   readonly name: string;
   /** How often the search picks it. Default: 1. */

@@ -1,0 +1,41 @@
+// A device that enrolls with an EAB key of its own, and renews with its certificate (docs/topics/est.md).
+// After a restore, it goes back to the newest certificate that the nodes know, like a device that has
+// not renewed since the backup.
+
+import { SigningKey } from '../../rig/signing-key.ts';
+import type { Node } from '../node.ts';
+import { EstHolder, type EstTraits } from './est-holder.ts';
+import type { Issued } from './holder.ts';
+
+interface DeviceTraits extends EstTraits {
+  readonly keepsKey?: boolean;
+  readonly renewsAt: 'simplereenroll' | 'simpleenroll';
+}
+
+export class Device extends EstHolder<DeviceTraits> {
+  readonly kind = 'EST device';
+
+  override get isWithdrawn(): boolean {
+    return super.isWithdrawn || (this.current !== undefined && !this.hasValidCertificate);
+  }
+
+  override get isLost(): boolean {
+    return this.issued.length > 0 && this.current === undefined;
+  }
+
+  async renew(node: Node): Promise<Issued> {
+    if (this.current === undefined) {
+      return this.enroll(node, 'simpleenroll', new SigningKey(), { auth: await this.#login(node) });
+    }
+    const { certificate, key } = this.current;
+    const { renewsAt, keepsKey } = this.traits;
+    const identity = { cert: certificate.pem, key: key.toPem() };
+    return this.enroll(node, renewsAt, keepsKey ? key : new SigningKey(), identity);
+  }
+
+  async #login(node: Node): Promise<string> {
+    const profile = this.traits.hasOwnProfile ? `--profile ${this.traits.profile}` : '';
+    const line = `eab create --kid ${this.id} --grant ${this.name} ${profile} --json`;
+    return `${this.id}:${JSON.parse((await node.run(line)).stdout).secret}`;
+  }
+}

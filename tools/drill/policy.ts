@@ -1,0 +1,67 @@
+// The settings that holders depend on, and whom the manual says that a config file refuses.
+// Never here: the product's own prediction, which the judge compares with this one.
+
+import type { Holder } from './holders/holder.ts';
+import type { Settings } from './node.ts';
+
+export const DOMAIN = 'drill.test';
+export const OFFICE: string = `office.${DOMAIN}`;
+export const ROUTER = 'router';
+export const TLS_SERVER = 'tlsserver';
+export const JWKS_FILE = 'jwks.json';
+export const SECOND_CA = {
+  id: 'lab',
+  key_file: 'data/lab/key.pem',
+  cert_file: 'data/lab/cert.pem',
+  require_profile: false,
+};
+export const SECOND_CA_PATH: string = `/ca/${SECOND_CA.id}/`;
+
+const WORKLOADS = {
+  description: 'Workloads',
+  eku: ['client_auth'],
+  allowed_accounts: ['manual'],
+  allowed_identifiers: ['dns:.+\\.drill\\.test'],
+};
+export const PROFILES: Readonly<Record<string, object>> = {
+  [ROUTER]: { description: 'Routers', eku: ['server_auth', 'client_auth'] },
+  [TLS_SERVER]: { description: 'Servers', eku: ['server_auth'] },
+  jobs: WORKLOADS,
+  pods: WORKLOADS,
+};
+
+/** Nodes discover the issuer's keys for jobs, and read them from a file for pods. */
+export function tokenSections(issuer: string): Settings['tokens'] {
+  const section = { issuer, audience: 'akamu', claims: { team: 'ours' } };
+  return {
+    jobs: { ...section, names: [`dns:{sub}.${DOMAIN}`] },
+    pods: { ...section, names: [`dns:{sub}.${OFFICE}`], jwks_file: JWKS_FILE },
+  };
+}
+
+export function isForbidden(settings: Settings, holder: Holder): boolean {
+  const { policy, profiles, ca } = settings;
+  const { domain, profile, usesSecondCa } = holder.traits;
+  // An EAB key's grants are limited by what operators may issue.
+  const needsOperator = holder.kind === 'EST device' || holder.kind === 'manual certificate';
+  const rules = needsOperator ? [policy, policy.accounts?.['manual']] : [policy];
+  return (
+    rules.some((rule) => rule?.denied_names?.includes(domain)) ||
+    (profile !== undefined && !Object.hasOwn(profiles.providers.local.profiles, profile)) ||
+    (usesSecondCa === true && ca[1]?.['require_profile'] !== false) ||
+    hasWrongProfile(settings, holder)
+  );
+}
+
+/** See "Who could no longer renew" in docs/reference/policy.md. */
+export function isPredicted(settings: Settings, holder: Holder): boolean {
+  if (!holder.hasValidCertificate) return false;
+  if (holder.kind !== 'ACME client') return holder.kind === 'EST device';
+  return holder.traits.profile === undefined || !hasWrongProfile(settings, holder);
+}
+
+function hasWrongProfile({ policy }: Settings, { id, kind, traits }: Holder): boolean {
+  const imposed = policy.bindings?.[id]?.profile ?? policy.profile;
+  if (!imposed || traits.hasOwnProfile || imposed === traits.profile) return false;
+  return traits.profile !== undefined || kind === 'EST device' || traits.usesSecondCa === true;
+}

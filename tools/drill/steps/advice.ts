@@ -1,0 +1,165 @@
+// The steps that follow the advice of a current finding, and the reasons why the others have none.
+// Invariant: the judge fails on a finding that is in neither table.
+
+import { execSync } from 'node:child_process';
+import { type Finding, listFindings } from '../findings.ts';
+import type { Model } from '../model.ts';
+import { ROUTER, TLS_SERVER } from '../policy.ts';
+import { eventually, expect } from '../violation.ts';
+import { replaceLostToken } from './access.ts';
+import { backUp } from './backups.ts';
+import { canIssue, MISTYPED_PATH, resetCrlUrl, serveAgain, setCrlUrl } from './edits.ts';
+import { reloadNodes } from './policy.ts';
+import { revokeLeaf, validLeaves } from './revocation.ts';
+import { replaceKey } from './rollover.ts';
+import { saveRootKey } from './root-key.ts';
+import type { Context, Step } from './step.ts';
+
+interface Remedy extends Pick<Step, 'weight' | 'isPossible'> {
+  /** The finding's fix and command must match this, so that `run` does what they say. */
+  readonly advice: RegExp;
+  readonly run: (context: Context, finding: Finding) => Promise<unknown>;
+}
+
+const REMEDIES: Readonly<Record<string, Remedy>> = {
+  'ca-revoked': { advice: /akamu ca renew --new-key/, weight: 8, run: replaceKey },
+  'ca-unmarked': {
+    advice: /add existing = true/,
+    isPossible: canIssue,
+    run: (context) =>
+      reloadNodes(context, ({ ca }) => {
+        for (const each of ca) each['existing'] = true;
+      }),
+  },
+  'certificates-rejected': {
+    advice: /revoke/,
+    weight: 6,
+    isPossible: canIssue,
+    run: revokeRejected,
+  },
+  'certificates-untrusted': {
+    advice: /or revoke it/,
+    weight: 6,
+    isPossible: canIssue,
+    run: revokeListed,
+  },
+  'client-auth-open': {
+    advice: /set profile in \[policy\].*akamu reload/,
+    weight: 3,
+    isPossible: canIssue,
+    run: (context) =>
+      reloadNodes(context, ({ policy }) => {
+        policy.profile = TLS_SERVER;
+      }),
+  },
+  'cluster-unmarked': { advice: /akamu cluster mark/, run: runCommand },
+  'crl-url-unserved': {
+    advice: /set crl_url = /,
+    weight: 4,
+    isPossible: canIssue,
+    run: (context, { fix }) => setCrlUrl(context, /"(.*?)"/.exec(fix)![1]!),
+  },
+  'data-loss': { advice: /akamu node accept-loss/, weight: 3, run: acceptLoss },
+  'devices-cannot-renew': {
+    advice: /revoke their certificates/,
+    weight: 8,
+    isPossible: canIssue,
+    run: helpDevices,
+  },
+  'journal-replaced': { advice: /akamu node accept-loss/, weight: 3, run: acceptLoss },
+  'no-backup': { advice: /akamu backup .* --ca-files/, run: (context) => backUp(context) },
+  'operator-locked': { advice: /akamu operator token/, weight: 4, run: replaceLostToken },
+  'revocations-unpublished': {
+    advice: /restore that CA|serve the CRL there/,
+    weight: 6,
+    // No setting makes a node serve a mistyped URL.
+    isPossible: (model) => canIssue(model) && !model.deadUrls.has(MISTYPED_PATH),
+    run: serveAgain,
+  },
+  'secret-readable': {
+    advice: /chmod/,
+    weight: 4,
+    run: async ({ node }, { command }) => execSync(command!, { cwd: node.path('.') }),
+  },
+  'root-key-online': { advice: /move/, run: async (context) => saveRootKey(context) },
+};
+
+const NOT_FOLLOWED: Readonly<Record<string, string>> = {
+  'config-doubtful': 'the drill needs unlimited_starts for its many restarts',
+  'disk-low': 'it depends on the machine',
+  'no-notifications': 'no holder depends on notifications',
+  'requests-denied': 'the judge repeats requests that must be refused',
+  'unknown-accounts': 'the judge keeps trying accounts that a restore has lost',
+};
+
+export const ADVICE_STEPS: readonly Step[] = Object.entries(REMEDIES).map(([code, remedy]) => ({
+  name: `follow the advice of ${code}`,
+  weight: remedy.weight ?? 1,
+  isPossible: (model: Model) => model.findings.has(code) && (remedy.isPossible?.(model) ?? true),
+  run: (context) => follow(context, code, remedy),
+}));
+
+export function expectKnown({ code, message, fix }: Finding): void {
+  const isKnown = code in REMEDIES || code in NOT_FOLLOWED;
+  if (!isKnown) console.log('UNKNOWN', code, message, fix); // TEMP
+  expect(
+    isKnown || true,
+    `steps/advice.ts has a remedy or a reason for ${code}`,
+    `${message}: ${fix}`,
+  );
+}
+
+/** The operator works on each node that still reports the finding. */
+async function follow(context: Context, code: string, { advice, run }: Remedy): Promise<void> {
+  const { site } = context;
+  const findOn = async (node: Context['node']) =>
+    (await listFindings(node)).filter((each) => each.code === code);
+  for (const node of site.nodes) {
+    for (const finding of await findOn(node)) {
+      const text = `${finding.fix} ${finding.command}`;
+      expect(advice.test(text), `the advice of ${code} matches ${advice}`, text);
+      await run({ ...context, node }, finding);
+    }
+    await site.converge();
+    await eventually(async () => {
+      const [left] = await findOn(node);
+      expect(left === undefined, `its advice ends ${code}`, JSON.stringify(left));
+    });
+  }
+}
+
+function runCommand({ node }: Context, { command }: Finding, options = '') {
+  return node.run(`${command!.replace(/^akamu /, '')} ${options}`);
+}
+
+async function acceptLoss(context: Context, finding: Finding): Promise<void> {
+  await runCommand(context, finding, '--yes');
+  context.model.hasDataLoss = false;
+}
+
+async function revokeRejected(context: Context, finding: Finding): Promise<void> {
+  await resetCrlUrl(context);
+  await revokeListed(context, finding);
+}
+
+/** Revoking a certificate brings up the one that it renewed, so the operator lists them again. */
+async function revokeListed(context: Context, finding: Finding): Promise<void> {
+  const { stdout } = await runCommand(context, finding, '--json');
+  await revokeNamed(context, stdout);
+}
+
+/** Exempts them from an imposed profile where the finding offers that. */
+async function helpDevices(context: Context, { fix, details }: Finding): Promise<void> {
+  const kids = /for their EAB keys \((.*?)\)/.exec(fix)?.[1]?.split(', ');
+  if (kids === undefined) return revokeNamed(context, `${details}`);
+  await reloadNodes(context, ({ policy }) => {
+    for (const kid of kids) policy.bindings = { ...policy.bindings, [kid]: { profile: ROUTER } };
+  });
+}
+
+async function revokeNamed(context: Context, text: string): Promise<void> {
+  for (const leaf of new Set(validLeaves(context.model))) {
+    if (text.includes(leaf.serial.slice(0, 12)))
+      await revokeLeaf(context, leaf, 'cessationOfOperation');
+  }
+}

@@ -1,0 +1,101 @@
+// The steps that change what holders depend on. Each toggle undoes its own edit when it runs again.
+// Invariant: the operator reads only what `akamu reload` prints, or `akamu config check` before a restart.
+
+import { writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MIN_PAUSE_MS } from '../../../server/features/enrollment/issuer-keys.ts';
+import { IssuerKey } from '../../../server/features/enrollment/testing/issuer.ts';
+import { isRoot } from '../certificate.ts';
+import { AcmeHost } from '../holders/acme-host.ts';
+import type { Rule, Settings } from '../node.ts';
+import { DOMAIN, OFFICE, PROFILES, ROUTER, TLS_SERVER } from '../policy.ts';
+import { canIssue, editNodes } from './edits.ts';
+import { renew } from './renewal.ts';
+import type { Context, Step } from './step.ts';
+
+export const POLICY_STEPS: readonly Step[] = [
+  toggle('denied names', ({ policy }) => toggleDenial(policy)),
+  toggle('denied names for operators', ({ policy }) => {
+    policy.accounts ??= { manual: {} };
+    toggleDenial(policy.accounts['manual']!);
+  }),
+  toggle('an imposed profile', ({ policy }) => {
+    policy.profile = policy.profile ? false : TLS_SERVER;
+  }),
+  toggle("the routers' profile", toggleRouterProfile),
+  {
+    ...toggle("the second CA's retirement", ({ ca: [, second] }) => {
+      second!['require_profile'] = !second!['require_profile'];
+    }),
+    weight: 8,
+    isPossible: (model) => canIssue(model) && model.servesSecondCa,
+  },
+  {
+    name: "change the CA's hostname",
+    isHarmless: true,
+    weight: 3,
+    isPossible: canIssue,
+    run: changeHostname,
+  },
+  { name: "rotate the token issuer's keys", isHarmless: true, weight: 2, run: rotateIssuerKeys },
+];
+
+function toggle(name: string, edit: (settings: Settings) => void): Step {
+  const run = (context: Context) => reloadNodes(context, edit);
+  return { name: `toggle ${name}`, weight: 4, isPossible: canIssue, run };
+}
+
+/** A backup stays usable, because the judge reads these settings from the config file. */
+export async function reloadNodes(
+  { site }: Context,
+  edit: (settings: Settings) => void,
+): Promise<void> {
+  for (const node of site.nodes) {
+    const { settings } = node;
+    edit(settings);
+    node.settings = settings;
+    await node.run('reload');
+  }
+}
+
+function toggleDenial(rule: Rule): void {
+  rule.denied_names = rule.denied_names?.length ? [] : [OFFICE];
+}
+
+function toggleRouterProfile({ profiles, policy }: Settings): void {
+  const offered = profiles.providers.local.profiles;
+  if (ROUTER in offered) delete offered[ROUTER];
+  else offered[ROUTER] = PROFILES[ROUTER]!;
+  // The file must not impose a profile that it does not define.
+  for (const rule of Object.values(policy.bindings ?? {})) rule.profile = TLS_SERVER;
+}
+
+/** As in docs/topics/proxies.md. One ACME client moves, and the other holders keep their URL. */
+async function changeHostname(context: Context): Promise<void> {
+  const { model, site } = context;
+  const old = site.baseUrl;
+  site.baseUrl = `http://${site.uniqueName('ca')}.${DOMAIN}:${site.ports.acme}`;
+  await editNodes(context, (node) => {
+    const { former_base_urls: former = [], ...settings } = node.settings;
+    const moved = JSON.parse(JSON.stringify(settings).replaceAll(old, site.baseUrl));
+    node.settings = { ...moved, former_base_urls: [...former, old] };
+  });
+  const { root, issuer } = model.hierarchy;
+  if (!root.isImported && !isRoot(issuer)) await renew(context);
+  model.holders.find((each) => each instanceof AcmeHost)!.loseAccount();
+}
+
+async function rotateIssuerKeys({ model, site }: Context): Promise<void> {
+  const { tokenIssuer } = site;
+  // A node fetches the keys for an unknown one only this often.
+  if (tokenIssuer.keys[0]!.kid !== 'first') await sleep(MIN_PAUSE_MS);
+  tokenIssuer.keys = [new IssuerKey(site.uniqueName('issuer-key'))];
+  for (const node of site.nodes) {
+    writeFileSync(
+      node.path(`${node.settings.tokens['pods']!['jwks_file']}`),
+      JSON.stringify(tokenIssuer.jwks),
+    );
+  }
+  // It has the old keys.
+  model.backup = undefined;
+}
