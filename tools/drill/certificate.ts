@@ -12,7 +12,6 @@ export interface Certificate {
   /** The subject and authority key identifiers, in hex. They are equal in a root. */
   readonly keyId: string;
   readonly parentKeyId: string;
-  readonly publicKey: string;
   readonly notAfterMs: number;
   readonly crlUrl: string | undefined;
 }
@@ -68,7 +67,6 @@ function describe(x509: X509Certificate): Certificate {
     name: /DNS:([^,]+)/.exec(x509.subjectAltName ?? '')?.[1],
     keyId,
     parentKeyId: hex(/Authority Key Identifier:\s+(?:keyid:)?(\S+)/) ?? keyId,
-    publicKey: x509.publicKey.export({ type: 'spki', format: 'pem' }).toString(),
     notAfterMs: Date.parse(x509.validTo),
     crlUrl: /URI:(\S+)/.exec(text)?.[1],
   };

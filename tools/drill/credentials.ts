@@ -37,7 +37,8 @@ export function eabKey(site: Site, kid: string, secret: string): Credential {
 }
 
 export function accountKey(site: Site, kid: string, key: SigningKey): Credential {
-  const read = ({ session }: AcmeClient) => session.post({ key, kid }, kid);
+  const read = ({ session }: AcmeClient) =>
+    session.post({ key, kid }, site.baseUrl + new URL(kid).pathname);
   const use = async (node: Endpoint) => (await site.asClient(node, key, read)).status;
   return { type: 'account key', id: site.uniqueName('account'), holder: kid, key, use };
 }

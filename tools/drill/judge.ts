@@ -44,7 +44,6 @@ export class Judge {
   async check(step: Performed): Promise<void> {
     const before = this.#survey;
     const earlier = step.isHarmless ? this.#model.findings : undefined;
-    this.#model.revokeCompromised();
     await this.#checkNodes();
     await this.#checkCredentials();
     await this.#checkFindings(earlier);
@@ -120,6 +119,13 @@ export class Judge {
         for (const { code } of all) codes.add(code);
       });
     }
+    for (const c of codes)
+      if (!this.#model.findings.has(c))
+        console.log(
+          'UNKNOWN',
+          `seen:${c}`,
+          this.#site.transcript.findLast((l) => l.startsWith('# ')),
+        ); // TEMP
     this.#model.findings = codes;
   }
 

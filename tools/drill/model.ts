@@ -242,14 +242,6 @@ export class Model {
     this.revoked.add(id);
   }
 
-  /** The nodes revoke every certificate that they know for a compromised key. */
-  revokeCompromised(): void {
-    const compromised = this.paths.filter(({ leaf }) => this.revoked.has(`key of ${leaf.serial}`));
-    const keys = compromised.map(({ leaf }) => leaf.publicKey);
-    for (const { leaf } of this.#storedPaths)
-      if (keys.includes(leaf.publicKey)) this.revoke(leaf.serial);
-  }
-
   revocationsOf(chain: readonly Certificate[]): readonly string[] {
     return chain
       .flatMap(({ serial, keyId }) => [serial, keyId])

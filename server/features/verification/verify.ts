@@ -75,7 +75,8 @@ export interface Success {
 
 /** More than any client builds. */
 const MAX_PARENTS = 8;
-const REPLACE = 'renew or revoke each certificate';
+/** A revoked certificate has renewed nothing, so its predecessor would be reported next. */
+const REPLACE = 'renew each certificate or revoke it and its predecessors';
 const RESTORE_CA = "restore that CA's settings and files";
 const URL_SETTINGS = 'id, is_default, crl_url and ca_listen_addr';
 const RESTORE_URL = `serve the CRL there (check ${URL_SETTINGS})`;

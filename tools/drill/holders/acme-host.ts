@@ -16,13 +16,11 @@ interface AcmeTraits extends Traits {
 
 export class AcmeHost extends Holder<AcmeTraits> {
   readonly kind = 'ACME client';
-  #baseUrl = this.site.baseUrl;
   #key = new SigningKey();
   #kid: string | undefined;
 
-  /** It keeps its certificate, and registers at the CA's current URL. */
+  /** It keeps its certificate. */
   loseAccount(): void {
-    this.#baseUrl = this.site.baseUrl;
     this.#key = new SigningKey();
     this.#kid = undefined;
   }
@@ -59,7 +57,7 @@ export class AcmeHost extends Holder<AcmeTraits> {
       model.stored.add(`account ${this.#kid}`);
       return action(client);
     };
-    const acmeUrl = `${this.#baseUrl}/acme${this.traits.usesSecondCa ? `/${SECOND_CA.id}` : ''}`;
+    const acmeUrl = `${this.site.baseUrl}/acme${this.traits.usesSecondCa ? `/${SECOND_CA.id}` : ''}`;
     // A revoked issuer is expected to return 503.
     return this.site.asClient(node, this.#key, run, { acmeUrl, failFast: model.isHalted });
   }

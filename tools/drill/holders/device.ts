@@ -16,7 +16,13 @@ export class Device extends EstHolder<DeviceTraits> {
   readonly kind = 'EST device';
 
   override get isWithdrawn(): boolean {
-    return super.isWithdrawn || (this.current !== undefined && !this.hasValidCertificate);
+    const { current, issued, model } = this;
+    const hasLeakedKey = issued.some(({ key, certificate }) => {
+      return key === current?.key && model.revoked.has(`key of ${certificate.serial}`);
+    });
+    return (
+      super.isWithdrawn || hasLeakedKey || (current !== undefined && !this.hasValidCertificate)
+    );
   }
 
   override get isLost(): boolean {

@@ -2,6 +2,7 @@
 // Invariant: the judge fails on a finding that is in neither table.
 
 import { execSync } from 'node:child_process';
+import type { Certificate } from '../certificate.ts';
 import { type Finding, listFindings } from '../findings.ts';
 import type { Model } from '../model.ts';
 import { ROUTER, TLS_SERVER } from '../policy.ts';
@@ -32,13 +33,13 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
       }),
   },
   'certificates-rejected': {
-    advice: /revoke/,
+    advice: /revoke it and its predecessors/,
     weight: 6,
     isPossible: canIssue,
     run: revokeRejected,
   },
   'certificates-untrusted': {
-    advice: /or revoke it/,
+    advice: /revoke it and its predecessors/,
     weight: 6,
     isPossible: canIssue,
     run: revokeListed,
@@ -81,7 +82,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
     weight: 4,
     run: async ({ node }, { command }) => execSync(command!, { cwd: node.path('.') }),
   },
-  'root-key-online': { advice: /move/, run: async (context) => saveRootKey(context) },
+  'root-key-online': { advice: /take it offline/, run: async (context) => saveRootKey(context) },
 };
 
 const NOT_FOLLOWED: Readonly<Record<string, string>> = {
@@ -142,24 +143,28 @@ async function revokeRejected(context: Context, finding: Finding): Promise<void>
   await revokeListed(context, finding);
 }
 
-/** Revoking a certificate brings up the one that it renewed, so the operator lists them again. */
 async function revokeListed(context: Context, finding: Finding): Promise<void> {
   const { stdout } = await runCommand(context, finding, '--json');
-  await revokeNamed(context, stdout);
+  const names = leavesIn(context, stdout).map(({ name }) => name);
+  await retire(
+    context,
+    validLeaves(context.model).filter(({ name }) => names.includes(name)),
+  );
 }
 
 /** Exempts them from an imposed profile where the finding offers that. */
 async function helpDevices(context: Context, { fix, details }: Finding): Promise<void> {
   const kids = /for their EAB keys \((.*?)\)/.exec(fix)?.[1]?.split(', ');
-  if (kids === undefined) return revokeNamed(context, `${details}`);
+  if (kids === undefined) return retire(context, leavesIn(context, `${details}`));
   await reloadNodes(context, ({ policy }) => {
     for (const kid of kids) policy.bindings = { ...policy.bindings, [kid]: { profile: ROUTER } };
   });
 }
 
-async function revokeNamed(context: Context, text: string): Promise<void> {
-  for (const leaf of new Set(validLeaves(context.model))) {
-    if (text.includes(leaf.serial.slice(0, 12)))
-      await revokeLeaf(context, leaf, 'cessationOfOperation');
-  }
+function leavesIn({ model }: Context, text: string): readonly Certificate[] {
+  return validLeaves(model).filter(({ serial }) => text.includes(serial.slice(0, 12)));
+}
+
+async function retire(context: Context, leaves: readonly Certificate[]): Promise<void> {
+  for (const leaf of new Set(leaves)) await revokeLeaf(context, leaf, 'cessationOfOperation');
 }

@@ -234,7 +234,7 @@ export async function startFromBackup(context: Context): Promise<void> {
   const backup = model.backup!;
   // The config file may have another node's name.
   if (node.settings.gossip) node.configureGossip({});
-  await node.start();
+  await (site.durability === 'strict' ? node.startListening() : node.start());
   model.startOver(backup);
   site.administrator = backup.administrator;
   await joinPeerIfStrict(context);

@@ -8,7 +8,7 @@ import { IssuerKey } from '../../../server/features/enrollment/testing/issuer.ts
 import { isRoot } from '../certificate.ts';
 import { AcmeHost } from '../holders/acme-host.ts';
 import type { Rule, Settings } from '../node.ts';
-import { DOMAIN, OFFICE, PROFILES, ROUTER, TLS_SERVER } from '../policy.ts';
+import { OFFICE, PROFILES, ROUTER, TLS_SERVER } from '../policy.ts';
 import { canIssue, editNodes } from './edits.ts';
 import { renew } from './renewal.ts';
 import type { Context, Step } from './step.ts';
@@ -70,11 +70,11 @@ function toggleRouterProfile({ profiles, policy }: Settings): void {
   for (const rule of Object.values(policy.bindings ?? {})) rule.profile = TLS_SERVER;
 }
 
-/** As in docs/topics/proxies.md. One ACME client moves, and the other holders keep their URL. */
+/** As in docs/topics/proxies.md. One ACME client registers again, and the others keep their account URL. */
 async function changeHostname(context: Context): Promise<void> {
   const { model, site } = context;
   const old = site.baseUrl;
-  site.baseUrl = `http://${site.uniqueName('ca')}.${DOMAIN}:${site.ports.acme}`;
+  site.baseUrl = `http://${site.uniqueName('ca')}.localhost:${site.ports.acme}`;
   await editNodes(context, (node) => {
     const { former_base_urls: former = [], ...settings } = node.settings;
     const moved = JSON.parse(JSON.stringify(settings).replaceAll(old, site.baseUrl));

@@ -90,7 +90,7 @@ function describe(found: readonly Unrenewed[], state: RenewalState, nowMs: numbe
   );
   return {
     ...listDetails(sorted, MAX_LISTED, certificateLine),
-    fix: 'renew each one, or revoke it if its host is retired. List them',
+    fix: 'renew each one. If its host is retired, revoke it and its predecessors. List them',
     command: `akamu cert list --renewal ${state}`,
     page: `/certificates?renewal=${state}${state === 'overdue' ? '&soonest=true' : ''}`,
     staleBeforeMs: found.reduce((max, each) => Math.max(max, staleBeforeMs(each, nowMs)), 0),
