@@ -103,13 +103,16 @@ export const RULES: readonly Rule[] = [
   },
   {
     paths: [
+      'core/features/acme/',
       'core/features/ca/',
+      'core/features/enrollment/',
       'core/features/revocation/',
       'io/pki/signer/',
       'server/node/journal/',
       'server/features/backup/',
       'server/features/ca/',
       'server/features/cluster/',
+      'server/features/enrollment/',
       'server/features/installation/',
       'server/features/journal/',
       'server/features/revocation/',

@@ -108,6 +108,7 @@ export class Judge {
         const findings = problemsIn(all, view);
         if (this.#wasDenied || this.#renewals.wasDenied)
           for (const code of DENIAL_CODES) findings.delete(code);
+        if (this.#model.isHalted) findings.delete('requests-failing');
         for (const [code, isExpected] of expectedFindings(this.#model, node)) {
           const rule = `akamu status reports ${isExpected ? '' : 'no '}${code}`;
           expect(findings.has(code) === isExpected, rule, findings.get(code) ?? node.name);

@@ -90,6 +90,7 @@ const NOT_FOLLOWED: Readonly<Record<string, string>> = {
   'disk-low': 'it depends on the machine',
   'no-notifications': 'no holder depends on notifications',
   'requests-denied': 'the judge repeats requests that must be refused',
+  'requests-failing': 'it follows from ca-revoked',
   'unknown-accounts': 'the judge keeps trying accounts that a restore has lost',
 };
 
