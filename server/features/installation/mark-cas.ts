@@ -7,5 +7,6 @@ import { missingMarks } from '../ca/existing.ts';
 
 export async function markCas(file: string, context: Context): Promise<void> {
   const { config, text } = requireConfig(await context.schema(), file, 'none');
-  addSettings({ file, text, changes: missingMarks(config), report: (line) => note(context, line) });
+  const report = (line: string): void => note(context, line);
+  addSettings({ file, text, changes: missingMarks(config), report }, config.ca);
 }
