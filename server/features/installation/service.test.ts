@@ -19,11 +19,13 @@ import * as assert from 'uvu/assert';
 import { subsets } from '../../../core/testing/combinations.ts';
 import { describeError } from '../../../io/operator-error.ts';
 import { toPem } from '../../../io/pki/pem.ts';
+import { problemText } from '../../../io/problem-text.ts';
 import { tempDir } from '../../../io/testing/temp-dir.ts';
 import { unsyncedAfter } from '../../../io/testing/unsynced.ts';
 import { freeStablePorts } from '../../../tools/rig/ports.ts';
 import type { Context } from '../../cli/command.ts';
 import { configAt, enter, filesIn, put } from '../../cli/testing/node-directory.ts';
+import { renderErrors } from '../../config/error.ts';
 import { SCHEMA } from '../../testing/config.ts';
 import { installOn } from './service.ts';
 import type { System } from './systemd/system.ts';
@@ -349,6 +351,31 @@ test('if the service would not start, the node stays where it is', async () => {
   assert.ok(existsSync('data/akamu.db'));
 });
 
+test('the errors from config check fit a terminal, and their excerpts stay intact', async () => {
+  const error = {
+    line: 4,
+    column: 12,
+    message: 'the key does not match the certificate, so this CA cannot sign anything',
+    excerpt: ['key_file = "key.pem"', '           ^^^^^^^^^'],
+    fix: 'restore the key that belongs to this certificate, or list the backups with: akamu backup list',
+  };
+  const run: System['run'] = (...words) =>
+    words.includes('--start-only') ? renderErrors([{ ...error, file: words.at(-1)! }]) : undefined;
+  const output = await install({ run });
+  const problem = output.slice(output.indexOf('the service would not start'));
+  assert.equal(problemText({ severity: 'error', problem }, 80).split('\n'), [
+    'error: the service would not start:',
+    '  /etc/akamu/akamu.toml:4:12: error: the key does not match the certificate,',
+    '    so this CA cannot sign anything',
+    '  4 | key_file = "key.pem"',
+    '    |            ^^^^^^^^^',
+    '  fix: restore the key that belongs to this certificate, or list the backups',
+    '    with:',
+    '    akamu backup list',
+    '',
+  ]);
+});
+
 test('a failed installation keeps a password that was in place before', async () => {
   const password = `${root}/etc/akamu-key-password`;
   put({
@@ -440,7 +467,7 @@ test('a CA is marked as existing once it has its certificate', async () => {
   const marks = () => configAt(`${root}/etc/akamu/akamu.toml`).ca.map(({ existing }) => existing);
   const sections = `${ca('a', 'pw') + ca('b', 'pw') + ca('c', 'pw')}existing = false\n`;
   put({ 'akamu.toml': listeners + sections, pw: 'secret', 'a.crt': '', 'c.crt': '' });
-  assert.match(await install(), '[[ca]] existing = true');
+  assert.match(await install(), '[[ca]] existing = true (CA "a")');
   assert.equal(marks(), [true, undefined, false]);
   // As on an upgrade.
   put({ [`${root}/var/lib/akamu/b.crt`]: '' });

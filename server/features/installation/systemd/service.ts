@@ -285,8 +285,11 @@ function installConfig(
       trial,
     ];
     const failure = needsService ? undefined : runAsService(system, program.node, ...check);
-    if (failure !== undefined)
-      throw new OperatorError(`the service would not start:\n${failure.replaceAll(trial, file)}`);
+    if (failure !== undefined) {
+      // Indented lines are never wrapped, which is right for an excerpt but not for a fix.
+      const output = failure.replaceAll(trial, file).replace(/^ +(?=fix: )/gm, '');
+      throw new OperatorError(`the service would not start:\n${output.replace(/^ /gm, '  ')}`);
+    }
     keepOriginal({ ...loaded, changes, report }, file);
     if (isReachable(system, file)) replaceFiles({ path: file, content: text });
     else renameSync(trial, file);
