@@ -120,13 +120,6 @@ export class Judge {
         for (const { code } of all) codes.add(code);
       });
     }
-    for (const c of codes)
-      if (!this.#model.findings.has(c))
-        console.log(
-          'UNKNOWN',
-          `seen:${c}`,
-          this.#site.transcript.findLast((l) => l.startsWith('# ')),
-        ); // TEMP
     this.#model.findings = codes;
   }
 

@@ -103,12 +103,7 @@ export const ADVICE_STEPS: readonly Step[] = Object.entries(REMEDIES).map(([code
 
 export function expectKnown({ code, message, fix }: Finding): void {
   const isKnown = code in REMEDIES || code in NOT_FOLLOWED;
-  if (!isKnown) console.log('UNKNOWN', code, message, fix); // TEMP
-  expect(
-    isKnown || true,
-    `steps/advice.ts has a remedy or a reason for ${code}`,
-    `${message}: ${fix}`,
-  );
+  expect(isKnown, `steps/advice.ts has a remedy or a reason for ${code}`, `${message}: ${fix}`);
 }
 
 /** The operator works on each node that still reports the finding. */
