@@ -36,7 +36,7 @@ export function planServiceAccess(
   const granted = grants.map(({ file }) => file);
   const errors = accessErrors(loaded, service, granted);
   if (errors.length === 0) return grants;
-  const lines = errors.map(({ message, fix }) => `\n  ${message}; ${fix}`);
+  const lines = errors.map(({ message, fix }) => `\n${message}; ${fix}`);
   throw new OperatorError(`the service would not start:${lines.join('')}`);
 }
 

@@ -19,14 +19,18 @@ export abstract class EstHolder<T extends EstTraits = EstTraits> extends Holder<
   readonly #servername = new URL(this.site.baseUrl).hostname;
   #cacerts: readonly Certificate[] = [];
 
+  async fetchCacerts(node: Node): Promise<readonly Certificate[]> {
+    this.#cacerts = await this.#request(node, 'cacerts');
+    return this.#cacerts;
+  }
+
   protected async enroll(
     node: Node,
     operation: string,
     key: SigningKey,
     credential: RequestOptions,
   ): Promise<Issued> {
-    const cacerts = await this.#request(node, 'cacerts');
-    this.#cacerts = cacerts;
+    const cacerts = await this.fetchCacerts(node);
     this.#expectCurrentChain(cacerts);
     const [certificate] = await this.#request(node, operation, credential, this.csr(key));
     for (const [index, root] of this.model.rootsFor(this.traits.usesSecondCa).entries()) {

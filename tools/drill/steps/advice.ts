@@ -53,7 +53,6 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
         policy.profile = TLS_SERVER;
       }),
   },
-  'cluster-unmarked': { advice: /akamu cluster mark/, run: runCommand },
   'crl-url-unserved': {
     advice: /set crl_url = /,
     weight: 4,

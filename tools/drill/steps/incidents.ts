@@ -1,6 +1,7 @@
 // The steps of the runbooks in docs/topics/security.md: rotating the cluster secret, and undoing changes.
 
 import type { Model } from '../model.ts';
+import { clusterStatus } from '../site.ts';
 import { eventually, expect } from '../violation.ts';
 import { restoreFile, settleLoss } from './backups.ts';
 import { hasPeers } from './nodes.ts';
@@ -10,7 +11,7 @@ import type { Context, Step } from './step.ts';
 const REKEY = 'cluster rekey --yes';
 
 export const INCIDENT_STEPS: readonly Step[] = [
-  { name: 'rekey', weight: 3, run: ({ node }) => node.run(REKEY) },
+  { name: 'rekey', weight: 3, run: rekey },
   { name: 'rekey while a peer is stopped', isPossible: hasPeers, run: rekeyWithoutPeer },
   { name: 'undo', weight: 3, run: undoOwnChanges },
   { name: "undo a thief's credentials", run: undoCredentials },
@@ -26,7 +27,15 @@ function acceptsReplicatedKeys({ protection }: Model): boolean {
   return !protection.isInToken && !protection.usesNextKeyFiles && !protection.passwordFile;
 }
 
-async function rekeyWithoutPeer({ site, node }: Context): Promise<void> {
+/** It also removes the nodes that others have replaced. */
+async function rekey({ model, node }: Context): Promise<void> {
+  await node.run(REKEY);
+  const removed = node.settings.gossip ? (await clusterStatus(node)).removed : [];
+  for (const id of removed) model.revoke(`node ${id}`);
+}
+
+async function rekeyWithoutPeer(context: Context): Promise<void> {
+  const { site, node } = context;
   const peer = site.peersOf(node)[0]!;
   await peer.stop();
   await eventually(async () => {
@@ -34,7 +43,7 @@ async function rekeyWithoutPeer({ site, node }: Context): Promise<void> {
   });
   await node.refuse(REKEY, /start/i);
   await peer.start();
-  await eventually(() => node.run(REKEY));
+  await eventually(() => rekey(context));
 }
 
 /** The period covers all earlier steps. Nodes, and keys that our own roots certified, must stay. */

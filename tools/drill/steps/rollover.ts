@@ -3,6 +3,7 @@
 import { cpSync } from 'node:fs';
 import { type Certificate, isRoot, readCertificate } from '../certificate.ts';
 import { signRequest } from '../company.ts';
+import { EstHolder } from '../holders/est-holder.ts';
 import type { Model } from '../model.ts';
 import { eventually, expect } from '../violation.ts';
 import { rootKeyOptions } from './root-key.ts';
@@ -153,6 +154,9 @@ async function switchRoot(context: Context, isBack = false): Promise<void> {
   if (model.hierarchy.oldRoot === undefined) {
     await node.refuse(line, /akamu ca new-root/);
     await addRoot(context);
+    // Without a cross-signed chain, a device that has missed the new root cannot even connect.
+    for (const each of model.hasTwoParents ? model.holders : [])
+      if (each instanceof EstHolder && each.traits.trustsOnlyCacerts) await each.fetchCacerts(node);
   } else if (model.isHalted) {
     await node.refuse(line, /akamu ca renew --new-key/);
     await replaceKey(context);

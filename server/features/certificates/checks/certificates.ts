@@ -33,7 +33,7 @@ export function certificateCheck(): Check {
       'certificates-expired': {
         severity: 'warning',
         scope: 'cluster',
-        doc: `A certificate expired in the last ${MISSED_DAYS} days without being renewed. Renew it, or revoke it if the host is retired.`,
+        doc: `A certificate expired in the last ${MISSED_DAYS} days without being renewed. Renew it. If its host is retired, revoke it and its predecessors.`,
       },
     },
     isCostly: true,
