@@ -21,9 +21,6 @@ import { expectKnown } from './steps/advice.ts';
 import type { Performed } from './steps/step.ts';
 import { eventually, expect } from './violation.ts';
 
-/** The findings that report clients whose requests were refused. */
-const DENIAL_CODES: readonly string[] = ['requests-denied', 'unknown-accounts'];
-
 export class Judge {
   readonly #model: Model;
   readonly #site: Site;
@@ -31,8 +28,6 @@ export class Judge {
   readonly #renewals: Renewals;
   /** OpenSSL's verdicts at the last check. */
   #survey: Survey | undefined;
-  /** A node has rightly refused one of the judge's own requests. */
-  #wasDenied = false;
 
   constructor(model: Model, site: Site) {
     this.#model = model;
@@ -76,8 +71,10 @@ export class Judge {
 
   async #checkRemovals(node: Node): Promise<void> {
     if (node.settings.gossip === undefined) return;
-    const { revoked } = this.#model;
-    const removed = (await clusterStatus(node)).removed.map((id) => `node ${id}`);
+    const { revoked, stored } = this.#model;
+    const status = await clusterStatus(node);
+    stored.add(`node ${status.node}`);
+    const removed = status.removed.map((id) => `node ${id}`);
     for (const id of removed) {
       expect(revoked.has(id), "only this cluster's operators remove a node", `${node.name}: ${id}`);
     }
@@ -94,21 +91,20 @@ export class Judge {
         const rule = isValid ? `a valid ${type} works` : `a withdrawn or lost ${type} is refused`;
         const works = await isAccepted(credential, node);
         expect(works === isValid, rule, `${node.name}: ${id} of ${holder}`);
-        this.#wasDenied ||= !works;
+        if (!works) this.#model.noteDenial();
       }
     }
   }
 
   async #checkFindings(earlier: ReadonlySet<string> | undefined): Promise<void> {
     const codes = new Set<string>();
+    const { provoked, isHalted } = this.#model;
+    if (isHalted) provoked.add('requests-failing');
     for (const node of this.#site.nodes) {
       await eventually(async () => {
         const view = viewOf(node);
-        const all = await listFindings(view);
+        const all = (await listFindings(view)).filter(({ code }) => !provoked.has(code));
         const findings = problemsIn(all, view);
-        if (this.#wasDenied || this.#renewals.wasDenied)
-          for (const code of DENIAL_CODES) findings.delete(code);
-        if (this.#model.isHalted) findings.delete('requests-failing');
         for (const [code, isExpected] of expectedFindings(this.#model, node)) {
           const rule = `akamu status reports ${isExpected ? '' : 'no '}${code}`;
           expect(findings.has(code) === isExpected, rule, findings.get(code) ?? node.name);

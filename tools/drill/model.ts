@@ -81,8 +81,8 @@ export interface Backup {
   readonly revoked: ReadonlySet<string>;
 }
 
-/** Keys go by their identifier, and certificates by their serial number. */
-export type Fact = `${'account' | 'certificate' | 'credential' | 'key'} ${string}`;
+/** Keys and nodes go by their ID, and certificates by their serial number. */
+export type Fact = `${'account' | 'certificate' | 'credential' | 'key' | 'node'} ${string}`;
 
 export class Model {
   readonly first: Hierarchy;
@@ -99,6 +99,8 @@ export class Model {
   readonly holders: Holder[] = [];
   /** The codes that any node reported at the last check. */
   findings: ReadonlySet<string> = new Set();
+  /** The codes of the findings that the judge's own requests have caused. */
+  readonly provoked = new Set<string>();
   paths: Path[] = [];
   credentials: Credential[] = [];
   stored = new Set<Fact>();
@@ -200,12 +202,6 @@ export class Model {
     if (intermediates[0] !== undefined) this.#addIssuer(intermediates[0]);
   }
 
-  /** A certificate under an issuer that is known or never changes. */
-  addLeaf(leaf: Certificate, intermediates: readonly Certificate[], root: Root): void {
-    this.paths.push({ leaf, intermediates, root });
-    this.stored.add(`certificate ${leaf.serial}`).add(`key ${leaf.parentKeyId}`);
-  }
-
   addCredential(credential: Credential): void {
     this.credentials.push(credential);
     this.stored.add(`credential ${credential.id}`);
@@ -225,6 +221,11 @@ export class Model {
   noteEdit(): void {
     this.isEdited = true;
     this.backup = undefined;
+  }
+
+  /** A node has rightly refused one of the judge's requests. */
+  noteDenial(): void {
+    this.provoked.add('requests-denied').add('unknown-accounts');
   }
 
   setServed(urlPart: string, isServed: boolean): void {

@@ -17,8 +17,6 @@ const WARNING = /(\d+) (EST device|ACME client)s? [^(:]*could no longer renew \(
 const REFUSAL = /HTTP 4\d\d|exit code 1:/;
 
 export class Renewals {
-  /** A node has rightly refused one of these requests. */
-  wasDenied = false;
   readonly #model: Model;
   readonly #site: Site;
   /** As of the last round. */
@@ -37,14 +35,13 @@ export class Renewals {
     this.#replaceHolders();
     const holders = this.#model.holders.filter(({ isLost }) => !isLost);
     const forbidden = holders.filter((each) => !each.isWithdrawn && isForbidden(settings, each));
-    for (const holder of forbidden.filter((each) => !this.#forbidden.includes(each))) {
-      const isExcused = isUnplanned || !isPredicted(settings, holder);
-      const isWarned = isExcused || mentionOf(holder, output) !== undefined;
-      expect(
-        isWarned,
-        `the output names or counts each ${holder.kind} that cannot renew`,
-        holder.name,
-      );
+    const lockedOut = forbidden.filter((each) => !this.#forbidden.includes(each));
+    const predicted = lockedOut.filter((each) => !isUnplanned && isPredicted(settings, each));
+    for (const kind of new Set(predicted.map((each) => each.kind))) {
+      const { names, others } = warningsAbout(kind, output);
+      const unnamed = predicted.filter((each) => each.kind === kind && !names.includes(each.name));
+      const rule = `the output names or counts each ${kind} that cannot renew`;
+      expect(unnamed.length <= others, rule, unnamed.map(({ name }) => name).join(', '));
     }
     this.#forbidden = forbidden;
     // A certificate counts as a renewal only if it starts in a later second than the last one.
@@ -71,10 +68,11 @@ export class Renewals {
   }
 
   async #checkRenewal(holder: Holder, node: Node, output: string): Promise<void> {
-    const { isHalted, hierarchy } = this.#model;
+    const { hierarchy } = this.#model;
     const { kind, name, traits, isWithdrawn } = holder;
     // The EST listener's own certificate is from the revoked issuer.
-    if (isHalted && traits.usesSecondCa) return;
+    if (this.#model.isHalted && traits.usesSecondCa && kind === 'EST device') return;
+    const isHalted = this.#model.isHalted && !traits.usesSecondCa;
     const result = await holder.renew(node).catch((error: Error) => error);
     if (result instanceof TransientError || (result instanceof Violation && !isHalted))
       throw result;
@@ -84,14 +82,14 @@ export class Renewals {
       const evidence = `${where}: ${result.message}`;
       expect(isWithdrawn || this.#forbidden.includes(holder), `every ${kind} can renew`, evidence);
       expect(REFUSAL.test(result.message), `a refused ${kind} gets a client error`, evidence);
-      this.wasDenied = true;
+      this.#model.noteDenial();
       return;
     }
     holder.issued.push(result);
     expect(!isHalted, 'a revoked issuer signs nothing', where);
     expect(!isWithdrawn, `a withdrawn ${kind} is refused`, where);
     expect(!this.#forbidden.includes(holder), `the config file can refuse each ${kind}`, where);
-    const isNamedDevice = kind === 'EST device' && mentionOf(holder, output) === 'named';
+    const isNamedDevice = kind === 'EST device' && warningsAbout(kind, output).names.includes(name);
     expect(!isNamedDevice, 'a device that the output named is refused', where);
     const isCurrent = result.certificate.parentKeyId === hierarchy.issuer.keyId;
     expect(isCurrent !== (traits.usesSecondCa ?? false), "its CA's current key signs", where);
@@ -110,20 +108,17 @@ export class Renewals {
         );
         const evidence = `${node.name}, the key of ${certificate.serial}: ${outcome}`;
         expect(outcome.includes('compromised'), 'a compromised key is refused', evidence);
-        this.wasDenied = true;
+        this.#model.noteDenial();
       }
     }
   }
 }
 
 /** A warning lists only the first few of the holders that it counts. */
-function mentionOf({ kind, name }: Holder, output: string): 'named' | 'counted' | undefined {
-  const groups = [...output.matchAll(WARNING)]
-    .filter(([, , each]) => each === kind)
-    .map(([, count, , list]) => ({
-      count: Number(count),
-      names: list!.match(/\S+\.test/g) ?? ([] as string[]),
-    }));
-  if (groups.some(({ names }) => names.includes(name))) return 'named';
-  return groups.some(({ count, names }) => count > names.length) ? 'counted' : undefined;
+function warningsAbout(kind: Holder['kind'], output: string): { names: string[]; others: number } {
+  // Each node prints the same warnings.
+  const warnings = new Map([...output.matchAll(WARNING)].map((match) => [match[0], match]));
+  const groups = [...warnings.values()].filter(([, , each]) => each === kind);
+  const names = groups.flatMap(([, , , list]) => list!.match(/\S+\.test/g) ?? []);
+  return { names, others: groups.reduce((sum, [, count]) => sum + Number(count), -names.length) };
 }

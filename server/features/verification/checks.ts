@@ -65,7 +65,7 @@ function servedCheck(): Check {
         severity: 'error',
         scope: 'node',
         canBeTransient: true,
-        doc: 'Clients would reject valid certificates, because those [do not verify](../reference/revocation.md#what-a-node-verifies) with the chains and CRLs that this node serves. Undo the change to the CA or the settings that caused this, or renew each certificate. If a host is retired, revoke its certificates.',
+        doc: 'Clients would reject valid certificates, because those [do not verify](../reference/revocation.md#what-a-node-verifies) with the chains and CRLs that this node serves. Undo the change to the CA or the settings that caused this, or renew each certificate. If a host is retired, revoke all its certificates.',
       },
       'revocations-unlisted': {
         severity: 'error',

@@ -1,9 +1,9 @@
 // A device that enrolls with an EAB key of its own, and renews with its certificate (docs/topics/est.md).
-// After a restore, it goes back to the newest certificate that the nodes know, like a device that has
-// not renewed since the backup.
+// If a restore has lost its certificate, it stands in for a device that has not renewed since the backup.
 
 import { SigningKey } from '../../rig/signing-key.ts';
 import type { Node } from '../node.ts';
+import { expect } from '../violation.ts';
 import { EstHolder, type EstTraits } from './est-holder.ts';
 import type { Issued } from './holder.ts';
 
@@ -33,7 +33,16 @@ export class Device extends EstHolder<DeviceTraits> {
     if (this.current === undefined) {
       return this.enroll(node, 'simpleenroll', new SigningKey(), { auth: await this.#login(node) });
     }
-    const { certificate, key } = this.current;
+    const latest = this.issued.at(-1)!;
+    if (latest !== this.current) {
+      const outcome = await this.#renewWith(node, latest).then(() => 'it renewed', String);
+      expect(/HTTP 4\d\d/.test(outcome), 'a lost certificate cannot renew', outcome);
+      this.model.noteDenial();
+    }
+    return this.#renewWith(node, this.current);
+  }
+
+  #renewWith(node: Node, { certificate, key }: Issued): Promise<Issued> {
     const { renewsAt, keepsKey } = this.traits;
     const identity = { cert: certificate.pem, key: key.toPem() };
     return this.enroll(node, renewsAt, keepsKey ? key : new SigningKey(), identity);

@@ -39,7 +39,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
     run: revokeRejected,
   },
   'certificates-untrusted': {
-    advice: /revoke it and its predecessors/,
+    advice: /revoke all its certificates/,
     weight: 6,
     isPossible: canIssue,
     run: revokeListed,
@@ -84,13 +84,10 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   'root-key-online': { advice: /take it offline/, run: async (context) => saveRootKey(context) },
 };
 
+/** The judge also leaves out what its own requests cause: see `Model.provoked`. */
 const NOT_FOLLOWED: Readonly<Record<string, string>> = {
-  'config-doubtful': 'the drill needs unlimited_starts for its many restarts',
   'disk-low': 'it depends on the machine',
   'no-notifications': 'no holder depends on notifications',
-  'requests-denied': 'the judge repeats requests that must be refused',
-  'requests-failing': 'it follows from ca-revoked',
-  'unknown-accounts': 'the judge keeps trying accounts that a restore has lost',
 };
 
 export const ADVICE_STEPS: readonly Step[] = Object.entries(REMEDIES).map(([code, remedy]) => ({
@@ -101,7 +98,8 @@ export const ADVICE_STEPS: readonly Step[] = Object.entries(REMEDIES).map(([code
 }));
 
 export function expectKnown({ code, message, fix }: Finding): void {
-  const isKnown = code in REMEDIES || code in NOT_FOLLOWED;
+  // The drill needs that setting for its many restarts.
+  const isKnown = code in REMEDIES || code in NOT_FOLLOWED || message.includes('unlimited_starts');
   expect(isKnown, `steps/advice.ts has a remedy or a reason for ${code}`, `${message}: ${fix}`);
 }
 
@@ -110,6 +108,8 @@ async function follow(context: Context, code: string, { advice, run }: Remedy): 
   const { site } = context;
   const findOn = async (node: Context['node']) =>
     (await listFindings(node)).filter((each) => each.code === code);
+  const found = await Promise.all(site.nodes.map(findOn));
+  expect(found.flat().length > 0, `a node still reports ${code}`);
   for (const node of site.nodes) {
     for (const finding of await findOn(node)) {
       const text = `${finding.fix} ${finding.command}`;
@@ -134,7 +134,7 @@ async function acceptLoss(context: Context, finding: Finding): Promise<void> {
 }
 
 async function revokeRejected(context: Context, finding: Finding): Promise<void> {
-  await resetCrlUrl(context);
+  if (finding.fix.includes('correct the settings')) await resetCrlUrl(context);
   await revokeListed(context, finding);
 }
 

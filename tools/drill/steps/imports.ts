@@ -56,8 +56,8 @@ async function importSigned(context: Context, extensions: readonly string[]): Pr
     const name = `${site.uniqueName('imported')}.drill.test`;
     const all = [...LEAF_EXTENSIONS, `subjectAltName=DNS:${name}`, ...extensions];
     const leaf = readCertificate(safe.certify(name, { by: 'old-ca', days: 60, extensions: all }));
-    if (isRoot(issuer)) model.addLeaf(leaf, [], { ...root, certificate: issuer });
-    else model.addLeaf(leaf, [issuer], root);
+    if (isRoot(issuer)) model.addPath([leaf], { ...root, certificate: issuer });
+    else model.addPath([leaf, issuer], root);
     return leaf;
   };
   const valid = sign();

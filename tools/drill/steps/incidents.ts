@@ -28,10 +28,11 @@ function acceptsReplicatedKeys({ protection }: Model): boolean {
 }
 
 /** It also removes the nodes that others have replaced. */
-async function rekey({ model, node }: Context): Promise<void> {
+async function rekey({ model, site, node }: Context): Promise<void> {
   await node.run(REKEY);
-  const removed = node.settings.gossip ? (await clusterStatus(node)).removed : [];
-  for (const id of removed) model.revoke(`node ${id}`);
+  const current = node.settings.gossip ? await Promise.all(site.nodes.map(clusterStatus)) : [];
+  for (const fact of [...model.stored].filter((each) => each.startsWith('node ')))
+    if (!current.some((each) => fact === `node ${each.node}`)) model.revoke(fact);
 }
 
 async function rekeyWithoutPeer(context: Context): Promise<void> {

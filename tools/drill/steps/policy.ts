@@ -35,7 +35,7 @@ export const POLICY_STEPS: readonly Step[] = [
     isHarmless: true,
     weight: 3,
     isPossible: canIssue,
-    run: changeHostname,
+    run: changeBaseUrl,
   },
   { name: "rotate the token issuer's keys", isHarmless: true, weight: 2, run: rotateIssuerKeys },
 ];
@@ -71,7 +71,7 @@ function toggleRouterProfile({ profiles, policy }: Settings): void {
 }
 
 /** As in docs/topics/proxies.md. One ACME client registers again, and the others keep their account URL. */
-async function changeHostname(context: Context): Promise<void> {
+async function changeBaseUrl(context: Context): Promise<void> {
   const { model, site } = context;
   const old = site.baseUrl;
   site.baseUrl = `http://${site.uniqueName('ca')}.localhost:${site.ports.acme}`;

@@ -33,7 +33,7 @@ export function certificateCheck(): Check {
       'certificates-expired': {
         severity: 'warning',
         scope: 'cluster',
-        doc: `A certificate expired in the last ${MISSED_DAYS} days without being renewed. Renew it. If its host is retired, revoke it and its predecessors.`,
+        doc: `A certificate expired in the last ${MISSED_DAYS} days without being renewed. Renew it. If the host is retired, revoke all its certificates.`,
       },
     },
     isCostly: true,
@@ -90,7 +90,7 @@ function describe(found: readonly Unrenewed[], state: RenewalState, nowMs: numbe
   );
   return {
     ...listDetails(sorted, MAX_LISTED, certificateLine),
-    fix: 'renew each one. If its host is retired, revoke it and its predecessors. List them',
+    fix: 'renew each one. If a host is retired, revoke all its certificates. List them',
     command: `akamu cert list --renewal ${state}`,
     page: `/certificates?renewal=${state}${state === 'overdue' ? '&soonest=true' : ''}`,
     staleBeforeMs: found.reduce((max, each) => Math.max(max, staleBeforeMs(each, nowMs)), 0),

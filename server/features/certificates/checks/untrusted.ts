@@ -45,7 +45,7 @@ export function untrustedCheck(): Check {
         {
           code: 'certificates-untrusted',
           message: `The chain of ${isCapped ? 'over ' : ''}${pluralize(count, 'unrenewed certificate')} no longer verifies`,
-          fix: 'renew each one. If its host is retired, revoke it and its predecessors. List them',
+          fix: 'renew each one. If a host is retired, revoke all its certificates. List them',
           command: 'akamu cert list --state untrusted --not-renewed',
           page: '/certificates?state=untrusted&notRenewed=true',
         },
