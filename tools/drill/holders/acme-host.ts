@@ -12,13 +12,10 @@ import { Holder, type Issued, type Traits } from './holder.ts';
 interface AcmeTraits extends Traits {
   /** It names its previous certificate whenever it renews (RFC 9773 §5). */
   readonly sendsReplaces?: boolean;
-  /** Nobody tells it when the CA's hostname changes. */
-  readonly keepsUrl?: boolean;
 }
 
 export class AcmeHost extends Holder<AcmeTraits> {
   readonly kind = 'ACME client';
-  readonly #firstUrl = this.site.baseUrl;
   #key = new SigningKey();
   #kid: string | undefined;
 
@@ -60,9 +57,7 @@ export class AcmeHost extends Holder<AcmeTraits> {
       model.stored.add(`account ${this.#kid}`);
       return action(client);
     };
-    const { keepsUrl, usesSecondCa } = this.traits;
-    const baseUrl = keepsUrl ? this.#firstUrl : this.site.baseUrl;
-    const acmeUrl = `${baseUrl}/acme${usesSecondCa ? `/${SECOND_CA.id}` : ''}`;
+    const acmeUrl = `${this.site.baseUrl}/acme${this.traits.usesSecondCa ? `/${SECOND_CA.id}` : ''}`;
     // A revoked issuer is expected to return 503.
     return this.site.asClient(node, this.#key, run, { acmeUrl, failFast: model.isHalted });
   }

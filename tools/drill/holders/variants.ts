@@ -23,7 +23,7 @@ export const PLAIN_HOST: Variant = variant(AcmeHost, {
 
 export const VARIANTS: readonly Variant[] = [
   PLAIN_HOST,
-  variant(AcmeHost, { prefix: 'mesh', domain: OFFICE, profile: ROUTER, keepsUrl: true }),
+  variant(AcmeHost, { prefix: 'mesh', domain: OFFICE, profile: ROUTER }),
   variant(AcmeHost, { prefix: 'lab-host', domain: DOMAIN, usesSecondCa: true }),
   variant(Appliance, { prefix: 'printer', domain: OFFICE }),
   variant(Workload, {

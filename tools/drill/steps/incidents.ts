@@ -54,6 +54,7 @@ async function undoOwnChanges(context: Context): Promise<void> {
   for (const each of model.credentials) {
     if (each.type !== 'account key' && model.knowsHolderOf(each)) model.revoke(each.id);
   }
+  for (const id of model.revoked) if (id.startsWith('recall of')) model.revoked.delete(id);
   // Their EAB keys are revoked too.
   for (const { kind, id } of model.holders)
     if (kind === 'EST device') model.revoke(`access of ${id}`);
