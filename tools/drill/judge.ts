@@ -107,7 +107,11 @@ export class Judge {
         const findings = problemsIn(all, view);
         for (const [code, isExpected] of expectedFindings(this.#model, node)) {
           const rule = `akamu status reports ${isExpected ? '' : 'no '}${code}`;
-          expect(findings.has(code) === isExpected, rule, findings.get(code) ?? node.name);
+          expect(
+            findings.has(code) === isExpected,
+            rule,
+            findings.get(code) ?? `${node.name} reports only: ${all.map((each) => each.code)}`,
+          );
           findings.delete(code);
         }
         this.#survey = await survey(this.#model, this.#party, view);

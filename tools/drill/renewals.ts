@@ -36,13 +36,6 @@ export class Renewals {
     const holders = this.#model.holders.filter(({ isLost }) => !isLost);
     const forbidden = holders.filter((each) => !each.isWithdrawn && isForbidden(settings, each));
     const lockedOut = forbidden.filter((each) => !this.#forbidden.includes(each));
-    const predicted = lockedOut.filter((each) => !isUnplanned && isPredicted(settings, each));
-    for (const kind of new Set(predicted.map((each) => each.kind))) {
-      const { names, others } = warningsAbout(kind, output);
-      const unnamed = predicted.filter((each) => each.kind === kind && !names.includes(each.name));
-      const rule = `the output names or counts each ${kind} that cannot renew`;
-      expect(unnamed.length <= others, rule, unnamed.map(({ name }) => name).join(', '));
-    }
     this.#forbidden = forbidden;
     // A certificate counts as a renewal only if it starts in a later second than the last one.
     await sleep(Math.max(0, this.#renewedMs + 1000 - Date.now()));
@@ -51,6 +44,13 @@ export class Renewals {
       await this.#checkRenewal(holder, nodes[(index + this.#round) % nodes.length]!, output);
     }
     this.#renewedMs = Date.now();
+    const predicted = lockedOut.filter((each) => !isUnplanned && isPredicted(settings, each));
+    for (const kind of new Set(predicted.map((each) => each.kind))) {
+      const { names, others } = warningsAbout(kind, output);
+      const unnamed = predicted.filter((each) => each.kind === kind && !names.includes(each.name));
+      const rule = `the output names or counts each ${kind} that cannot renew`;
+      expect(unnamed.length <= others, rule, unnamed.map(({ name }) => name).join(', '));
+    }
     await this.#checkCompromisedKeys();
   }
 
@@ -88,7 +88,11 @@ export class Renewals {
     holder.issued.push(result);
     expect(!isHalted, 'a revoked issuer signs nothing', where);
     expect(!isWithdrawn, `a withdrawn ${kind} is refused`, where);
-    expect(!this.#forbidden.includes(holder), `the config file can refuse each ${kind}`, where);
+    expect(
+      !this.#forbidden.includes(holder),
+      `each ${kind} that the config forbids is refused`,
+      where,
+    );
     const isNamedDevice = kind === 'EST device' && warningsAbout(kind, output).names.includes(name);
     expect(!isNamedDevice, 'a device that the output named is refused', where);
     const isCurrent = result.certificate.parentKeyId === hierarchy.issuer.keyId;

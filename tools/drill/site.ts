@@ -23,11 +23,6 @@ export interface Environment {
   readonly isVerbose: boolean;
 }
 
-interface ClientOptions {
-  readonly acmeUrl?: string;
-  readonly failFast?: boolean;
-}
-
 interface ClusterStatus {
   readonly node: string;
   readonly digest: { readonly sum: string };
@@ -135,7 +130,8 @@ export class Site implements Installation {
     node: Pick<Node, 'origin'>,
     key: SigningKey,
     action: (client: AcmeClient) => Promise<T>,
-    { acmeUrl = `${this.baseUrl}/acme`, failFast = true }: ClientOptions = {},
+    failFast = true,
+    acmeUrl: string = `${this.baseUrl}/acme`,
   ): Promise<T> {
     const client = new AcmeClient(`${acmeUrl}/directory`, {
       key,

@@ -1,7 +1,7 @@
 // Command line parsing and usage errors for the test programs.
 // Invariant: nothing is guessed.
 
-/** Parses the command line with `read`. Prints the usage and exits on `--help` or a bad option. */
+/** Parses the command line with `read`. Exits on `--help` or a bad option. */
 export function readCommandLine<T>(usage: string, read: (args: readonly string[]) => T): T {
   const args = process.argv.slice(2);
   if (args.includes('--help') || args.includes('-h')) {
@@ -11,7 +11,7 @@ export function readCommandLine<T>(usage: string, read: (args: readonly string[]
   try {
     return read(args);
   } catch (error) {
-    console.error(`${(error as Error).message}\n\n${usage}`);
+    console.error(`${(error as Error).message}\nfor the usage, pass --help`);
     process.exit(2);
   }
 }

@@ -59,6 +59,6 @@ export class AcmeHost extends Holder<AcmeTraits> {
     };
     const acmeUrl = `${this.site.baseUrl}/acme${this.traits.usesSecondCa ? `/${SECOND_CA.id}` : ''}`;
     // A revoked issuer is expected to return 503.
-    return this.site.asClient(node, this.#key, run, { acmeUrl, failFast: model.isHalted });
+    return this.site.asClient(node, this.#key, run, model.isHalted, acmeUrl);
   }
 }

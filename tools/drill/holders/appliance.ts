@@ -13,9 +13,10 @@ export class Appliance extends Holder {
     const key = new SigningKey();
     const file = this.site.safe.path(this.site.uniqueName('manual'));
     writeFileSync(`${file}.csr`, Buffer.from(this.csr(key), 'base64url'));
+    const { profile } = this.traits;
     const action = this.hasValidCertificate
       ? `renew ${this.current!.certificate.serial} --csr`
-      : 'sign';
+      : `sign ${profile ? `--profile ${profile}` : ''}`;
     const { code, text } = await node.attempt(`cert ${action} ${file}.csr --out ${file}.crt`);
     if (code !== 0) throw new Error(`exit code ${code}: ${text}`);
     const chain = readChain(readFileSync(`${file}.crt`, 'utf8'));
