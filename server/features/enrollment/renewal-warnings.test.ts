@@ -54,6 +54,18 @@ test('an imposed profile is reported with its devices, until the advice is follo
   assert.match(JSON.stringify(warnings), /2 EST devices .* EST is off/);
 });
 
+test('an imposed profile is not blamed for a device that could not renew without it either', async () => {
+  const node = await (await withEst(await singleNode(), PROFILES)).start();
+  await new Device('r1.net.test').enroll(node, await createKey(node), {
+    path: '/.well-known/est/router/simpleenroll',
+  });
+  const check = async () => (await akamu(node, 'config', 'check')).replace(/\s+/g, ' ');
+  node.edit((text) => `${text}\n[policy]\nprofile = "tlsserver"\ndenied_names = ["net.test"]\n`);
+  assert.match(await check(), /1 EST device .* is excluded .* fix: allow their names\. /);
+  node.edit((text) => text.replace(/denied_names.*/, '').replace('.router]', '.other]'));
+  assert.match(await check(), /no longer offers the profile "router" .* restore the setting\. /);
+});
+
 test("a new root's name constraints are reported in its plan, and before its key takes over", async () => {
   const node = await (await withEst(await singleNode('name_constraints = []'))).start();
   const key = await createKey(node, '--shared');

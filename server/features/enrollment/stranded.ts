@@ -3,6 +3,7 @@
 // each certificate once, in short queries.
 
 import type { Draft } from '../../../core/crdt/record.ts';
+import type { Rules } from '../../../core/features/acme/contract/rules.ts';
 import type { Policy } from '../../../core/features/acme/policy.ts';
 import { NO_KEY } from '../../../core/features/acme/records/enrolled.ts';
 import { ACCOUNT, CERTIFICATE, EAB } from '../../../core/features/acme/records/kinds.ts';
@@ -15,6 +16,7 @@ import { TERMS, termOf } from '../../../core/features/acme/records/search-terms.
 import { MANUAL, SERVER } from '../../../core/features/acme/records/server-account.ts';
 import { type Issued, Successors } from '../../../core/features/acme/records/successors.ts';
 import { IMPORTED } from '../../../core/features/ca/imported.ts';
+import type { PolicySource } from '../../../core/features/enrollment/label.ts';
 import {
   type NextRenewal,
   nextRenewal,
@@ -109,21 +111,38 @@ async function refusedAmong(
   const accounts = await load(reader, ACCOUNT.name, owners);
   const kids = accounts.flatMap((account) => eabKeyOf({ sha256 }, account)?.id ?? []);
   const keys = await load(reader, EAB.name, kids);
-  const source = { ...recordSource([...accounts, ...keys], nowMs), policy };
+  const records = recordSource([...accounts, ...keys], nowMs);
+  const actual = { ...records, policy };
+  const lifted = { ...records, policy: withoutImposedProfiles(policy) };
   // In a cluster, devices may use the other nodes.
   const isEstOff = config.estListenAddr === undefined && config.gossip === undefined;
-  return certificates.flatMap((record) => {
+  const predict = (source: PolicySource, record: Draft): Stranded | undefined => {
     const renewal = nextRenewal(source, record);
-    if (renewal === undefined) return [];
+    if (renewal === undefined) return undefined;
     const { holder, spec, kid, ca, imposed } = renewal;
     const refusal =
       holder === 'device' && isEstOff ? EST_OFF : refusalOf(source, renewal, () => keyTypeIn(spec));
-    if (refusal === undefined) return [];
+    if (refusal === undefined) return undefined;
     const { account, profile, notBeforeMs, notAfterMs } = spec;
     const names = withoutShortNames(spec.identifiers).map(({ value }) => value);
     const issued = { serial: record.id, notBeforeMs, notAfterMs };
     return { ...issued, ...refusal, holder, account, kid, names, ca, profile, imposed };
+  };
+  return certificates.flatMap((record) => {
+    const found = predict(actual, record);
+    // An imposed profile is the cause only if the holder could renew without it.
+    return (found?.imposed && predict(lifted, record)) || (found ?? []);
   });
+}
+
+function withoutImposedProfiles(policy: Policy): Policy {
+  const { rules } = policy;
+  if (rules === undefined) return policy;
+  const lift = ({ profile: _, ...others }: Rules): Rules => others;
+  const liftAll = (all: ReadonlyMap<string, Rules>) =>
+    new Map([...all].map(([id, each]) => [id, lift(each)]));
+  const overrides = { bindings: liftAll(rules.bindings), accounts: liftAll(rules.accounts) };
+  return { ...policy, rules: { ...lift(rules), ...overrides } };
 }
 
 async function load(reader: Reader, kind: string, ids: readonly string[]): Promise<Draft[]> {

@@ -16,6 +16,7 @@ import { replaceKey } from './rollover.ts';
 import { saveRootKey } from './root-key.ts';
 import type { Context, Step } from './step.ts';
 
+/** By default, it is possible while the CA can issue. */
 interface Remedy extends Pick<Step, 'weight' | 'isPossible'> {
   /** The finding's fix and command must match this, so that `run` does what they say. */
   readonly advice: RegExp;
@@ -23,10 +24,14 @@ interface Remedy extends Pick<Step, 'weight' | 'isPossible'> {
 }
 
 const REMEDIES: Readonly<Record<string, Remedy>> = {
-  'ca-revoked': { advice: /akamu ca renew --new-key/, weight: 8, run: replaceKey },
+  'ca-revoked': {
+    advice: /akamu ca renew --new-key/,
+    weight: 8,
+    isPossible: ({ isHalted }) => isHalted,
+    run: replaceKey,
+  },
   'ca-unmarked': {
     advice: /add existing = true/,
-    isPossible: canIssue,
     run: (context) =>
       reloadNodes(context, ({ ca }) => {
         for (const each of ca) each['existing'] = true;
@@ -35,19 +40,12 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   'certificates-rejected': {
     advice: /revoke it and its predecessors/,
     weight: 6,
-    isPossible: canIssue,
     run: revokeRejected,
   },
-  'certificates-untrusted': {
-    advice: /revoke all its certificates/,
-    weight: 6,
-    isPossible: canIssue,
-    run: revokeListed,
-  },
+  'certificates-untrusted': { advice: /revoke all its certificates/, weight: 6, run: revokeListed },
   'client-auth-open': {
     advice: /set profile in \[policy\].*akamu reload/,
     weight: 3,
-    isPossible: canIssue,
     run: (context) =>
       reloadNodes(context, ({ policy }) => {
         policy.profile = TLS_SERVER;
@@ -56,16 +54,10 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   'crl-url-unserved': {
     advice: /set crl_url = /,
     weight: 4,
-    isPossible: canIssue,
     run: (context, { fix }) => setCrlUrl(context, /"(.*?)"/.exec(fix)![1]!),
   },
   'data-loss': { advice: /akamu node accept-loss/, weight: 3, run: acceptLoss },
-  'devices-cannot-renew': {
-    advice: /revoke their certificates/,
-    weight: 8,
-    isPossible: canIssue,
-    run: helpDevices,
-  },
+  'devices-cannot-renew': { advice: /revoke their certificates/, weight: 8, run: helpDevices },
   'journal-replaced': { advice: /akamu node accept-loss/, weight: 3, run: acceptLoss },
   'no-backup': { advice: /akamu backup .* --ca-files/, run: (context) => backUp(context) },
   'operator-locked': { advice: /akamu operator token/, weight: 4, run: replaceLostToken },
@@ -90,16 +82,18 @@ const NOT_FOLLOWED: Readonly<Record<string, string>> = {
   'no-notifications': 'no holder depends on notifications',
 };
 
+/** `config-doubtful`: the drill restarts nodes often, and sets no password beside a token. */
+const OWN_DOUBTS = /unlimited_starts|cluster secret \S+ is not encrypted/;
+
 export const ADVICE_STEPS: readonly Step[] = Object.entries(REMEDIES).map(([code, remedy]) => ({
   name: `follow the advice of ${code}`,
   weight: remedy.weight ?? 1,
-  isPossible: (model: Model) => model.findings.has(code) && (remedy.isPossible?.(model) ?? true),
+  isPossible: (model: Model) => model.findings.has(code) && (remedy.isPossible ?? canIssue)(model),
   run: (context) => follow(context, code, remedy),
 }));
 
 export function expectKnown({ code, message, fix }: Finding): void {
-  // The drill needs that setting for its many restarts.
-  const isKnown = code in REMEDIES || code in NOT_FOLLOWED || message.includes('unlimited_starts');
+  const isKnown = code in REMEDIES || code in NOT_FOLLOWED || OWN_DOUBTS.test(message);
   expect(isKnown, `steps/advice.ts has a remedy or a reason for ${code}`, `${message}: ${fix}`);
 }
 
