@@ -68,7 +68,6 @@ export class Renewals {
   }
 
   async #checkRenewal(holder: Holder, node: Node, output: string): Promise<void> {
-    const { hierarchy } = this.#model;
     const { kind, name, traits, isWithdrawn } = holder;
     // The EST listener's own certificate is from the revoked issuer.
     if (this.#model.isHalted && traits.usesSecondCa && kind === 'EST device') return;
@@ -95,7 +94,7 @@ export class Renewals {
     );
     const isNamedDevice = kind === 'EST device' && warningsAbout(kind, output).names.includes(name);
     expect(!isNamedDevice, 'a device that the output named is refused', where);
-    const isCurrent = result.certificate.parentKeyId === hierarchy.issuer.keyId;
+    const isCurrent = result.certificate.parentKeyId === this.#model.hierarchy.issuer.keyId;
     expect(isCurrent !== (traits.usesSecondCa ?? false), "its CA's current key signs", where);
   }
 

@@ -4,19 +4,18 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { SigningKey } from '../../rig/signing-key.ts';
 import { readChain } from '../certificate.ts';
 import type { Node } from '../node.ts';
-import { Holder, type Issued } from './holder.ts';
+import { Holder, type Issued, type Traits } from './holder.ts';
 
-export class Appliance extends Holder {
+export class Appliance extends Holder<Omit<Traits, 'profile'>> {
   readonly kind = 'manual certificate';
 
   async renew(node: Node): Promise<Issued> {
     const key = new SigningKey();
     const file = this.site.safe.path(this.site.uniqueName('manual'));
     writeFileSync(`${file}.csr`, Buffer.from(this.csr(key), 'base64url'));
-    const { profile } = this.traits;
     const action = this.hasValidCertificate
       ? `renew ${this.current!.certificate.serial} --csr`
-      : `sign ${profile ? `--profile ${profile}` : ''}`;
+      : 'sign';
     const { code, text } = await node.attempt(`cert ${action} ${file}.csr --out ${file}.crt`);
     if (code !== 0) throw new Error(`exit code ${code}: ${text}`);
     const chain = readChain(readFileSync(`${file}.crt`, 'utf8'));

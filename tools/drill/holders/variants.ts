@@ -26,20 +26,8 @@ export const VARIANTS: readonly Variant[] = [
   variant(AcmeHost, { prefix: 'mesh', domain: OFFICE, profile: ROUTER }),
   variant(AcmeHost, { prefix: 'lab-host', domain: DOMAIN, usesSecondCa: true }),
   variant(Appliance, { prefix: 'printer', domain: OFFICE }),
-  variant(Workload, {
-    prefix: 'job',
-    domain: DOMAIN,
-    label: 'jobs',
-    profile: 'jobs',
-    hasOwnProfile: true,
-  }),
-  variant(Workload, {
-    prefix: 'pod',
-    domain: OFFICE,
-    label: 'pods',
-    profile: 'pods',
-    hasOwnProfile: true,
-  }),
+  workload('job', DOMAIN, 'jobs'),
+  workload('pod', OFFICE, 'pods'),
   variant(Device, {
     prefix: 'switch',
     domain: DOMAIN,
@@ -76,6 +64,10 @@ export const VARIANTS: readonly Variant[] = [
     renewsAt: 'simplereenroll',
   }),
 ];
+
+function workload(prefix: string, domain: string, profile: string): Variant {
+  return variant(Workload, { prefix, domain, profile, label: profile, hasOwnProfile: true });
+}
 
 function variant<T extends Traits>(
   Kind: new (model: Model, site: Site, traits: T) => Holder,

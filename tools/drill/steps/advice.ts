@@ -135,10 +135,8 @@ async function revokeRejected(context: Context, finding: Finding): Promise<void>
 async function revokeListed(context: Context, finding: Finding): Promise<void> {
   const { stdout } = await runCommand(context, finding, '--json');
   const names = leavesIn(context, stdout).map(({ name }) => name);
-  await retire(
-    context,
-    validLeaves(context.model).filter(({ name }) => names.includes(name)),
-  );
+  const ofTheirHosts = validLeaves(context.model).filter(({ name }) => names.includes(name));
+  await retire(context, ofTheirHosts);
 }
 
 /** Exempts them from an imposed profile where the finding offers that. */

@@ -91,10 +91,8 @@ async function rotateIssuerKeys({ model, site }: Context): Promise<void> {
   if (tokenIssuer.keys[0]!.kid !== 'first') await sleep(MIN_PAUSE_MS);
   tokenIssuer.keys = [new IssuerKey(site.uniqueName('issuer-key'))];
   for (const node of site.nodes) {
-    writeFileSync(
-      node.path(`${node.settings.tokens['pods']!['jwks_file']}`),
-      JSON.stringify(tokenIssuer.jwks),
-    );
+    const file = node.path(`${node.settings.tokens['pods']!['jwks_file']}`);
+    writeFileSync(file, JSON.stringify(tokenIssuer.jwks));
   }
   // It has the old keys.
   model.backup = undefined;
