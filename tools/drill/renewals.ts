@@ -77,11 +77,11 @@ export class Renewals {
       throw result;
     const where = `${name} on ${node.name}`;
     if (result instanceof Error) {
+      if (REFUSAL.test(result.message)) this.#model.noteDenial();
       if (isHalted) return;
       const evidence = `${where}: ${result.message}`;
       expect(isWithdrawn || this.#forbidden.includes(holder), `every ${kind} can renew`, evidence);
       expect(REFUSAL.test(result.message), `a refused ${kind} gets a client error`, evidence);
-      this.#model.noteDenial();
       return;
     }
     holder.issued.push(result);
