@@ -11,6 +11,7 @@ import {
   type Survey,
   survey,
 } from './findings.ts';
+import type { Holder } from './holders/holder.ts';
 import type { Model, Path } from './model.ts';
 import type { Node } from './node.ts';
 import { isForbidden } from './policy.ts';
@@ -22,14 +23,14 @@ import type { Performed } from './steps/step.ts';
 import { eventually, expect } from './violation.ts';
 
 export class Judge {
-  readonly #model: Model;
+  readonly #model: Model<Holder>;
   readonly #site: Site;
   readonly #party: RelyingParty;
   readonly #renewals: Renewals;
   /** OpenSSL's verdicts at the last check. */
   #survey: Survey | undefined;
 
-  constructor(model: Model, site: Site) {
+  constructor(model: Model<Holder>, site: Site) {
     this.#model = model;
     this.#site = site;
     this.#party = new RelyingParty(site.safe);
@@ -107,11 +108,8 @@ export class Judge {
         const findings = problemsIn(all, view);
         for (const [code, isExpected] of expectedFindings(this.#model, node)) {
           const rule = `akamu status reports ${isExpected ? '' : 'no '}${code}`;
-          expect(
-            findings.has(code) === isExpected,
-            rule,
-            findings.get(code) ?? `${node.name} reports only: ${all.map((each) => each.code)}`,
-          );
+          const others = `${node.name} reports only: ${all.map((each) => each.code)}`;
+          expect(findings.has(code) === isExpected, rule, findings.get(code) ?? others);
           findings.delete(code);
         }
         this.#survey = await survey(this.#model, this.#party, view);
@@ -165,7 +163,7 @@ export class Judge {
 }
 
 /** The findings of which the model knows exactly whether a node must report them. */
-function expectedFindings(model: Model, { settings }: Node): ReadonlyMap<string, boolean> {
+function expectedFindings(model: Model<Holder>, { settings }: Node): ReadonlyMap<string, boolean> {
   const expected = new Map([
     ['journal-held', false],
     ['data-loss', model.hasDataLoss],

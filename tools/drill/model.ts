@@ -4,8 +4,14 @@
 
 import type { SigningKey } from '../rig/signing-key.ts';
 import { type Certificate, isRoot } from './certificate.ts';
-import type { Holder } from './holders/holder.ts';
-import { SECOND_CA_PATH } from './policy.ts';
+
+export const SECOND_CA = {
+  id: 'lab',
+  key_file: 'data/lab/key.pem',
+  cert_file: 'data/lab/cert.pem',
+  require_profile: false,
+};
+export const SECOND_CA_PATH: string = `/ca/${SECOND_CA.id}/`;
 
 export interface Root {
   /** The certificate that clients installed. They keep it when the root is renewed. */
@@ -84,7 +90,8 @@ export interface Backup {
 /** Keys and nodes go by their ID, and certificates by their serial number. */
 export type Fact = `${'account' | 'certificate' | 'credential' | 'key' | 'node'} ${string}`;
 
-export class Model {
+/** `H` is the type of the holders, which themselves depend on the model. */
+export class Model<H = unknown> {
   readonly first: Hierarchy;
   readonly roots: Root[];
   readonly intermediates = new Set<Certificate>();
@@ -96,7 +103,7 @@ export class Model {
   hierarchy: Hierarchy;
   protection: Protection;
   nodeNames: readonly string[] = [];
-  readonly holders: Holder[] = [];
+  readonly holders: H[] = [];
   /** The codes that any node reported at the last check. */
   findings: ReadonlySet<string> = new Set();
   /** The codes of the findings that the judge's own requests have caused. */

@@ -9,13 +9,6 @@ export const OFFICE: string = `office.${DOMAIN}`;
 export const ROUTER = 'router';
 export const TLS_SERVER = 'tlsserver';
 export const JWKS_FILE = 'jwks.json';
-export const SECOND_CA = {
-  id: 'lab',
-  key_file: 'data/lab/key.pem',
-  cert_file: 'data/lab/cert.pem',
-  require_profile: false,
-};
-export const SECOND_CA_PATH: string = `/ca/${SECOND_CA.id}/`;
 
 const WORKLOADS = {
   description: 'Workloads',

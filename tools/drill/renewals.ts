@@ -17,14 +17,14 @@ const WARNING = /(\d+) (EST device|ACME client)s? [^(:]*could no longer renew \(
 const REFUSAL = /HTTP 4\d\d|exit code 1:/;
 
 export class Renewals {
-  readonly #model: Model;
+  readonly #model: Model<Holder>;
   readonly #site: Site;
   /** As of the last round. */
   #forbidden: readonly Holder[] = [];
   #round = 0;
   #renewedMs = 0;
 
-  constructor(model: Model, site: Site) {
+  constructor(model: Model<Holder>, site: Site) {
     this.#model = model;
     this.#site = site;
   }
@@ -75,23 +75,20 @@ export class Renewals {
     const result = await holder.renew(node).catch((error: Error) => error);
     if (result instanceof TransientError || (result instanceof Violation && !isHalted))
       throw result;
+    const isRuledOut = this.#forbidden.includes(holder);
     const where = `${name} on ${node.name}`;
     if (result instanceof Error) {
       if (REFUSAL.test(result.message)) this.#model.noteDenial();
       if (isHalted) return;
       const evidence = `${where}: ${result.message}`;
-      expect(isWithdrawn || this.#forbidden.includes(holder), `every ${kind} can renew`, evidence);
+      expect(isWithdrawn || isRuledOut, `every ${kind} can renew`, evidence);
       expect(REFUSAL.test(result.message), `a refused ${kind} gets a client error`, evidence);
       return;
     }
     holder.issued.push(result);
     expect(!isHalted, 'a revoked issuer signs nothing', where);
     expect(!isWithdrawn, `a withdrawn ${kind} is refused`, where);
-    expect(
-      !this.#forbidden.includes(holder),
-      `each ${kind} that the config forbids is refused`,
-      where,
-    );
+    expect(!isRuledOut, `each ${kind} that the config forbids is refused`, where);
     const isNamedDevice = kind === 'EST device' && warningsAbout(kind, output).names.includes(name);
     expect(!isNamedDevice, 'a device that the output named is refused', where);
     const isCurrent = result.certificate.parentKeyId === this.#model.hierarchy.issuer.keyId;

@@ -4,6 +4,7 @@
 import fc from 'fast-check';
 import { areTransient, unexpectedExits } from '../rig/failures.ts';
 import { freeStablePort } from '../rig/ports.ts';
+import type { Holder } from './holders/holder.ts';
 import { Judge } from './judge.ts';
 import type { Model } from './model.ts';
 import type { Setup } from './sequence.ts';
@@ -50,7 +51,7 @@ export interface System {
   readonly steps: string[];
 }
 
-export type Command = fc.AsyncCommand<Model, System>;
+export type Command = fc.AsyncCommand<Model<Holder>, System>;
 
 export interface Result {
   /** Without the steps that were not possible. */
@@ -75,7 +76,7 @@ const HARMLESS: Performed = { isHarmless: true, output: '' };
 /** `position` counts the current nodes from 1, oldest first, and wraps around. */
 export function toCommand(step: Step, position: number): Command {
   return {
-    check: (model) => step.isPossible?.(model as Model) ?? true,
+    check: (model) => step.isPossible?.(model as Model<Holder>) ?? true,
     run: async (model, system) => {
       const { site, steps } = system;
       const index = (position - 1) % site.nodes.length;
@@ -139,7 +140,7 @@ export async function runSequence(
   }
 }
 
-function check(model: Model, { site, judge }: System, step: Performed): Promise<void> {
+function check(model: Model<Holder>, { site, judge }: System, step: Performed): Promise<void> {
   model.nodeNames = site.nodes.map(({ name }) => name);
   return judge.check(step);
 }

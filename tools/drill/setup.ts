@@ -3,6 +3,7 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { Validation } from '../rig/akamu-process.ts';
 import { createCompanyRoot, signRequest } from './company.ts';
+import type { Holder } from './holders/holder.ts';
 import { Model, type Protection, type Root } from './model.ts';
 import { CERT_FILE, KEY_FILE, type Node, ROOT_KEY_FILE } from './node.ts';
 import { DOMAIN, JWKS_FILE, PROFILES, tokenSections } from './policy.ts';
@@ -11,7 +12,11 @@ import type { Site } from './site.ts';
 import { joinNode } from './steps/nodes.ts';
 import { requirePassword } from './steps/protection.ts';
 
-export async function setUp(site: Site, setup: Setup, validation: Validation): Promise<Model> {
+export async function setUp(
+  site: Site,
+  setup: Setup,
+  validation: Validation,
+): Promise<Model<Holder>> {
   const node = site.addNode();
   const nodeCount = Math.max(setup.nodes, setup.durability === 'strict' ? 2 : 1);
   await site.tokenIssuer.start();
@@ -33,7 +38,7 @@ export async function setUp(site: Site, setup: Setup, validation: Validation): P
     keyFile: node.path(ROOT_KEY_FILE),
     passwordFile: protection.passwordFile,
   };
-  const model = new Model({ issuer: await node.issuer(), root }, protection);
+  const model = new Model<Holder>({ issuer: await node.issuer(), root }, protection);
   while (site.nodes.length < nodeCount) await joinNode({ model, site, node });
   await site.addAdministrator(node);
   if (imported && setup.root !== 'self-signed') {

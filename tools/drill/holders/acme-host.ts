@@ -5,8 +5,8 @@ import type { AcmeClient } from '../../rig/acme-client.ts';
 import { SigningKey } from '../../rig/signing-key.ts';
 import { TransientError } from '../../rig/verdict.ts';
 import { ariId, readChain } from '../certificate.ts';
+import { SECOND_CA } from '../model.ts';
 import type { Node } from '../node.ts';
-import { SECOND_CA } from '../policy.ts';
 import { Holder, type Issued, type Traits } from './holder.ts';
 
 interface AcmeTraits extends Traits {

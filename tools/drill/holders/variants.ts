@@ -1,7 +1,7 @@
 // The holders that every sequence has. Each setting in policy.ts affects some of a kind, and spares others.
 
-import type { Model } from '../model.ts';
-import { DOMAIN, OFFICE, ROUTER, SECOND_CA } from '../policy.ts';
+import { type Model, SECOND_CA } from '../model.ts';
+import { DOMAIN, OFFICE, ROUTER } from '../policy.ts';
 import type { Site } from '../site.ts';
 import { AcmeHost } from './acme-host.ts';
 import { Appliance } from './appliance.ts';

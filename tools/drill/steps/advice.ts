@@ -4,7 +4,6 @@
 import { execSync } from 'node:child_process';
 import type { Certificate } from '../certificate.ts';
 import { type Finding, listFindings } from '../findings.ts';
-import type { Model } from '../model.ts';
 import { ROUTER, TLS_SERVER } from '../policy.ts';
 import { eventually, expect } from '../violation.ts';
 import { replaceLostToken } from './access.ts';
@@ -88,7 +87,7 @@ const OWN_DOUBTS = /unlimited_starts|cluster secret \S+ is not encrypted/;
 export const ADVICE_STEPS: readonly Step[] = Object.entries(REMEDIES).map(([code, remedy]) => ({
   name: `follow the advice of ${code}`,
   weight: remedy.weight ?? 1,
-  isPossible: (model: Model) => model.findings.has(code) && (remedy.isPossible ?? canIssue)(model),
+  isPossible: (model) => model.findings.has(code) && (remedy.isPossible ?? canIssue)(model),
   run: (context) => follow(context, code, remedy),
 }));
 

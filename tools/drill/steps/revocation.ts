@@ -2,8 +2,7 @@
 // (docs/topics/rollover.md).
 
 import { type Certificate, isRoot } from '../certificate.ts';
-import type { Model } from '../model.ts';
-import { SECOND_CA_PATH } from '../policy.ts';
+import { type Model, SECOND_CA_PATH } from '../model.ts';
 import { expect } from '../violation.ts';
 import { addKey, awaitNewKey, finishMove } from './rollover.ts';
 import { rootKeyOptions } from './root-key.ts';

@@ -1,12 +1,13 @@
 // What a step of a sequence is: a procedure from the manual, or a slip in one and its correction.
 // Invariant: a step updates the model, and leaves every node running.
 
+import type { Holder } from '../holders/holder.ts';
 import type { Model } from '../model.ts';
 import type { Node } from '../node.ts';
 import type { Site } from '../site.ts';
 
 export interface Context {
-  readonly model: Model;
+  readonly model: Model<Holder>;
   readonly site: Site;
   /** Where the operator works. */
   readonly node: Node;
@@ -26,6 +27,6 @@ export interface Step {
   /** No plan could warn of the harm that it does. */
   readonly isUnplanned?: boolean;
   /** Default: always. */
-  readonly isPossible?: (model: Model) => boolean;
+  readonly isPossible?: (model: Model<Holder>) => boolean;
   readonly run: (context: Context) => Promise<unknown>;
 }
