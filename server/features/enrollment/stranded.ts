@@ -65,6 +65,7 @@ export async function findStranded(
 ): Promise<readonly Stranded[]> {
   if (holders === 'devices' && !(await hasKeylessAccount(reader))) return [];
   const successors = new Successors(prediction.nowMs);
+  const liftedPolicy = withoutImposedProfiles(prediction.policy);
   const refused: Stranded[] = [];
   for await (const certificates of unexpired(reader, HOLDERS[holders], prediction.nowMs)) {
     // Revoked ones count too, or revoking a retired host's certificate would bring up the one before.
@@ -73,7 +74,7 @@ export async function findStranded(
       const keys = identifiers.map(({ value }) => `${account} ${value}`);
       successors.add({ serial: record.id, notBeforeMs, notAfterMs }, keys);
     }
-    refused.push(...(await refusedAmong(reader, certificates, prediction)));
+    refused.push(...(await refusedAmong(reader, certificates, prediction, liftedPolicy)));
   }
   const unrenewed = refused.filter((each) => {
     return each.names.some((name) => !successors.hasRenewed(each, [`${each.account} ${name}`]));
@@ -106,6 +107,7 @@ async function refusedAmong(
   reader: Reader,
   certificates: readonly Draft[],
   { config, policy, nowMs }: Prediction,
+  liftedPolicy: Policy,
 ): Promise<readonly Stranded[]> {
   const owners = certificates.map((record) => certificateSpec(record).account);
   const accounts = await load(reader, ACCOUNT.name, owners);
@@ -113,7 +115,7 @@ async function refusedAmong(
   const keys = await load(reader, EAB.name, kids);
   const records = recordSource([...accounts, ...keys], nowMs);
   const actual = { ...records, policy };
-  const lifted = { ...records, policy: withoutImposedProfiles(policy) };
+  const lifted = { ...records, policy: liftedPolicy };
   // In a cluster, devices may use the other nodes.
   const isEstOff = config.estListenAddr === undefined && config.gossip === undefined;
   const predict = (source: PolicySource, record: Draft): Stranded | undefined => {
@@ -130,8 +132,9 @@ async function refusedAmong(
   };
   return certificates.flatMap((record) => {
     const found = predict(actual, record);
+    if (found?.imposed === undefined) return found ?? [];
     // An imposed profile is the cause only if the holder could renew without it.
-    return (found?.imposed && predict(lifted, record)) || (found ?? []);
+    return predict(lifted, record) ?? found;
   });
 }
 
